@@ -23,6 +23,8 @@ export interface PieceFindings {
   broken(piece: StreamPiece, seq: number, message: string): void;
   /** Identical records in two files. */
   repeated(count: number): void;
+  /** The last record of two pieces that overlap, if only one has its hash. By the chain it stands for those before it. */
+  uncompared(seq: number, hash: string): void;
 }
 
 const KEPT_HASHES = 65_536;
@@ -52,6 +54,7 @@ function join(before: StreamPiece, next: StreamPiece, findings: PieceFindings): 
   const lastOfBoth = Math.min(before.lastSeq, next.lastSeq);
   findings.repeated(Math.max(0, lastOfBoth - next.firstSeq + 1));
   const [older, newer] = before.lastSeq > next.lastSeq ? [next, before] : [before, next];
+  if (lastOfBoth >= next.firstSeq && !newer.recent.has(lastOfBoth)) findings.uncompared(lastOfBoth, older.head);
   const recent = new Map<number, string>();
   for (const [seq, hash] of older.recent) {
     const other = newer.recent.get(seq);

@@ -13,6 +13,7 @@ const RECORD_START = Buffer.from('{"time":"');
 const GZIP_MAGIC = Buffer.from([0x1f, 0x8b]);
 /** This much of a gzip file has its header and the start of its content. */
 const GZIP_HEAD_BYTES = 4096;
+/** Log rotation can compress with these too. Such a file must not be passed over as if it held no records. */
 export const OTHER_COMPRESSION: RegExp = /\.(?:xz|bz2|zst|lz4|zip)$/;
 
 /** A rotated file is compressed in a way that the reader cannot undo. */
@@ -32,7 +33,7 @@ export function auditFilesOf(path: string): readonly string[] {
   return names
     .sort()
     .map((name) => join(path, name))
-    .filter((file) => statSync(file).isFile() && mayHaveRecords(file));
+    .filter((file) => statSync(file).isFile() && (OTHER_COMPRESSION.test(file) || mayHaveRecords(file)));
 }
 
 function mayHaveRecords(file: string): boolean {

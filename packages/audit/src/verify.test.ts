@@ -84,9 +84,33 @@ describe("verifyStream", () => {
   it("accepts repeated records that an earlier file contained, but not forged ones", () => {
     const all = lines(10);
     const rotated = all.slice(5);
-    expect(verify([...rotated, ...all.slice(2)])).toMatchObject({ records: 7, repeated: 10, problems: [] });
+    expect(verify([...rotated, ...all.slice(2)])).toMatchObject({ records: 10, repeated: 7, problems: [] });
     const forged = (all[4] ?? "").replace('"n":3', '"n":9');
-    expect(verify([...rotated, forged, ...rotated]).problems).toMatchObject([{ kind: "broken", seq: 6 }]);
+    expect(verify([...rotated, forged, ...rotated]).problems).toMatchObject([
+      { kind: "broken", seq: 6, line: 9 },
+      { kind: "broken", seq: 6, line: 1 },
+    ]);
+  });
+
+  it("reports an added record whose number is before the file's first", () => {
+    const all = lines(10);
+    const added = (at: number) => verify([...all.slice(5), (all[at] ?? "").replace('"n":', '"m":')]).problems;
+    expect([added(4), added(2)]).toMatchObject([[{ kind: "broken" }], [{ kind: "missing" }]]);
+  });
+
+  it("compares a repeated record with the original, however old that is", () => {
+    const [all, logs] = [lines(65_550), mkdtempSync(join(directory, "logs-"))];
+    writeFileSync(join(logs, "a"), `${all.join("\n")}\n`);
+    writeFileSync(join(logs, "b"), `${all[2]}\n`);
+    writeFileSync(join(logs, "c"), `${all[4]?.replace('"n":3', '"n":9')}\n`);
+    expect(verifyStream(logs).problems).toMatchObject([{ kind: "broken", seq: 5 }]);
+  });
+
+  it("does not pass over a rotated file that it cannot decompress", () => {
+    const logs = mkdtempSync(join(directory, "logs-"));
+    writeFileSync(join(logs, "audit.log"), `${lines(1).join("\n")}\n`);
+    writeFileSync(join(logs, "audit.log.1.zst"), "x");
+    expect(() => verifyStream(logs)).toThrow("decompress it first");
   });
 
   it("distinguishes a torn last line from one that the stream marked after a crash", () => {

@@ -23,20 +23,14 @@ export function verifyStream(...paths: readonly string[]): VerifyReport {
 /** Works like `verifyStream`, and with `options.heads` also checks the signatures and that nothing is missing. */
 export function verifyAudit(paths: readonly string[], options: VerifyOptions = {}): VerifyReport {
   const verifier = new Verifier(options.heads && new SignedCheck(options.heads, options));
-  for (const file of new Set(paths.flatMap(auditFilesOf))) {
-    readLines(file, verifier);
-    verifier.endFile();
-  }
+  for (const [file, reader] of verifier.readings(paths)) readLines(file, reader);
   return verifier.report();
 }
 
 /** Works like `verifyAudit`, and also reads the files that log rotation has compressed with gzip. */
 export async function verifyAuditFiles(paths: readonly string[], options: VerifyOptions = {}): Promise<VerifyReport> {
   const verifier = new Verifier(options.heads && new SignedCheck(options.heads, options));
-  for (const file of new Set(paths.flatMap(auditFilesOf))) {
-    await readLinesOrGzip(file, verifier);
-    verifier.endFile();
-  }
+  for (const [file, reader] of verifier.readings(paths)) await readLinesOrGzip(file, reader);
   return verifier.report();
 }
 
@@ -48,7 +42,7 @@ interface Range {
 
 class Verifier implements LineReader {
   /** Pieces of the present file. */
-  #inFile = new Map<string, StreamPiece>();
+  readonly #inFile = new Map<string, StreamPiece>();
   /** Pieces of earlier files. */
   readonly #streams = new Map<string, readonly StreamPiece[]>();
   readonly #gaps: (Range & AuditProblem)[] = [];
@@ -60,6 +54,8 @@ class Verifier implements LineReader {
     readonly isSurplus: boolean;
     readonly at: AuditProblem;
   }[] = [];
+  /** The hashes of repeated records whose other copy was too old to be remembered, by `STREAM SEQ`. */
+  readonly #uncompared = new Map<string, string>();
   #fragment: AuditProblem | undefined;
   #fragmentBytes = 0;
   #records = 0;
@@ -71,6 +67,18 @@ class Verifier implements LineReader {
 
   constructor(signed: SignedCheck | undefined) {
     this.#signed = signed;
+  }
+
+  /** Yields each file with the reader for its lines, and once more if repeated records have yet to be compared. */
+  *readings(paths: readonly string[]): Generator<readonly [string, LineReader]> {
+    const files = new Set(paths.flatMap(auditFilesOf));
+    for (const file of files) {
+      yield [file, this];
+      this.#settleFragment(0);
+      for (const piece of this.#inFile.values()) this.#endPiece(piece);
+    }
+    if (this.#uncompared.size === 0) return;
+    for (const file of files) yield [file, { line: this.#compare.bind(this), torn() {} }];
   }
 
   line(file: string, line: number, bytes: Uint8Array): void {
@@ -91,7 +99,9 @@ class Verifier implements LineReader {
     const state = this.#inFile.get(link.stream);
     const at = problem({ file, line, kind: "broken", stream: link.stream, seq: link.seq, message: "" });
     this.#signed?.record(text, record, link, hash, at);
-    if (state === undefined) this.#first(link, hash, at);
+    // After a crash, a device may repeat records of an earlier file. They must join the others like another file.
+    if (state !== undefined && link.seq < state.firstSeq) this.#endPiece(state);
+    if (state === undefined || link.seq < state.firstSeq) this.#first(link, hash, at);
     else if (!this.#next(state, link, hash, at)) return;
     // The content of a converted record is not covered by the chain.
     if (link.original === undefined) this.#control(record, link.stream, at);
@@ -106,22 +116,6 @@ class Verifier implements LineReader {
         message: `the last line is incomplete: it has ${bytes} bytes and no line break`,
       }),
     );
-  }
-
-  endFile(): void {
-    this.#settleFragment(0);
-    for (const piece of this.#inFile.values()) {
-      const pieces = addPiece(this.#streams.get(piece.stream) ?? [], piece, {
-        broken: ({ stream, first }, seq, message) =>
-          this.#report(problem({ ...first, kind: "broken", stream, seq, message })),
-        repeated: (count) => {
-          this.#records -= count;
-          this.#repeated += count;
-        },
-      });
-      this.#streams.set(piece.stream, pieces);
-    }
-    this.#inFile = new Map();
   }
 
   report(): VerifyReport {
@@ -153,7 +147,7 @@ class Verifier implements LineReader {
     });
     const signed = this.#signed?.finish((found) => this.#report(found));
     return {
-      records: this.#records,
+      records: this.#records - this.#repeated,
       repeated: this.#repeated,
       altered: this.#altered,
       dropped,
@@ -209,23 +203,35 @@ class Verifier implements LineReader {
     this.#gaps.push({ ...at, kind: "missing", message, fromSeq, toSeq });
   }
 
-  /**
-   * Handles a repeated record, delivered again after a crash. One older than the first record of this file was in an
-   * earlier file; it counts if its successors lead to records in this file.
-   */
+  #endPiece(piece: StreamPiece): void {
+    const { stream } = piece;
+    const pieces = addPiece(this.#streams.get(stream) ?? [], piece, {
+      broken: ({ first }, seq, message) => this.#report(problem({ ...first, kind: "broken", stream, seq, message })),
+      repeated: (count) => {
+        this.#repeated += count;
+      },
+      uncompared: (seq, hash) => this.#uncompared.set(`${stream} ${seq}`, hash),
+    });
+    this.#streams.set(stream, pieces);
+    this.#inFile.delete(stream);
+  }
+
+  #compare(file: string, line: number, bytes: Uint8Array): void {
+    const link = parseLink(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1"));
+    const other = link && this.#uncompared.get(`${link.stream} ${link.seq}`);
+    if (link === undefined || other === undefined || other === (link.original ?? lineHash(bytes))) return;
+    const message = `record ${link.seq} is in two files, with different content`;
+    this.#report({ ...link, file, line, kind: "broken", message });
+  }
+
+  /** Handles a record that was delivered again after a crash. */
   #again(state: StreamPiece, { seq, prev }: ParsedLink, hash: string, at: AuditProblem): void {
-    const known = state.recent.get(seq);
-    const before = state.recent.get(seq - 1);
-    if (known === undefined ? seq >= state.firstSeq : known !== hash) {
+    if (state.recent.get(seq) !== hash) {
       const message = `record ${seq} is repeated after record ${state.lastSeq} with other content`;
       this.#report({ ...at, kind: "order", message });
-    } else if (before !== undefined && prev !== before) {
+    } else if (prev !== (state.recent.get(seq - 1) ?? prev)) {
       this.#report({ ...at, message: `record ${seq} does not follow the previous record in this file` });
-    } else {
-      state.recent.set(seq, hash);
-      this.#records--;
-      this.#repeated++;
-    }
+    } else this.#repeated++;
   }
 
   #control(record: Readonly<Record<string, unknown>>, stream: string, at: AuditProblem): void {

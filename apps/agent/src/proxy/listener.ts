@@ -184,8 +184,11 @@ function createNodeServer(
   return createTlsServer({ ...options, ...context, requestCert: requires, rejectUnauthorized: requires });
 }
 
-function contextOf({ certFile, keyFile, clientCaFile, minVersion, maxVersion, ciphers }: ListenerTls): TlsContext {
+function contextOf(tls: ListenerTls): TlsContext {
+  const { certFile, keyFile, clientCaFile, minVersion, maxVersion, ciphers } = tls;
   const ca = clientCaFile === undefined ? undefined : readFileSync(clientCaFile, "utf8");
+  // An empty text would select the system's authorities.
+  if (tls.requiresClientCert && ca === "") throw new AgentError(`${clientCaFile} holds no certificate`);
   return {
     cert: readFileSync(certFile, "utf8"),
     key: readFileSync(keyFile, "utf8"),

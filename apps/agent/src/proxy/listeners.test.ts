@@ -118,6 +118,16 @@ describe("a listener", () => {
     ]);
   });
 
+  it("does not take an empty file of client CAs for the system's", async () => {
+    const folder = temporaryDirectory();
+    const validity = { notBeforeMs: 0, notAfterMs: Date.now() + 3_600_000 };
+    const identity = createIdentity({ title: "Agent", hosts: ["127.0.0.1"], validity }, nodeEntropy);
+    for (const [name, pem] of Object.entries({ ...identity, client_ca: "" })) writeFileSync(join(folder, name), pem);
+    const files = ["cert", "key", "client_ca"].map((name) => `tls_${name}_file = "${folder}/${name}"`);
+    const block = tcp(`${files.join()}, tls_require_and_verify_client_cert = true`);
+    await expect(start(block)).rejects.toThrow("client_ca holds no certificate");
+  });
+
   it("takes a renewed certificate at a reload, and keeps the previous one if the new one cannot be used", async () => {
     const folder = temporaryDirectory();
     const block = tcp(`tls_cert_file = "${folder}/cert", tls_key_file = "${folder}/key"`);

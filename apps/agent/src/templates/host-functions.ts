@@ -52,7 +52,7 @@ export const HOST_FUNCTIONS: Functions<Rendering> = {
       if (given === "") throw new FunctionError("the path is empty");
       if (!/^0?[0-7]{1,4}$/.test(permissions)) throw new FunctionError('the mode must be octal, such as "0640"');
       const path = resolve(given);
-      await checkSandbox(path, context);
+      for (const place of [path, dirname(path)]) await checkSandbox(place, context);
       const appends = flags.includes("append");
       const before = appends ? context.files.get(path) : undefined;
       budget.spend(FILE_STEPS, before?.bytes.length);
@@ -86,7 +86,8 @@ export function completeFiles({ files }: Rendering): Promise<RenderedFile[]> {
   return Promise.all(
     Array.from(files.values(), async ({ appends, ...file }) => {
       if (!appends) return file;
-      const present = await readInput(file.path).then(bytesOf, (error: NodeJS.ErrnoException) => {
+      // The new file replaces a link, so a user who has planted one would get a copy of its target.
+      const present = await readInput(file.path, constants.O_NOFOLLOW).then(bytesOf, (error: NodeJS.ErrnoException) => {
         if (error.code === "ENOENT") return Buffer.alloc(0);
         throw error;
       });
@@ -97,8 +98,8 @@ export function completeFiles({ files }: Rendering): Promise<RenderedFile[]> {
 }
 
 /** Reads a regular file. A pipe or a device could block forever or never end. */
-export async function readInput(path: string): Promise<string> {
-  const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
+export async function readInput(path: string, flags = 0): Promise<string> {
+  const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK | flags);
   try {
     const status = await file.stat();
     if (!status.isFile() || status.size > MAX_FILE_BYTES)

@@ -71,6 +71,7 @@ describe("renderTemplate", () => {
     const functionDenylist = ["env", "sprig_*"];
     await expect(render('{{ env "D" }}', { functionDenylist })).rejects.toThrow("env: the function is disabled");
     await expect(render('{{ sprig_env "D" }}', { functionDenylist })).rejects.toThrow("disabled");
+    await expect(render('{{ mustEnv "D" }}', { functionDenylist: ["*Env"] })).rejects.toThrow("disabled");
     expect((await render('{{ envOrDefault "NONE" "a" }}', { functionDenylist })).text).toBe("a");
   });
 
@@ -89,6 +90,12 @@ describe("renderTemplate", () => {
     await expect(render('{{ writeToFile "a" "" "" "rw" "b" }}')).rejects.toThrow("the mode must be octal");
   });
 
+  it("does not copy the target of a link to which writeToFile appends", async () => {
+    writeFileSync(join(folder, "private"), "text");
+    symlinkSync(join(folder, "private"), join(folder, "link"));
+    await expect(render(`{{ writeToFile "${folder}/link" "" "" "0644" "append" "a" }}`)).rejects.toThrow("ELOOP");
+  });
+
   it("keeps file and writeToFile in the sandbox", async () => {
     const sandboxPath = join(folder, "box");
     mkdirSync(sandboxPath);
@@ -102,6 +109,9 @@ describe("renderTemplate", () => {
         await expect(render(`{{ ${action} }}`, { sandboxPath })).rejects.toThrow("outside of sandbox_path");
       }
     }
+    symlinkSync(join(sandboxPath, "..in"), join(folder, "inward"));
+    const replacesLink = `{{ writeToFile "${folder}/inward" "" "" "0600" "a" }}`;
+    await expect(render(replacesLink, { sandboxPath })).rejects.toThrow("outside of sandbox_path");
   });
 
   it("reads only regular files", async () => {

@@ -1,4 +1,5 @@
 /** Compiles and renders one template. */
+import { matchesGlob } from "node:path";
 import {
   bytesOf,
   FunctionError,
@@ -28,10 +29,7 @@ const CONSUL_NAMES =
 /** Parses a template. Throws `TemplateError` for a syntax error or an unknown function. */
 export function compileTemplate(settings: TemplateSettings): AgentTemplate {
   const { source, name, leftDelimiter, rightDelimiter, functionDenylist = [] } = settings;
-  const isDenied = (known: string): boolean =>
-    functionDenylist.some((denied) =>
-      denied.endsWith("*") ? known.startsWith(denied.slice(0, -1)) : known === denied,
-    );
+  const isDenied = (known: string): boolean => functionDenylist.some((denied) => matchesGlob(known, denied));
   const denied = variadic([], "any", () => {
     throw new FunctionError("the function is disabled by function_denylist");
   });

@@ -12,7 +12,7 @@ export interface TemplateSettings {
   readonly errorOnMissingKey?: boolean | undefined;
   /** The folder outside of which `file` and `writeToFile` fail. */
   readonly sandboxPath?: string | undefined;
-  /** The functions that fail when they are called. A name may end in `*`. */
+  /** The functions that fail when they are called. A name may contain `*`. */
   readonly functionDenylist?: readonly string[] | undefined;
 }
 

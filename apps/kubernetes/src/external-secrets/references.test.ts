@@ -31,6 +31,7 @@ describe("a reference", () => {
   it("yields no token of the controller's account, whether stored or new", async () => {
     const refusal = "sends no token of its own account";
     await expect(references.credential({ name: "copied", key: "token" })).rejects.toThrow(refusal);
+    await expect(references.text("Secret", { name: "copied", key: "token" })).rejects.toThrow(refusal);
     await expect(references.accountToken({ name: "controller", namespace: "strongroom" })).rejects.toThrow(refusal);
   });
 

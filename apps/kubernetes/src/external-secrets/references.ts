@@ -22,7 +22,7 @@ export class References {
     this.#namespace = namespace;
   }
 
-  /** Returns the value of one key. Throws `SetupError` if it does not exist. */
+  /** Returns the value of one key. Throws `SetupError` if it does not exist, or is the controller's own. */
   async text(kind: "Secret" | "ConfigMap", { name, namespace, key = "" }: KeyReference): Promise<string> {
     const target = { name, namespace: namespace || this.#namespace };
     const title = `the ${kind} "${name}" in the namespace "${target.namespace}"`;
@@ -31,14 +31,16 @@ export class References {
     if (found.metadata.labels?.[STATE_LABEL] !== undefined) throw new SetupError(`${title} is a controller's state`);
     const value = memberOf(found.data, key);
     if (value === undefined) throw new SetupError(`${title} has no key "${key}"`);
-    return kind === "Secret" ? textOf(Buffer.from(value, "base64")) : value;
+    const text = kind === "Secret" ? textOf(Buffer.from(value, "base64")) : value;
+    await this.#foreign(text.trim());
+    return text;
   }
 
   /** Returns a value of a Secret that will be sent to a server. */
   async credential(reference: KeyReference): Promise<string> {
     const value = (await this.text("Secret", reference)).trim();
     if (value === "") throw new SetupError(`the key "${reference.key}" of the Secret "${reference.name}" is empty`);
-    return this.#foreign(value);
+    return value;
   }
 
   /** Requests a new token of a service account. */

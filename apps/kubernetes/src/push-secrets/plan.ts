@@ -73,7 +73,7 @@ export function placeOf(source: Source, item: PushItem, namespace: string): Plac
   const path = kvPath(source.provider, remoteKey, "data");
   const allowed = (metadata.annotations?.[CONSENT_ANNOTATION] ?? "").split(/[\s,]/).filter((one) => one !== "");
   const admits = (pattern: string): boolean => {
-    const granted = kvPath(source.provider, pattern.replaceAll("{namespace}", namespace), "data");
+    const granted = kvPath(source.provider, pattern, "data").replaceAll("{namespace}", namespace);
     return pattern.endsWith("/") ? path.startsWith(`${granted}/`) : path === granted;
   };
   if (!allowed.some(admits)) {

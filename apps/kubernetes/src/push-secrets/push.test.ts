@@ -48,6 +48,15 @@ describe("a store's consent", () => {
   ])("does not cover %s with %s", (key, paths) => {
     expect(() => placeAt(key, paths)).toThrow(/does not allow a push|must not have the segment/);
   });
+
+  it.each([
+    ["secret", "{namespace}/pushed/"],
+    ["data", "secret/{namespace}/pushed/"],
+  ])("does not take the namespace %s in %s for a part of the mount", (namespace, paths) => {
+    const { source, item } = placeAt("shop/pushed/db", paths);
+    const outside = { ...item, match: { remoteRef: { remoteKey: "pushed/db" } } };
+    expect(() => placeOf(source, outside, namespace)).toThrow("does not allow a push");
+  });
 });
 
 describe("a secret in Strongroom", () => {

@@ -34,6 +34,11 @@ export class RehearsalApi extends KubeApi {
     return (this.#written.has(id) ? this.#written.get(id) : this.#inventory.get(kind, name)) as Item | undefined;
   }
 
+  /** A rehearsal has no account. */
+  override async isOwnToken(): Promise<boolean> {
+    return false;
+  }
+
   /** Throws `NotSeenError` unless the object is found or known to be absent. */
   override async get<Item = KubeObject>(resource: Resource, target: Target): Promise<Item | undefined> {
     const { kind } = resource;

@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseLink } from "../stream/chain.ts";
 import { segmentsOf } from "../stream/names.ts";
-import { auditFilesOf, MAX_LINE_BYTES, parseRecord, refuseCompressed } from "../verify-files.ts";
+import { auditFilesOf, MAX_LINE_BYTES, OTHER_COMPRESSION, parseRecord, refuseCompressed } from "../verify-files.ts";
 
 /** The most used members of a record. docs/formats/audit.md defines all. */
 export interface AuditRecord {
@@ -79,7 +79,7 @@ export async function* readRecords(path: string, options: ReadOptions = {}): Asy
 async function openFiles(path: string, files: Map<bigint, OpenFile>): Promise<readonly bigint[]> {
   const found: { readonly inode: bigint; readonly rank: number }[] = [];
   try {
-    for (const name of auditFilesOf(path)) {
+    for (const name of auditFilesOf(path).filter((file) => file === path || !OTHER_COMPRESSION.test(file))) {
       let status = await stat(name, { bigint: true });
       if (!files.has(status.ino)) {
         refuseCompressed(name);

@@ -215,6 +215,8 @@ export class DeviceConsumer {
   /** False if there was nothing to deliver. */
   async #step(): Promise<boolean> {
     const batch = await this.#reader.next(this.#positions);
+    const failure = this.#parts.device.takeFailure?.();
+    if (failure !== undefined && this.#unsettled.length > 0) throw failure;
     this.#settle();
     if (batch === undefined) {
       this.#round.ended = true;

@@ -93,6 +93,18 @@ describe("a socket device", () => {
     await until(() => !rig.failing());
   });
 
+  it("sends the records again after a reset between two writes", async () => {
+    const one = await receiver(0);
+    const { port } = one.server.address() as AddressInfo;
+    rig.write(20);
+    await rig.devices.configure([config("socket", { address: `127.0.0.1:${port}` })]);
+    await until(() => numbers(one.text).length >= 20);
+    one.text = "";
+    for (const socket of one.sockets) socket.resetAndDestroy();
+    await until(() => numbers(one.text).length >= 20 && !rig.failing());
+    expect(numbers(one.text)).toEqual(upTo(20));
+  });
+
   it("works over a Unix socket", async () => {
     const path = join(rig.directory, "s.sock");
     const one = await receiver(path);

@@ -14,6 +14,7 @@ export class Connection {
   readonly #timeoutMs: number;
   readonly #timers: Timers;
   #socket: Socket | undefined;
+  #failure: Error | undefined;
 
   constructor(target: ConnectionTarget, timeoutMs: number, timers: Timers) {
     this.#target = target;
@@ -33,6 +34,12 @@ export class Connection {
           socket.write(bytes, (error) => (error === undefined || error === null ? resolve() : reject(error)));
         }),
     );
+  }
+
+  takeFailure(): Error | undefined {
+    const failure = this.#failure;
+    this.#failure = undefined;
+    return failure;
   }
 
   drop(): void {
@@ -58,7 +65,10 @@ export class Connection {
     socket.once("end", () => socket.destroy());
     return new Promise((resolve, reject) => {
       socket.once("connect", () => resolve(socket));
-      socket.on("error", reject);
+      socket.on("error", (error) => {
+        this.#failure = error;
+        reject(error);
+      });
       socket.once("close", () => {
         if (this.#socket === socket) this.#socket = undefined;
         reject(new DeviceFailedError("the peer closed the connection"));

@@ -15,6 +15,8 @@ export interface AuditDevice {
    * The caller reuses the bytes once the promise has resolved.
    */
   write(lines: readonly Uint8Array[], signal: AbortSignal): Promise<void>;
+  /** Returns the error that has broken the connection since the last call, also between two writes. */
+  takeFailure?(): Error | undefined;
   /** Uses a new file handle or connection from the next write on. */
   reopen(): void;
   close(): Promise<void>;

@@ -40,6 +40,7 @@ describe("an audit device", () => {
 
   it.each([
     ["nosuch", {}],
+    ["constructor", { uri: "https://log.example/x" }],
     ["file", {}],
     ["file", { file_path: "relative.log" }],
     ["file", { file_path: "/var/log/../../etc/x" }],

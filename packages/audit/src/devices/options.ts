@@ -95,7 +95,7 @@ const HEADER_VALUE = /^[\x20-\x7e\x80-\xff]{0,4096}$/;
 
 /** Parses the options of an audit device. Throws `DeviceOptionError` for an invalid type or option. */
 export function parseDevice(type: string, options: Readonly<Record<string, string>>): ParsedDevice {
-  const own = OWN[type];
+  const own = Object.hasOwn(OWN, type) ? OWN[type] : undefined;
   if (own === undefined) {
     throw new DeviceOptionError(`unknown audit device type ${JSON.stringify(type)}; use file, socket, syslog or http`);
   }

@@ -23,6 +23,7 @@ function streamDevice(connection: Connection): AuditDevice {
     maxLineBytes: Number.POSITIVE_INFINITY,
     settleMs: SETTLE_MS,
     write: (lines, signal) => connection.write(Buffer.concat(lines), signal),
+    takeFailure: () => connection.takeFailure(),
     reopen: () => connection.drop(),
     close: async () => connection.drop(),
   };

@@ -59,6 +59,10 @@ class RemoteSyslog implements AuditDevice {
     );
   }
 
+  takeFailure(): Error | undefined {
+    return this.#connection?.takeFailure();
+  }
+
   reopen(): void {
     this.#connection?.drop();
     this.#datagrams?.drop();

@@ -19,7 +19,6 @@ const CHUNK_BYTES = 256 * 1024;
 const LINE_BYTES_MAX = 16 * 1024 * 1024;
 const LINE_BREAK = 0x0a;
 const GZIP_START = "\u001f\u008b";
-/** Log rotation can compress with these too. Such a file must not be passed over as if it held no records. */
 
 /** `paths` are files, plain or gzipped, and directories of them, in any order. Throws `AuditFileError` and Node's errors. */
 export async function searchFiles(paths: readonly string[], query: SearchQuery): Promise<SearchPage> {

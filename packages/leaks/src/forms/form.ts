@@ -14,6 +14,8 @@ export interface Form {
   readonly keywords: readonly string[];
   /** True if the form needs the surroundings of a match, which a decoded piece lacks. */
   readonly isNeverDecoded?: boolean;
+  /** True if a match may lie kilobytes away from its keyword. */
+  readonly reachesFar?: boolean;
   /** `offsets` are those of the keywords, in ascending order. */
   find(text: string, offsets: readonly number[]): Iterable<Match>;
 }

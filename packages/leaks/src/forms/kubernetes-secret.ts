@@ -16,6 +16,7 @@ const JSON_ENTRY = /"([\w.-]{1,253})": ?"([^"]{8,8192})"/g;
 export const KUBERNETES_SECRET: Form = {
   rule: "kubernetes-secret",
   rank: RANK.container,
+  reachesFar: true,
   keywords: ["kind: Secret", 'kind: "Secret', "kind: 'Secret", 'kind": "Secret', 'kind":"Secret'],
   *find(text, offsets) {
     for (const offset of offsets) {

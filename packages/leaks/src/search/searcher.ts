@@ -49,6 +49,11 @@ export class Searcher {
     return rule === undefined ? hits : [{ rule, offset: 0, value: text.trim() }];
   }
 
+  /** True if a search of a part of these bytes could miss a match, because its keyword is outside of the part. */
+  needsWhole(bytes: Buffer): boolean {
+    return this.#forms.some(({ reachesFar, keywords }) => reachesFar && keywords.some((one) => bytes.includes(one)));
+  }
+
   #find(text: string, depth: number, gunzip: Gunzip): readonly Hit[] {
     const plain = [...this.#byForm(text, depth), ...(this.#values?.find(text) ?? [])];
     if (depth === DEPTH_MAX) return plain.sort(byOffset);

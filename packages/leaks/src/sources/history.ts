@@ -8,7 +8,7 @@ import { openBase64At } from "../text/decoded-views.ts";
 import { ByteReader, type Chunks } from "./byte-reader.ts";
 import { formatOf, HEAD_BYTES, mayBeZip } from "./formats.ts";
 import type { Repository } from "./git.ts";
-import { lineBreaks, type Scan } from "./scan.ts";
+import type { Scan } from "./scan.ts";
 import { addedBy } from "./staged.ts";
 import { isPlainText } from "./survey.ts";
 import { zipEndIn } from "./zip-entries.ts";
@@ -92,9 +92,9 @@ export async function scanHistory(scan: Scan, history: History): Promise<void> {
     const isPlain = formatOf(content.subarray(0, HEAD_BYTES)) === "plain" && !mayBeZip(path) && isPlainText(content);
     if (!isPlain || zipEndIn(content.subarray(-HEAD_BYTES)) !== undefined)
       return scan.findingsIn(place, [content], { largeFile });
-    const [start, end] = isFile && previous?.path === path ? changedRange(previous.content, content) : [0, bytes];
+    const part = isFile && previous?.path === path ? changedRange(previous.content, content) : ([0, bytes] as const);
     previous = { path, content };
-    return scan.findingsInText(place, content.subarray(start, end), () => 1 + lineBreaks(content, 0, start));
+    return scan.findingsInText(place, content, part);
   };
   await repository.objects(
     versions.map(({ object }) => object),

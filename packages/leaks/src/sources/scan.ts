@@ -116,12 +116,14 @@ export class Scan {
   }
 
   /** Works like `findingsIn`, for a part of a plain file that is in memory. */
-  findingsInText(place: Place, bytes: Buffer, firstLine: () => number): readonly Finding[] {
+  findingsInText(place: Place, whole: Buffer, part: readonly [start: number, end: number]): readonly Finding[] {
+    const [start, end] = this.#searcher.needsWhole(whole) ? [0, whole.length] : part;
+    const bytes = whole.subarray(start, end);
     this.scanned.files++;
     this.scanned.bytes += bytes.length;
     const text = bytes.toString("latin1");
     const hits = this.#hitsIn(place, text);
-    return hits.length === 0 ? [] : this.#findingsOf(place, text, hits, firstLine(), new Set());
+    return hits.length === 0 ? [] : this.#findingsOf(place, text, hits, 1 + lineBreaks(whole, 0, start), new Set());
   }
 
   omit(file: string, reason: string, isError: boolean): void {
@@ -359,7 +361,7 @@ async function* counting(chunks: Chunks, count: (bytes: number) => void): AsyncG
 }
 
 /** Counts the line breaks from `start` to `end`. */
-export function lineBreaks(text: string | Buffer, start: number, end: number): number {
+function lineBreaks(text: string | Buffer, start: number, end: number): number {
   const part = typeof text === "string" ? text.slice(start, end) : text.subarray(start, end);
   let count = 0;
   for (let at = part.indexOf("\n"); at >= 0; at = part.indexOf("\n", at + 1)) count++;

@@ -142,6 +142,15 @@ describe("a folder", () => {
 });
 
 describe("-history", () => {
+  it("finds a value that a commit adds far from the kind of its manifest", async () => {
+    const settings = Array.from({ length: 600 }, (_, i) => `  port${i}: 80\n`).join("");
+    const manifest = `apiVersion: v1\nkind: Secret\nstringData:\n${settings}`;
+    commit({ "a.yaml": manifest });
+    const added = commit({ "a.yaml": `${manifest}  mail: vK2-tulip-9xQ\n` });
+    expect((await scan(repository)).places).toEqual(["a.yaml:604"]);
+    expect((await scan("-history", repository)).places).toEqual([`a.yaml:604 ${added}`]);
+  });
+
   it("finds each secret once at its first commit, whatever git's configuration says", async () => {
     const filler = "a line of filler\n".repeat(1000);
     commit({ large: filler + filler });
