@@ -77,6 +77,18 @@ describe.each(ROLES)("on the %s", (role) => {
       expect((await call("web", "secret-id/lookup", byId)).kind).toBe("empty");
     });
 
+    it("destroys a secret ID by the text that logs in, such as a file with a final line break", async () => {
+      await role({});
+      const body = { secret_id: `${(await secretId()).secret_id}\n` };
+      const call = (path: string) => node.call("update", `auth/approle/role/web/${path}`, { body });
+      const logIn = async () => refusal(node, "auth/approle/login", { role_id: await roleId(), ...body });
+      expect(await logIn()).toBe("ok");
+      await call("secret-id/destroy");
+      expect(await logIn()).toBe("invalid_request: invalid role or secret ID");
+      await call("custom-secret-id");
+      expect((await call("secret-id/lookup")).kind).toBe("data");
+    });
+
     it("enforces a role's limits for secret IDs, and the networks of logins", async () => {
       await role({ secret_id_num_uses: 5, secret_id_ttl: "1h", secret_id_bound_cidrs: "127.0.0.0/8" });
       const make = (body: object) => wireCode(node.call("update", "auth/approle/role/web/secret-id", { body }));

@@ -1,4 +1,5 @@
 /** The bridge's decisions about access, between two in-memory clusters. `test/services/transfer/bridge.test.ts` has OpenBao. */
+import { createHmac } from "node:crypto";
 import { authOf, bodyOf, setClusterVersion, wireCode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
@@ -148,11 +149,26 @@ describe("a secret ID", () => {
       accessors.push((await oldId(id))["secret_id_accessor"]);
     await world.ours.write(`${ROLE}/custom-secret-id`, { secret_id: "chosen", num_uses: 1 });
     expect([await world.app("learned"), await world.app("chosen")]).toEqual(["ok", "ok"]);
-    await world.ours.write(`${ROLE}/secret-id/destroy`, { secret_id: "by-value" });
+    await world.ours.write(`${ROLE}/secret-id/destroy`, { secret_id: "by-value\n" });
     for (const index of [0, 2])
       await world.ours.write(`${ROLE}/secret-id-accessor/destroy`, { secret_id_accessor: accessors[index] });
     await world.ours.write("auth/approle/tidy/secret-id");
     for (const id of ["learned", "by-value", "by-accessor", "chosen"]) expect(await world.app(id), id).toBe(UNKNOWN);
+  });
+
+  it("gets no further uses from the old server after a complete move has brought them", async () => {
+    const { ours } = world;
+    await setClusterVersion(ours.node);
+    const nowMs = Math.floor(ours.store.logTimeMs());
+    const accessor = (await oldId("once", { num_uses: 1 }))["secret_id_accessor"];
+    const stored = { accessor, hmac_key: "key", hmac: createHmac("sha256", "key").update("once").digest("hex") };
+    const item = { name: "once", digest: "d", mount: "auth/approle/", role: "app", num_uses: 1, creation_time: nowMs };
+    await ours.write("sys/move", { source: "old-cluster/", addresses: ["http://127.0.0.1:1"] });
+    await ours.write("sys/move/secret-ids", { snapshot_index: 1, items: [{ ...item, ...stored }] });
+    await ours.write("sys/move/proof", { snapshot_time: new Date(nowMs).toISOString() });
+    await ours.write("sys/move/cut-over");
+    expect([await world.app("once"), await world.app("once")]).toEqual(["ok", UNKNOWN]);
+    expect(world.asked).not.toContain("auth/approle/login");
   });
 
   it("keeps its expiry", async () => {

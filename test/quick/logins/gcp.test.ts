@@ -219,6 +219,14 @@ describe("the settings of gcp", () => {
     await expect(write("role/iam", { bound_zones: "a" })).rejects.toThrow("only a role of type gce");
   });
 
+  it("remove a service account in any case, but not the last one, which would admit all", async () => {
+    const { write, read } = await open({ ...GCE, bound_service_accounts: [WEB, "Old@shop.test"] });
+    await write("role/web/service-accounts", { remove: "old@shop.test" });
+    expect.soft(await read("role/web")).toHaveProperty("bound_service_accounts", [WEB]);
+    const all = { remove: [WEB, "Old@shop.test"] };
+    await expect(write("role/web/service-accounts", all)).rejects.toThrow("would admit every service account");
+  });
+
   it("never show the key, take no other kind of file, and send a stored key to no new address", async () => {
     const { write, read } = await open(GCE);
     expect(JSON.stringify(await read("config"))).not.toContain("PRIVATE");

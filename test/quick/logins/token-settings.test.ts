@@ -254,7 +254,7 @@ describe.each(ROLES)("on the %s", (asked) => {
       const body = { role_id: "the/id", secret_id: "chosen" };
       await write(`${ROLE}/custom-secret-id`, { secret_id: body.secret_id });
       const good = () => wireCode(node.call("update", "auth/approle/login", { body, token: null }));
-      for (const identifier of ["the/id", "web"]) {
+      for (const identifier of ["the/id", "Web"]) {
         for (let i = 0; i < 5; i++)
           await write("auth/approle/login", { role_id: "the/id", secret_id: "x" }, { token: null });
         expect(await good()).toBe("permission_denied: permission denied");

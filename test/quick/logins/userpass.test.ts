@@ -77,7 +77,7 @@ describe.each(ROLES)("on the %s", (role) => {
       };
       const [mount] = locked.by_namespace[0]?.mount_accessors ?? [];
       expect(mount?.alias_identifiers).toEqual(["alice"]);
-      await node.call("update", `sys/locked-users/${mount?.mount_accessor}/unlock/alice`);
+      await node.call("update", `sys/locked-users/${mount?.mount_accessor}/unlock/Alice`);
       expect((await login(node, path, { password: "correct horse" })).token).not.toBe("");
     });
 

@@ -116,6 +116,27 @@ it("the catalogue finds the route of each path as the server does", () => {
   }
 });
 
+const REVOKED = { revocation_time: "2020-01-01T00:00:00Z" };
+
+it.each([
+  ["delete", "ssh/config/ca", "delete", "ssh/issuer/next", {}],
+  ["update", "transit/restore/cards", "delete", "transit/keys/cards", { force: true }],
+  ["update", "transit/restore", "delete", "transit/keys/cards", { force: true, name: "other" }],
+  ["update", "pki/certs/import", "update", "pki/revoke", { ...REVOKED, serial_number: "01" }],
+  ["update", "pki/certs/import", "update", "pki/issuer/next/revoke", { ...REVOKED, certificate: "PEM" }],
+] as const)("%s of %s waits at a gate on %s of %s", async (operation, path, capability, gated, body) => {
+  const table = await RouteTable.open(`${path.split("/")[0]}/`);
+  const gate = GATE.replace("identity", `controlled_capabilities = ["${capability}"] identity`);
+  const policy = `path "*" { ${ALL} } path "${gated}" { ${ALL} ${gate} }`;
+  await table.call("update", "sys/policies/acl/requester", { policy });
+  await table.call("update", "sys/auth/walk", { type: "userpass" });
+  await table.call("update", "auth/walk/users/ada", { password: "p", token_policies: "requester" });
+  const login = await table.node.call("update", "auth/walk/login/ada", { token: null, body: { password: "p" } });
+  const result = await table.call(operation, path, body, authOf(login).token);
+  await table.close();
+  expect(result).toHaveProperty("warnings.0", expect.stringMatching(/^This request has not run/));
+});
+
 describe.each(MOUNT_PATHS)("the writes below %s", (mount) => {
   it("change no row if their effect is none, and share a gate with each route that changes the same row", async () => {
     const table = await RouteTable.open(mount);

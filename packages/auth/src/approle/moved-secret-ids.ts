@@ -15,7 +15,7 @@ import {
   type SecretIdRow,
   writeSecretId,
 } from "./secret-id-row.ts";
-import { isSettled } from "./settled-row.ts";
+import { isSettled, settle } from "./settled-row.ts";
 
 type Handle = { readonly role: string; readonly number: string; readonly accessor: string };
 
@@ -63,6 +63,12 @@ export function locateSecretId(
   const row = readSecretId(storage, role, hmac);
   // It was destroyed or used up here before it moved.
   return row === undefined || isSettled(storage, role, hash) ? own : { hash: hmac, row };
+}
+
+/** Deletes a secret ID that is destroyed or used up. The old server still has a moved one, so a bridge must not ask for it. */
+export function endSecretId(storage: LogicalStorage, role: RoleRow, hash: string, row: SecretIdRow): void {
+  deleteSecretId(storage, role, hash, row);
+  if (row.move !== undefined) settle(storage, role, row.accessor, { accessor: row.accessor });
 }
 
 function find(storage: LogicalStorage, handle: CredentialHandle) {

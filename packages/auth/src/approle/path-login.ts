@@ -19,17 +19,10 @@ import {
 import { Networks } from "@strongroom/runtime";
 import { Lockout } from "../common/lockout.ts";
 import { boundCidrs, grantOf } from "../common/token-settings.ts";
-import { locateSecretId } from "./moved-secret-ids.ts";
+import { endSecretId, locateSecretId } from "./moved-secret-ids.ts";
 import { askAboutSecretId, oldSecretId } from "./old-secret-id.ts";
 import { findRole, type RoleRow } from "./role-row.ts";
-import {
-  deleteSecretId,
-  hashSecretId,
-  isExpired,
-  readSecretId,
-  rewriteSecretId,
-  type SecretIdRow,
-} from "./secret-id-row.ts";
+import { hashSecretId, isExpired, readSecretId, rewriteSecretId, type SecretIdRow } from "./secret-id-row.ts";
 import { looksGenerated } from "./uuid.ts";
 
 const INVALID = "invalid role or secret ID";
@@ -111,7 +104,7 @@ function refusal({ storage }: RequestContext, lockout: Lockout | undefined): Log
 /** The last use deletes the secret id. */
 function takeUse({ storage, nowMs }: RequestContext, role: RoleRow, hash: string, secret: SecretIdRow): void {
   if (secret.numUses === 0) return;
-  if (secret.numUses === 1) deleteSecretId(storage, role, hash, secret);
+  if (secret.numUses === 1) endSecretId(storage, role, hash, secret);
   else
     rewriteSecretId(storage, role, hash, { ...secret, numUses: secret.numUses - 1, lastUpdatedMs: Math.floor(nowMs) });
 }

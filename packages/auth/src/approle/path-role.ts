@@ -7,7 +7,7 @@ import {
   refused,
 } from "@strongroom/logical";
 import { IMPORTED_FROM, importedFrom } from "@strongroom/logical/bridge";
-import { toHex } from "@strongroom/runtime";
+import { randomUuid, toHex } from "@strongroom/runtime";
 import { unlock } from "../common/lockout.ts";
 import { DEFAULT_TOKEN_SETTINGS } from "../common/token-settings.ts";
 import {
@@ -21,7 +21,6 @@ import {
   roleName,
 } from "./role-fields.ts";
 import { deleteRole, findRole, ROLES, type RoleRow, writeRole } from "./role-row.ts";
-import { randomUuid } from "./uuid.ts";
 
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:role_name",

@@ -13,22 +13,22 @@ import {
   refused,
 } from "@strongroom/logical";
 import { bridgeTo } from "@strongroom/logical/bridge";
-import { locateSecretId } from "./moved-secret-ids.ts";
+import { endSecretId, locateSecretId } from "./moved-secret-ids.ts";
 import { ROLE_NAME, requireRole, roleName } from "./role-fields.ts";
 import type { RoleRow } from "./role-row.ts";
-import {
-  deleteSecretId,
-  findByAccessor,
-  hashSecretId,
-  isAccessor,
-  isExpired,
-  type SecretIdRow,
-} from "./secret-id-row.ts";
+import { findByAccessor, hashSecretId, isAccessor, isExpired, type SecretIdRow } from "./secret-id-row.ts";
 import { isSettled, settle } from "./settled-row.ts";
 
 const BY_ID = {
   role_name: ROLE_NAME,
-  secret_id: { type: "string", secret: true, size: "medium", description: "The secret ID.", default: "" },
+  secret_id: {
+    type: "string",
+    secret: true,
+    meaning: "trimmed",
+    size: "medium",
+    description: "The secret ID.",
+    default: "",
+  },
 } as const satisfies FieldSchemas;
 
 const BY_ACCESSOR = {
@@ -114,7 +114,7 @@ function endById(context: RequestContext, _request: unknown, fields: Fields<type
   const found = byId(context, name, secretId);
   if (found !== undefined) return end(context, found);
   const role = requireRole(context, name);
-  settle(context.storage, role, hashSecretId(context.storage, role, secretId));
+  settle(context.storage, role, hashSecretId(context.storage, role, secretId.trim()));
   return { kind: "empty" };
 }
 
@@ -130,9 +130,7 @@ function endByAccessor(context: RequestContext, fields: Fields<typeof BY_ACCESSO
 }
 
 function end({ storage, recordEnd }: RequestContext, found: Found): LogicalResponse {
-  deleteSecretId(storage, found.role, found.hash, found.row);
-  // A bridge would learn it again.
-  if (found.row.move !== undefined) settle(storage, found.role, found.row.accessor, { accessor: found.row.accessor });
+  endSecretId(storage, found.role, found.hash, found.row);
   recordEnd?.({ kind: "secret_id", name: found.row.accessor });
   return { kind: "empty" };
 }
@@ -140,7 +138,9 @@ function end({ storage, recordEnd }: RequestContext, found: Found): LogicalRespo
 function byId(context: RequestContext, name: string, secretId: string): Found | undefined {
   if (secretId === "") throw invalid("missing secret_id");
   const role = requireRole(context, name);
-  return live(context, role, locateSecretId(context.storage, role, secretId));
+  const find = (text: string) => live(context, role, locateSecretId(context.storage, role, text));
+  // A login trims the text, but a custom secret ID is stored as it was given.
+  return find(secretId.trim()) ?? find(secretId);
 }
 
 function byAccessor(context: RequestContext, name: string, accessor: string): Found | undefined {

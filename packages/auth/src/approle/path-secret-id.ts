@@ -15,14 +15,14 @@ import {
   refused,
   STORED_JSON_LIMITS,
 } from "@strongroom/logical";
-import { Networks, utf8 } from "@strongroom/runtime";
+import { Networks, randomUuid, utf8 } from "@strongroom/runtime";
 import { networks } from "../common/token-settings.ts";
 import { locateSecretId } from "./moved-secret-ids.ts";
 import { ROLE_NAME, requireRole, roleName } from "./role-fields.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import { listAccessors, type SecretIdRow, writeSecretId } from "./secret-id-row.ts";
 import { settle } from "./settled-row.ts";
-import { looksGenerated, randomUuid } from "./uuid.ts";
+import { looksGenerated } from "./uuid.ts";
 
 const FIELDS = {
   role_name: ROLE_NAME,

@@ -28,7 +28,7 @@ const MIN_REFUSAL_MS = 100;
 export const LOCKOUT_HOOKS: Pick<Backend, "lockedNames" | "unlock"> = {
   lockedNames,
   unlock: (context, name) => {
-    unlock(context.storage, name.toLowerCase());
+    unlock(context.storage, name);
     unlockUnconfirmed(context, name.toLowerCase());
   },
 };

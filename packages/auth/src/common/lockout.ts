@@ -122,7 +122,7 @@ export async function lockedNames(
 }
 
 export function unlock(storage: LogicalStorage, name: string): void {
-  storage.delete(knownPath(name));
+  storage.delete(knownPath(name.toLowerCase()));
 }
 
 export function unlockUnconfirmed(context: RequestContext, name: string): void {

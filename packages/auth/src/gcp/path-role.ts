@@ -128,16 +128,18 @@ export const rolePaths: readonly PathDefinition[] = [
 ];
 
 function pathEdit(segment: string, setting: "bound_labels" | "bound_service_accounts"): PathDefinition {
-  // A label is removed by its key, and a new value replaces the old one.
-  const keyOf = (entry: string): string => (setting === "bound_labels" && labelOf(entry)[0]) || entry;
+  // A label is removed by its key, and a new value replaces the old one. A login ignores the case of an account.
+  const keyOf = (entry: string): string =>
+    setting === "bound_labels" ? labelOf(entry)[0] || entry : entry.toLowerCase();
+  const folding = setting === "bound_service_accounts" && ({ meaning: "lower-case" } as const);
   return definePath({
     pattern: `role/:name/${segment}`,
     effect: { class: "access", partOf: "role/:name" },
     caseless: true,
     fields: {
       ...NAME_FIELD,
-      add: { type: "comma-string-slice", description: `Entries to add to ${setting}.` },
-      remove: { type: "comma-string-slice", description: `Entries to remove from ${setting}.` },
+      add: { type: "comma-string-slice", ...folding, description: `Entries to add to ${setting}.` },
+      remove: { type: "comma-string-slice", ...folding, description: `Entries to remove from ${setting}.` },
     },
     operations: {
       update: {
@@ -148,6 +150,8 @@ function pathEdit(segment: string, setting: "bound_labels" | "bound_service_acco
           const role = ROLES.require(storage, roleName(fields));
           const entries = new Map([...role[setting], ...added].map((entry) => [keyOf(entry), entry]));
           const kept = [...entries].filter(([key]) => !removed.has(key)).map(([, entry]) => entry);
+          if (setting === "bound_service_accounts" && role.type === "gce" && kept.length === 0)
+            throw refusedField("the role would admit every service account: add another one, or delete the role");
           return store(storage, roleName(fields), { ...role, [setting]: kept });
         },
       },

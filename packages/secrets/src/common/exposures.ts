@@ -75,11 +75,11 @@ export function seenSince(writtenMs: number, { timeMs }: PastRead, values: reado
   return writtenMs > timeMs + CLOCK_SKEW_MS ? [] : [{ values, isCertain: writtenMs <= timeMs }];
 }
 
-/** Records that a value was replaced, for a secret whose digests do not show it. */
-export function forgetExposure(storage: LogicalStorage, name: string, digest: string): void {
+/** Gives a known value the digests that stand for it from now on. A value that was replaced has none. */
+export function changeExposure(storage: LogicalStorage, name: string, digest: string, next: readonly string[]): void {
   const row = EXPOSED.read(storage, name);
   if (row?.digests.includes(digest) !== true) return;
-  EXPOSED.write(storage, name, { ...row, digests: row.digests.filter((each) => each !== digest) });
+  EXPOSED.write(storage, name, { ...row, digests: row.digests.flatMap((each) => (each === digest ? next : each)) });
 }
 
 /** Returns the digests of the values that an offboarded client knows, and that the secret no longer has. */

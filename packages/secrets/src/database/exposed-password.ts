@@ -21,7 +21,8 @@ export const EXPOSED_PASSWORD: ExposedKind = {
     // The idle user keeps the password from before the last rotation, and the row does not say since when.
     const idle = values.filter(({ digest }) => digest === userDigest(rotatedUser(role)));
     const seen = versionsOf(role).flatMap((version) => seenSince(version.rotatedMs, read, valuesOf(version)));
-    return [...seen, { values: idle, isCertain: false }];
+    // An imported password is older than `rotatedMs`, which the end of a pause sets too.
+    return [...seen, { values: role.imported ? values : idle, isCertain: false }];
   },
   rotatePath: (_storage, name) => `rotate-role/${name}`,
 };

@@ -2,6 +2,7 @@
 import { definePath, type PathDefinition, refused } from "@strongroom/logical";
 import { PAUSED_TTL_S, pausedError } from "../common/paused-role.ts";
 import { activeUser } from "./alternate-user.ts";
+import { CONNECTIONS, requireAllowed } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { shownSecret } from "./credentials.ts";
 import { nameOf, ROLE_NAME } from "./fields.ts";
@@ -28,6 +29,8 @@ export const pathStaticCreds: PathDefinition = definePath({
         const name = nameOf(fields);
         const role = STATIC_ROLES.read(storage, name);
         if (role === undefined) throw refused(`unknown role: ${name}`);
+        const connection = CONNECTIONS.read(storage, role.connection);
+        if (connection !== undefined) requireAllowed(connection, name);
         const { credential, rotation, alternate } = role;
         const password = servedSecret(role);
         if (password === "") throw refused("the password of the role is not known yet: rotate it with rotate-role");

@@ -25,6 +25,7 @@ import {
   rotationBusyError,
   withWarnings,
 } from "@strongroom/logical";
+import { changeExposure, digestOf } from "../common/exposures.ts";
 import { PAUSED_FIELD, PENDING_PASSWORD_FIELD, requirePausable } from "../common/paused-role.ts";
 import { activeUser, usersOf, withAlternate } from "./alternate-user.ts";
 import { accountOf } from "./connection-account.ts";
@@ -44,7 +45,7 @@ import { warnAboutUsers } from "./login-check.ts";
 import { credentialWarnings, missingCredential } from "./missing-placeholders.ts";
 import { addOwner, checkOwners, removeOwner } from "./password-owners.ts";
 import { ROLES } from "./role-row.ts";
-import { STATIC_ROLES, type StaticRoleRow, staticRow } from "./static-role-row.ts";
+import { STATIC_ROLES, type StaticRoleRow, staticRow, userDigest } from "./static-role-row.ts";
 import { staticPassword } from "./static-rotation.ts";
 
 const FIELDS = {
@@ -208,6 +209,7 @@ function save(context: RequestContext, fields: Given, connections: Connections):
   if (before !== undefined) {
     const changed = withPause(role, fields, context.nowMs);
     STATIC_ROLES.write(storage, name, changed);
+    keepExposure(context, name, { before, after: changed });
     if (changed.password !== before.password) {
       storage.announce?.([{ name, kind: "put", operation: "rotate" }], context.nowMs);
     }
@@ -217,6 +219,13 @@ function save(context: RequestContext, fields: Given, connections: Connections):
     create({ ...context, prepared: prepared?.key }, { name, role, row, fields, connections }),
     warnings,
   );
+}
+
+/** A password that an offboarded client knows stays marked when the role gains or loses its second user. */
+function keepExposure({ storage }: RequestContext, name: string, roles: Record<"before" | "after", StaticRoleRow>) {
+  const { username, password } = roles.before;
+  const digestIn = ({ alternate }: StaticRoleRow): string => (alternate ? userDigest(username) : digestOf(password));
+  changeExposure(storage, name, digestIn(roles.before), [digestIn(roles.after)]);
 }
 
 /** Sets what precedes a rotation: the wait for consumers and the test of the login. Throws `LogicalError`. */

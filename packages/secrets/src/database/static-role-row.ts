@@ -1,6 +1,6 @@
 /** A stored static role: `static-roles/NAME`. It holds the password of an existing user, which the engine rotates. */
 import { NamedRows, nextRotationAfter, type Rotatable, type RotationTimes } from "@strongroom/logical";
-import { forgetExposure } from "../common/exposures.ts";
+import { changeExposure } from "../common/exposures.ts";
 import type { CredentialConfig } from "./role-row.ts";
 
 export interface StaticRoleRow extends RotationTimes {
@@ -96,7 +96,7 @@ export function staticRow(
       const rotatedMs = ended?.servedMs ?? nowMs;
       STATIC_ROLES.write(storage, name, { ...role, ...busy, ...turned, password, rotatedMs, imported: false });
       const { username, alternate } = role;
-      if (alternate) forgetExposure(storage, name, userDigest(alternate.isActive ? username : alternate.username));
+      if (alternate) changeExposure(storage, name, userDigest(alternate.isActive ? username : alternate.username), []);
       if (!ended?.isServed) storage.announce?.([{ name, kind: "put", operation: "rotate" }], nowMs);
     },
   };

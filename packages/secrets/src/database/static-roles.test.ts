@@ -1,12 +1,15 @@
 /** What static roles do without their database. The connection leads to a port of the test that ends each connection. */
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
+import { testContext } from "@strongroom/logical/testing";
 import { present } from "@strongroom/runtime";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { exposureHooks } from "../common/exposures.ts";
 import { EffectMount } from "../testing/effect-mount.ts";
 import { START_MS } from "../testing/test-mount.ts";
 import { databaseFactory } from "./backend.ts";
 import { CONNECTIONS } from "./connection-row.ts";
+import { EXPOSED_PASSWORD } from "./exposed-password.ts";
 import { STATIC_ROLES, type StaticRoleRow, staticRow } from "./static-role-row.ts";
 
 const HOUR_MS = 3_600_000;
@@ -95,6 +98,34 @@ describe("a static role", () => {
     await mount.ask("DELETE static-roles/app");
     await write("static-roles/app2", ROLE);
     expect(await mount.data("LIST static-roles/")).toEqual({ keys: ["app2"] });
+  });
+
+  it("is neither read nor rotated once its connection no longer allows it", async () => {
+    await write("config/main", connection({ allowed_roles: "other" }));
+    expect((await mount.ask("GET static-creds/app")).error).toBe('"app" is not an allowed role');
+    expect(await refusal("rotate-role/app")).toBe('"app" is not an allowed role');
+    change({ rotation: OPEN });
+    expect(await refusal("rotate-role/app")).toContain('database connection "main"');
+    await mount.ask("DELETE config/main");
+    expect(await creds()).toMatchObject({ password: "first" });
+  });
+
+  it.each([
+    [{}, { alternate_username: "b" }],
+    [{ alternate_username: "b" }, { alternate_username: "" }],
+    [{ paused: true }, { paused: false }],
+  ])("has a password that stays known to a leaver when %j becomes %j", async (before, after) => {
+    const { assess, markDue } = exposureHooks(EXPOSED_PASSWORD);
+    const context = { ...testContext(), storage: mount.storage };
+    const reads = [{ timeMs: START_MS, version: 0, isWebhook: false }];
+    await write("static-roles/app", before);
+    await markDue(context, "static-creds/app", reads);
+    mount.nowMs += HOUR_MS / 2;
+    await write("static-roles/app", after);
+    expect(await assess(context, "static-creds/app", reads)).toMatchObject({ isDue: true });
+    for (const password of ["second", "third"])
+      staticRow("app").confirm(mount.storage, row(), { password, busyUntilMs: 0, nowMs: mount.nowMs });
+    expect(await assess(context, "static-creds/app", reads)).toBe(undefined);
   });
 
   it("shows its second user and its checks, and keeps that user while it is handed out", async () => {

@@ -9,7 +9,7 @@ import {
   rotationFreeMs,
 } from "@strongroom/logical";
 import { rotatedUser } from "./alternate-user.ts";
-import { requireConnection } from "./connection-row.ts";
+import { requireAllowed, requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { waitForConsumers } from "./consumer-wait.ts";
 import { credentialFor, newSecretLater } from "./credentials.ts";
@@ -61,6 +61,8 @@ export async function rotateStatic(
   parts: RotationParts,
 ): Promise<void> {
   const row = await context.read((storage) => requireConnection(storage, role.connection));
+  // An open rotation is completed in any case, because the database may have its password.
+  if (role.rotation === undefined) requireAllowed(row, parts.name);
   const password = await newSecretLater(context, row, role.credential);
   const isWanted = (now: StaticRoleRow): boolean =>
     now.paused !== true && now.password === role.password && now.credential.type === role.credential.type;

@@ -15,7 +15,13 @@ const MANAGED_KEY = unsupported("string", "The key is stored inside the barrier,
 
 export const pathConfigCa: PathDefinition = definePath({
   pattern: "config/ca",
-  effect: { class: "key", sameAs: "issuer/:issuer_ref", names: ({ storage }) => issuerNames(storage) },
+  effect: {
+    class: "key",
+    sameAs: "issuer/:issuer_ref",
+    names: ({ storage }) => issuerNames(storage),
+    touches: ({ mount }, _fields, operation) =>
+      operation === "delete" ? [{ operation, path: `${mount.path}issuer/+` }] : [],
+  },
   rewrite: "never",
   emptyIsAbsent: true,
   fields: { ...KEY_FIELDS, managed_key_id: MANAGED_KEY, managed_key_name: MANAGED_KEY },

@@ -27,10 +27,10 @@ export const KEYS: NamedRows<KeyRow> = new NamedRows({ folder: "keys/", noun: "k
 
 export const USED: NamedRows<UsedRow> = new NamedRows({ folder: "used/", noun: "used code", format: 1, cached: true });
 
-/** Stores a key in place of the one with the same name. */
+/** Stores a key in place of the one with the same name. The used codes of an unchanged secret stay used. */
 export function writeKey(storage: LogicalStorage, name: string, key: KeyRow): void {
+  if (KEYS.read(storage, name)?.secret !== key.secret) USED.delete(storage, name);
   KEYS.write(storage, name, key);
-  USED.delete(storage, name);
 }
 
 export function deleteKey(storage: LogicalStorage, name: string): void {

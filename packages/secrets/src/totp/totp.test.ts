@@ -146,6 +146,16 @@ describe("a code", () => {
     expect(await mount.data("POST code/k", { code: await codeAt(mount, -60_000) })).toEqual({ valid: false });
   });
 
+  it("stays used when its key is written again, and does not block another key", async () => {
+    const mount = newMount();
+    const statuses = [];
+    for (const key of [KEY, KEY, "MZXW6YTB"]) {
+      await mount.ask("POST keys/k", { key });
+      statuses.push((await mount.ask("POST code/k", { code: await codeAt(mount, 0) })).status);
+    }
+    expect(statuses).toEqual([200, 400, 200]);
+  });
+
   it("is valid only in its period without a skew", async () => {
     const mount = newMount();
     await mount.ask("POST keys/k", { key: KEY, skew: 0 });

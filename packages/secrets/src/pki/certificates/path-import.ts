@@ -12,7 +12,13 @@ import { readCertificate, storeCertificate } from "./certificate-row.ts";
 
 export const pathImportCertificate: PathDefinition = definePath({
   pattern: "certs/import",
-  effect: "setting",
+  effect: {
+    class: "setting",
+    touches: ({ mount }, fields) =>
+      fields.has("revocation_time")
+        ? ["revoke", "issuer/+/revoke"].map((path) => ({ operation: "update", path: mount.path + path }))
+        : [],
+  },
   sudo: true,
   emptyIsAbsent: true,
   fields: {

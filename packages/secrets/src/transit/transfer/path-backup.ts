@@ -8,6 +8,8 @@ import {
   type PathDefinition,
   type RequestContext,
   refused,
+  type Touch,
+  type TouchContext,
 } from "@strongroom/logical";
 import { withOwnVersions } from "../bridge/fill-in.ts";
 import { checkName, NAME, nameOf } from "../fields.ts";
@@ -86,7 +88,7 @@ export const pathBackup: PathDefinition = definePath({
 
 export const pathRestore: PathDefinition = definePath({
   pattern: "restore",
-  effect: { class: "key", sameAs: "restore/:name", also: "keys/:name" },
+  effect: { class: "key", sameAs: "restore/:name", also: "keys/:name", touches: replacedKey },
   fields: RESTORE_FIELDS,
   operations: {
     update: {
@@ -99,7 +101,7 @@ export const pathRestore: PathDefinition = definePath({
 
 export const pathRestoreAs: PathDefinition = definePath({
   pattern: "restore/:name",
-  effect: { class: "key", also: "keys/:name" },
+  effect: { class: "key", also: "keys/:name", touches: replacedKey },
   fields: { ...RESTORE_FIELDS, name: NAME },
   operations: {
     update: {
@@ -109,6 +111,13 @@ export const pathRestoreAs: PathDefinition = definePath({
   },
   ...RESTORE,
 });
+
+/** A forced restore deletes the key that has the name. Without a name in the path, that may be any. */
+function replacedKey({ mount }: TouchContext, fields: { get(name: string): unknown }): readonly Touch[] {
+  return fields.get("force")
+    ? [{ operation: "delete", path: `${mount.path}keys/${(fields.get("name") as string | undefined) ?? "+"}` }]
+    : [];
+}
 
 /** A backup has no place for versions at the old server, so they count as trimmed in it. */
 function withoutRemoteVersions(settings: KeySettings): KeySettings {
