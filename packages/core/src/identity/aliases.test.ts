@@ -10,6 +10,7 @@ import { SWITCH_KEY } from "../jobs/job-keys.ts";
 
 const { privateKey, publicKey } = generateKeyPairSync("ed25519");
 const KEYS = { jwt_validation_pubkeys: [publicKey.export({ type: "spki", format: "pem" })] };
+const ROLE = { role_type: "jwt", user_claim: "sub", groups_claim: "groups", bound_audiences: "app" };
 
 let world: MemoryCluster;
 let accessor: string;
@@ -56,9 +57,52 @@ beforeEach(async () => {
   world = await identityScene([jwtFactory]);
   await world.write("sys/auth/jwt", { type: "jwt" });
   await world.write("auth/jwt/config", KEYS);
-  const role = { role_type: "jwt", user_claim: "sub", groups_claim: "groups", bound_audiences: "app" };
-  await world.write("auth/jwt/role/r", role);
+  await world.write("auth/jwt/role/r", ROLE);
   accessor = await world.accessor("jwt");
+});
+
+describe("an external group without its alias", () => {
+  it("loses each member at the next login", async () => {
+    const { aliasId } = await create("group", "dev");
+    expect((await logIn("bob", ["dev"])).identityPolicies).toEqual(["group"]);
+    await world.data("delete", `identity/group-alias/id/${aliasId}`);
+    expect((await logIn("bob")).identityPolicies).toEqual([]);
+  });
+
+  it("is named by the write that takes the alias from it", async () => {
+    await world.write(`identity/group/id/${(await create("group", "dev")).id}`, { name: "first" });
+    const body = { name: "dev", mount_accessor: accessor, canonical_id: (await create("group", "ops")).id };
+    expect(await world.call("update", "identity/group-alias", { body })).toMatchObject({
+      warnings: [expect.stringContaining('"first" has lost this alias')],
+    });
+  });
+});
+
+describe("a role of an auth method that has moved", () => {
+  let token: string;
+  beforeEach(async () => {
+    setClusterVersion(10);
+    token = (await logIn("bob")).token;
+    await world.write("sys/remount", { from: "auth/jwt", to: "auth/ci" });
+  });
+
+  it.each(["exists", "is deleted"])("is offboarded with its earlier tokens while it %s", async (state) => {
+    if (state !== "exists") await world.call("delete", "auth/ci/role/r");
+    await world.write("sys/offboard/auth/ci/role/r");
+    expect(await world.code("read", "auth/token/lookup-self", { token })).toContain("permission_denied");
+  });
+
+  it("is not taken for deleted under its former path", async () => {
+    expect(await world.code("update", "sys/offboard/auth/jwt/role/r")).toContain("by its path: auth/ci/role/r");
+  });
+
+  it("leaves a doubt, and the tokens of another method at its former path", async () => {
+    await world.fill({ "sys/auth/jwt": { type: "jwt" }, "auth/jwt/config": KEYS, "auth/jwt/role/r": ROLE });
+    const other = await logIn("ann");
+    const { problems } = await world.write("sys/offboard/auth/ci/role/r");
+    expect(problems).toContainEqual(expect.stringContaining("auth/ci/ has moved"));
+    expect(await world.code("read", "auth/token/lookup-self", { token: other.token })).toBe("ok");
+  });
 });
 
 describe("a JWT login", () => {

@@ -194,7 +194,11 @@ function synced(
   accessor: string,
   reported: ReadonlySet<string>,
 ): readonly string[] {
-  const kept = groupIds.filter((id) => reported.has(id) || groups.get(tx, id)?.alias?.mountAccessor !== accessor);
+  const kept = groupIds.filter((id) => {
+    const group = reported.has(id) ? undefined : groups.get(tx, id);
+    // No auth method reports an external group that has lost its alias.
+    return group?.type !== "external" || (group.alias !== undefined && group.alias.mountAccessor !== accessor);
+  });
   const added = [...reported].filter((id) => !groupIds.includes(id));
   return added.length === 0 && kept.length === groupIds.length ? groupIds : [...kept, ...added];
 }

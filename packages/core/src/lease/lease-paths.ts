@@ -38,9 +38,9 @@ export function prefixesOf(table: MountTable, prefix: string): readonly LeasePre
   const covered = new Map<string, LeasePrefix>();
   for (const { entry, path } of placesOf(table)) {
     const below = path.startsWith(prefix) ? "" : prefix.startsWith(path) ? prefix.slice(path.length) : undefined;
-    const known = covered.get(entry.uuid);
-    if (below === undefined || known?.prefix === "") continue;
-    covered.set(entry.uuid, { mount: entry, prefix: below });
+    if (below === undefined || covered.has(entry.uuid)) continue;
+    // After a move from `db/` to `db/prod/`, a prefix can begin with both paths.
+    covered.set(entry.uuid + below, { mount: entry, prefix: below });
   }
   return [...covered.values()];
 }

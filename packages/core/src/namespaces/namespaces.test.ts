@@ -62,6 +62,16 @@ describe("sys/namespaces", () => {
     );
   });
 
+  it.each([
+    ["update", "sys/leases/revoke-prefix/a/db"],
+    ["update", "sys/leases/revoke-force/a"],
+    ["update", "sys/leases/revoke/a/LEASE"],
+    ["delete", "sys/mounts/a/db"],
+  ] as const)("does not report success for %s %s, which ends nothing", async (operation, path) => {
+    const leaseId = await tenantLease(world, "a/");
+    expect(await world.other.code(operation, path.replace("LEASE", leaseId))).toContain("the namespace a/");
+  });
+
   it("waits until all members know namespaces", async () => {
     world.other.cluster.summary = { ...world.other.cluster.summary, clusterVersion: 5 };
     expect(await world.other.code("update", "sys/namespaces/b")).toMatch(/upgrade all members/);

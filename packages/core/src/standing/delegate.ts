@@ -85,13 +85,16 @@ async function rolesOf(
 ): Promise<Pick<DelegatingLogin, "roles" | "generation">> {
   const login = loginMountOf(parts, tx, token.loginMountUuid);
   const home = enclosingOwner(namespaceOf(tx), token);
-  if (login === undefined || home === undefined || !token.path.startsWith(login.mount.entry.path)) return { roles: [] };
+  if (login === undefined || home === undefined) return { roles: [] };
   const { mount, storage } = login;
+  const paths = [mount.entry.path, ...mount.entry.formerPaths].sort((a, b) => b.length - a.length);
+  const mountPath = paths.find((path) => token.path.startsWith(path));
+  if (mountPath === undefined) return { roles: [] };
   const { leaseHandle, policies } = token;
   const lease =
     leaseHandle === "" ? undefined : inNamespace(tx, home, () => parts.tokens.leases.lookup(tx, leaseHandle));
   const roles = await mount.backend.rolesOfLogin?.(storage, {
-    path: token.path.slice(mount.entry.path.length),
+    path: token.path.slice(mountPath.length),
     role: lease?.loginRole,
     metadata: new Map(Object.entries(token.meta)),
     policies,

@@ -37,7 +37,7 @@ function byParent({ policies }: PolicyWish, parent: TokenEntry, sudo: boolean): 
   return cleanPolicies(asked, held.has(DEFAULT_POLICY));
 }
 
-function restricts(role: TokenRole): boolean {
+export function restricts(role: TokenRole): boolean {
   const lists = [role.allowedPolicies, role.disallowedPolicies, role.allowedPoliciesGlob, role.disallowedPoliciesGlob];
   return lists.some((list) => list.length > 0);
 }

@@ -11,6 +11,8 @@ import {
   wireCode,
 } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it, vi } from "vitest";
+import { childKey } from "./token-keys.ts";
+import { type Commands, TokenRevoker } from "./token-revoker.ts";
 import { TokenStore } from "./token-store.ts";
 
 const DENIED = "permission_denied: permission denied";
@@ -33,6 +35,17 @@ async function interrupted(path: string, token: string): Promise<string> {
   world.store.commit = commit;
   return code;
 }
+
+it("goes on to the grandchildren of more children than a call can take as arguments", async () => {
+  const hash = new Uint8Array(32);
+  const page = Array(256).fill({ key: childKey(hash, hash) });
+  const pages = [...Array(600).fill(page), []];
+  const commands = {
+    rows: async () => pages.shift() ?? Promise.reject(new Error("the next level")),
+    write: async () => page.map(() => hash),
+  } as unknown as Commands;
+  await expect(new TokenRevoker({} as TokenStore).markDescendants(commands, [hash])).rejects.toThrow("the next level");
+});
 
 describe.each(ROLES)("on the %s", (role) => {
   beforeEach(async () => {

@@ -51,10 +51,9 @@ export class TokenRevoker {
   async markDescendants(commands: Commands, hashes: readonly Uint8Array[]): Promise<void> {
     let level = hashes;
     while (level.length > 0) {
-      const next: Uint8Array[] = [];
-      for (const hash of level)
-        next.push(...(await this.#eachChild(commands, hash, (tx, child) => this.#mark(tx, child))));
-      level = next;
+      const next: (readonly Uint8Array[])[] = [];
+      for (const hash of level) next.push(await this.#eachChild(commands, hash, (tx, child) => this.#mark(tx, child)));
+      level = next.flat();
     }
   }
 

@@ -22,8 +22,15 @@ export function authMountsOf(
 }
 
 /** Returns the start of the display names of a mount's logins, without the hyphen after it. */
-export function displayPrefixOf({ entry }: Mount): string {
-  return entry.path.slice("auth/".length, -1).replaceAll("/", "-");
+export function displayPrefixOf({ entry }: Mount, path: string = entry.path): string {
+  return path.slice("auth/".length, -1).replaceAll("/", "-");
+}
+
+/** Returns the former paths of a method that no other one has or had. Tokens and records keep the path of their login. */
+export function ownFormerPaths(mounts: AuthMounts, { entry: { uuid, formerPaths } }: Mount): readonly string[] {
+  const isShared = (path: string): boolean =>
+    [...mounts.values()].some(({ entry }) => entry.uuid !== uuid && [entry.path, ...entry.formerPaths].includes(path));
+  return formerPaths.filter((path) => !isShared(path));
 }
 
 /** A login whose alias is a credential is named by the path of its role. */

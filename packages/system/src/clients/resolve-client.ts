@@ -10,7 +10,7 @@ import { invalid, type LogicalError, type LoginRole } from "@strongroom/logical"
 import type { Review } from "../policies/review.ts";
 import { auditIdOf, type Client } from "./client.ts";
 import { tokensNamed } from "./find-token.ts";
-import { authMountsOf, displayPrefixOf, loginNamesOf } from "./login-names.ts";
+import { authMountsOf, displayPrefixOf, loginNamesOf, ownFormerPaths } from "./login-names.ts";
 
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const TOKEN_ROLES = "auth/token/roles/";
@@ -32,8 +32,7 @@ export async function resolveClient(review: Review, within: Namespace, given: st
   const found = byId.length > 0 || isBehindSeal(namespace) ? byId : await named(review, namespace, name);
   if (found.length > 1) throw ambiguous(review, within, given, found);
   if (found[0] !== undefined) return found[0];
-  if (name.startsWith("auth/"))
-    return { kind: "unknown", name, namespace, names: deletedRole(review, namespace, name) };
+  if (name.startsWith("auth/")) return formerRole(review, namespace, name);
   const literal = literalNames(name, namespace.path);
   const tokens = [...literal.tokens, auditIdOf(review.services, name)];
   const namespaceId = namespace.id === within.id ? undefined : namespace.id;
@@ -49,14 +48,26 @@ export function isEntityId(name: string): boolean {
   return UUID.test(name);
 }
 
+/** Resolves the path of a role that is deleted, or whose auth method has moved. */
+async function formerRole(review: Review, namespace: Namespace, name: string): Promise<Client> {
+  const mounts = authMountsOf(review, namespace);
+  const mount = [...mounts.values()].find(({ entry }) => name.startsWith(entry.path));
+  const client = { kind: "unknown", name, namespace } as const;
+  if (mount) return { ...client, names: namesOfRole(review, namespace, mount, name.slice(mount.entry.path.length)) };
+  for (const moved of mounts.values()) {
+    const former = ownFormerPaths(mounts, moved).find((path) => name.startsWith(path));
+    if (former) return await resolveClient(review, namespace, moved.entry.path + name.slice(former.length));
+  }
+  return { ...client, names: { ...NO_NAMES, roles: [namespace.path + name], namespaceId: namespace.id } };
+}
+
 /** Records from before cluster version 9 have only the name of a role, or the display name of a user. */
-function deletedRole(review: Review, home: Namespace, path: string): ClientNames {
-  const role = { ...NO_NAMES, roles: [home.path + path], namespaceId: home.id };
-  const mount = [...authMountsOf(review, home).values()].find(({ entry }) => path.startsWith(entry.path));
-  if (mount === undefined) return role;
-  const [prefix, name] = [displayPrefixOf(mount), path.slice(path.lastIndexOf("/") + 1)];
-  if (path.startsWith(mount.entry.path + USERS)) return { ...role, displayNames: [`${prefix}-${name}`] };
-  return mount.backend.users ? role : { ...role, roleNames: [{ name, mount: prefix }] };
+function namesOfRole(review: Review, home: Namespace, mount: Mount, below: string): ClientNames {
+  const paths = [mount.entry.path, ...ownFormerPaths(authMountsOf(review, home), mount)];
+  const role = { ...NO_NAMES, roles: paths.map((path) => home.path + path + below), namespaceId: home.id };
+  const [prefixes, name] = [paths.map((path) => displayPrefixOf(mount, path)), below.slice(below.lastIndexOf("/") + 1)];
+  if (below.startsWith(USERS)) return { ...role, displayNames: prefixes.map((prefix) => `${prefix}-${name}`) };
+  return mount.backend.users ? role : { ...role, roleNames: prefixes.map((prefix) => ({ name, mount: prefix })) };
 }
 
 async function entityWithId(review: Review, within: Namespace, id: string): Promise<Client[]> {
@@ -128,13 +139,12 @@ function roleClient(review: Review, namespace: Namespace, mount: Mount, role: Lo
   const path = mount.entry.path + role.path;
   const entity = role.alias && ownerOfAlias(review, namespace, mount, role.alias.name);
   const client = { kind: "role", name: path, path, namespace, entity } as const;
-  const [prefix, name] = [displayPrefixOf(mount), role.path.slice(role.path.lastIndexOf("/") + 1)];
-  const own = { ...NO_NAMES, roles: [namespace.path + path], namespaceId: namespace.id };
-  if (role.path.startsWith(USERS)) return { ...client, names: { ...own, displayNames: [`${prefix}-${name}`] } };
+  const names = namesOfRole(review, namespace, mount, role.path);
+  if (role.path.startsWith(USERS)) return { ...client, names };
   // A token does not record which groups of a directory gave it its policies.
   if (mount.backend.users) return { ...client, names: NO_NAMES };
   const entityIds = entity?.aliases.length === 1 ? [entity.id] : [];
-  return { ...client, names: { ...own, entityIds, roleNames: [{ name, mount: prefix }] } };
+  return { ...client, names: { ...names, entityIds } };
 }
 
 function tokenRole({ services, tx }: Review, namespace: Namespace, given: string): Client[] {

@@ -130,7 +130,7 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
         },
       },
       synopsis: "Read, change and delete the alias of a group by its id.",
-      description: "The members of a group without an alias stay until an operator deletes the group.",
+      description: "A group without an alias loses each member at their next login that reports groups.",
     }),
   ];
 }
@@ -193,10 +193,12 @@ async function write(
     creationTimeMs: old?.creationTimeMs ?? time,
     lastUpdateTimeMs: time,
   };
-  if (known !== undefined && known.id !== before.id) groups.save(transaction, known, withoutAlias(known));
+  const moves = known !== undefined && known.id !== before.id;
+  if (moves) groups.save(transaction, known, withoutAlias(known));
   const after: Group = { ...before, alias, modifyIndex: before.modifyIndex + 1, lastUpdateTimeMs: time };
   groups.save(transaction, target, after, bindingCheck(services, context, "group"));
-  return { kind: "data", data: { canonical_id: after.id, id: alias.id } };
+  const warnings = moves && id === "" ? [`The group ${JSON.stringify(known.name)} has lost this alias.`] : undefined;
+  return { kind: "data", data: { canonical_id: after.id, id: alias.id }, ...(warnings && { warnings }) };
 }
 
 function withoutAlias({ alias: _alias, ...group }: Group): Group {

@@ -114,7 +114,7 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
             };
             const { methodIds, mountAccessors, mountTypes, groupIds, entityIds } = enforcement;
             if (methodIds.length === 0) throw refused("missing method ids");
-            if (methodIds.some((id) => settings.methods[id] === undefined)) {
+            if (methodIds.some((id) => !Object.hasOwn(settings.methods, id))) {
               throw refused("one of the provided method ids doesn't exist");
             }
             if (mountAccessors.length + mountTypes.length + groupIds.length + entityIds.length === 0) {

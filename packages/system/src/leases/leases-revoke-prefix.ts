@@ -11,13 +11,14 @@ import { isAuthMount } from "@strongroom/core/mounts";
 import { hasCutoffs, pathSubject } from "@strongroom/core/token";
 import { type FieldSchemas, invalid, type Touch } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
+import { checkOutsideChildren, SEND_THERE } from "../mounts/mount-change.ts";
 import { awaitRevocation } from "./await-revocation.ts";
 import { revocationOf } from "./lease-body.ts";
 import { type Spellings, spellingsOf } from "./lease-spellings.ts";
 import { QUEUED, tokensUnder } from "./leases-revoke.ts";
 import { type RevocationProgress, revokePrefixes } from "./prefix-revocation.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "tokens">;
+type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "namespaces" | "tokens">;
 
 const FIELDS = {
   prefix: { type: "string", description: "The beginning of the lease IDs, up to a slash; or one complete ID." },
@@ -144,6 +145,7 @@ function order(
     covered.push(...prefixes.slice(0, MAX_MOUNTS));
     if (!isComplete || prefixes.length > MAX_MOUNTS) warnings.push(OTHER_SPELLINGS);
   }
+  if (covered.length === 0) checkOutsideChildren(services.namespaces, transaction, directoryOf(prefix), SEND_THERE);
   if (covered.length > MAX_MOUNTS) throw invalid(`the prefix covers more than ${MAX_MOUNTS} mounts; give a longer one`);
   const logins = covered.filter(({ mount }) => isAuthMount(mount)).map(pathSubject);
   if (logins.length > 0) {

@@ -5,7 +5,7 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { AUTH_PREFIX } from "@strongroom/core/mounts";
-import type { FieldSchemas, Touch } from "@strongroom/logical";
+import { type FieldSchemas, refused, type Touch } from "@strongroom/logical";
 import { commonPath, parsePattern } from "@strongroom/policy";
 import { awaitRevocation } from "./await-revocation.ts";
 import { LEASE_ID_IN_PATH, leaseIdOf, revocationOf } from "./lease-body.ts";
@@ -47,7 +47,12 @@ function pathOf({ leases, dependencies }: Services, pattern: string): SystemPath
         handler: (context, fields) => {
           const leaseId = leaseIdOf(fields.get("url_lease_id"), fields.get("lease_id"));
           const found = leases.manager.find(context.transaction, leaseId, "write");
-          if (found === undefined) return { kind: "empty" };
+          if (found === undefined) {
+            // Reports put the namespace before an id. Policies have not seen the id without it.
+            const { transaction, followedPrefix: prefix } = context;
+            if (!leases.manager.find(transaction, leaseId.slice(prefix.length), "write")) return { kind: "empty" };
+            throw refused(`give the lease's ID without the namespace ${prefix} at its start`);
+          }
           leases.manager.queue(context.transaction, found, { force: false });
           context.recordEnd?.({ kind: "lease", name: leaseId });
           if (!fields.get("sync")) return { kind: "empty", status: 202, warnings: [QUEUED] };

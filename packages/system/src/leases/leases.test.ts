@@ -46,6 +46,14 @@ const lookup = async (id: string): Promise<Record<string, unknown> | undefined> 
 const failure = (path: string, body: unknown = {}, at = follower): Promise<string> =>
   wireCode(at.call("update", path, { body }));
 
+it.each(["db/prod/creds", "db/creds"])("revokes %s of a mount that has moved below its former path", async (prefix) => {
+  await grant();
+  await leader.call("update", "sys/remount", { body: { from: "db", to: "db/prod" } });
+  await leader.call("update", `sys/leases/revoke-prefix/${prefix}`, { body: { sync: false } });
+  for (const task of ["lease-tasks", "lease-expiry"]) await leader.core.background.run(task);
+  expect(outside.live.size).toBe(0);
+});
+
 describe.each(["leader", "follower"] as const)("on the %s", (which) => {
   const node = (): TestNode => (which === "leader" ? leader : follower);
 

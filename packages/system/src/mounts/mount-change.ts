@@ -8,6 +8,7 @@ import type { Transaction } from "@strongroom/storage";
 
 export type MountCategory = "secret" | "auth";
 
+export const SEND_THERE = ": send the request to that namespace, without its name in this path";
 const RESERVED = ["sys/", "audit/", "cubbyhole/", "identity/"];
 /** Lease ids with an older path than these can no longer be resolved. */
 const FORMER_PATHS = 16;

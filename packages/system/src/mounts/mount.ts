@@ -33,6 +33,7 @@ import {
   type MountCategory,
   mountPathOf,
   otherSpelling,
+  SEND_THERE,
   withMount,
 } from "./mount-change.ts";
 import { CONFIG_FIELDS, configOf, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
@@ -162,6 +163,7 @@ export function mountPath(services: Services, category: MountCategory): SystemPa
         handler: async (context, fields) => {
           const at = mountPathOf(category, fields.get("path"));
           checkReserved(category, at, "unmount");
+          checkOutsideChildren(namespaces, context.transaction, at, SEND_THERE);
           const warnings = await leftBehindWarnings(services, context, context.namespace, at);
           await disableMount(services, context, at);
           return { kind: "empty", ...(warnings.length > 0 && { warnings }) };

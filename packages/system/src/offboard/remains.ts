@@ -94,10 +94,7 @@ export async function reportLimits(run: Offboarding, { target, history }: Case, 
   await reportFolders(run, target);
   if (holdings.isAbove) report.problems.add("the client belongs to a namespace above this one");
   for (const text of [...holdings.unseen, ...(history?.gaps ?? [])]) report.doubts.add(text);
-  if (target.openAt !== undefined) {
-    const mount = report.pathOf(target.client.namespace, target.openAt);
-    report.doubts.add(`${mount} may still accept the client, which has no entity: give it one, and offboard that`);
-  }
+  if (target.doubt !== undefined) report.doubts.add(target.doubt);
   if (target.client.kind === "unknown" && isEntityId(target.client.name)) {
     report.doubts.add("the entity is deleted, so a login would create a new one: offboard each login by its name");
   }

@@ -93,7 +93,7 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   await markDue(run, await secretsOf(run, history, holdings));
   const hasNoLogin = await reportSetUp(run, history, wish.setUp);
   const isShutOut = hasNoLogin && !(await mayLogIn(run, target)) && !holdings.tokens.some(({ isLive }) => isLive);
-  const rotates = wish.rotates && isShutOut && settled.isShutOut && target.openAt === undefined;
+  const rotates = wish.rotates && isShutOut && settled.isShutOut && target.doubt === undefined;
   if (wish.rotates && !rotates)
     report.problems.add("nothing was rotated, because the client could read the new values");
   const rotated = rotates ? await rotate(run, () => secretsOf(run, history, holdings)) : undefined;

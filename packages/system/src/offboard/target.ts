@@ -6,7 +6,7 @@ import type { Mount } from "@strongroom/core/mounts";
 import { clientSubjects, entitySubjects, pathSubject, roleSubject } from "@strongroom/core/token";
 import { invalid } from "@strongroom/logical";
 import type { Client } from "../clients/client.ts";
-import { authMountsOf, displayPrefixOf, personOf } from "../clients/login-names.ts";
+import { authMountsOf, displayPrefixOf, ownFormerPaths, personOf } from "../clients/login-names.ts";
 import { resolveClient } from "../clients/resolve-client.ts";
 import type { Review } from "../policies/review.ts";
 
@@ -20,8 +20,8 @@ export interface Target {
   readonly entity?: Entity;
   /** The path of the role to delete, within the client's namespace. */
   readonly role?: string;
-  /** The auth method that still accepts the client, because it has no entity. */
-  readonly openAt?: string;
+  /** Says how the client may still get in afterwards. */
+  readonly doubt?: string;
   /** The subjects of the cutoff that ends its batch tokens and delegations. */
   readonly subjects: readonly string[];
 }
@@ -51,10 +51,16 @@ export async function targetOf(review: Review, within: Namespace, name: string):
     );
   }
   const subjects = [...base.subjects, ...roleSubjects(review, client, mount)];
-  if (login !== undefined && mount !== undefined && mount.backend.users !== "stored") {
-    return { ...base, subjects, openAt: mount.entry.path };
+  const target = { ...base, subjects, ...(client.kind === "role" && { role: client.path }) };
+  if (mount === undefined) return target;
+  const at = namespace.path.slice(within.path.length) + mount.entry.path;
+  if (login !== undefined && mount.backend.users !== "stored") {
+    const doubt = `${at} may still accept the client, which has no entity: give it one, and offboard that`;
+    return { ...base, subjects, doubt };
   }
-  return { ...base, subjects, ...(client.kind === "role" && { role: client.path }) };
+  if (ownFormerPaths(mounts, mount).length === mount.entry.formerPaths.length) return target;
+  const doubt = `${at} has moved from a path that another auth method has used too, so earlier logins were not examined: offboard their entities or tokens`;
+  return { ...target, doubt };
 }
 
 /**

@@ -16,6 +16,7 @@ import {
   DEFAULT_POLICY,
   liveTokens,
   matcher,
+  restricts,
   type TokenEntry,
   WRAPPING_POLICY,
 } from "@strongroom/core/token";
@@ -210,15 +211,16 @@ async function* tokenRoles({ services, tx, pacer }: Review, home: Namespace): As
   const existing = await inNamespace(tx, home, () => services.policies.list(tx));
   for (const name of await inNamespace(tx, home, () => store.list(tx))) {
     const role = inNamespace(tx, home, () => store.get(tx, name));
-    if (role === undefined) continue;
-    const isAllowed = matcher(role.allowedPolicies, role.allowedPoliciesGlob);
+    // Without a list of its own, a role passes on only what the creator has. One that only forbids gives all others.
+    if (role === undefined || !restricts(role)) continue;
+    const isBounded = role.allowedPolicies.length + role.allowedPoliciesGlob.length > 0;
+    const isAllowed = matcher(role.allowedPolicies, isBounded ? role.allowedPoliciesGlob : ["*"]);
     const isForbidden = matcher([...role.disallowedPolicies, ROOT_POLICY], role.disallowedPoliciesGlob);
     const allowed: string[] = [];
     for (const each of new Set([...role.allowedPolicies, ...existing])) {
       await pacer.step(role.allowedPoliciesGlob.length + role.disallowedPoliciesGlob.length);
       if (isAllowed(each) && !isForbidden(each)) allowed.push(each);
     }
-    // Without a list of its own, a role passes on only what the creator has.
     if (allowed.length === 0) continue;
     const addDefault = !role.noDefaultPolicy && !isForbidden(DEFAULT_POLICY);
     const path = `auth/token/roles/${name}`;

@@ -219,6 +219,15 @@ describe("sys/policies/who-can", () => {
     await node.call("delete", "auth/jwt/role/ci");
   });
 
+  it("lists a token role that only forbids policies, since it gives all others", async () => {
+    await write("sys/policies/acl/safe", { policy: rule("safe/*", ["read"]) });
+    const roles = { open: { disallowed_policies: "other" }, shut: { disallowed_policies_glob: "sa*" }, plain: {} };
+    for (const [name, role] of Object.entries(roles)) await write(`auth/token/roles/${name}`, role);
+    const found = await summary("safe/key");
+    for (const name of Object.keys(roles)) await node.call("delete", `auth/token/roles/${name}`);
+    expect(found).toEqual(["role | auth/token/roles/open | safe"]);
+  });
+
   it("follows a path into a namespace, and shows a tenant only its own holders", async () => {
     await write("sys/namespaces/tenant", {});
     await write("sys/policies/acl/above", { policy: rule("tenant/app/*", ["read"]) });

@@ -104,6 +104,15 @@ describe("a link and a webhook", () => {
     expect(await expiring()).toEqual([]);
   });
 
+  it("stop with a user whose auth method has moved since the login", async () => {
+    const eve = await loginAsEve();
+    await world.write("sys/remount", { from: "auth/userpass", to: "auth/people" });
+    await setUp(eve);
+    expect(await states()).toEqual(["running", "running"]);
+    await world.call("delete", "auth/people/users/eve");
+    expect(await states()).toEqual(["stopped", "stopped"]);
+  });
+
   it("are listed by who-can and diff with their owner and destination, until they stop", async () => {
     const eve = await loginAsEve();
     await setUp(eve);

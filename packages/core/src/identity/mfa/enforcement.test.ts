@@ -35,6 +35,11 @@ beforeEach(async () => {
   methodId = String((await world.write("identity/mfa/method/totp", { issuer: "Test" }))["method_id"]);
 });
 
+it("takes no member of every object for a method", async () => {
+  const body = { mfa_method_ids: "constructor", auth_method_types: "userpass" };
+  expect(await world.code("update", RULE, { body })).toContain("doesn't exist");
+});
+
 describe("a merge", () => {
   let from: string;
   let to: string;

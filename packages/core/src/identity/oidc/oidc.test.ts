@@ -80,7 +80,18 @@ describe("identity tokens", () => {
     const before = await publishedAfter(0);
     await world.write("identity/oidc/key/k", { rotation_period: 600, verification_ttl: 600 });
     expect(await publishedAfter(590)).toEqual(before);
+    // A tool that applies the settings regularly must not put the rotation off.
+    await world.write("identity/oidc/key/k", { rotation_period: 600 });
     expect(await publishedAfter(20)).not.toEqual(before);
+  });
+
+  it.each(["role", "client"])("of a %s get a warning if they would outlast their changed key", async (kind) => {
+    const world = await identityScene();
+    await world.fill({ "identity/oidc/key/k": { algorithm: "ES256" }, [`identity/oidc/${kind}/r`]: { key: "k" } });
+    const write = (verification_ttl: string) =>
+      world.call("update", "identity/oidc/key/k", { body: { verification_ttl } });
+    expect(await write("24h")).toEqual({ kind: "empty" });
+    expect(await write("1h")).toMatchObject({ warnings: [expect.stringContaining(`${kind} r`)] });
   });
 
   it("cannot have claims that only the server sets", async () => {

@@ -1,7 +1,7 @@
 /** `identity/oidc/config`, `key` and `role`: the settings of signed identity tokens. */
 
 import { randomUuid } from "@strongroom/core/common";
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import {
   ALGORITHMS,
   type Algorithm,
@@ -11,7 +11,7 @@ import {
   rotated,
   type SigningKey,
 } from "@strongroom/core/identity";
-import { type LogicalResponse, listResponse, refused } from "@strongroom/logical";
+import { type LogicalResponse, listResponse, refused, withWarnings } from "@strongroom/logical";
 import { requireIdentityVersion } from "../identity-fields.ts";
 import {
   DAY_SECONDS,
@@ -143,15 +143,17 @@ function keyPaths(services: Services): readonly SystemPath[] {
             if (settings.verificationTtlSeconds > 10 * settings.rotationSeconds) {
               throw refused("verification_ttl cannot be longer than 10x rotation_period");
             }
+            const warnings = await outlastingWarnings(services, context, name, settings.verificationTtlSeconds);
+            const dueMs = Math.floor(nowMs) + settings.rotationSeconds * 1000;
             const key: SigningKey =
               known !== undefined && known.algorithm === settings.algorithm
-                ? { ...known, ...settings, nextRotationMs: Math.floor(nowMs) + settings.rotationSeconds * 1000 }
+                ? { ...known, ...settings, nextRotationMs: Math.min(known.nextRotationMs, dueMs) }
                 : {
                     ...(await newKey(context, settings)),
                     retired: known === undefined ? [] : rotated(known, { ...known, ...settings, nowMs }).retired,
                   };
             oidc.keys.put(transaction, name, key);
-            return { kind: "empty" };
+            return withWarnings({ kind: "empty" }, warnings);
           },
         },
         delete: {
@@ -202,6 +204,21 @@ function keyPaths(services: Services): readonly SystemPath[] {
       description: "Tokens that the old key has signed are valid until its verification_ttl is over.",
     }),
   ];
+}
+
+/** Names the roles and clients whose tokens could not be verified for their whole lifetime. */
+async function outlastingWarnings(
+  { identities: { oidc } }: Services,
+  { transaction }: SystemContext,
+  key: string,
+  seconds: number,
+): Promise<readonly string[]> {
+  const users = [...(await oidc.roles.all(transaction)), ...(await oidc.clients.all(transaction))];
+  return users.flatMap(([name, user]) => {
+    const [kind, ttl] =
+      "ttlSeconds" in user ? (["role", user.ttlSeconds] as const) : (["client", user.idTokenTtlSeconds] as const);
+    return user.key === key && ttl > seconds ? `The tokens of the ${kind} ${name} outlast this verification_ttl.` : [];
+  });
 }
 
 function rolePaths(services: Services): readonly SystemPath[] {
