@@ -1,9 +1,12 @@
 /** The contract of a command: its definition and its input. */
 import type { Context } from "./input/context.ts";
 import type { FlagDeclarations, FlagValues } from "./input/flags.ts";
+import type { Format } from "./output/format.ts";
 
 interface Invocation<Flags extends FlagDeclarations> {
   readonly flags: FlagValues<Flags>;
+  /** The choice of `FORMAT_FLAG`, or `table` for a command without it. */
+  readonly format: Format;
   readonly positional: readonly string[];
   /** The positional arguments after `--`; undefined without one. */
   readonly afterDashes: readonly string[] | undefined;
@@ -21,6 +24,8 @@ export interface Command<Flags extends FlagDeclarations = FlagDeclarations> {
   readonly firstEndsOptions?: true;
   /** The exit code for every error, including one in the flags, if the usual ones mean something else. */
   readonly errorExit?: number;
+  /** The output may have a secret that the server sends only once, so it is saved if it cannot be delivered. */
+  readonly printsOnce?: true;
   /** Returns the exit code. */
   run(context: Context, invocation: Invocation<Flags>): Promise<number>;
 }

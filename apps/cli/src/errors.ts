@@ -1,10 +1,21 @@
 /** Errors of commands, with the exit codes of Vault's tool. */
-import { RemoteError } from "@strongroom/client/commands";
+import { LocalError, RemoteError } from "@strongroom/client/commands";
 
 export { LocalError, RemoteError } from "@strongroom/client/commands";
 
 /** 0: success; 1: a mistake in the command or on this machine; 2: the server refused, failed or is sealed. */
 export const EXIT = { ok: 0, local: 1, remote: 2 } as const;
+
+/** A response has arrived, but cannot be printed as requested. */
+export class UndeliveredError extends LocalError {
+  /** A function, so that a dump of the error shows no secret. */
+  readonly response: () => string;
+
+  constructor(message: string, body: object) {
+    super(message);
+    this.response = () => `${JSON.stringify(body, undefined, 2)}\n`;
+  }
+}
 
 /** True if the same request may succeed later. */
 export function isTemporary(error: unknown): error is RemoteError {

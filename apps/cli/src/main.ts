@@ -9,6 +9,7 @@ import { RequestPreview } from "./http/request-preview.ts";
 import type { Context } from "./input/context.ts";
 import { parseFlags } from "./input/flags.ts";
 import { processTerminal, withoutPrompts } from "./input/terminal.ts";
+import { FORMAT_FLAG, formatFrom } from "./output/format.ts";
 
 /** Number of words in the longest command name. */
 const LONGEST_NAME: number = Math.max(...Object.keys(COMMANDS).map((name) => name.split(" ").length));
@@ -81,7 +82,10 @@ async function runCommand(
   }
   const asked =
     flags["non-interactive"] === true ? { ...context, terminal: withoutPrompts(context.terminal) } : context;
-  return command.run(asked, { flags, positional, afterDashes });
+  const hasFormat = command.flags["format"] === FORMAT_FLAG.format;
+  const format = hasFormat ? formatFrom(context, flags["format"]?.toString()) : "table";
+  const run = (given: Context) => command.run(given, { flags, format, positional, afterDashes });
+  return command.printsOnce ? (await import("./output/undelivered.ts")).savingUndelivered(asked, run) : run(asked);
 }
 
 /** Finds the longest command name at the start of the arguments. */

@@ -7,6 +7,8 @@ export interface Move {
   /** A folder, or one secret if its path does not end with a slash. */
   readonly from: Folder;
   readonly to: Folder;
+  /** Some secrets have stayed at `from`, so its approvers stay too. */
+  readonly isPartial?: boolean;
 }
 
 export interface MovePlan {
@@ -59,7 +61,7 @@ export async function planMove(api: Api, move: Move): Promise<MovePlan> {
 }
 
 /** Moves the shares that are still at the old path, and returns the server's warnings. No editor is ever without its gate. */
-export async function moveShares(api: Api, { from, to }: Move): Promise<readonly string[]> {
+export async function moveShares(api: Api, { from, to, isPartial }: Move): Promise<readonly string[]> {
   const within = sharesWithin((await listShares(api, from.path)).shares, from);
   const moving = within.toSorted((a, b) => Number(givesAccess(a)) - Number(givesAccess(b)));
   const there = moving.length === 0 ? [] : (await listShares(api, to.path)).shares;
@@ -81,7 +83,7 @@ export async function moveShares(api: Api, { from, to }: Move): Promise<readonly
     throw new SharingError(
       `${notes.join(" ")} The shares also stay at ${from.path}, until someone with lasting access moves them.`,
     );
-  await run(leaving.map((each) => removal(api, each)));
+  await run(leaving.filter((each) => givesAccess(each) || !isPartial).map((each) => removal(api, each)));
   return notes;
 }
 

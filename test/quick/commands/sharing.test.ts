@@ -292,6 +292,15 @@ describe("the shares of a folder", () => {
     expect(await may(ann.token, "secret/data/store/db")).toBe("read");
   });
 
+  it("keep the gate of the secrets that a move has skipped", async () => {
+    const { site } = await open();
+    await site.run("kv protect secret/shop bob");
+    await site.run("kv put secret/store/db password=other");
+    await site.run("kv move -skip-existing -shares=take secret/shop/ secret/store/");
+    for (const folder of ["shop", "store"])
+      expect(await site.session(`kv move secret/${folder}/db secret/free`)).toContain("need approval");
+  });
+
   it("do not shed a gate or a deny by a move", async () => {
     const { site, ann } = await open();
     await site.run("kv share secret/shop ann editor");

@@ -458,3 +458,19 @@ describe("kv without versions", () => {
     }
   });
 });
+
+describe("operator seal -cluster", () => {
+  it("fails for a member without an address, and seals the others", async () => {
+    const servers = [
+      { node_id: "a", api_address: harness.address },
+      { node_id: "b", api_address: "" },
+    ];
+    harness.routes = {
+      "GET /v1/sys/storage/raft/configuration": [200, { data: { config: { servers } } }],
+      "PUT /v1/sys/seal": [204],
+    };
+    const { code, out, err } = await harness.run(["operator", "seal", "-cluster"]);
+    expect([code, out]).toEqual([2, `Sealed: this node (${harness.address})\n`]);
+    expect(err).toContain("Not sealed: b");
+  });
+});

@@ -6,7 +6,7 @@ import { Failures, inventoryOf, listed, type PacedApi, put, reasonLines, Selecti
 import { type Command, defineCommand } from "../command.ts";
 import { EXIT, LocalError, RemoteError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
-import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { FORMAT_FLAG } from "../output/format.ts";
 import { print } from "../output/output.ts";
 import { EXIT_INCOMPLETE } from "../output/verdict.ts";
 import { checkOrder, type MoveStatus } from "./bridge/move-order.ts";
@@ -41,8 +41,7 @@ Exit codes, also of -plan: 0 if nothing stands in the way, 3 if something does o
     },
     "accept-old-snapshot": { kind: "switch", help: "Cut over although the snapshot is more than an hour old." },
   },
-  async run(context, { flags }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format }) {
     const api = transferApi(connectionFrom(context, flags), 0);
     const selection = new Selection(flags.only);
     const { items, unread } = await inventoryOf(api, selection, isPausable);

@@ -3,7 +3,7 @@ import { type Command, defineCommand } from "../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { SecretNames } from "../http/secret-names.ts";
 import { ServerApi } from "../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { FORMAT_FLAG } from "../output/format.ts";
 import { display, print, table } from "../output/output.ts";
 
 export const expiring: Command = defineCommand({
@@ -15,8 +15,7 @@ export const expiring: Command = defineCommand({
     ...FORMAT_FLAG,
     within: { kind: "string", value: "DURATION", help: "How far to look ahead (default 720h)." },
   },
-  async run(context, { flags }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format }) {
     const { within = "720h" } = flags;
     const connection = connectionFrom(context, flags);
     const api = new ServerApi(connection);

@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../command.ts";
 import { apiPath } from "../http/api-path.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { FORMAT_FLAG } from "../output/format.ts";
 import { listNotFound } from "../output/not-found.ts";
 import { printDetailedKeys, printKeys } from "../output/output.ts";
 import { RANGE_FLAGS } from "./common/range-flags.ts";
@@ -24,7 +24,7 @@ export const list: Command = defineCommand({
     },
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const path = apiPath(positional[0] ?? "");
     const { after, limit } = flags;
     const query = {
@@ -32,8 +32,8 @@ export const list: Command = defineCommand({
       ...(after !== undefined && { after }),
       ...(limit !== undefined && { limit: String(limit) }),
     };
-    const response = await new ServerApi(connectionFrom(context, flags)).call({ method: "LIST", path, query }, [404]);
-    const format = formatFrom(context, flags.format);
+    const api = new ServerApi({ ...connectionFrom(context, flags), wrapsReads: true });
+    const response = await api.call({ method: "LIST", path, query }, [404]);
     if (response.status === 404) return listNotFound(context, format, path, response);
     const body = response.json ?? {};
     return flags.detailed ? printDetailedKeys(context, format, body) : printKeys(context, format, body);

@@ -10,7 +10,7 @@ import { findVariable } from "../input/environment.ts";
 import { readInputSecret } from "../input/text-input.ts";
 import { LOGIN_USAGES, loadLoginMethod } from "../login/methods.ts";
 import { completeLogin } from "../login/mfa-prompt.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../output/format.ts";
 import { display } from "../output/output.ts";
 import { printSecret } from "../output/secret-output.ts";
 
@@ -36,7 +36,7 @@ export const login: Command = defineCommand({
     "token-only": { kind: "switch", help: "Print only the token, and do not store it." },
   },
   positional: { min: 0, max: 64 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const { terminal, environment } = context;
     const connection = connectionFrom(context, flags);
     const method = flags.method ?? DEFAULT_METHOD;
@@ -60,7 +60,7 @@ export const login: Command = defineCommand({
       api,
       await logIn(context, { api, type: method, mount, data: positional }),
     );
-    const token = display(body.auth?.["client_token"] ?? "");
+    const token = display(body.wrap_info?.["token"] ?? body.auth?.["client_token"] ?? "");
     if (store && body.wrap_info == null) storeToken(environment, token);
     return show(body, token);
 
@@ -77,7 +77,6 @@ export const login: Command = defineCommand({
         terminal.out(terminal.interactive ? `${token}\n` : token);
         return EXIT.ok;
       }
-      const format = formatFrom(context, flags.format);
       if (format === "table" && flags.field === undefined) {
         terminal.out(
           stored

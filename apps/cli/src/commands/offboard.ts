@@ -3,7 +3,7 @@ import { LocalError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { confirm } from "../input/question.ts";
-import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { FORMAT_FLAG } from "../output/format.ts";
 import { print } from "../output/output.ts";
 import { withoutControls } from "../output/stream-output.ts";
 import { exitCodeOf } from "../output/verdict.ts";
@@ -41,9 +41,8 @@ Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could 
     yes: { kind: "switch", help: "Do not ask at a terminal." },
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional: [name = ""] }) {
+  async run(context, { flags, format, positional: [name = ""] }) {
     const { terminal } = context;
-    const format = formatFrom(context, flags.format);
     // The name becomes a part of the URL, which proxies and the audit trail record.
     if (/^hv[sb]\./.test(name)) throw new LocalError("Name a token by its accessor, which `token lookup` shows.");
     const connection = connectionFrom(context, flags);

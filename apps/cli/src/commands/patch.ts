@@ -4,7 +4,7 @@ import { apiPath } from "../http/api-path.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { DATA_FLAGS, givenData } from "../input/data-flags.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../output/format.ts";
 import { printDone } from "../output/output.ts";
 import { printSecret } from "../output/secret-output.ts";
 
@@ -21,10 +21,9 @@ export const patch: Command = defineCommand({
     force: { kind: "switch", alias: "f", help: "Send a patch without data." },
   },
   positional: { min: 1, max: 1024 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [typed = "", ...data] = positional;
     const path = apiPath(typed);
-    const format = formatFrom(context, flags.format);
     if (data.length + flags.ask.length === 0 && !flags.force) {
       throw new LocalError("No data given. Give key=value, @file or -, or -force to patch without data.");
     }

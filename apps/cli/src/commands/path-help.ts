@@ -3,7 +3,7 @@ import { EXIT } from "../errors.ts";
 import { apiPath } from "../http/api-path.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { FORMAT_FLAG } from "../output/format.ts";
 import { display, print } from "../output/output.ts";
 
 export const pathHelp: Command = defineCommand({
@@ -14,11 +14,10 @@ export const pathHelp: Command = defineCommand({
   strongroom path-help sys/policies/acl/app`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const path = apiPath(positional[0] ?? "");
     const api = new ServerApi(connectionFrom(context, flags));
     const body = (await api.call({ method: "GET", path, query: { help: "1" } })).json ?? {};
-    const format = formatFrom(context, flags.format);
     if (format !== "table") return print(context, format, { body, fields: body });
     context.terminal.out(`${display(body["help"] ?? "").trimEnd()}\n`);
     return EXIT.ok;

@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../command.ts";
 import { apiPath } from "../http/api-path.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../output/format.ts";
 import { notFound } from "../output/not-found.ts";
 import { printSecret } from "../output/secret-output.ts";
 import { queryArguments } from "./common/query-arguments.ts";
@@ -16,8 +16,7 @@ export const read: Command = defineCommand({
   strongroom read -field=data secret/data/app version=3`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG, ...SNAPSHOT_FLAG },
   positional: { min: 1, max: 64 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const [typed = "", ...parameters] = positional;
     const path = apiPath(typed);
     const api = new ServerApi(connectionFrom(context, flags));

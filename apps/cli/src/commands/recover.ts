@@ -6,7 +6,7 @@ import { endpoint, type KvPath, kvPath, MOUNT_FLAG } from "../http/kv-path.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { confirm } from "../input/question.ts";
 import type { Terminal } from "../input/terminal.ts";
-import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { FORMAT_FLAG } from "../output/format.ts";
 import { print } from "../output/output.ts";
 import { withoutControls } from "../output/stream-output.ts";
 
@@ -40,13 +40,12 @@ On a mount with versions, PATH may have data/ after the mount, as in the API. Wi
     ...FORMAT_FLAG,
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [typed = ""] = positional;
     const { "snapshot-id": id, from = typed, plan, "missing-only": missingOnly } = flags;
     if (!id)
       throw new LocalError("Name the snapshot with -snapshot-id. See: strongroom list sys/storage/raft/snapshot-load");
     if (typed.endsWith("/") !== from.endsWith("/")) throw new LocalError("A folder can only be recovered as a folder.");
-    const format = formatFrom(context, flags.format);
     const api = new ServerApi({ ...connectionFrom(context, flags), keepAlive: true });
     const target = await locate(api, typed, flags.mount);
     const source = from === typed ? target : await locate(api, from, flags.mount);

@@ -3,7 +3,7 @@ import { type Command, defineCommand } from "../command.ts";
 import { apiPath } from "../http/api-path.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { FORMAT_FLAG } from "../output/format.ts";
 import { listNotFound } from "../output/not-found.ts";
 import { printKeys } from "../output/output.ts";
 import { RANGE_FLAGS } from "./common/range-flags.ts";
@@ -15,8 +15,7 @@ export const scanPath: Command = defineCommand({
   strongroom scan secret/metadata/`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...RANGE_FLAGS },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const path = apiPath(positional[0] ?? "");
     const found = await scan(new ServerApi(connectionFrom(context, flags)), path, flags);
     if (found.answer.status === 404) return listNotFound(context, format, path, found.answer);

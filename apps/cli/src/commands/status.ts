@@ -5,7 +5,7 @@ import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../http/conne
 import { oneNode } from "../http/one-node.ts";
 import { failingLocally, ServerApi } from "../http/server-api.ts";
 import { conditionsText, explained } from "../output/conditions.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../output/format.ts";
 import { unsealSummary } from "../output/member-state.ts";
 import { display, print, table } from "../output/output.ts";
 
@@ -13,8 +13,8 @@ export const status: Command = defineCommand({
   description:
     "Shows whether the node at -address is initialized and unsealed, which node is the leader, and each current problem with what to do about it. Log in to also see the problems of the cluster and of the other nodes.\n\nExit codes: 0 if the node serves requests, 2 if it is sealed, 1 if it cannot be reached, has no contact to a leader, or was removed from the cluster.",
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
-  async run(context, { flags }) {
-    const connection = await oneNode(connectionFrom(context, flags), context.terminal);
+  async run(context, { flags, format }) {
+    const connection = await oneNode({ ...connectionFrom(context, flags), wrapTtl: undefined }, context.terminal);
     const api = new ServerApi(connection);
     const asked = failingLocally(api.call({ method: "GET", path: "sys/seal-status" }));
     const seal = (await explained(asked, connection, context.terminal)).json ?? {};
@@ -76,7 +76,7 @@ export const status: Command = defineCommand({
     const below =
       conditionsText(conditions.concat(accepted ?? [])) + unseen.map((text) => `\n[unknown] ${text}\n`).join("");
     const shown = { body, fields: body, table: () => table(["Key", "Value"], rows) + below };
-    const code = await print(context, formatFrom(context, flags.format), shown, flags.field);
+    const code = await print(context, format, shown, flags.field);
     if (seal["sealed"] === true) return EXIT.remote;
     const fault = await faultOf(api);
     if (fault === undefined) return code;

@@ -3,7 +3,7 @@ import { EXIT } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { readInputWord } from "../input/text-input.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../output/format.ts";
 import { printSecret } from "../output/secret-output.ts";
 
 export const unwrap: Command = defineCommand({
@@ -14,7 +14,8 @@ export const unwrap: Command = defineCommand({
   strongroom unwrap -field=secret_id hvs.…`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional }) {
+  printsOnce: true,
+  async run(context, { flags, format, positional }) {
     const connection = connectionFrom(context, flags);
     const [given] = positional;
     const wrapping = given === "-" ? await readInputWord(context, "the token") : given;
@@ -25,6 +26,6 @@ export const unwrap: Command = defineCommand({
       context.terminal.out("Success! The wrapped response is empty.\n");
       return EXIT.ok;
     }
-    return printSecret(context, formatFrom(context, flags.format), response.json, flags.field);
+    return printSecret(context, format, response.json, flags.field);
   },
 });

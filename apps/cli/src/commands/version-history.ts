@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { FORMAT_FLAG } from "../output/format.ts";
 import { display, print, table } from "../output/output.ts";
 
 type InstalledVersion = Readonly<Record<string, unknown>>;
@@ -11,7 +11,7 @@ export const versionHistory: Command = defineCommand({
 
   strongroom version-history`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags }) {
+  async run(context, { flags, format }) {
     const request = { method: "LIST", path: "sys/version-history" } as const;
     const body = (await new ServerApi(connectionFrom(context, flags)).call(request)).json ?? {};
     const { keys, key_info: info } = (body.data ?? {}) as {
@@ -23,7 +23,7 @@ export const versionHistory: Command = defineCommand({
       display(info?.[version]?.["timestamp_installed"]),
       display(info?.[version]?.["build_date"]),
     ]);
-    return print(context, formatFrom(context, flags.format), {
+    return print(context, format, {
       body,
       table: () => table(["Version", "Installation Time", "Build Date"], rows),
     });

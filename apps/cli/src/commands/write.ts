@@ -4,7 +4,7 @@ import { apiPath } from "../http/api-path.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { DATA_FLAGS, givenData } from "../input/data-flags.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../output/format.ts";
 import { printDone } from "../output/output.ts";
 import { printSecret } from "../output/secret-output.ts";
 
@@ -27,13 +27,12 @@ export const write: Command = defineCommand({
     force: { kind: "switch", alias: "f", help: "Write without data." },
   },
   positional: { min: 1, max: 1024 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [typed = "", ...data] = positional;
     const path = apiPath(typed);
     if (data.length + flags.ask.length === 0 && !flags.force) {
       throw new LocalError("No data given. Give key=value, @file or -, or -force to write without data.");
     }
-    const format = formatFrom(context, flags.format);
     const body = (await givenData(context, data, flags)) ?? "{}";
     const connection = connectionFrom(context, flags);
     // The response of this path is always wrapped; for others that is optional.

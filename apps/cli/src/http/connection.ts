@@ -125,6 +125,8 @@ export interface Connection {
   readonly token: string | undefined;
   /** Duration; undefined if responses are not wrapped. */
   readonly wrapTtl: string | undefined;
+  /** False if the command evaluates what it reads, and would take a wrapped response for an empty one. */
+  readonly wrapsReads?: boolean;
   /** PEM texts of the client certificate. */
   readonly client?: () => KeyPair;
   /** Time to wait for a response; 0 for no limit. Default: one minute. */
@@ -147,7 +149,8 @@ export interface Connection {
   readonly advice?: Advice;
 }
 
-interface ConnectionFlagValues extends Omit<FlagValues<typeof CONNECTION_FLAGS>, "unlock-key"> {
+interface ConnectionFlagValues extends Omit<FlagValues<typeof CONNECTION_FLAGS>, "unlock-key" | "approval-wait"> {
+  readonly "approval-wait"?: boolean;
   readonly "fallback-address"?: readonly string[];
 }
 
@@ -181,6 +184,8 @@ export function connectionFrom(context: Context, flags: ConnectionFlagValues): C
     namespace: flags.namespace ?? fromEnvironment(environment, "NAMESPACE"),
     token,
     wrapTtl: flags["wrap-ttl"] ?? fromEnvironment(environment, "WRAP_TTL"),
+    // A command with -field prints the response as it is.
+    wrapsReads: "field" in flags,
     headers: headersFrom(environment, flags),
     warn: (text) => context.terminal.error(`WARNING! ${text}\n`),
     ...approvalFrom(context, flags),

@@ -215,8 +215,9 @@ export class ServerApi implements Api {
   }
 
   #headers({ method, body, ...own }: ApiRequest): Record<string, string> {
-    const { token, namespace, headers: given = [] } = this.#connection;
-    const wrapTtl = own.wrapTtl ?? this.#connection.wrapTtl;
+    const { token, namespace, headers: given = [], wrapsReads = true } = this.#connection;
+    const wraps = wrapsReads || (method !== "GET" && method !== "LIST");
+    const wrapTtl = own.wrapTtl ?? (wraps ? this.#connection.wrapTtl : undefined);
     const headers: Record<string, string> = { ...Object.fromEntries(given), "X-Vault-Request": "true" };
     const credential = own.token ?? token;
     if (credential !== undefined) headers["X-Vault-Token"] = checkedToken(credential);

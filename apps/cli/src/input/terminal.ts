@@ -8,7 +8,8 @@ import { LocalError } from "../errors.ts";
 import { TypedLine } from "./typed-line.ts";
 
 export interface Terminal {
-  out(text: string): void;
+  /** `onFailure` runs if the text cannot be written, before that ends the process. */
+  out(text: string, onFailure?: () => void): void;
   /** Writes bytes to standard output, and resolves when the reader has received them. */
   outBytes(bytes: Uint8Array): Promise<void>;
   error(text: string): void;
@@ -34,7 +35,7 @@ const CONTROL_D = "\u0004";
 
 export function processTerminal(): Terminal {
   return {
-    out: (text) => void process.stdout.write(text),
+    out: (text, onFailure) => void process.stdout.write(text, (error) => error && onFailure?.()),
     outBytes: (bytes) =>
       new Promise((resolve, reject) => {
         process.stdout.write(bytes, (error) => (error ? reject(error) : resolve()));

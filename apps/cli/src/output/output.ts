@@ -1,7 +1,7 @@
 /** Prints results as Vault's two-column tables, as JSON, as YAML, or as a single raw field. */
 
 import { exactSource, formatDuration } from "@strongroom/runtime";
-import { EXIT, LocalError } from "../errors.ts";
+import { EXIT, UndeliveredError } from "../errors.ts";
 import type { ApiBody } from "../http/server-api.ts";
 import type { Context } from "../input/context.ts";
 import type { Format } from "./format.ts";
@@ -68,7 +68,7 @@ export function display(value: unknown): string {
 }
 
 export interface Printable {
-  /** The server's whole response, which `json` and `yaml` print. */
+  /** The server's whole response, which all formats but `table` print. */
   readonly body: ApiBody;
   /** Fields for `-field` and `table`. Default: the `data` of the body. */
   readonly fields?: Readonly<Record<string, unknown>>;
@@ -78,21 +78,29 @@ export interface Printable {
 
 /** Prints a result in the given format, after its warnings. Returns the exit code. */
 export async function print(context: Context, format: Format, printable: Printable, field?: string): Promise<number> {
-  const { body } = printable;
-  const fields = printable.fields ?? body.data ?? {};
-  if (field !== undefined) return printField(context, format, fields, field);
-  switch (format) {
-    case "json":
-    case "yaml":
-      context.terminal.out(await serialized(format, body));
-      return EXIT.ok;
-    case "raw":
-      throw new LocalError("The raw format prints a single field. Give it with -field=NAME.");
-    case "table":
-      printWarnings(context, body);
-      context.terminal.out(printable.table?.() ?? keyValueTable(fields));
-      return EXIT.ok;
-  }
+  const { body, fields = body.data ?? {}, table: text } = wrappingOf(printable.body) ?? printable;
+  if (field !== undefined) return printField(context, format, { body, fields }, field);
+  if (format === "table") {
+    printWarnings(context, body);
+    context.terminal.out(text?.() ?? keyValueTable(fields));
+  } else context.terminal.out(await serialized(format === "raw" ? "json" : format, body));
+  return EXIT.ok;
+}
+
+/** A wrapped response has no data, so its token takes the place of any command's table. */
+function wrappingOf(body: ApiBody): Printable | undefined {
+  const { wrap_info: wrap } = body;
+  if (wrap?.["token"] === undefined) return undefined;
+  const fields = {
+    wrapping_token: wrap["token"],
+    wrapping_accessor: wrap["accessor"],
+    wrapping_token_ttl: wrap["ttl"],
+    wrapping_token_creation_time: wrap["creation_time"],
+    wrapping_token_creation_path: wrap["creation_path"],
+    ...(wrap["wrapped_accessor"] !== undefined && { wrapped_accessor: wrap["wrapped_accessor"] }),
+  };
+  const rows = Object.entries(fields).map(([key, value]) => [key, displayMember(key, value)]);
+  return { body, fields, table: () => table(["Key", "Value"], rows) };
 }
 
 export function printWarnings(context: Context, body: ApiBody | undefined): void {
@@ -111,7 +119,7 @@ export function printDone(context: Context, format: Format, sentence: string): n
 async function printField(
   context: Context,
   format: Format,
-  fields: Readonly<Record<string, unknown>>,
+  { body, fields = {} }: Printable,
   field: string,
 ): Promise<number> {
   // As in Vault's tool, the field `data` means the whole data if no field has that name.
@@ -122,7 +130,10 @@ async function printField(
     const present = Object.keys(fields)
       .filter((name) => fields[name] != null)
       .sort();
-    throw new LocalError(`Field "${field}" not present in the response. It has: ${present.join(", ") || "no fields"}.`);
+    throw new UndeliveredError(
+      `Field "${field}" not present in the response. It has: ${present.join(", ") || "no fields"}.`,
+      body,
+    );
   }
   if (format === "json" || format === "yaml") context.terminal.out(await serialized(format, value));
   else {
@@ -137,6 +148,7 @@ async function printField(
 
 /** Prints a list of keys. */
 export async function printKeys(context: Context, format: Format, body: ApiBody): Promise<number> {
+  if (body.wrap_info != null) return print(context, format, { body });
   const keys = Array.isArray(body.data?.["keys"]) ? body.data["keys"].map(String) : [];
   const rows = keys.map((key) => [key]);
   if (format === "json" || format === "yaml") context.terminal.out(await serialized(format, keys));

@@ -1,9 +1,16 @@
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { spawn } from "node:child_process";
+import { readFileSync, rmdirSync, rmSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { text } from "node:stream/consumers";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { type Harness, startHarness } from "../testing/harness.ts";
 
 let harness: Harness;
 beforeAll(async () => {
   harness = await startHarness();
+});
+beforeEach(() => {
+  harness.seen.length = 0;
 });
 afterAll(() => harness.close());
 
@@ -105,5 +112,91 @@ describe("sys/wrapping/wrap", () => {
     await run("write -force -wrap-ttl=1h sys/wrapping/wrap", [200, { wrap_info: WRAP }]);
     await run("write -force sys/wrapping/rewrap", [200, { wrap_info: WRAP }]);
     expect(harness.seen.map(({ headers }) => headers["x-vault-wrap-ttl"])).toEqual(["5m", "1h", undefined]);
+  });
+});
+
+describe("a secret that the server sends only once", () => {
+  const SECRET = "only-once";
+  const SHARES = ["operator init", "operator rekey -nonce=n share", "namespace create -key-shares=5 bank"];
+  const LOGIN = "login -method=userpass username=alice password=p";
+  const WITH_FIELD = ["unwrap", "approvals run id", "namespace lock bank"];
+  const run = (line: string, more = {}) => harness.run(line.split(" "), { environment: more });
+  const expectSaved = (err: string): void => {
+    expect(err).not.toContain(SECRET);
+    const file = /saved in (\S+),/.exec(err)?.[1] ?? err;
+    expect(readFileSync(file, "utf8")).toContain(SECRET);
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    rmSync(file);
+    rmdirSync(dirname(file));
+  };
+
+  beforeEach(() => {
+    harness.routes = {
+      "GET /v1/sys/seal-status": [200, {}],
+      "PUT /v1/sys/init": [200, { keys_base64: [SECRET] }],
+      "PUT /v1/sys/rekey/update": [200, { keys_base64: [SECRET] }],
+      "PUT /v1/sys/namespaces/bank": [200, { data: { key_shares: [SECRET] } }],
+      "PUT /v1/sys/namespaces/api-lock/lock/bank": [200, { data: { unlock_key: SECRET } }],
+      "PUT /v1/sys/wrapping/unwrap": [200, { data: { secret_id: SECRET } }],
+      "POST /v1/sys/approvals/run": [200, { data: { secret_id: SECRET } }],
+      "POST /v1/auth/userpass/login/alice": [200, { auth: { client_token: SECRET } }],
+    };
+  });
+
+  it.each(["operator init", "unwrap", "token create", LOGIN])(
+    "is not requested by %s in an unknown format",
+    async (line) => {
+      const codes = [(await run(`${line} -format=jsno`)).code, (await run(line, { VAULT_FORMAT: "jsno" })).code];
+      expect([codes, harness.seen]).toEqual([[1, 1], []]);
+    },
+  );
+
+  it.each([...SHARES, "unwrap"])("is printed by %s -format=raw", async (line) => {
+    expect(await run(`${line} -format=raw`)).toEqual({ code: 0, out: expect.stringContaining(SECRET), err: "" });
+  });
+
+  it.each(WITH_FIELD)("is saved by %s if -field is wrong", async (line) => {
+    const { code, out, err } = await run(`${line} -field=typo`);
+    expect([code, out]).toEqual([1, ""]);
+    expectSaved(err);
+  });
+
+  it("is not left in a file by a login, which can be repeated", async () => {
+    const { code, err } = await run(`${LOGIN} -no-store -field=typo`);
+    expect(code).toBe(1);
+    expect(err).not.toContain("saved");
+  });
+
+  it.each(["> /dev/full", "| true"])("is saved if the output goes %s", async (sink) => {
+    const program = [process.execPath, "--conditions=source", join(import.meta.dirname, "../../bin/strongroom.js")];
+    const env = { VAULT_ADDR: harness.address, HOME: "/dev/null" };
+    expectSaved(await text(spawn("/bin/sh", ["-c", `"$@" operator init ${sink}`, "sh", ...program], { env }).stderr));
+  });
+});
+
+describe("a wrapped response", () => {
+  const environment = { VAULT_WRAP_TTL: "5m" };
+
+  it.each([
+    ["login -token-only -method=userpass username=a password=p", "POST /v1/auth/userpass/login/a"],
+    ["operator raft join-token", "POST /v1/sys/storage/raft/join-token"],
+    ["list a", "GET /v1/a"],
+    ["policy read a", "GET /v1/sys/policies/acl/a"],
+  ])("is not taken for an empty one by %s", async (line, request) => {
+    harness.routes = { [request]: [200, { data: null, wrap_info: { token: "hvs.w" } }] };
+    expect((await harness.run(line.split(" "), { environment })).out).toContain("hvs.w");
+  });
+
+  it.each([
+    "operator seal -cluster",
+    "policy list",
+    "audit list",
+    "secrets list",
+    "token capabilities a",
+    "audit search",
+    "expiring",
+  ])("is not requested by %s, which needs the data", async (line) => {
+    await harness.run(line.split(" "), { environment });
+    expect(new Set(harness.seen.map(({ headers }) => headers["x-vault-wrap-ttl"]))).toEqual(new Set([undefined]));
   });
 });

@@ -18,18 +18,7 @@ interface SecretFields {
 }
 
 function secretFields(body: ApiBody): SecretFields {
-  const { auth, wrap_info: wrap } = body;
-  if (wrap != null) {
-    const envelope: Record<string, unknown> = {
-      wrapping_token: wrap["token"],
-      wrapping_accessor: wrap["accessor"],
-      wrapping_token_ttl: wrap["ttl"],
-      wrapping_token_creation_time: wrap["creation_time"],
-      wrapping_token_creation_path: wrap["creation_path"],
-    };
-    if (wrap["wrapped_accessor"] !== undefined) envelope["wrapped_accessor"] = wrap["wrapped_accessor"];
-    return { envelope, data: {} };
-  }
+  const { auth } = body;
   if (auth != null) {
     const metadata = (auth["metadata"] ?? {}) as Fields;
     const envelope = {

@@ -1,14 +1,13 @@
 /** Files for one program that are removed with it, in memory where the system has a file system for that. */
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { mkdtempSync, readdirSync, rmSync, statfsSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { asError } from "@strongroom/runtime";
 import { replaceFile } from "@strongroom/runtime/files";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
+import { privateDirectory } from "../output/private-directory.ts";
 
-const IN_MEMORY: ReadonlySet<number> = new Set([0x01021994 /* tmpfs */, 0x858458f6 /* ramfs */]);
 /** Removes the directory when its standard input ends, which happens even if this process is killed. */
 const GUARD = 'read -r _; rm -rf -- "$1"';
 
@@ -21,16 +20,8 @@ export class SecretFiles {
    * are often not mounted. Throws `LocalError`.
    */
   constructor(environment: Context["environment"], { scripts = false }: { readonly scripts?: boolean } = {}) {
-    const inMemory = scripts ? [] : [environment["XDG_RUNTIME_DIR"], "/dev/shm"];
-    const candidates = inMemory.filter((path) => path !== undefined);
-    const directory =
-      candidates
-        .filter(isInMemory)
-        .map(createIn)
-        .find((path) => path !== undefined) ?? createIn(tmpdir());
-    if (directory === undefined) throw new LocalError(`Cannot create a directory in ${tmpdir()}.`);
-    this.#directory = directory;
-    this.#guard = spawn("/bin/sh", ["-c", GUARD, "sh", directory], {
+    this.#directory = privateDirectory(environment, "strongroom-run-", { inMemory: !scripts });
+    this.#guard = spawn("/bin/sh", ["-c", GUARD, "sh", this.#directory], {
       stdio: ["pipe", "ignore", "ignore"],
       detached: true,
     });
@@ -69,21 +60,5 @@ export class SecretFiles {
   remove(): void {
     rmSync(this.#directory, { recursive: true, force: true });
     this.#guard.stdin?.end();
-  }
-}
-
-function isInMemory(path: string): boolean {
-  try {
-    return IN_MEMORY.has(statfsSync(path).type);
-  } catch {
-    return false;
-  }
-}
-
-function createIn(parent: string): string | undefined {
-  try {
-    return mkdtempSync(join(parent, "strongroom-run-"));
-  } catch {
-    return undefined;
   }
 }

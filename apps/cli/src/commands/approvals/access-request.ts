@@ -3,7 +3,7 @@ import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { about, heldRequestOf, pendingText, waitForDecision } from "../../http/held-request.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 
 export const accessRequest: Command = defineCommand({
@@ -20,8 +20,7 @@ export const accessRequest: Command = defineCommand({
     wait: { kind: "switch", help: "Wait until the request is approved, refused or expired." },
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional: [group = ""] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: [group = ""] }) {
     const { for: ttl, reason } = flags;
     if (!ttl || !reason) throw new LocalError('Give -for and -reason, as in -for=2h -reason="incident 4711".');
     const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });

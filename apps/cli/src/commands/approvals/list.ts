@@ -2,7 +2,7 @@ import type { HeldRequest } from "@strongroom/sharing/responses";
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { COLUMNS, rowOf } from "./request-text.ts";
 
@@ -18,8 +18,7 @@ export const approvalsList: Command = defineCommand({
     all: { kind: "switch", help: "Also list open requests that you or enough others have approved." },
     after: { kind: "string", value: "POSITION", help: "Continue a long list where its last page has ended." },
   },
-  async run(context, { flags }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format }) {
     const query = { mine: String(flags.mine), all: String(flags.all), after: flags.after ?? "" };
     const api = new ServerApi(connectionFrom(context, flags));
     const { json: body = {} } = await api.call({ method: "GET", path: "sys/approvals", query });

@@ -3,7 +3,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { about, heldRequestOf } from "../../http/held-request.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { detailsOf } from "./request-text.ts";
 
@@ -27,8 +27,7 @@ function command(path: string, description: string, own?: keyof typeof OWN_FLAGS
     description,
     flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...((own ? { [own]: OWN_FLAGS[own] } : {}) as typeof OWN_FLAGS) },
     positional: { min: 1, max: 1 },
-    async run(context, { flags, positional: [id = ""] }) {
-      const format = formatFrom(context, flags.format);
+    async run(context, { flags, format, positional: [id = ""] }) {
       const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
       const fields = { reason: flags.reason, values: flags.values || undefined, change_id: flags["change-id"] };
       const response = await api.call(about(path, id, fields));

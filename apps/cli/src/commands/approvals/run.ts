@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { about, heldRequestOf, waitForDecision } from "../../http/held-request.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { printDone } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
 
@@ -18,8 +18,8 @@ export const approvalsRun: Command = defineCommand({
     wait: { kind: "switch", help: "Wait until the request is approved, refused or expired." },
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional: [id = ""] }) {
-    const format = formatFrom(context, flags.format);
+  printsOnce: true,
+  async run(context, { flags, format, positional: [id = ""] }) {
     const api = new ServerApi(connectionFrom(context, flags));
     if (flags.wait) {
       const held = heldRequestOf(await api.call({ ...about("sys/control-group/request", id), preflight: true }));

@@ -11,7 +11,7 @@ import { asError } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { fetchHeads } from "./heads.ts";
 
@@ -44,8 +44,7 @@ Exit codes: 0 if no problem was found, 1 if there are problems, which are printe
     partial: { kind: "switch", help: "The files are an excerpt: do not require all records that the heads name." },
   },
   positional: { min: 1, max: 1000 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const { online, heads: file, node: nodes, device, partial } = flags;
     if (online && file !== undefined) throw new LocalError("Give either -online or -heads, not both.");
     if (!online && file === undefined && (nodes.length > 0 || device !== undefined || partial)) {

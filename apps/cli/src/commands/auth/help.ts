@@ -5,10 +5,9 @@ export const authHelp: Command = {
   ...pathHelp,
   usage: "[options] PATH",
   description: "Shows the help of the auth method at PATH.\n\n  strongroom auth help userpass",
-  run: (context, { flags, positional }) =>
+  run: (context, { positional, ...rest }) =>
     pathHelp.run(context, {
-      flags,
+      ...rest,
       positional: [`auth/${(positional[0] ?? "").replace(/^auth\//, "")}`],
-      afterDashes: undefined,
     }),
 };

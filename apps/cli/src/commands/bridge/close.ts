@@ -3,7 +3,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
 import { currentReport, problemLines, waitingLines } from "./report.ts";
@@ -22,8 +22,7 @@ The token is not revoked, since other mounts may use it. Revoke it at the old se
     force: { kind: "switch", help: "Close at once. What depends on the old server stops working." },
   },
   positional: { min: 0, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, positional: mounts }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: mounts }) {
     const connection = connectionFrom(context, flags);
     if (!flags.force) {
       const open = (await currentReport(new ServerApi(connection), mounts)).mounts.filter(

@@ -2,7 +2,7 @@ import { listed } from "@strongroom/transfer";
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 
 export const bridgeDismiss: Command = defineCommand({
@@ -15,8 +15,7 @@ Each PATH is a gap as \`bridge status\` names it. With a slash at the end it sta
   strongroom bridge dismiss totp/keys/`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
   positional: { min: 1, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, positional: paths }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: paths }) {
     const body = await new ServerApi(connectionFrom(context, flags)).put("sys/import-record/gaps/dismiss", { paths });
     const dismissed = (body.data?.["dismissed"] ?? []) as readonly string[];
     return print(context, format, { body, table: () => listed("Dismissed", dismissed, dismissed.length).trimStart() });

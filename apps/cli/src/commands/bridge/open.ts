@@ -4,7 +4,7 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { fromEnvironment } from "../../input/environment.ts";
 import { readPem } from "../../input/text-input.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
 import { reportText, storedReport } from "./report.ts";
@@ -36,8 +36,7 @@ Exit codes: 0 if the bridge works, 3 if it is open and has problems, 1 and 2 for
     "remote-namespace": { kind: "string", value: "PATH", help: "Namespace at the old server, as in the import." },
   },
   positional: { min: 2, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, positional: [address = "", ...mounts] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: [address = "", ...mounts] }) {
     const connection = connectionFrom(context, flags);
     const places = { mounts, remote_namespace: flags["remote-namespace"] ?? "" };
     if (flags.plan) {

@@ -2,7 +2,7 @@ import { inventoryOf, Selection } from "@strongroom/transfer";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
 import { transferApi } from "../common/transfer-api.ts";
@@ -20,8 +20,7 @@ Exit codes: 0 if nothing is left, 3 if something is left or could not be seen, 1
   strongroom bridge status auth/approle/`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
   positional: { min: 0, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const api = transferApi({ retries: 0, ...connectionFrom(context, flags) }, 0);
     const report = await currentReport(api, positional);
     const { gaps, mounts, totp_missing: totp, sealed } = report;

@@ -4,7 +4,7 @@ import { LocalError } from "../../errors.ts";
 import { proveShareAt } from "../../http/ceremony.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
 import { readShare } from "../common/read-share.ts";
 
@@ -31,7 +31,7 @@ export const ceremonyDrill: Command = defineCommand({
     status: { kind: "switch", help: "Only show which shares were proven. Requires a token." },
   },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [given] = positional;
     if (given !== undefined && given !== "-") {
       throw new LocalError("Leave the share out to be prompted for it, or give - to read it from standard input.");
@@ -41,7 +41,7 @@ export const ceremonyDrill: Command = defineCommand({
       ? (await api.get("sys/custodians")).data
       : await proveShareAt(api, await readShare(context, given, "Your key share"));
     const body = data ?? {};
-    return print(context, formatFrom(context, flags.format), { body, table: () => text(body) });
+    return print(context, format, { body, table: () => text(body) });
   },
 });
 

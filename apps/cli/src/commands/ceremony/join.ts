@@ -21,6 +21,7 @@ export const ceremonyJoin: Command = defineCommand({
 \`-\` as the last argument reads the share from standard input.`,
   flags: CONNECTION_FLAGS,
   positional: { min: 1, max: 2 },
+  printsOnce: true,
   async run(context, { flags, positional }) {
     const [id = "", given] = positional;
     if (given !== undefined && given !== "-") {

@@ -3,7 +3,7 @@ import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import { followCeremony } from "../../http/ceremony.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { showLive } from "../../output/live-view.ts";
 
 export const ceremonyWatch: Command = defineCommand({
@@ -16,10 +16,10 @@ export const ceremonyWatch: Command = defineCommand({
 With -format=json it prints one object a line. Exit codes: 0 if the ceremony completes, 2 if it ends otherwise.`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const states = followCeremony(api, positional[0] ?? (await runningId(api)));
-    if (formatFrom(context, flags.format) !== "json") {
+    if (format !== "json") {
       return (await showLive(context.terminal, states))?.state === "complete" ? EXIT.ok : EXIT.remote;
     }
     let state = "";

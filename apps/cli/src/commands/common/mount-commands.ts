@@ -6,7 +6,7 @@ import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { type FlagDeclarations, type FlagValues, unsupported } from "../../input/flags.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, printWarnings, table } from "../../output/output.ts";
 
 /** First word of the commands. */
@@ -134,7 +134,7 @@ export function mountListCommand(group: Group): Command {
   return defineCommand({
     description: `Lists the ${kind.noun}s, and where they are.\n\n  strongroom ${group} list -detailed`,
     flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, detailed: { kind: "switch", help: "Also show their settings." } },
-    async run(context, { flags }) {
+    async run(context, { flags, format }) {
       const body = await new ServerApi(connectionFrom(context, flags)).get(kind.endpoint);
       const mounts = Object.entries((body.data ?? {}) as Readonly<Record<string, Readonly<Record<string, unknown>>>>);
       const details = flags.detailed ? ["Default TTL", "Max TTL", "Options", "UUID"] : [];
@@ -143,7 +143,7 @@ export function mountListCommand(group: Group): Command {
         const settings = flags.detailed ? [usual, max, options ?? {}, uuid] : [];
         return [path, type, accessor, ...settings, description].map(display);
       });
-      return print(context, formatFrom(context, flags.format), {
+      return print(context, format, {
         body: body.data ?? {},
         table: () => table(["Path", "Type", "Accessor", ...details, "Description"], rows),
       });

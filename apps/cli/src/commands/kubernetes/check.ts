@@ -3,7 +3,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { addressesOf, CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { readInputText } from "../../input/text-input.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { ProgressBar } from "../../output/progress-bar.ts";
 import { reportText } from "./check-text.ts";
@@ -44,8 +44,7 @@ It exits with 2 if an object would stop working or a Secret's data would change,
   },
   positional: { min: 0, max: 10_000 },
   errorExit: EXIT.local,
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     if (format === "raw") throw new LocalError("Use the format table, json or yaml.");
     const scope = scopeOptions(flags);
     const connection = connectionFrom(context, flags);

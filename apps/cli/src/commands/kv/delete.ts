@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { kvPath, MOUNT_FLAG, versionsFrom } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { remove } from "./removal.ts";
 
 export const kvDelete: Command = defineCommand({
@@ -18,8 +18,7 @@ export const kvDelete: Command = defineCommand({
     versions: { kind: "list", value: "N[,N…]", help: "Versions to delete.", default: "the newest" },
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const versions = versionsFrom(flags.versions);
     const api = new ServerApi(connectionFrom(context, flags));
     const target = await kvPath(api, positional[0] ?? "", flags.mount, versions.length === 0 ? undefined : "versions");

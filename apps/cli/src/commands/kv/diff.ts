@@ -5,7 +5,7 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { MOUNT_FLAG, versionsFrom } from "../../http/kv-path.ts";
 import { type KvSecret, readSecret } from "../../http/kv-secret.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
 
 const MASK = "********";
@@ -27,8 +27,7 @@ export const kvDiff: Command = defineCommand({
     "show-values": { kind: "switch", help: "Show the values." },
   },
   positional: { min: 1, max: 2 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const [path = "", other] = positional;
     const versions = versionsFrom(flags.versions);
     if (versions.length !== 0 && (versions.length !== 2 || other !== undefined)) {

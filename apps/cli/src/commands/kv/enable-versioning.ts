@@ -2,7 +2,7 @@ import { trimAround } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { printDone } from "../../output/output.ts";
 
 export const kvEnableVersioning: Command = defineCommand({
@@ -12,8 +12,7 @@ export const kvEnableVersioning: Command = defineCommand({
   strongroom kv enable-versioning team`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const mount = trimAround(positional[0] ?? "", "/");
     const body = JSON.stringify({ options: { version: "2" } });
     const connection = connectionFrom(context, flags);

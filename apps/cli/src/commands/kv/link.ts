@@ -9,7 +9,7 @@ import { type ApiBody, ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
 import { readInputSecret, readText } from "../../input/text-input.ts";
-import { FIELD_FLAG, FORMAT_FLAG, type Format, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG, type Format } from "../../output/format.ts";
 import { notFound } from "../../output/not-found.ts";
 import { printDone, printKeys, table } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
@@ -103,8 +103,7 @@ export const kvLinkCreate: Command = defineCommand({
     },
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const names = Object.keys(SETTING_FLAGS) as (keyof typeof SETTING_FLAGS)[];
     const body = JSON.stringify({
       ...Object.fromEntries(names.map((name) => [name.replaceAll("-", "_"), flags[name]])),
@@ -127,8 +126,7 @@ export const kvLinkStatus: Command = defineCommand({
   strongroom kv link status secret/from-aws`,
   flags: { ...FLAGS, ...FIELD_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     return printStatus(
       context,
@@ -146,8 +144,7 @@ export const kvLinkList: Command = defineCommand({
   strongroom kv link list secret`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = `${(await kvPath(api, positional[0] ?? "", undefined, "versions")).mount}links`;
     const response = await api.call({ method: "GET", path, query: { list: "true" } }, [404]);
@@ -171,8 +168,7 @@ export const kvLinkSync: Command = defineCommand({
     },
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const waitMs = durationFlagMs("wait", flags.wait ?? "5m", { minMs: 0, maxMs: 86_400_000 });
     const api = new ServerApi(connectionFrom(context, flags));
     const path = await linkPath(api, positional[0], flags.mount);
@@ -202,8 +198,7 @@ export const kvLinkDelete: Command = defineCommand({
   strongroom kv link delete secret/from-aws`,
   flags: FLAGS,
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = await linkPath(api, positional[0], flags.mount);
     await api.call({ method: "DELETE", path });

@@ -4,7 +4,7 @@ import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { listNotFound } from "../../output/not-found.ts";
 import { printKeys } from "../../output/output.ts";
 import { tree } from "../../output/tree.ts";
@@ -24,8 +24,7 @@ export const kvList: Command = defineCommand({
     tree: { kind: "switch", help: "Show the secrets of all subfolders as a tree." },
   },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const folder = await kvPath(api, positional[0] ?? "", flags.mount);
     const path = endpoint(folder, "metadata");

@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { notFound } from "../../output/not-found.ts";
 import { keyValueTable, print } from "../../output/output.ts";
 
@@ -12,8 +12,7 @@ export const kvMetadataGet: Command = defineCommand({
     "Shows a secret's metadata: its settings and its versions, without their data.\n\n  strongroom kv metadata get secret/app",
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG, ...MOUNT_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const target = await kvPath(api, positional[0] ?? "", flags.mount, "versions");
     const path = nameOf(target);

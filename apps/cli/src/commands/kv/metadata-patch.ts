@@ -3,7 +3,7 @@ import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { printDone } from "../../output/output.ts";
 import { CUSTOM_METADATA_FLAG, REMOVE_METADATA_FLAG } from "../common/custom-metadata.ts";
 import { KV_SETTINGS, settingsBody } from "./settings.ts";
@@ -23,8 +23,7 @@ export const kvMetadataPatch: Command = defineCommand({
     ...REMOVE_METADATA_FLAG,
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const body = settingsBody(flags);
     if (Object.keys(body).length === 0) throw new LocalError("Give at least one setting to change; see -help.");
     const api = new ServerApi(connectionFrom(context, flags));

@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { printDone } from "../../output/output.ts";
 import { CUSTOM_METADATA_FLAG } from "../common/custom-metadata.ts";
 import { KV_SETTINGS, settingsBody } from "./settings.ts";
@@ -15,8 +15,7 @@ export const kvMetadataPut: Command = defineCommand({
   strongroom kv metadata put -custom-metadata=owner=payments secret/app`,
   flags: { ...CONNECTION_FLAGS, ...MOUNT_FLAG, ...FORMAT_FLAG, ...KV_SETTINGS, ...CUSTOM_METADATA_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const body = JSON.stringify(settingsBody(flags));
     const api = new ServerApi(connectionFrom(context, flags));
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "metadata");

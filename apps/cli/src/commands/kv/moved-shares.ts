@@ -32,7 +32,7 @@ export async function prepareShares(
   context: Context,
   connection: Connection,
   moving: Moving,
-): Promise<() => Promise<string>> {
+): Promise<(isPartial?: boolean) => Promise<string>> {
   const { choice, isFolder } = moving;
   if (choice !== undefined && !SHARES_FLAG.shares.values.some((value) => value === choice)) {
     throw new LocalError(`Invalid -shares "${choice}": use one of ${SHARES_FLAG.shares.values.join(", ")}.`);
@@ -62,8 +62,8 @@ export async function prepareShares(
     ...(held ? ["If this move is held, repeat it with -shares=only after it has run."] : []),
   ]);
   if (carried.length === 0 || choice === "leave") return nothing;
-  return async () => {
-    const warnings = await explained(moveShares(source.api, move)).catch((error: unknown) => {
+  return async (isPartial = false) => {
+    const warnings = await explained(moveShares(source.api, { ...move, isPartial })).catch((error: unknown) => {
       warn(context, ["The secrets have moved, but not all of their shares. Repeat the command with -shares=only."]);
       throw error;
     });

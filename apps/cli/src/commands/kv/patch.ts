@@ -5,9 +5,8 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { type ApiBody, ServerApi } from "../../http/server-api.ts";
 import { DATA_FLAGS, givenData } from "../../input/data-flags.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { keyValueTable, print } from "../../output/output.ts";
-import { printSecret } from "../../output/secret-output.ts";
 
 type Members = Readonly<Record<string, unknown>>;
 
@@ -37,7 +36,7 @@ If the token lacks the "patch" capability, this tool reads the secret, changes i
     "remove-data": { kind: "list", value: "NAME", help: "Key to remove. May be given more than once." },
   },
   positional: { min: 1, max: 1024 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [path = "", ...args] = positional;
     const { method, cas, "remove-data": removed } = flags;
     if (method !== undefined && method !== "patch" && method !== "rw")
@@ -45,7 +44,6 @@ If the token lacks the "patch" capability, this tool reads the secret, changes i
     if (args.length + flags.ask.length === 0 && removed.length === 0)
       throw new LocalError("No data given. Give the keys to change, or -remove-data.");
     const data = parseExactly((await givenData(context, args, flags)) ?? "{}") as Members;
-    const format = formatFrom(context, flags.format);
     const api = new ServerApi(connectionFrom(context, flags));
     const found = await kvPath(api, path, flags.mount, "versions");
     const target = endpoint(found, "data");
@@ -69,7 +67,6 @@ If the token lacks the "patch" capability, this tool reads the secret, changes i
       );
       return readAndWrite(api, target, change, (old) => mergePatch(old, data));
     });
-    if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
     const table = () =>
       `== Secret Path ==\n${nameOf(found)}\n\n======= Metadata =======\n${keyValueTable(body.data ?? {})}`;
     return print(context, format, { body, table }, flags.field);

@@ -4,7 +4,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { MOUNT_FLAG } from "../../http/kv-path.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { exitCodeOf } from "../../output/verdict.ts";
 import { explained, linesOf, openFolder, outcomeText, PLAN_FLAG, warn } from "../common/shared-folder.ts";
@@ -27,8 +27,7 @@ One APPROVER must approve each change. Each is a person or a group, and together
   strongroom kv unprotect secret/shop/prod`,
     flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...MOUNT_FLAG, ...PLAN_FLAG },
     positional: { min: 1, max: isOn ? 64 : 1 },
-    async run(context, { flags, positional: [path = "", ...approvers] }) {
-      const format = formatFrom(context, flags.format);
+    async run(context, { flags, format, positional: [path = "", ...approvers] }) {
       const { api, folder } = await openFolder(connectionFrom(context, flags), path, flags.mount);
       const wish = { folder, approvers, plans: flags.plan };
       const outcome = await explained(isOn ? requireApproval(api, wish) : endApproval(api, wish));

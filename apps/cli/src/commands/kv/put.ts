@@ -4,9 +4,8 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { DATA_FLAGS, givenData } from "../../input/data-flags.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { keyValueTable, print, printDone } from "../../output/output.ts";
-import { printSecret } from "../../output/secret-output.ts";
 
 export const kvPut: Command = defineCommand({
   usage: "[options] PATH (K=V… | @FILE | - | -ask=KEY…)",
@@ -29,11 +28,10 @@ export const kvPut: Command = defineCommand({
     },
   },
   positional: { min: 1, max: 1024 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [path = "", ...args] = positional;
     const data = await givenData(context, args, flags);
     if (data === undefined) throw new LocalError("No data given. Give key=value, -ask=key, @file or -.");
-    const format = formatFrom(context, flags.format);
     const api = new ServerApi(connectionFrom(context, flags));
     const found = await kvPath(api, path, flags.mount);
     const target = endpoint(found, "data");
@@ -46,7 +44,6 @@ export const kvPut: Command = defineCommand({
     // The data is inserted as text, so numbers are stored exactly as the user's file has them.
     const options = flags.cas === undefined ? "" : `,"options":{"cas":${flags.cas}}`;
     const body = (await api.call({ method: "PUT", path: target, body: `{"data":${data}${options}}` })).json ?? {};
-    if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
     const table = () =>
       `== Secret Path ==\n${nameOf(found)}\n\n======= Metadata =======\n${keyValueTable(body.data ?? {})}`;
     return print(context, format, { body, table }, flags.field);

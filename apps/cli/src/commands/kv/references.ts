@@ -5,7 +5,7 @@ import { LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { type ApiBody, ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { escapedTable, print, printDone } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 
@@ -20,8 +20,7 @@ export const kvReferences: Command = defineCommand({
   strongroom kv references secret/db`,
   flags: FLAGS,
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional: [given = ""] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: [given = ""] }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = endpoint(await kvPath(api, given, flags.mount, "versions"), "references");
     const body = (await send(api, { method: "GET", path })) ?? { data: { ...NONE } };
@@ -43,8 +42,7 @@ The token needs "update" and "sudo" on references/PATH, "read" on each source, a
     adopt: { kind: "switch", help: "Start a stopped reference again, with this token as its owner." },
   },
   positional: { min: 1, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, positional: [given = "", ...pairs] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: [given = "", ...pairs] }) {
     if (pairs.length === 0 && !flags.adopt) throw new LocalError("Give at least one KEY=SOURCE, or -adopt.");
     const keys = pairs.map((pair) => {
       const equals = pair.indexOf("=");
@@ -66,8 +64,7 @@ export const kvReferenceDelete: Command = defineCommand({
   strongroom kv reference delete secret/app password`,
   flags: FLAGS,
   positional: { min: 1, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, positional: [given = "", ...keys] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: [given = "", ...keys] }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = endpoint(await kvPath(api, given, flags.mount, "versions"), "references");
     const body = JSON.stringify({ keys: Object.fromEntries(keys.map((key) => [key, null])) });

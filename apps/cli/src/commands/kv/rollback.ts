@@ -3,9 +3,8 @@ import { LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, type KvPath, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { type ApiResponse, ServerApi } from "../../http/server-api.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
-import { printSecret } from "../../output/secret-output.ts";
 
 export const kvRollback: Command = defineCommand({
   usage: "-version=N [options] PATH",
@@ -20,14 +19,12 @@ export const kvRollback: Command = defineCommand({
     version: { kind: "integer", help: "Version to restore." },
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     if (flags.version === undefined || flags.version < 1)
       throw new LocalError("No version given. Give one, such as -version=2.");
-    const format = formatFrom(context, flags.format);
     const api = new ServerApi(connectionFrom(context, flags));
     const target = await kvPath(api, positional[0] ?? "", flags.mount, "versions");
     const body = await (await prepareRollback(api, target, flags.version))();
-    if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
     return print(context, format, { body }, flags.field);
   },
 });

@@ -4,7 +4,7 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readPem, readText } from "../../input/text-input.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { notFound } from "../../output/not-found.ts";
 import { printDone } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
@@ -43,8 +43,7 @@ export const kvRotationSet: Command = defineCommand({
     adopt: { kind: "switch", help: "Start a stopped webhook again, with this token as its owner." },
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const { "webhook-secret-file": secretFile, "webhook-ca-cert": caFile } = flags;
     const body = JSON.stringify({
       period: flags.period,
@@ -68,8 +67,7 @@ export const kvRotationGet: Command = defineCommand({
   strongroom kv rotation get secret/app`,
   flags: { ...FLAGS, ...FIELD_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotation");
     const response = await api.call({ method: "GET", path }, [404]);
@@ -88,8 +86,7 @@ export const kvRotationDelete: Command = defineCommand({
     force: { kind: "switch", help: "Discard a new value that the webhook may have set but has not confirmed." },
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotation");
     await api.call({ method: "DELETE", path, ...(flags.force && { query: { force: "true" } }) });
@@ -104,8 +101,7 @@ export const kvRotate: Command = defineCommand({
   strongroom kv rotate secret/app`,
   flags: { ...FLAGS, ...FIELD_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotate");
     return printSecret(context, format, (await api.call({ method: "PUT", path })).json ?? {}, flags.field);

@@ -3,7 +3,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { listNotFound } from "../../output/not-found.ts";
 import { printKeys } from "../../output/output.ts";
 
@@ -15,8 +15,7 @@ export const kvScan: Command = defineCommand({
   strongroom kv scan -mount=secret team/`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...MOUNT_FLAG },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount), "metadata");
     const found = await scan(api, path);

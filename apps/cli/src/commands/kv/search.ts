@@ -4,7 +4,7 @@ import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, type KvPath, kvPath } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { printKeys } from "../../output/output.ts";
 
 export const kvSearch: Command = defineCommand({
@@ -15,10 +15,9 @@ export const kvSearch: Command = defineCommand({
   strongroom kv search 'prod*db' secret/team/`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
   positional: { min: 1, max: 64 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [text = "", ...paths] = positional;
     if (text === "") throw new LocalError("Give the text to search for.");
-    const format = formatFrom(context, flags.format);
     const api = new ServerApi(connectionFrom(context, flags));
     const places =
       paths.length === 0 ? await engines(api) : await Promise.all(paths.map((path) => kvPath(api, path, undefined)));

@@ -15,7 +15,7 @@ import { LocalError } from "../../errors.ts";
 import { addressesOf, CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { MOUNT_FLAG } from "../../http/kv-path.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { displayMember, escapedTable, print } from "../../output/output.ts";
 import { exitCodeOf } from "../../output/verdict.ts";
 import { explained, linesOf, openFolder, outcomeText, PLAN_FLAG, warn } from "../common/shared-folder.ts";
@@ -64,8 +64,7 @@ Sharing never removes access. If a policy denies this person the folder, or requ
     },
   },
   positional: { min: 1, max: 3 },
-  async run(context, { flags, positional: [path = "", name, role] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: [path = "", name, role] }) {
     const { app: method, subject, plan: plans, field } = flags;
     const isList = name === undefined && (flags.for ?? method) === undefined;
     if (!isList && (name === undefined || (role !== "viewer" && role !== "editor"))) {

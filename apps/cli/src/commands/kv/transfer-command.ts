@@ -7,7 +7,7 @@ import { LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, fullPath, type KvPath, kvPath, MOUNT_FLAG, namespaceOf } from "../../http/kv-path.ts";
 import { type ApiBody, ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, printDone } from "../../output/output.ts";
 import { transferApi } from "../common/transfer-api.ts";
 import { copyThroughClient, lacksCopies } from "./client-copy.ts";
@@ -38,9 +38,8 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       "skip-existing": { kind: "switch", help: "Leave out secrets that exist at the destination." },
     },
     positional: { min: 2, max: 2 },
-    async run(context, { flags, positional }) {
+    async run(context, { flags, format, positional }) {
       const [source = "", destination = ""] = positional;
-      const format = formatFrom(context, flags.format);
       const connection = connectionFrom(context, flags);
       const api = new ServerApi(connection);
       const found = await kvPath(api, source, flags.mount, "versions");
@@ -87,7 +86,7 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       const { secrets = 0, skipped = 0 } = (body.data ?? {}) as Partial<Counts>;
       const left =
         skipped === 0 ? "" : ` ${skipped} existed at the destination and ${skipped === 1 ? "was" : "were"} left out.`;
-      const shares = (await moveShares?.()) ?? "";
+      const shares = (await moveShares?.(skipped > 0)) ?? "";
       return print(context, format, {
         body,
         table: () => `Success! ${secrets} ${secrets === 1 ? "secret was" : "secrets were"} ${done}.${left}\n${shares}`,

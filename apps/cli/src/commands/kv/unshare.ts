@@ -4,7 +4,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { MOUNT_FLAG } from "../../http/kv-path.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { exitCodeOf } from "../../output/verdict.ts";
 import { explained, linesOf, openFolder, outcomeText, PLAN_FLAG, warn } from "../common/shared-folder.ts";
@@ -28,9 +28,8 @@ Exit codes: 0 if no way remains, 3 if one does or that is unknown, 1 and 2 for e
     },
   },
   positional: { min: 2, max: 2 },
-  async run(context, { flags, positional: [path = "", name = ""] }) {
+  async run(context, { flags, format, positional: [path = "", name = ""] }) {
     const { terminal } = context;
-    const format = formatFrom(context, flags.format);
     const { api, folder } = await openFolder(connectionFrom(context, flags), path, flags.mount);
     const ended = await explained(unshare(api, { folder, name, plans: flags.plan }));
     const { from, verdict } = ended;

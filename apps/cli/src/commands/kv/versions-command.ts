@@ -5,7 +5,7 @@ import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { kvPath, MOUNT_FLAG, versionsFrom } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { remove } from "./removal.ts";
 
 export function kvVersionsCommand(section: "undelete" | "destroy", description: string): Command {
@@ -19,8 +19,7 @@ export function kvVersionsCommand(section: "undelete" | "destroy", description: 
       versions: { kind: "list", value: "N[,N…]", help: "Versions of the secret. Required." },
     },
     positional: { min: 1, max: 1 },
-    async run(context, { flags, positional }) {
-      const format = formatFrom(context, flags.format);
+    async run(context, { flags, format, positional }) {
       const versions = versionsFrom(flags.versions);
       if (versions.length === 0) throw new LocalError("No versions given. Give them, such as -versions=1,2.");
       const api = new ServerApi(connectionFrom(context, flags));

@@ -3,7 +3,7 @@ import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readBytes } from "../../input/text-input.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { printSecret } from "../../output/secret-output.ts";
 import { CUSTOM_METADATA_FLAG, customMetadata } from "../common/custom-metadata.ts";
 import { readPgpKeys } from "../common/read-share.ts";
@@ -29,8 +29,8 @@ export const namespaceCreate: Command = defineCommand({
     seal: { kind: "string", value: "FILE", help: "A file with a seal stanza, in place of the numbers of shares." },
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  printsOnce: true,
+  async run(context, { flags, format, positional }) {
     const path = namespaceEndpoint(positional[0] ?? "");
     const connection = connectionFrom(context, flags);
     const seal = sealStanza(flags);

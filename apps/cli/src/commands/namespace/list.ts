@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { listNotFound } from "../../output/not-found.ts";
 import { printDetailedKeys, printKeys } from "../../output/output.ts";
 
@@ -13,8 +13,7 @@ function listCommand(operation: "list" | "scan", description: string): Command {
   return defineCommand({
     description,
     flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, detailed: { kind: "switch", help: "Show IDs, metadata and locks." } },
-    async run(context, { flags }) {
-      const format = formatFrom(context, flags.format);
+    async run(context, { flags, format }) {
       const api = new ServerApi(connectionFrom(context, flags));
       const path = "sys/namespaces";
       const request =

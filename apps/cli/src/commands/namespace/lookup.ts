@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { printSecret } from "../../output/secret-output.ts";
 import { namespaceEndpoint } from "./endpoints.ts";
 
@@ -13,8 +13,7 @@ export const namespaceLookup: Command = defineCommand({
   strongroom namespace lookup team`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const path = namespaceEndpoint(positional[0] ?? "");
     const api = new ServerApi(connectionFrom(context, flags));
     const response = await api.call({ method: "GET", path }, [404]);

@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { printSecret } from "../../output/secret-output.ts";
 import { CUSTOM_METADATA_FLAG, customMetadata, REMOVE_METADATA_FLAG } from "../common/custom-metadata.ts";
 import { namespaceEndpoint } from "./endpoints.ts";
@@ -15,8 +15,7 @@ export const namespacePatch: Command = defineCommand({
   strongroom namespace patch -remove-custom-metadata=ticket team`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG, ...CUSTOM_METADATA_FLAG, ...REMOVE_METADATA_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const path = namespaceEndpoint(positional[0] ?? "");
     const body = customMetadata(flags);
     if (body === undefined) throw new LocalError("Give -custom-metadata or -remove-custom-metadata.");

@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { namespaceEndpoint } from "./endpoints.ts";
 import { sealStatusOutput } from "./output.ts";
@@ -13,10 +13,12 @@ export const namespaceSealStatus: Command = defineCommand({
   strongroom namespace seal-status team`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const path = `${namespaceEndpoint(positional[0] ?? "")}/seal-status`;
-    const { json } = await new ServerApi(connectionFrom(context, flags)).call({ method: "GET", path });
+    const { json } = await new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined }).call({
+      method: "GET",
+      path,
+    });
     return print(context, format, sealStatusOutput(json?.data ?? {}), flags.field);
   },
 });

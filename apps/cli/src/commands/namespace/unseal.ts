@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { readShare } from "../common/read-share.ts";
 import { namespaceEndpoint } from "./endpoints.ts";
@@ -20,10 +20,9 @@ export const namespaceUnseal: Command = defineCommand({
     reset: { kind: "switch", help: "Discard the shares that were submitted so far." },
   },
   positional: { min: 1, max: 2 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const path = `${namespaceEndpoint(positional[0] ?? "")}/unseal`;
-    const connection = connectionFrom(context, flags);
+    const connection = { ...connectionFrom(context, flags), wrapTtl: undefined };
     refuseUnverified(connection);
     const body = flags.reset ? { reset: true } : { key: await readShare(context, positional[1], "Unseal Key") };
     const { json } = await new ServerApi(connection).call({ method: "PUT", path, body: JSON.stringify(body) });

@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, printDone } from "../../output/output.ts";
 
 export const operatorAccept: Command = defineCommand({
@@ -21,8 +21,7 @@ export const operatorAccept: Command = defineCommand({
     withdraw: { kind: "switch", help: "End all acceptances of the kind now." },
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional: [kind = ""] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: [kind = ""] }) {
     const { reason, for: ttl, subject, member, withdraw } = flags;
     if (withdraw ? (reason ?? ttl ?? subject ?? member) : !reason || !ttl)
       throw new LocalError("Give either -reason and -for, or only -withdraw.");

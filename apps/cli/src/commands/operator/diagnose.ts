@@ -6,7 +6,7 @@ import { EXIT } from "../../errors.ts";
 import { atNode, CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
 import { oneNode } from "../../http/one-node.ts";
 import { fromEnvironment } from "../../input/environment.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { configOverrides } from "../common/config-overrides.ts";
 
@@ -29,8 +29,7 @@ Exit codes: 0 without problems, 1 if something failed, 2 if there are only warni
       help: "The server's configuration file, or a directory of such files. May be given more than once.",
     },
   },
-  async run(context, { flags }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format }) {
     const given = connectionFrom(context, flags);
     const isLocal = flags.config.length > 0;
     const machine = isLocal ? await examine(flags.config, context.environment) : { findings: [] };

@@ -6,7 +6,7 @@ import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/c
 import { ServerApi } from "../../http/server-api.ts";
 import { unsupported } from "../../input/flags.ts";
 import { readInputWord } from "../../input/text-input.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
 import { readPgpKey, readShare } from "../common/read-share.ts";
 
@@ -43,9 +43,9 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
     ...unsupported(["dr-token", "recovery-token"], "there are no tokens of these kinds."),
   },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional }) {
+  printsOnce: true,
+  async run(context, { flags, format, positional }) {
     const { terminal } = context;
-    const format = formatFrom(context, flags.format);
     const show = (body: Answer, text: () => string): Promise<number> | number =>
       print(context, format, { body, table: text });
     if (flags.decode !== undefined) {

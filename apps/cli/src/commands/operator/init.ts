@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
 import { failingLocally, ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { waitFor } from "../../wait.ts";
 import { readPgpKey, readPgpKeys } from "../common/read-share.ts";
@@ -51,7 +51,8 @@ export const operatorInit: Command = defineCommand({
       help: "Only show whether the cluster is initialized. Exit codes: 0 if it is, 2 if it is not, 1 for an error.",
     },
   },
-  async run(context, { flags }) {
+  printsOnce: true,
+  async run(context, { flags, format }) {
     const connection = connectionFrom(context, flags);
     refuseUnverified(connection);
     const api = new ServerApi(connection);
@@ -101,7 +102,7 @@ export const operatorInit: Command = defineCommand({
       root_token: answer["root_token"],
     };
     const rootToken = String(answer["root_token"]);
-    return print(context, formatFrom(context, flags.format), {
+    return print(context, format, {
       body,
       table: () => (isAuto ? recoveryText : unsealText)(lines, rootToken, threshold),
     });

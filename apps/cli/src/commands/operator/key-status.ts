@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 
 export const operatorKeyStatus: Command = defineCommand({
@@ -9,14 +9,14 @@ export const operatorKeyStatus: Command = defineCommand({
 
   strongroom operator key-status`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags }) {
+  async run(context, { flags, format }) {
     const answer = await new ServerApi(connectionFrom(context, flags)).call({ method: "GET", path: "sys/key-status" });
     const data = answer.json?.data ?? {};
     const rows = [
       ["Key Term", String(data["term"])],
       ["Install Time", String(data["install_time"])],
     ];
-    return print(context, formatFrom(context, flags.format), {
+    return print(context, format, {
       body: data,
       table: () => table(["Key", "Value"], rows),
     });

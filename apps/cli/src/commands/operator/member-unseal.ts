@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
 
 const PATH = "sys/member-unseal";
@@ -32,9 +32,8 @@ A member is unsealed if it proves its identity, was unsealed shortly before, and
       help: "Whether to unseal members whose address has changed, such as pods in Kubernetes.",
     },
   },
-  async run(context, { flags }) {
+  async run(context, { flags, format }) {
     if (flags.enable && flags.disable) throw new LocalError("Give either -enable or -disable.");
-    const format = formatFrom(context, flags.format);
     const changes = {
       ...(flags.enable || flags.disable ? { enabled: flags.enable } : {}),
       ...(flags["max-downtime"] === undefined ? {} : { max_downtime: flags["max-downtime"] }),

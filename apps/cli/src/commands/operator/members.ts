@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { explained } from "../../output/conditions.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { withMemberState } from "../../output/member-state.ts";
 import { display, print, table } from "../../output/output.ts";
 
@@ -13,14 +13,14 @@ export const operatorMembers: Command = defineCommand({
 
   strongroom operator members`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags }) {
+  async run(context, { flags, format }) {
     const request = { method: "GET", path: "sys/ha-status" } as const;
     const connection = connectionFrom(context, flags);
     const body = (await explained(new ServerApi(connection).call(request), connection, context.terminal)).json ?? {};
     const { nodes = [] } = (body.data ?? {}) as { readonly nodes?: readonly HaNode[] };
     const names = ["hostname", "api_address", "cluster_address", "active_node", "last_echo"];
     const rows = nodes.map((node) => names.map((name) => display(node[name])));
-    return print(context, formatFrom(context, flags.format), {
+    return print(context, format, {
       body,
       table: () =>
         table(

@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { withMemberState } from "../../output/member-state.ts";
 import { print, table } from "../../output/output.ts";
 
@@ -19,10 +19,10 @@ export const operatorOverview: Command = defineCommand({
 
   strongroom operator overview`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags }) {
+  async run(context, { flags, format }) {
     const body = await new ServerApi(connectionFrom(context, flags)).get("sys/overview");
     const { nodes = [] } = (body.data ?? {}) as { readonly nodes?: readonly OverviewNode[] };
-    return print(context, formatFrom(context, flags.format), {
+    return print(context, format, {
       body,
       table: () => table(...withMemberState(HEADER, nodes, nodes.map(rowOf))),
     });

@@ -3,7 +3,7 @@ import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { OLDER_BACKUPS } from "../../output/ceremony-text.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
 import { newSharesText } from "../common/new-shares-text.ts";
 import { readShare } from "../common/read-share.ts";
@@ -50,11 +50,11 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
     },
   },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional }) {
+  printsOnce: true,
+  async run(context, { flags, format, positional }) {
     const connection = connectionFrom(context, flags);
     refuseUnverified(connection);
     const api = new ServerApi(connection);
-    const format = formatFrom(context, flags.format);
     const show = (body: Answer, text: () => string): Promise<number> => print(context, format, { body, table: text });
     const prefix = prefixOf(flags.target);
     const command = commandOf(prefix) + (connection.namespace ? ` -namespace=${connection.namespace}` : "");

@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 
 export const operatorRotate: Command = defineCommand({
@@ -10,8 +10,7 @@ export const operatorRotate: Command = defineCommand({
   strongroom operator rotate
   strongroom operator key-status`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format }) {
     const api = new ServerApi(connectionFrom(context, flags));
     await api.call({ method: "PUT", path: "sys/rotate" });
     const { json } = await api.call({ method: "GET", path: "sys/key-status" });

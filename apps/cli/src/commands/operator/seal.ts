@@ -1,6 +1,6 @@
 import { asError } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT } from "../../errors.ts";
+import { EXIT, LocalError } from "../../errors.ts";
 import { atNode, CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
 import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";
@@ -25,15 +25,16 @@ export const operatorSeal: Command = defineCommand({
     }
     const connection = await oneNode(given, context.terminal);
     // This node is sealed last, because it is reachable and knows the addresses of the others.
-    const others = (await members(connection)).filter(({ address }) => address.origin !== connection.address.origin);
+    const others = (await members(connection)).filter(({ address }) => address?.origin !== connection.address.origin);
     let failures = 0;
     for (const { name, address } of [...others, { name: "this node", address: connection.address }]) {
       try {
+        if (address === null) throw new LocalError("The cluster does not know its API address.");
         await seal(atNode(connection, address));
         context.terminal.out(`Sealed: ${name} (${address.origin})\n`);
       } catch (error) {
         failures += 1;
-        context.terminal.error(`Not sealed: ${name} (${address.origin}): ${asError(error).message}\n`);
+        context.terminal.error(`Not sealed: ${name} (${address?.origin ?? "no address"}): ${asError(error).message}\n`);
       }
     }
     if (failures === 0) return EXIT.ok;
@@ -46,12 +47,11 @@ async function seal(connection: Connection): Promise<void> {
   await new ServerApi(connection).call({ method: "PUT", path: "sys/seal" });
 }
 
-async function members(connection: Connection): Promise<readonly { readonly name: string; readonly address: URL }[]> {
+async function members(connection: Connection): Promise<readonly { name: string; address: URL | null }[]> {
   const answer = await new ServerApi(connection).call({ method: "GET", path: "sys/storage/raft/configuration" });
   const config = answer.json?.data?.["config"] as { readonly servers?: readonly Server[] } | undefined;
-  return (config?.servers ?? []).flatMap(({ node_id, api_address }) =>
-    typeof api_address === "string" && URL.canParse(api_address)
-      ? [{ name: String(node_id), address: new URL(api_address) }]
-      : [],
-  );
+  return (config?.servers ?? []).map(({ node_id, api_address }) => ({
+    name: String(node_id),
+    address: URL.parse(String(api_address)),
+  }));
 }

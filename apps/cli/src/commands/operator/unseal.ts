@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
 import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { unsealSummary } from "../../output/member-state.ts";
 import { print, table } from "../../output/output.ts";
 import { readShare } from "../common/read-share.ts";
@@ -24,7 +24,7 @@ export const operatorUnseal: Command = defineCommand({
     },
   },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const connection = await oneNode(connectionFrom(context, flags), context.terminal, "sealed");
     refuseUnverified(connection);
     let body = '{"reset":true}';
@@ -49,7 +49,7 @@ export const operatorUnseal: Command = defineCommand({
     if (members !== undefined && members.length > 0) rows.push(["Members", unsealSummary(members)]);
     const problem = answer["migration_problem"];
     if (typeof problem === "string") context.terminal.error(`The seal was not changed: ${problem}.\n`);
-    return print(context, formatFrom(context, flags.format), {
+    return print(context, format, {
       body: answer,
       table: () => table(["Key", "Value"], rows),
     });

@@ -1,6 +1,6 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { configOverrides } from "../common/config-overrides.ts";
 
@@ -19,8 +19,7 @@ Exit codes: 0 if it is valid, 1 if the server would not start, 2 if it is valid 
     },
     ...FORMAT_FLAG,
   },
-  async run(context, { flags }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format }) {
     const { checkConfig } = await import("@strongroom/server");
     const warnings = checkConfig(flags.config, configOverrides(context.environment));
     const body = { status: warnings.length === 0 ? "ok" : "warn", warnings };

@@ -6,7 +6,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom, parseAddresses } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { print, printDone, table } from "../../output/output.ts";
 import { invitationPath, invite } from "../../people/invitation.ts";
 
@@ -38,8 +38,7 @@ If no auth method stores passwords, the command enables userpass. \`invite list\
     },
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional: [name = ""] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: [name = ""] }) {
     const connection = { ...connectionFrom(context, { ...flags, "wrap-ttl": undefined }), wrapTtl: undefined };
     const { address } = flags["link-address"] === undefined ? connection : parseAddresses(flags["link-address"]);
     const wish = { name, address, mount: flags.path, ttl: flags.ttl };
@@ -53,8 +52,7 @@ export const inviteList: Command = defineCommand({
 
   strongroom invite list`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const request = { method: "LIST", path: "identity/invitation", preflight: true } as const;
     const response = await api.call(request, [404]);
@@ -81,8 +79,7 @@ export const inviteWithdraw: Command = defineCommand({
   strongroom invite withdraw ann`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional: [name = ""] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: [name = ""] }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const { json } = await api.call({ method: "DELETE", path: invitationPath(name) });
     if (json?.warnings?.length) throw new LocalError(`Nothing was withdrawn: ${json.warnings.join("; ")}.`);

@@ -6,7 +6,7 @@ import { apiPath } from "../../http/api-path.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { dataArguments } from "../../input/data-arguments.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { type Finding, HEALTH_CHECKS } from "../../pki/health-checks.ts";
 
@@ -47,7 +47,7 @@ It is 1 if the checks could not run.
     },
   },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional: [mount] }) {
+  async run(context, { flags, format, positional: [mount] }) {
     const checks = Object.entries(HEALTH_CHECKS);
     if (flags.list)
       return print(context, "json", {
@@ -56,7 +56,6 @@ It is 1 if the checks could not run.
     if (mount === undefined) throw new LocalError("Give the path of a PKI mount.");
     const threshold = THRESHOLDS.get(flags["return-indicator"] ?? "default");
     if (threshold === undefined) throw new LocalError(`-return-indicator takes ${[...THRESHOLDS.keys()].join(", ")}.`);
-    const format = formatFrom(context, flags.format);
     const file = flags["health-config"];
     const config = JSON.parse(file === undefined ? "{}" : await dataArguments(context, [`@${file}`])) as Record<
       string,

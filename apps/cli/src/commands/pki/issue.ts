@@ -65,7 +65,7 @@ async function createIntermediate(
   const format = formatFrom(context, flags.format);
   const given = JSON.parse(pairs.length === 0 ? "{}" : await dataArguments(context, pairs)) as object;
   const fields = { ...defaults, ...("not_after" in given && { ttl: undefined }), ...given, format: "pem" };
-  const api = new ServerApi(connectionFrom(context, flags));
+  const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
   const mount = apiPath(mountPath);
   const write = async (path: string, body: object): Promise<Readonly<Record<string, unknown>>> => {
     const { json } = await api.call({ method: "PUT", path, body: JSON.stringify(body) });

@@ -4,7 +4,7 @@ import { LocalError } from "../../errors.ts";
 import { apiPath } from "../../http/api-path.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { issuersOf, readData, readIssuer, relationOf } from "../../pki/issuers.ts";
 
@@ -34,8 +34,7 @@ export const pkiListIntermediates: Command = defineCommand({
     use_names: { kind: "switch", help: "Show the names of issuers in place of their ids." },
   },
   positional: { min: 1, max: 1024 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const required = CRITERIA.filter(([flag]) => isOn(flag, String(flags[flag] ?? true)));
     const api = new ServerApi(connectionFrom(context, flags));
     const [parentPath = "", ...given] = positional.map((typed) => apiPath(typed));

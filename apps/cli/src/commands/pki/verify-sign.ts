@@ -3,7 +3,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { apiPath } from "../../http/api-path.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { readIssuer, relationOf } from "../../pki/issuers.ts";
 
@@ -15,8 +15,7 @@ child's ca_chain contains the parent, and trust_match that signatures of unexpir
   strongroom pki verify-sign root/issuer/default pki/issuer/default`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
   positional: { min: 2, max: 2 },
-  async run(context, { flags, positional: [parent = "", child = ""] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: [parent = "", child = ""] }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const body = await relationOf(
       await readIssuer(api, apiPath(parent)),

@@ -4,7 +4,7 @@ import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readInputText, readText } from "../../input/text-input.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { CLIENT_FLAG, changesText } from "./holders.ts";
 
@@ -25,10 +25,9 @@ With -from in place of FILE, it shows the lines that differ between two versions
     to: { kind: "integer", help: "Later version to compare (default: the last one)." },
   },
   positional: { min: 1, max: 2 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [name = "", file] = positional;
     const { from, to } = flags;
-    const format = formatFrom(context, flags.format);
     if (file === undefined && from !== undefined) {
       const { versionDiff } = await import("./version-diff.ts");
       return print(
@@ -40,7 +39,7 @@ With -from in place of FILE, it shows the lines that differ between two versions
     if (file === undefined || (from ?? to) !== undefined)
       throw new LocalError("Give either a FILE, or a version with -from.");
     const policy = file === "-" ? await readInputText(context, "the policy") : readText(file, "the policy");
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
     const body = await api.post("sys/policies/diff", { name, policy, client: flags.client });
     const holders = (body.data?.["holders"] ?? []) as readonly ChangedHolder[];
     return print(context, format, { body, table: () => changesText(holders) });

@@ -3,7 +3,7 @@ import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readInputWord } from "../../input/text-input.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
 
 interface Place {
@@ -31,7 +31,7 @@ Exit codes: 0 if it is allowed, 2 if it is denied.
     parameters: { kind: "string", value: "JSON", help: "The request's parameters, for rules that restrict them." },
   },
   positional: { min: 1, max: 2 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [path = "", operation = "read"] = positional;
     const token = flags.token === "-" ? await readInputWord(context, "the token") : flags.token;
     const body = {
@@ -42,10 +42,10 @@ Exit codes: 0 if it is allowed, 2 if it is denied.
       token,
       ...(flags.parameters === undefined ? {} : { parameters: parametersOf(flags.parameters) }),
     };
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
     const answer = await api.post("sys/policies/explain", body);
     const data = answer.data ?? {};
-    await print(context, formatFrom(context, flags.format), { body: answer, table: () => text(data) });
+    await print(context, format, { body: answer, table: () => text(data) });
     return data["allowed"] === true ? EXIT.ok : EXIT.remote;
   },
 });

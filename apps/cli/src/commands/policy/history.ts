@@ -2,7 +2,7 @@ import type { History } from "@strongroom/sharing/responses";
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 import { readHistory } from "./versions.ts";
@@ -15,8 +15,7 @@ export const policyHistory: Command = defineCommand({
   strongroom policy diff -from=3 app`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const { body, history } = await readHistory(new ServerApi(connectionFrom(context, flags)), positional[0] ?? "");
     return print(context, format, { body, table: () => text(history) });
   },

@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print } from "../../output/output.ts";
 import { readVersion } from "./versions.ts";
 
@@ -15,12 +15,11 @@ export const policyRead: Command = defineCommand({
     version: { kind: "integer", help: "Version to print (default: the current one)." },
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [name = ""] = positional;
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = new ServerApi({ ...connectionFrom(context, flags), wrapsReads: true });
     const body = flags.version ? (await readVersion(api, name, flags.version)).body : await readCurrent(api, name);
-    const format = formatFrom(context, flags.format);
-    if (format !== "table" && format !== "raw") return print(context, format, { body });
+    if (format === "json" || format === "yaml" || body.wrap_info != null) return print(context, format, { body });
     context.terminal.out(`${display(body.data?.["policy"] ?? "").trimEnd()}\n`);
     return EXIT.ok;
   },

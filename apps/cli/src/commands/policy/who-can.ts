@@ -4,7 +4,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { SecretNames } from "../../http/secret-names.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 import { exitCodeOf, verdictIn } from "../../output/verdict.ts";
@@ -37,10 +37,9 @@ Exit codes: 0 if the list is complete, 3 if it is not or may not be, 1 and 2 for
   strongroom policy who-can update sys/policies/acl/admin`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...CLIENT_FLAG },
   positional: { min: 2, max: 2 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [operation = "", path = ""] = positional;
-    const format = formatFrom(context, flags.format);
-    const connection = connectionFrom(context, flags);
+    const connection = { ...connectionFrom(context, flags), wrapTtl: undefined };
     const api = new ServerApi(connection);
     const body = await api.post("sys/policies/who-can", { operation, path, client: flags.client });
     const holders = (body.data?.["holders"] ?? []) as readonly Holder[];

@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print } from "../../output/output.ts";
 import { IDENTITY_FLAG, onlyGroup, resume } from "./groups.ts";
 
@@ -12,8 +12,7 @@ export const rolloutResume: Command = defineCommand({
   strongroom rollout resume web`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...IDENTITY_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional: [group = ""] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: [group = ""] }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const { body, cleared } = await resume(api, group, flags.identity ?? (await onlyGroup(api, group)).identity_id);
     const text = (): string =>

@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
 import { type Group, readGroups } from "./groups.ts";
 
@@ -12,8 +12,7 @@ export const rolloutStatus: Command = defineCommand({
   strongroom rollout status web`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional: [name] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: [name] }) {
     const { body, groups } = await readGroups(new ServerApi(connectionFrom(context, flags)), name);
     return print(context, format, { body, table: () => textOf(groups) });
   },

@@ -3,7 +3,7 @@ import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { kvPath } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print } from "../../output/output.ts";
 import { prepareRollback } from "../kv/rollback.ts";
 import { IDENTITY_FLAG, onlyGroup, resume } from "./groups.ts";
@@ -17,8 +17,7 @@ Nothing is changed if one of the versions is deleted or destroyed, or has a valu
   strongroom rollout undo web`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...IDENTITY_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional: [name = ""] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: [name = ""] }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const { state, changes = [], identity_id: id } = await onlyGroup(api, name, flags.identity);
     const instead = `Write a good value, and then run: strongroom rollout resume ${name}`;

@@ -3,7 +3,7 @@ import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readInputWord } from "../../input/text-input.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print } from "../../output/output.ts";
 
 export const tokenCapabilities: Command = defineCommand({
@@ -17,17 +17,16 @@ export const tokenCapabilities: Command = defineCommand({
     accessor: { kind: "switch", help: "The argument is an accessor, not a token." },
   },
   positional: { min: 1, max: 2 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const path = positional.at(-1) ?? "";
     const given = positional.length === 2 ? positional[0] : undefined;
     const named = given === "-" ? await readInputWord(context, "the token") : given;
     if (flags.accessor && named === undefined) throw new LocalError("Give an accessor and a path.");
     const suffix = named === undefined ? "-self" : flags.accessor ? "-accessor" : "";
     const body = { [flags.accessor ? "accessor" : "token"]: named, paths: [path] };
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
     const answer = await api.post(`sys/capabilities${suffix}`, body);
     const capabilities = Array.isArray(answer.data?.[path]) ? answer.data[path] : [];
-    const format = formatFrom(context, flags.format);
     if (format !== "table") return print(context, format, { body: capabilities as never });
     context.terminal.out(`${capabilities.map(display).sort().join(", ")}\n`);
     return EXIT.ok;

@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { unsupported } from "../../input/flags.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { printSecret } from "../../output/secret-output.ts";
 
 export const tokenCreate: Command = defineCommand({
@@ -37,7 +37,7 @@ export const tokenCreate: Command = defineCommand({
     "no-default-policy": { kind: "switch", help: 'Do not attach the policy "default".' },
     renewable: { kind: "string", value: "BOOL", help: "Whether the token can be renewed.", default: "true" },
   },
-  async run(context, { flags }) {
+  async run(context, { flags, format }) {
     const body = {
       ...(flags.policy.length === 0 ? {} : { policies: flags.policy.flatMap((list) => list.split(",")) }),
       ttl: flags.ttl,
@@ -55,7 +55,7 @@ export const tokenCreate: Command = defineCommand({
     const path = flags.role === undefined ? "auth/token/create" : `auth/token/create/${flags.role}`;
     const api = new ServerApi(connectionFrom(context, flags));
     const answer = await api.post(path, body);
-    return printSecret(context, formatFrom(context, flags.format), answer, flags.field);
+    return printSecret(context, format, answer, flags.field);
   },
 });
 

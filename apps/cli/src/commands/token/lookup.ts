@@ -3,7 +3,7 @@ import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readInputWord } from "../../input/text-input.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 
 export const tokenLookup: Command = defineCommand({
@@ -19,7 +19,7 @@ export const tokenLookup: Command = defineCommand({
     accessor: { kind: "switch", help: "The argument is an accessor, not a token." },
   },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const [given] = positional;
     const named = given === "-" ? await readInputWord(context, "the token") : given;
@@ -29,6 +29,6 @@ export const tokenLookup: Command = defineCommand({
       : flags.accessor
         ? api.post("auth/token/lookup-accessor", { accessor: named })
         : api.post("auth/token/lookup", { token: named }));
-    return print(context, formatFrom(context, flags.format), { body }, flags.field);
+    return print(context, format, { body }, flags.field);
   },
 });

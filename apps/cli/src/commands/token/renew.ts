@@ -3,7 +3,7 @@ import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readInputWord } from "../../input/text-input.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { printSecret } from "../../output/secret-output.ts";
 import { INCREMENT_FLAG } from "../common/increment-flag.ts";
 
@@ -20,7 +20,7 @@ export const tokenRenew: Command = defineCommand({
     accessor: { kind: "switch", help: "The argument is an accessor, not a token." },
   },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [given] = positional;
     const named = given === "-" ? await readInputWord(context, "the token") : given;
     if (flags.accessor && named === undefined) throw new LocalError("Give an accessor.");
@@ -28,6 +28,6 @@ export const tokenRenew: Command = defineCommand({
     const body = { [flags.accessor ? "accessor" : "token"]: named, increment: flags.increment };
     const api = new ServerApi(connectionFrom(context, flags));
     const answer = await api.post(`auth/token/renew${suffix}`, body);
-    return printSecret(context, formatFrom(context, flags.format), answer, flags.field);
+    return printSecret(context, format, answer, flags.field);
   },
 });

@@ -10,7 +10,7 @@ import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import { dataMembers, jsonOf } from "../../input/data-arguments.ts";
 import { readInputSecret, readText } from "../../input/text-input.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { printDone, printWarnings } from "../../output/output.ts";
 
 /** What the command itself sends. */
@@ -31,13 +31,12 @@ export function transitImportCommand(parts: {
     description,
     flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
     positional: { min: 2, max: 1024 },
-    async run(context, { flags, positional }) {
+    async run(context, { flags, format, positional }) {
       const [typed = "", given = "", ...data] = positional;
       const [, mount, name] = /^(.+)\/keys\/([^/]+)$/.exec(apiPath(typed)) ?? [];
       if (mount === undefined || name === undefined) {
         throw new LocalError("The path must have the form MOUNT/keys/NAME, such as transit/keys/app.");
       }
-      const format = formatFrom(context, flags.format);
       const fields = new Map(await dataMembers(context, data));
       const own = OWN_FIELDS.find((field) => fields.has(field));
       if (own !== undefined) throw new LocalError(`The command sets ${own} itself. Use write to choose it.`);

@@ -89,7 +89,7 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
       setShares("");
       throw new Error(`${moving.obstacles.join(" ")} Nothing was moved.`);
     }
-    const { count, warnings } = await transfer({ ...asked, leavesShares: choice !== "" }, rules).catch(
+    const { count, isPartial, warnings } = await transfer({ ...asked, leavesShares: choice !== "" }, rules).catch(
       (error: unknown) => {
         // Only the node's answer tells a token without known rules which way it may take.
         if (!isWhole || !rules.isBlind || !hasStatus(error, 403) || error instanceof GatedError) throw error;
@@ -100,7 +100,7 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
     const what = isFolder ? counted(count, "secret") : "the secret";
     report(target, `${kind === "copy" ? "Copied" : "Moved"} ${what} from ${source.path}.`, [
       ...warnings,
-      ...((await moving?.finish(choice !== "leave")) ?? []),
+      ...((await moving?.finish(choice !== "leave", isPartial)) ?? []),
     ]);
     goTo(hrefOf(target.path));
   };

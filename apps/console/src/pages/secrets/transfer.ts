@@ -21,6 +21,8 @@ export interface Transfer {
 
 interface Transferred {
   readonly count: number;
+  /** Some secrets are still at the source. */
+  readonly isPartial: boolean;
   readonly warnings: readonly string[];
 }
 
@@ -60,7 +62,8 @@ export async function transfer(asked: Transfer, rules: Rules): Promise<Transferr
   const call = { operation: "update", path: endpointOf(source, kind), body } as const;
   const response = await orMissing(request<Envelope<{ secrets: number; skipped: number }>>(call));
   if (response === null) throw new Error(`There is no secret at ${source.path}.`);
-  return { count: response.data.secrets, warnings: [...(response.warnings ?? []), ...leftOut(response.data.skipped)] };
+  const { secrets: count, skipped } = response.data;
+  return { count, isPartial: skipped > 0, warnings: [...(response.warnings ?? []), ...leftOut(skipped)] };
 }
 
 /** Does the steps that a user would do by hand: read the newest values, write them as new secrets, delete the sources. */
@@ -77,7 +80,7 @@ async function transferNewest({ kind, source, target, skipsExisting }: Transfer,
     );
   const [originals, copies] = await Promise.all([readBelow(source), readBelow(target)]);
   const steps: { original: (typeof originals)[number]; write: PlannedWrite }[] = [];
-  let [skipped, deleted] = [0, 0];
+  let [skipped, deleted, moved] = [0, 0, 0];
   for (const [index, original] of originals.entries()) {
     const { entry, snapshot } = copies[index] ?? original;
     // With versions, check-and-set proves that an unreadable name is free.
@@ -108,12 +111,13 @@ async function transferNewest({ kind, source, target, skipsExisting }: Transfer,
     try {
       const outcome = await deleteIfUnchanged(entry, rules, snapshot);
       if (outcome.newer) warnings.push(`${entry.path} has changed since it was copied, so it was not deleted.`);
+      else moved++;
       warnings.push(...(outcome.warnings ?? []));
     } catch (error) {
       warnings.push(`${entry.path} was copied, but deleting it failed: ${(error as Error).message}`);
     }
   }
-  return { count: steps.length, warnings: [...warnings, ...leftOut(skipped)] };
+  return { count: steps.length, isPartial: moved < names.length, warnings: [...warnings, ...leftOut(skipped)] };
 }
 
 function endpointOf(source: Entry, kind: TransferKind): string {

@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FORMAT_FLAG } from "../../../output/format.ts";
 import { printDone } from "../../../output/output.ts";
 
 const SETTINGS = {
@@ -36,8 +36,7 @@ export const operatorRaftAutopilotSetConfig: Command = defineCommand({
   strongroom operator raft autopilot set-config -min-quorum=3 \\
       -cleanup-dead-servers=true -dead-server-last-contact-threshold=1h`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...SETTINGS },
-  async run(context, { flags }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format }) {
     const given = (Object.keys(SETTINGS) as (keyof typeof SETTINGS)[]).flatMap((name) => {
       const value = flags[name];
       return value === undefined ? [] : [[name.replaceAll("-", "_"), value] as const];

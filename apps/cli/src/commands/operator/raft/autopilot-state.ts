@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FORMAT_FLAG } from "../../../output/format.ts";
 import { display, print, table } from "../../../output/output.ts";
 
 type Server = Readonly<Record<string, unknown>>;
@@ -11,7 +11,7 @@ export const operatorRaftAutopilotState: Command = defineCommand({
 
   strongroom operator raft autopilot state`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags }) {
+  async run(context, { flags, format }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const data = (await api.get("sys/storage/raft/autopilot/state")).data ?? {};
     const servers = Object.values((data["servers"] ?? {}) as Readonly<Record<string, Server>>);
@@ -27,6 +27,6 @@ export const operatorRaftAutopilotState: Command = defineCommand({
     ];
     const header = ["Node", "Address", "Status", "Seen", "Healthy", "Last Contact", "Index"];
     const text = (): string => `${table(["Key", "Value"], summary)}\n${table(header, rows)}`;
-    return print(context, formatFrom(context, flags.format), { body: data, table: text });
+    return print(context, format, { body: data, table: text });
   },
 });

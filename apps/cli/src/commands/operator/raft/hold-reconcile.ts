@@ -3,7 +3,7 @@ import { type Command, defineCommand } from "../../../command.ts";
 import { EXIT } from "../../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { rereadable } from "../../../input/piped-file.ts";
-import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FORMAT_FLAG } from "../../../output/format.ts";
 import { print } from "../../../output/output.ts";
 import { ProgressBar } from "../../../output/progress-bar.ts";
 import { reconcile } from "../../../reconcile/reconcile.ts";
@@ -39,10 +39,9 @@ The command can be repeated: it applies each revocation once, and adds its tasks
     plan: { kind: "switch", help: "Show what would be done, and do nothing." },
   },
   positional: { min: 0, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const files: string[] = [];
     for (const place of positional) files.push(await rereadable(context.terminal, place));
-    const format = formatFrom(context, flags.format);
     const api = transferApi({ ...connectionFrom(context, flags), namespace: undefined }, 0);
     const progress = (label: string, total: number): ProgressBar => new ProgressBar(context.terminal, label, total);
     const { backupTime, repeated, advanced, tasks, open, taskCount, isComplete } = await reconcile(

@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../../output/format.ts";
 import { display, keyValueTable, print, table } from "../../../output/output.ts";
 import type { Task } from "../../../reconcile/recorded-request.ts";
 import { tasksText } from "./hold-tasks-text.ts";
@@ -17,8 +17,8 @@ To keep the credential of a listed lease, delete the lease with "lease revoke -f
 
   strongroom operator raft hold status`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
-  async run(context, { flags }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  async run(context, { flags, format }) {
+    const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
     const data = (await api.get("sys/storage/raft/hold")).data ?? {};
     const { jobs, leases, repeated: _, snapshot_members: _ids, tasks = [], ...summary } = data;
     const sections = () => [
@@ -28,7 +28,7 @@ To keep the credential of a listed lease, delete the lease with "lease revoke -f
     ];
     const todo = tasksText(tasks as readonly Task[], Number(data["task_count"] ?? 0));
     const shown = { body: data, fields: data, table: () => sections().join("\n") + todo };
-    return print(context, formatFrom(context, flags.format), shown, flags.field);
+    return print(context, format, shown, flags.field);
   },
 });
 

@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../../output/format.ts";
 import { print } from "../../../output/output.ts";
 
 export const operatorRaftJoinToken: Command = defineCommand({
@@ -18,10 +18,10 @@ export const operatorRaftJoinToken: Command = defineCommand({
     cidr: { kind: "string", value: "CIDR", help: "Only a node with an address in this range may use the token." },
     open: { kind: "switch", help: "Unseal the new node when it joins, without key shares." },
   },
-  async run(context, { flags }) {
+  async run(context, { flags, format }) {
     const { ttl, name, cidr, open } = flags;
     const api = new ServerApi(connectionFrom(context, flags));
     const body = await api.post("sys/storage/raft/join-token", { ttl, name, cidr, open: open || undefined });
-    return print(context, formatFrom(context, flags.format), { body }, flags.field);
+    return print(context, format, { body }, flags.field);
   },
 });

@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FORMAT_FLAG } from "../../../output/format.ts";
 import { withMemberState } from "../../../output/member-state.ts";
 import { display, print, table } from "../../../output/output.ts";
 
@@ -13,7 +13,7 @@ export const operatorRaftListPeers: Command = defineCommand({
   description:
     "Shows the members of the cluster: their addresses, which one is the leader, which ones vote, which are sealed, and how many log entries each still has to receive.",
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags }) {
+  async run(context, { flags, format }) {
     const body = await new ServerApi(connectionFrom(context, flags)).get("sys/storage/raft/configuration");
     const config = body.data?.["config"] as { readonly servers?: readonly Server[] } | undefined;
     const servers = config?.servers ?? [];
@@ -23,7 +23,7 @@ export const operatorRaftListPeers: Command = defineCommand({
       server["leader"] === true ? "leader" : "follower",
       server["permanent_non_voter"] === true ? "false (permanent)" : display(server["voter"]),
     ]);
-    return print(context, formatFrom(context, flags.format), {
+    return print(context, format, {
       body,
       table: () => table(...withMemberState(["Node", "Address", "State", "Voter"], servers, rows)),
     });

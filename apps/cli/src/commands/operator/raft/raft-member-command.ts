@@ -3,7 +3,7 @@
 import { type Command, defineCommand } from "../../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FORMAT_FLAG } from "../../../output/format.ts";
 import { printDone } from "../../../output/output.ts";
 
 export function raftMemberCommand(parts: {
@@ -20,8 +20,7 @@ export function raftMemberCommand(parts: {
     description,
     flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
     positional: { min: optional ? 0 : 1, max: 1 },
-    async run(context, { flags, positional }) {
-      const format = formatFrom(context, flags.format);
+    async run(context, { flags, format, positional }) {
       const [node = ""] = positional;
       const api = new ServerApi(connectionFrom(context, flags));
       await api.put(`sys/storage/raft/${endpoint}`, { server_id: node || undefined });

@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FORMAT_FLAG } from "../../../output/format.ts";
 import { print, printDone } from "../../../output/output.ts";
 
 const PATH = "sys/storage/raft/read-leases";
@@ -27,8 +27,7 @@ export const operatorRaftReadLeasesStatus: Command = defineCommand({
 
   strongroom operator raft read-leases status`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const data = (await api.get(PATH)).data ?? {};
     return print(context, format, { body: data, fields: data });
@@ -39,8 +38,7 @@ function setter(enabled: boolean, description: string): Command {
   return defineCommand({
     description,
     flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-    async run(context, { flags }) {
-      const format = formatFrom(context, flags.format);
+    async run(context, { flags, format }) {
       const api = new ServerApi(connectionFrom(context, flags));
       await api.post(PATH, { enabled });
       return printDone(context, format, `Success! Read leases are ${enabled ? "on" : "off"}.`);

@@ -4,7 +4,7 @@ import { dirname, join, resolve } from "node:path";
 import { SWAP_WORK } from "@strongroom/cluster";
 import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
-import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FORMAT_FLAG } from "../../../output/format.ts";
 import { display, print } from "../../../output/output.ts";
 import { RECONCILE_NEXT } from "./hold-tasks-text.ts";
 import { fileSource } from "./snapshot-file.ts";
@@ -36,11 +36,10 @@ Then start the server with the new directory, unseal it, and let other nodes joi
     ...FORMAT_FLAG,
   },
   positional: { min: 1, max: 64 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const { hold, "in-place": isInPlace } = flags;
     if (isInPlace && flags["data-dir"] !== undefined) throw new LocalError("Give either -data-dir or -in-place.");
     const dataDirectory = isInPlace ? positional[0] : flags["data-dir"];
-    const format = formatFrom(context, flags.format);
     // LevelDB creates files with mode 0644 unless the umask forbids it.
     process.umask(0o077);
     const { finishInPlace, restoreDataDirectory, restoreInPlace } = await import("@strongroom/server/offline");

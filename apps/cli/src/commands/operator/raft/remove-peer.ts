@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
-import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FORMAT_FLAG } from "../../../output/format.ts";
 import { printDone } from "../../../output/output.ts";
 
 export const operatorRaftRemovePeer: Command = defineCommand({
@@ -11,8 +11,7 @@ export const operatorRaftRemovePeer: Command = defineCommand({
   strongroom operator raft remove-peer node-1`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const [node = ""] = positional;
     const api = new ServerApi(connectionFrom(context, flags));
     await api.post("sys/storage/raft/remove-peer", { server_id: node });

@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../../command.ts";
 import { EXIT, LocalError } from "../../../errors.ts";
 import type { Context } from "../../../input/context.ts";
 import { readInputText } from "../../../input/text-input.ts";
-import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FORMAT_FLAG } from "../../../output/format.ts";
 import { keyValueTable, print, table } from "../../../output/output.ts";
 import { configOverrides } from "../../common/config-overrides.ts";
 import { readShare } from "../../common/read-share.ts";
@@ -25,9 +25,8 @@ ${SOURCE_HELP}
     ...FORMAT_FLAG,
   },
   positional: { min: 1, max: 256 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [file = "", ...shares] = positional;
-    const format = formatFrom(context, flags.format);
     const { name, open } = await snapshotSource(context, file, flags);
     const { drillSnapshot } = await import("@strongroom/server/drill");
     const drilled = await drillSnapshot({

@@ -1,5 +1,5 @@
 import { type Command, defineCommand } from "../../../command.ts";
-import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FORMAT_FLAG } from "../../../output/format.ts";
 import { print } from "../../../output/output.ts";
 import { readSnapshot, snapshotFacts } from "./snapshot-file.ts";
 import { BUCKET_FLAGS, SOURCE_HELP, snapshotSource } from "./snapshot-source.ts";
@@ -14,9 +14,9 @@ ${SOURCE_HELP}
   strongroom operator raft snapshot inspect s3://backups/strongroom/`,
   flags: { ...BUCKET_FLAGS, ...FORMAT_FLAG },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const source = await snapshotSource(context, positional[0] ?? "", flags, { opensOnce: true });
     const facts = snapshotFacts(await readSnapshot(source));
-    return print(context, formatFrom(context, flags.format), { body: facts, fields: facts });
+    return print(context, format, { body: facts, fields: facts });
   },
 });

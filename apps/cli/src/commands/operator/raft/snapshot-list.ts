@@ -3,7 +3,7 @@ import { LocalError } from "../../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
 import type { Context } from "../../../input/context.ts";
-import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FORMAT_FLAG } from "../../../output/format.ts";
 import { display, print, table } from "../../../output/output.ts";
 import { BUCKET_FLAGS, type BucketFlags, folderStore } from "./snapshot-source.ts";
 
@@ -22,8 +22,7 @@ export const operatorRaftSnapshotList: Command = defineCommand({
     ...FORMAT_FLAG,
   },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional: [folder] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional: [folder] }) {
     const schedule = flags["auto-snapshot-name"];
     if ((folder === undefined) === (schedule === undefined))
       throw new LocalError("Give either a folder, or a schedule with -auto-snapshot-name.");

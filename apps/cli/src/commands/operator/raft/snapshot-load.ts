@@ -5,7 +5,7 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { type ApiRequest, ServerApi } from "../../../http/server-api.ts";
 import type { Context } from "../../../input/context.ts";
 import { rereadable } from "../../../input/piped-file.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG } from "../../../output/format.ts";
 import { printSecret } from "../../../output/secret-output.ts";
 import { fileSource, readSnapshot } from "./snapshot-file.ts";
 
@@ -23,8 +23,7 @@ export const operatorRaftSnapshotLoad: Command = defineCommand({
     ...FIELD_FLAG,
   },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { flags, format, positional }) {
     const request = await loadRequest(context, positional[0], {
       schedule: flags["auto-snapshot-name"],
       url: flags.url,

@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
 import { unsupported } from "../../../input/flags.ts";
-import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FORMAT_FLAG } from "../../../output/format.ts";
 import { keyValueTable, print } from "../../../output/output.ts";
 import { RECONCILE_NEXT } from "./hold-tasks-text.ts";
 import { readSnapshot, sealFacts, snapshotFacts } from "./snapshot-file.ts";
@@ -45,7 +45,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
     ),
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [file = ""] = positional;
     const { "data-dir": dataDirectory, "accept-unsigned": acceptUnsigned } = flags;
     if (dataDirectory === undefined) throw new LocalError(OFFLINE_ONLY);
@@ -70,7 +70,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
       seal?.["seal_key"] === undefined
         ? "Start the server with this directory, and unseal it with the key shares that were valid when the file was saved."
         : "Start the server with this directory and the seal above. It unseals itself if that key is still available.";
-    return print(context, formatFrom(context, flags.format), {
+    return print(context, format, {
       body: facts,
       table: () =>
         `Restored: ${dataDirectory}\n\n${keyValueTable(facts)}\n${next}\n\n${TEMPORARY_CA}\n\n${RECONCILE_NEXT}\n`,

@@ -3,7 +3,7 @@ import { EXIT, LocalError } from "../../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
 import type { Terminal } from "../../../input/terminal.ts";
-import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { FORMAT_FLAG } from "../../../output/format.ts";
 import { keyValueTable, print } from "../../../output/output.ts";
 import { saveSnapshot, saveStoppedNode, snapshotFacts, snapshotTarget } from "./snapshot-file.ts";
 
@@ -26,7 +26,7 @@ With -data-dir the snapshot comes from the data of a stopped node on this machin
     ...FORMAT_FLAG,
   },
   positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [file = ""] = positional;
     const { terminal } = context;
     const target = snapshotTarget(file);
@@ -45,7 +45,7 @@ With -data-dir the snapshot comes from the data of a stopped node on this machin
     progress.end();
     if (target.kind === "stdout") return EXIT.ok;
     const facts = snapshotFacts(saved);
-    return print(context, formatFrom(context, flags.format), {
+    return print(context, format, {
       body: facts,
       table: () => `Saved: ${file}\n\n${keyValueTable(facts)}`,
     });

@@ -7,19 +7,27 @@ import { api, folderAt } from "./api.ts";
 export async function prepareShares(
   source: Entry,
   target: Entry,
-): Promise<{ readonly obstacles: readonly string[]; finish(takes: boolean): Promise<readonly string[]> }> {
+): Promise<{
+  readonly obstacles: readonly string[];
+  finish(takes: boolean, isPartial: boolean): Promise<readonly string[]>;
+}> {
   const move = { from: folderAt(source), to: folderAt(target) };
   const { carried, obstacles, notes } = await planMove(api, move);
-  const carry = async (): Promise<readonly string[]> => {
+  const carry = async (isPartial: boolean): Promise<readonly string[]> => {
     try {
-      return [...carried.map((share) => `Moved the share with ${share}.`), ...(await moveShares(api, move))];
+      return [
+        ...carried.map((share) => `Moved the share with ${share}.`),
+        ...(await moveShares(api, { ...move, isPartial })),
+      ];
     } catch (error) {
       return [`The secrets have moved, but not all of their shares: ${(error as Error).message}`];
     }
   };
-  const finish = async (takes: boolean): Promise<readonly string[]> => [
+  const finish = async (takes: boolean, isPartial: boolean): Promise<readonly string[]> => [
     ...notes,
-    ...(takes && carried.length > 0 ? await carry() : carried.map((share) => `The share with ${share} stays behind.`)),
+    ...(takes && carried.length > 0
+      ? await carry(isPartial)
+      : carried.map((share) => `The share with ${share} stays behind.`)),
   ];
   return { obstacles, finish };
 }
