@@ -78,6 +78,10 @@ export class BarrierView {
     return this.#parts.tx.pacer;
   }
 
+  get isTentative(): boolean {
+    return this.#parts.tx.earlier !== undefined;
+  }
+
   /** The value, which must not be changed, or `undefined`. Guards the row or its absence. */
   get(path: string): Uint8Array | undefined {
     const { tx, storedRows } = this.#parts;

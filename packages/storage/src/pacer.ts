@@ -1,4 +1,5 @@
 /** Divides long work into slices, so that a worker serves other requests in between. A step is about one comparison. */
+import type { Slots } from "@strongroom/runtime";
 
 /** The steps of finding and decrypting a row. */
 export const STEPS_OF_A_ROW = 200;
@@ -12,6 +13,8 @@ export interface Pacer {
    * Throws `LogicalError` after the request's deadline, and the reason of its signal.
    */
   step(count?: number): Promise<void> | undefined;
+  /** Works like `Slots.take`, by default with the tenant as the key, and throws like `step`. Absent if work never pauses. */
+  take?(slots: Slots, key?: string): Promise<() => void>;
 }
 
 /** The pacer of a request or a job, as its transactions see it. */

@@ -129,22 +129,23 @@ async function runWrite<T>(
   if (known !== undefined) await known;
   let view = options.fresh === true ? await linearizableView(store, options) : localView(store);
   const { deadlineMs, pacer } = options;
-  let answer: Answer<T>;
+  let sharedRun: Promise<Answer<T> | undefined> | undefined;
   const self: Passenger = {
     deadlineMs,
     age: view.snapshot.appliedIndex,
     mayFollow: options.sharesCommit === true,
     async run(snapshot, earlier) {
       snapshot.retain();
-      answer = await runOnce(snapshot, body, { contended: true, pacer, earlier });
-      return answer.draft;
+      // A refusal may follow from writes that never commit. The transaction gets its own in its turn.
+      sharedRun = runOnce(snapshot, body, { contended: true, pacer, earlier }).catch(() => undefined);
+      return (await sharedRun)?.draft;
     },
   };
   const contention = new Contention(store, self, options);
   try {
     for (;;) {
       const startMs = store.clock.monotonicMs();
-      answer = await runOnce(view.snapshot, body, { contended: contention.hasLost, pacer });
+      const answer = await runOnce(view.snapshot, body, { contended: contention.hasLost, pacer });
       const { draft } = answer;
       if (draft === undefined) {
         const isFinal = view.linearizable || answer.isAbandoned === true;
@@ -166,7 +167,9 @@ async function runWrite<T>(
         turn = contention.lost(lost, draft, store.clock.monotonicMs() - startMs);
       }
       await turn;
-      if (self.outcome !== undefined) return resultOf(answer, self.outcome);
+      // A stalled passenger leaves the line while its body still runs, and two runs must not overlap.
+      const shared = await sharedRun;
+      if (self.outcome !== undefined) return resultOf(present(shared, "a passenger has run"), self.outcome);
       options.signal?.throwIfAborted();
       view = await viewAfterConflict(store, lost, Math.max(contention.writtenIndex, self.age), options);
     }

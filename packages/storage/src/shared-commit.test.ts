@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { sleep } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { Claims } from "./claims.ts";
@@ -92,6 +93,19 @@ describe("writers that wait for one row", () => {
     await join(more);
     await join();
     expect(await go()).toEqual([[1, 2], [3]]);
+  });
+
+  it("commit and go on without a passenger that stalls, which runs again only after that run", async () => {
+    const { time, join, go } = await line();
+    const runs: string[] = [];
+    await join();
+    await join(async (tx) => {
+      if (tx.earlier) await sleep(time, 5000);
+      runs.push(tx.earlier ? "as a passenger" : "alone");
+    });
+    times(2, () => join());
+    expect(await go()).toEqual([[1, 2], [5], [3, 4]]);
+    expect(runs).toEqual(["alone", "as a passenger", "alone"]);
   });
 
   it("leave out a transaction whose ReadIndex is above their state", async () => {

@@ -23,7 +23,7 @@ export interface Passenger {
   mayFollow: boolean;
   /** Set when a shared commit has ended it. */
   outcome?: { readonly revision: Revision } | { readonly error: unknown };
-  /** Runs its body. Undefined if it has nothing to add to the command. */
+  /** Runs its body. Undefined if that fails, or has nothing to add to the command. */
   run(snapshot: SnapshotReader, earlier: SharedDraft["writes"]): Promise<CommandDraft | undefined>;
 }
 
@@ -79,33 +79,38 @@ export async function commitShared(own: CommandDraft, turn: Turn): Promise<Verdi
 
 /** Adds waiting transactions to `shared`, and returns them. They are held. */
 async function gather(shared: SharedDraft, turn: Turn): Promise<Aboard[]> {
-  const { clock } = turn.store;
+  const { clock, timers } = turn.store;
   const startMs = clock.monotonicMs();
-  const leftMs = turn.wait.deadlineMs - startMs;
+  const gatheringMs = Math.min(GATHERING_MS, (turn.wait.deadlineMs - startMs) / 4);
   const aboard: Aboard[] = [];
   const snapshot = turn.store.localSnapshot();
+  const stalled = Promise.withResolvers<"stalled">();
+  const cancel = timers.after(Math.max(0, 2 * gatheringMs), () => stalled.resolve("stalled"));
   try {
     if (!shared.draft().guards.every((guard) => stillHolds(snapshot, guard))) return [];
     for (const waiter of turn.waiting) {
-      const isLate = clock.monotonicMs() - startMs >= Math.min(GATHERING_MS, leftMs / 4);
+      const isLate = clock.monotonicMs() - startMs >= gatheringMs;
       if (shared.isClosed || aboard.length === MAX_PASSENGERS || isLate) break;
       const { owner } = waiter;
       if (owner.age > snapshot.appliedIndex || !mayJoin(owner, turn.wait, startMs)) continue;
       waiter.hold();
-      // A refusal may follow from writes that never commit. The transaction gets its own in its turn.
-      const draft = await owner.run(snapshot, shared.writes).catch(() => undefined);
-      owner.mayFollow = draft !== undefined;
-      if (draft !== undefined && !turn.isClaimed(draft) && shared.add(draft)) aboard.push({ ...waiter, draft });
+      const draft = await Promise.race([owner.run(snapshot, shared.writes), stalled.promise]);
+      owner.mayFollow = typeof draft === "object";
+      // A body cannot be stopped. If it kept its place, the line would wait for it at its turn.
+      if (draft === "stalled") waiter.dismiss();
+      else if (draft === undefined || turn.isClaimed(draft) || !shared.add(draft)) waiter.resume();
       else {
-        waiter.resume();
-        if (draft !== undefined) break;
+        aboard.push({ ...waiter, draft });
+        continue;
       }
+      if (draft !== undefined) break;
     }
     return aboard;
   } catch (error) {
     for (const waiter of turn.waiting) waiter.resume();
     throw error;
   } finally {
+    cancel();
     snapshot.release();
   }
 }

@@ -87,7 +87,9 @@ async function race(random: SeededRandom) {
     if (random.chance(15)) time.after(random.below(150), () => abort.abort(new Error("aborted")));
     const last = { answer: "", clock: 0, isRunning: false };
     const body = async (tx: Transaction) => {
+      expect.soft(last.isRunning).toBe(false);
       last.isRunning = true;
+      if (tx.earlier && random.chance(5)) await sleep(random.below(1000));
       if (random.chance(20)) await sleep(random.below(10));
       tx.guardEpoch();
       const { answer, writes } = effectOf(plan, (row) => numberIn(tx.get(keyOf(row))), settings[tx.appliedIndex] ?? -1);

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { MetricsRegistry, metricsText } from "@strongroom/runtime";
+import { MetricsRegistry, metricsText, Slots } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { STEPS_OF_A_ROW } from "@strongroom/storage";
 import fc from "fast-check";
@@ -221,6 +221,21 @@ describe("a request that starts many others", () => {
 
 describe("a pacer", () => {
   const request = { deadlineMs: 60_000 };
+
+  it("waits for a slot of its own tenant, until its deadline or its cancellation", async () => {
+    const { budgets, time } = ledger();
+    const [slots, abort] = [new Slots(1), new AbortController()];
+    const take = (limits = {}, namespace = TENANT) => budgets.pacer(accountIn(namespace, "one"), limits).take(slots);
+    const release = await take(request);
+    await take(request, ROOT_NAMESPACE);
+    const [late, cancelled, patient] = [take(request), take({ ...request, signal: abort.signal }), take()];
+    abort.abort(new Error("gone"));
+    await expect(cancelled).rejects.toThrow("gone");
+    time.advance(request.deadlineMs);
+    await expect(late).rejects.toMatchObject({ code: "overloaded" });
+    release();
+    await expect(patient).resolves.toBeTypeOf("function");
+  });
 
   it("lets a short computation finish without a pause", () => {
     const pacer = ledger().budgets.pacer(accountIn(TENANT, "one"), request);

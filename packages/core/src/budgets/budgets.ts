@@ -74,6 +74,7 @@ export class Budgets {
     this.#pacerParts = {
       turns: this.turns,
       clock,
+      timers,
       unpausedStepsMax: rule.stepsMax ?? UNPAUSED_STEPS_MAX,
       overrun() {
         overruns.add();

@@ -3,7 +3,7 @@
  * work took, or the steps that it counted if that is more. The limit between two pauses counts only steps, so a test
  * meets it on every machine.
  */
-import type { Clock } from "@strongroom/runtime";
+import type { Clock, Slots, Timers } from "@strongroom/runtime";
 import type { TransactionPacer } from "@strongroom/storage";
 import { deadlinePassed } from "./budget-error.ts";
 import type { Account } from "./pool.ts";
@@ -15,6 +15,7 @@ const STEP_MS = 0.0001;
 export interface PacerParts {
   readonly turns: Turns;
   readonly clock: Clock;
+  readonly timers: Pick<Timers, "after">;
   /** The steps that work may read between two chances to pause. */
   readonly unpausedStepsMax: number;
   /** Is called once each time that work passes that limit. */
@@ -61,6 +62,16 @@ export class WorkPacer implements TransactionPacer {
       this.#startClock();
       this.#checkLimits();
     });
+  }
+
+  take(slots: Slots, key: string = this.#account.tenant): Promise<() => void> {
+    const { clock, timers } = this.#parts;
+    const { signal, deadlineMs } = this.#limits;
+    const late = new AbortController();
+    const expire = (): void => late.abort(deadlinePassed());
+    const cancel =
+      deadlineMs === undefined ? null : timers.after(Math.max(0, deadlineMs - clock.monotonicMs()), expire);
+    return slots.take(signal ? AbortSignal.any([signal, late.signal]) : late.signal, key).finally(cancel);
   }
 
   giveWay(): Promise<void> | undefined {

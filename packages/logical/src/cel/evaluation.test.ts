@@ -31,7 +31,7 @@ it("gives a random expression the value that the library gives it in one piece",
   for (let run = 0; run < 1000; run++) {
     const source = `encode_json([${draw(3)}])`;
     const paced = outcome(
-      await meter.run(evaluationOf(parse(source).expr, metered, meter)({ x: unpacked(x) }), UNPACED),
+      await meter.runPaced(evaluationOf(parse(source).expr, metered, meter)({ x: unpacked(x) }), UNPACED),
     );
     expect(paced, source).toBe(outcome(plan(plain, parse(source))({ x })));
     outcomes.add(paced);

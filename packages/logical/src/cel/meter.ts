@@ -8,7 +8,7 @@ const LIMITS = { steps: 500_000, bytes: 8 * 1024 * 1024 };
 const SLICE_STEPS = 1000;
 /** A slice ends only between two operations, so this limits a single one. */
 const SLICE_LIMITS = { ...LIMITS, steps: 100_000 };
-/** A paused program keeps its values, so only two at a time may pass this many steps. */
+/** A paused program keeps its values, so only two at a time may pass this many steps, and one of each tenant. */
 const LONG_STEPS = 20_000;
 /** A program may ignore any number of errors. */
 const ERROR_STEPS = 20;
@@ -18,6 +18,7 @@ export class Meter {
   #budgets: readonly Budget[] = [];
   #sliceSteps = 0;
   readonly #longRuns = new Slots(2);
+  readonly #longRunsOfTenant = new Slots(1);
   /** The items of the lists that `+` has made. The library would nest them, one level for each turn of a `map`. */
   readonly #items = new WeakMap<CelList, readonly unknown[]>();
 
@@ -30,20 +31,31 @@ export class Meter {
     for (const budget of this.#budgets) budget.spend(steps, bytes);
   }
 
-  /** Runs a program on a new budget. Returns an error if that is exceeded, even one that the program ignores. Throws as the pacer. */
-  async run<T>(program: Generator<void, T>, pacer: Pacer): Promise<T | Error> {
+  /** Runs a program on a new budget. Returns an error if that is exceeded, even one that the program ignores. */
+  run<T>(program: Generator<void, T>): T | Error {
     const budget = new Budget(LIMITS, (reason) => new RangeError(reason));
-    let release: (() => void) | undefined;
+    for (;;) {
+      const { done, value } = this.#slice(program, budget);
+      if (done === true) return value;
+    }
+  }
+
+  /** Works like `run`, and pauses between the slices. Throws as the pacer. */
+  async runPaced<T>(program: Generator<void, T>, pacer: Pacer): Promise<T | Error> {
+    const budget = new Budget(LIMITS, (reason) => new RangeError(reason));
+    const releases: ((() => void) | undefined)[] = [];
     try {
       for (let steps = 0; ; ) {
         const { done, value } = this.#slice(program, budget);
         steps += this.#sliceSteps;
         await pacer.step(this.#sliceSteps);
         if (done === true) return value;
-        if (steps > LONG_STEPS) release ??= await this.#longRuns.take(new AbortController().signal);
+        if (steps <= LONG_STEPS || releases.length > 0) continue;
+        releases.push(await pacer.take?.(this.#longRunsOfTenant));
+        releases.push(await pacer.take?.(this.#longRuns, "all tenants"));
       }
     } finally {
-      release?.();
+      for (const release of releases) release?.();
     }
   }
 

@@ -21,8 +21,22 @@ function run(
     expression: i === 0 ? first : next.replaceAll(/\bv\b/g, `v${i - 1}`),
   }));
   const context = { storage: { pacer }, mount: { uuid }, nowMs: 0 };
-  return DIALECT.run({ variables, expression }, { claims: { groups } }, context, ({ names }) => names);
+  return DIALECT.runPaced({ variables, expression }, { claims: { groups } }, context, ({ names }) => names);
 }
+
+/** The pacer of a request of `tenant`. */
+function pacerOf(tenant: string, step: Pacer["step"]): Pacer {
+  return { step, take: (slots, key = tenant) => slots.take(new AbortController().signal, key) };
+}
+
+describe("a CEL program without a pacer", () => {
+  it("is checked and run synchronously, within the same budget", () => {
+    const now = (expression: string) => DIALECT.run({ expression }, { groups }, 5000, ({ names }) => names);
+    expect(() => DIALECT.check({ expression: "1 +" })).toThrow("invalid cel_program");
+    expect(now("Result{names: groups.map(g, string(int(now)))}")).toEqual(groups.map(() => "5"));
+    expect(() => now('groups.exists(g, "a" in groups)')).toThrow(/more than \d+ (steps|bytes)/);
+  });
+});
 
 describe("the budget of a CEL program", () => {
   const text = { next: "v + v", count: 16 };
@@ -110,23 +124,23 @@ describe("a long CEL program", () => {
     const late = new Error("the deadline has passed");
     for (let i = 0; i < 3; i++) {
       let pauses = 0;
-      const pacer: Pacer = { step: () => (++pauses > 30 ? Promise.reject(late) : undefined) };
+      const pacer = pacerOf("a", () => (++pauses > 30 ? Promise.reject(late) : undefined));
       await expect(run(LOOPS, { first: FORTY, pacer })).rejects.toBe(late);
     }
   });
 
-  it("waits for its own mount and for two other long ones, while a short one passes", async () => {
+  it("waits for its mount, its tenant and two other tenants, while a short one passes", async () => {
     const resume = Promise.withResolvers<void>();
-    const runs = ["a", "a", "b", "c"].map((uuid) => {
+    const runs = ["a1", "a1", "a2", "b1", "c1"].map((uuid) => {
       const state = { pauses: 0 };
-      const pacer: Pacer = { step: () => (++state.pauses === 30 ? resume.promise : undefined) };
+      const pacer = pacerOf(uuid.charAt(0), () => (++state.pauses === 30 ? resume.promise : undefined));
       return { state, result: run(LOOPS, { first: FORTY, pacer, uuid }) };
     });
     await setImmediate();
     const pauses = runs.map(({ state }) => state.pauses);
-    expect(await run("last", { uuid: "d" })).toBe("a");
+    expect(await run("last", { uuid: "a3", pacer: pacerOf("a", () => undefined) })).toBe("a");
     resume.resolve();
-    expect(pauses).toEqual([30, 0, 30, 22]);
-    expect(await Promise.all(runs.map(({ result }) => result))).toEqual(Array(4).fill("true"));
+    expect(pauses).toEqual([30, 0, 22, 30, 22]);
+    expect(await Promise.all(runs.map(({ result }) => result))).toEqual(Array(5).fill("true"));
   });
 });

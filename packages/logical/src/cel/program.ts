@@ -26,6 +26,7 @@ interface DialectOptions {
   readonly result: string;
 }
 
+type Input = Readonly<Record<string, unknown>>;
 type Context = {
   readonly storage: { readonly pacer: Pacer };
   readonly mount: { readonly uuid: string };
@@ -62,49 +63,61 @@ export class CelDialect<Result> {
   }
 
   /** Checks a program before it is stored. Throws `LogicalError` for an invalid program. */
-  async check(source: Internal, pacer: Pacer): Promise<void> {
-    await this.#programOf(source, pacer);
+  check(source: Internal): void {
+    this.#programOf(source);
+  }
+
+  /** Works like `check`. The parser cannot pause, so it waits for its turn, and is charged before another request asks. */
+  async checkPaced(source: Internal, pacer: Pacer): Promise<void> {
+    const turn = pacer.step();
+    if (turn !== undefined) await turn;
+    try {
+      this.check(source);
+    } finally {
+      await pacer.step();
+    }
   }
 
   /**
    * Runs a program with `now` and the JSON values of `input`. Returns the converted result, or the program's reason for
    * refusing, which may be empty. Throws `LogicalError`, also for the errors of `convert`.
    */
-  async run<T>(
-    source: Internal,
-    input: Readonly<Record<string, unknown>>,
-    { storage: { pacer }, mount, nowMs }: Context,
-    convert: (result: Result) => T,
-  ): Promise<T | string> {
-    const execute = async (): Promise<T | string> => {
-      const program = await this.#programOf(source, pacer);
-      const bindings: Bindings = { __proto__: null, now: timestampFromMs(Math.floor(nowMs)) };
-      explained(RUN_FAILED, () => {
-        for (const [name, value] of Object.entries(input))
-          bindings[name] = unpacked(fromJson(ValueSchema, value as JsonValue));
-      });
-      const result = await this.#meter.run(program(bindings), pacer);
-      return explained(RUN_FAILED, () => {
-        if (result instanceof Error) throw result;
-        if (typeof result === "string" || result === false) return result || "";
-        if (isReflectMessage(result) && result.desc.typeName === this.#result) return convert(result.message as Result);
-        throw new TypeError(`the result must be a ${this.#result}, a string or false`);
-      });
-    };
-    return await this.#mounts.use(new AbortController().signal, execute, mount.uuid);
+  run<T>(source: Internal, input: Input, nowMs: number, convert: (result: Result) => T): T | string {
+    return this.#decision(this.#meter.run(this.#start(source, input, nowMs)), convert);
   }
 
-  /** The parser cannot pause, so it waits for its turn, and is charged before another request asks. */
-  async #programOf(source: Internal, pacer: Pacer): Promise<Evaluation> {
-    const turn = pacer.step();
-    if (turn !== undefined) await turn;
+  /** Works like `run`, and pauses for other tenants, as a request must. */
+  async runPaced<T>(source: Internal, input: Input, at: Context, convert: (result: Result) => T): Promise<T | string> {
+    const { pacer } = at.storage;
+    const release = await pacer.take?.(this.#mounts, at.mount.uuid);
     try {
-      const program = this.#compiled.get(source) ?? explained("invalid cel_program", () => this.#compile(source));
-      this.#compiled.set(source, program);
-      return program;
+      await this.checkPaced(source, pacer);
+      return this.#decision(await this.#meter.runPaced(this.#start(source, input, at.nowMs), pacer), convert);
     } finally {
-      await pacer.step();
+      release?.();
     }
+  }
+
+  #start(source: Internal, input: Input, nowMs: number): ReturnType<Evaluation> {
+    const bindings: Bindings = { __proto__: null, now: timestampFromMs(Math.floor(nowMs)) };
+    for (const [name, value] of Object.entries(input))
+      bindings[name] = explained(RUN_FAILED, () => unpacked(fromJson(ValueSchema, value as JsonValue)));
+    return this.#programOf(source)(bindings);
+  }
+
+  #decision<T>(result: unknown, convert: (result: Result) => T): T | string {
+    return explained(RUN_FAILED, () => {
+      if (result instanceof Error) throw result;
+      if (typeof result === "string" || result === false) return result || "";
+      if (isReflectMessage(result) && result.desc.typeName === this.#result) return convert(result.message as Result);
+      throw new TypeError(`the result must be a ${this.#result}, a string or false`);
+    });
+  }
+
+  #programOf(source: Internal): Evaluation {
+    const program = this.#compiled.get(source) ?? explained("invalid cel_program", () => this.#compile(source));
+    this.#compiled.set(source, program);
+    return program;
   }
 
   #compile(source: Internal): Evaluation {

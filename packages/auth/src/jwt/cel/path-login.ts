@@ -24,7 +24,7 @@ export function pathCelLogin(providers: ProviderCache): PathDefinition {
           checkValidity(claims, role, nowMs);
           const { AUTH_DIALECT, authGrant } = await import("./auth-message.ts");
           const input = { claims, operation: "update" };
-          const decision = await AUTH_DIALECT.run(role.cel_program, input, context, (auth) =>
+          const decision = await AUTH_DIALECT.runPaced(role.cel_program, input, context, (auth) =>
             authGrant(auth, roleName),
           );
           if (typeof decision !== "string") return { kind: "auth", grant: decision };

@@ -71,7 +71,7 @@ function roleName(fields: Fields<typeof FIELDS>): string {
 async function write(storage: LogicalStorage, name: string, role: CelRole): Promise<LogicalResponse> {
   // Imported on first use, because the evaluator is large.
   const { AUTH_DIALECT } = await import("./auth-message.ts");
-  await AUTH_DIALECT.check(role.cel_program, storage.pacer);
+  await AUTH_DIALECT.checkPaced(role.cel_program, storage.pacer);
   CEL_ROLES.write(storage, name, role);
   return { kind: "data", data: { name, ...role } };
 }

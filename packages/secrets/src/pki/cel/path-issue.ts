@@ -88,7 +88,7 @@ async function decide(
   if ((body?.bytes().length ?? 0) > MAX_REQUEST_BYTES) throw invalid("a request to a CEL role has at most 128 KiB");
   const { PKI_DIALECT } = await import("./dialect.ts");
   const input = { request: { ...plainObject(body), role }, parsed_csr: csr === undefined ? {} : csrInput(csr) };
-  const decision = await PKI_DIALECT.run(requireProgram(context.storage, role), input, context, (result) => ({
+  const decision = await PKI_DIALECT.runPaced(requireProgram(context.storage, role), input, context, (result) => ({
     result,
     template: templateOf(result, context.nowMs),
   }));

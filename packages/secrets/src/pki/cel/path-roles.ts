@@ -68,7 +68,7 @@ async function write(
     ...plainObject(fields.get("cel_program")),
   };
   const { PKI_DIALECT } = await import("./dialect.ts");
-  await PKI_DIALECT.check(cel_program, storage.pacer);
+  await PKI_DIALECT.checkPaced(cel_program, storage.pacer);
   CEL_ROLES.write(storage, name, { cel_program });
   return { kind: "data", data: { name, cel_program } };
 }

@@ -17,7 +17,7 @@ export interface SignedCrl {
 /** One for each mount. */
 export class SignedCrls {
   /** By issuer and kind. Concurrent requests for an edition share one signature. */
-  readonly #latest = new Map<string, { readonly edition: string; readonly crl: Promise<SignedCrl> }>();
+  readonly #latest = new Map<string, { readonly number: number; readonly crl: Promise<SignedCrl> }>();
 
   /**
    * The requested issuer signs if it can, because another one of its authority may have a different key identifier.
@@ -31,12 +31,13 @@ export class SignedCrls {
     );
     if (issuer === undefined) return undefined;
     const key = `${issuer.id}/${kind}`;
-    // A number is used again if the shared commit of its edition has failed.
-    const edition = JSON.stringify(currentEditions(storage, authority)[kind]);
+    const number = crlNumber(currentEditions(storage, authority)[kind]);
     const known = this.#latest.get(key);
-    if (known?.edition === edition) return known.crl;
+    if (known?.number === number) return known.crl;
     const crl = signCrl(context, issuer, kind);
-    this.#latest.set(key, { edition, crl });
+    // If the shared commit fails, an edition with other entries gets this number.
+    if (storage.isTentative === true) return crl;
+    this.#latest.set(key, { number, crl });
     try {
       return await crl;
     } catch (error) {
