@@ -97,6 +97,16 @@ describe("a server", () => {
     expect(threads.get("worker 1").data.settings).toMatchObject({ logFormat: "json", logLevel: "error" });
   });
 
+  it("announces no start if the replica fails while a worker starts", async () => {
+    const { args, threads } = await configured();
+    threads.scripts["worker 1"] = (worker) => {
+      threads.get("replica 1").say({ type: "fatal", message: "inconsistent" });
+      worker.say({ type: "ready" });
+    };
+    expect([await runServer(args, threads.start), threads.running]).toEqual([1, []]);
+    expect(printed).not.toContain("server started");
+  });
+
   it("starts no thread with bad arguments, a port that is taken, or a debugger", async () => {
     const { url } = await serve((_request, response) => response.end());
     const { args, threads, file } = await configured(Number(new URL(url).port));

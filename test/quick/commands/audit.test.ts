@@ -137,8 +137,21 @@ describe("audit search", () => {
 });
 
 describe("audit tail", () => {
+  it.each([
+    ["secret/app", "secret/destroy/app"],
+    ["secret/app&cluster=true", "secret/destroy/app"],
+    ["secret/app&operations=read", "secret/data/app"],
+    ["secret/data/app", "secret/data/app"],
+  ])("of the API, which the console follows, ends for %s with %s", async (query, path) => {
+    const { site } = await open();
+    await site.read("secret/metadata/app");
+    for (const name of ["app", "other"]) await site.write(`secret/destroy/${name}`, { versions: [1] });
+    const stream = await site.stream(`sys/audit-tail?last=1&path=${query}`);
+    expect(await stream.take(1)).toMatchObject([{ record: { request: { path } } }]);
+  });
+
   it.each(["secret/app", "secret/data/app -cluster"])(
-    "shows the destroys of %s, and older writes in a busy mount",
+    "shows the destroys of %s, and older records in a busy mount",
     async (words) => {
       const { site } = await open();
       // A member yields to other requests during a long search, through a timer.
@@ -153,7 +166,8 @@ describe("audit tail", () => {
       await site.put("busy", { n: 1 });
       for (let i = 0; i < 500; i++) await site.get("busy");
       await site.write("secret/destroy/app", { versions: [2] });
-      expect(await tail()).toEqual([`audit search -path=${words.split(" ")[0]}`, write, destroy, destroy]);
+      const older = words === "secret/app" ? destroy : write;
+      expect(await tail()).toEqual([`audit search -path=${words.split(" ")[0]}`, older, destroy, destroy]);
     },
   );
 

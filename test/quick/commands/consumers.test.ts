@@ -120,7 +120,8 @@ describe("consumers", () => {
       1 of 1 consumer has the current version (2).
       No other client has read it since 2029-12-31T00:00:00Z.
 
-      Finished: nothing known speaks against it."
+      Finished: nothing known speaks against it.
+      Not checked: programs without a report that last read it before 2029-12-31T00:00:00Z."
     `);
   });
 
@@ -174,6 +175,7 @@ describe("consumers", () => {
       2 other clients have been found to read it since 2029-12-31T00:02:00Z, 1 of them an old version. Their names, and the gaps of the search, need read and sudo on sys/audit-tail.
 
       Finished: nothing known speaks against it.
+      Not checked: programs without a report.
       $ consumers -wait -since=0 secret/app/db
       Consumer | Identity | Version | State | Last report
       a/1 | token(app,default) | 2 | current | 2030-01-01T00:01:00Z
@@ -223,7 +225,8 @@ describe("consumers", () => {
       secret/app/db | token-app | - | <id> | 127.0.0.1 | 2 | 2030-01-01T00:01:00Z
 
 
-      Finished: nothing known speaks against it."
+      Finished: nothing known speaks against it.
+      Not checked: programs without a report that last read it before 2029-12-31T00:01:00Z."
     `);
   });
 

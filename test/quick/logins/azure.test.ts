@@ -1,5 +1,6 @@
 import { auth } from "@strongroom/client";
 import { AzureTenant, azureFailure } from "@strongroom/cloud/testing";
+import { setClusterVersion } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { listening, openMount } from "./login-mount.ts";
@@ -40,7 +41,10 @@ describe("an azure role", () => {
   });
 
   it("names a tenant_id that cannot work", async () => {
-    await expect((await open({}, { tenant_id: "a b" })).logIn()).rejects.toThrow("tenant_id");
+    const { world, write, logIn } = await open({});
+    await setClusterVersion(world.leader, 11);
+    await write("config", { tenant_id: "a b" });
+    await expect(logIn()).rejects.toThrow("tenant_id");
   });
 
   it("admits a token of version 2, whose audience is a client ID", async () => {

@@ -69,6 +69,7 @@ describe("a certificate login", () => {
   });
 
   it("refuses all logins of a role with a malformed required extension, and serves other roles", async () => {
+    await setClusterVersion(mount.world.leader, 11);
     await mount.write("certs/shop", { required_extensions: "x" });
     await expect(login(web)).rejects.toThrow("required_extensions");
     const { certificate } = (await mount.read("certs/shop")) as { certificate: string };

@@ -1,4 +1,5 @@
 /** A value that only makes a later call fail is stored with a warning, and that call's error names the setting. */
+import { setClusterVersion } from "@strongroom/system/testing";
 import { beforeAll, expect, it, onTestFinished } from "vitest";
 import { cutOffNetwork } from "./no-network.ts";
 import { RouteTable } from "./route-table.ts";
@@ -171,6 +172,26 @@ it.each([
   ["kubernetes/roles/a", { allowed_kubernetes_namespaces: "a", service_account_name: "../a" }],
 ])("%s refuses %j, which is unsafe or works only in Vault", async (path, body) => {
   expect(await (await emptyMountOf(path)).send("update", path, body)).toMatchObject({ status: 400 });
+});
+
+it.each([
+  ["auth/gcp/config", "iam_alias", "x", {}],
+  ["auth/gcp/config", "gce_alias", "x", {}],
+  ["auth/gcp/config", "credentials", "{}", {}],
+  ["auth/radius/config", "nas_identifier", "a".repeat(254), RADIUS],
+  ["auth/radius/config", "nas_port", -1, RADIUS],
+  ["auth/cert/certs/a", "required_extensions", "x", SAMPLE_BODIES["auth/cert/certs/:name"]],
+  ["auth/azure/config", "tenant_id", "com\tmon", { tenant_id: "a", resource: "r" }],
+  ["azure/config", "tenant_id", "a b", {}],
+  ["auth/ldap/config", "max_page_size", 2 ** 32, {}],
+  ["ldap/config", "max_page_size", 2 ** 31, { binddn: "a", bindpass: "p" }],
+])("%s takes a %s that release 0.5.0 would misread only after the upgrade", async (path, field, value, others) => {
+  const table = await emptyMountOf(path);
+  await setClusterVersion(table.node, 10);
+  await table.call("update", path, others);
+  expect((await table.send("update", path, { [field]: value })).error).toContain(field);
+  await setClusterVersion(table.node, 11);
+  await table.call("update", path, { [field]: value });
 });
 
 it("an SSH role takes a number as the value of an extension", async () => {

@@ -1,9 +1,9 @@
 import { eventually } from "@strongroom/runtime/testing";
 import type { MemoryCluster } from "@strongroom/system/testing";
-import { authOf, bodyOf } from "@strongroom/system/testing";
+import { authOf, bodyOf, setClusterVersion } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { directoryScene } from "./directory-scene.ts";
-import { DYNAMIC_ROLE, dnOf, PASSWORD, person, Slapd, SUFFIX } from "./slapd.ts";
+import { DYNAMIC_ROLE, dnOf, GROUPS, group, PASSWORD, person, Slapd, SUFFIX } from "./slapd.ts";
 
 const slapd = new Slapd([
   ...["app", "kept", "lent1", "lent2"].map((uid) => person(uid)),
@@ -146,6 +146,17 @@ describe("a static LDAP role", () => {
       await expect(world.write("ldap/config", { binddn, bindpass })).rejects.toThrow("managed by static-role/app");
     }
   });
+});
+
+it("tries the login of a leased user whose role first creates a group", async () => {
+  await setClusterVersion(world.node);
+  await world.write("ldap/role/grouped", {
+    creation_ldif: `${group("{{.Username}}", dnOf("ada"))}\n\n${DYNAMIC_ROLE.creation_ldif}`,
+    deletion_ldif: `${DYNAMIC_ROLE.deletion_ldif}\n\ndn: cn={{.Username}},${GROUPS}\nchangetype: delete`,
+    verify_login: true,
+  });
+  expect(await world.call("read", "ldap/creds/grouped")).not.toHaveProperty("warnings.0");
+  await world.write("sys/leases/revoke-prefix/ldap/creds/grouped");
 });
 
 describe("an LDAP library", () => {

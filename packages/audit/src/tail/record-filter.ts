@@ -5,6 +5,8 @@ import { fromUtf8 } from "@strongroom/runtime";
 export interface RecordFilter {
   /** The beginning of the request's path. */
   readonly path: string;
+  /** Other beginnings that pass too. A member of release 0.5.0 ignores them. */
+  readonly alsoAt?: readonly string[];
   readonly types: readonly string[];
   readonly operations: readonly string[];
   /** An entity id or a display name. */
@@ -41,10 +43,10 @@ export function summaryOf(line: Uint8Array): RecordSummary | undefined {
 }
 
 export function selects(filter: RecordFilter, { type, error = "", auth, request }: RecordSummary): boolean {
-  const { path, types, operations, client, errors, namespaceIds } = filter;
+  const { path, alsoAt = [], types, operations, client, errors, namespaceIds } = filter;
   return (
     (namespaceIds?.includes(request?.namespace?.id ?? "") ?? true) &&
-    (request?.path ?? "").startsWith(path) &&
+    [path, ...alsoAt].some((each) => (request?.path ?? "").startsWith(each)) &&
     (types.length === 0 || types.includes(type)) &&
     (operations.length === 0 || operations.includes(request?.operation ?? "")) &&
     (client === "" || client === auth?.entity_id || client === auth?.display_name) &&

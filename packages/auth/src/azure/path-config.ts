@@ -3,6 +3,7 @@ import { FEDERATION_FIELDS, ROOT_PASSWORD_SECONDS } from "@strongroom/cloud/engi
 import { AZURE_FIELDS, changedAzureAccess, tenantOf } from "@strongroom/cloud/providers";
 import {
   definePath,
+  hasClusterVersion,
   type OperationDefinition,
   type PathDefinition,
   refusedField,
@@ -15,7 +16,8 @@ const FIELDS = { ...AZURE_FIELDS, ...LOGIN_FIELDS, ...FEDERATION_FIELDS };
 
 const write: OperationDefinition<typeof FIELDS> = {
   summary: "Configure the method; omitted settings are kept.",
-  handler: ({ storage }, _request, fields) => {
+  handler: (context, _request, fields) => {
+    const { storage } = context;
     const before = CONFIG.read(storage);
     const config = {
       ...before,
@@ -25,6 +27,8 @@ const write: OperationDefinition<typeof FIELDS> = {
     if (config.tenant_id === "" || config.resource === "") throw refusedField("tenant_id and resource are required");
     if (Math.max(config.retry_delay, config.max_retry_delay) > 86_400)
       throw refusedField("retry_delay and max_retry_delay are written in seconds, up to a day");
+    // A member of release 0.5.0 would put the tenant into a URL without a check.
+    if (!hasClusterVersion(context, 11)) tenantOf(config);
     CONFIG.write(storage, config);
     return { kind: "empty", warnings: warningsOf("Logins", () => tenantOf(config)) };
   },

@@ -1,6 +1,7 @@
 /** `certs/:name`: creates, shows and deletes roles. */
 import {
   definePath,
+  hasClusterVersion,
   noEffect,
   type PathDefinition,
   readBack,
@@ -62,7 +63,8 @@ export const pathCerts: PathDefinition = definePath({
     delete: ROLES.deleteOperation(DELETE_ROLE_SUMMARY, roleName),
     update: {
       summary: "Create or change a role; omitted settings are kept.",
-      handler: ({ storage }, _request, fields) => {
+      handler: (context, _request, fields) => {
+        const { storage } = context;
         const name = roleName(fields);
         const before = ROLES.read(storage, name);
         const token = before?.token ?? DEFAULT_TOKEN_SETTINGS;
@@ -81,6 +83,8 @@ export const pathCerts: PathDefinition = definePath({
         if (certificatesOf(role).length === 0) throw refused("failed to parse certificate");
         // A role may fail open, and an address may have a password.
         if (role.ocsp_enabled || role.ocsp_servers_override.join().includes("@")) checkOcsp(role);
+        // A member of release 0.5.0 would look for an extension with an empty OID.
+        if (!hasClusterVersion(context, 11)) checkExtensions(role);
         const warnings = warningsOf("Logins", () => checkExtensions(role));
         ROLES.write(storage, name, role);
         return { kind: "empty", warnings: warnings.concat(warningsOf("Enabling OCSP", () => checkOcsp(role))) };

@@ -4,6 +4,7 @@ import { changedGoogleAccess, GOOGLE_FIELDS, googleWarnings, keyFileOf } from "@
 import {
   checkChoice,
   definePath,
+  hasClusterVersion,
   invalidField,
   noEffect,
   type PathDefinition,
@@ -33,6 +34,8 @@ export const pathConfig: PathDefinition = definePath({
         const identity = { ...updatedSettings(IDENTITY_FIELDS, before, fields) };
         const warnings = (["iam_alias", "gce_alias"] as const).flatMap((name) => {
           identity[name] ||= "role_id";
+          // A member of release 0.5.0 would take an unknown choice for the client's own ID.
+          if (!hasClusterVersion(context, 11)) checkChoice(identity, name, IDENTITY_FIELDS[name].choices);
           return warningsOf("Some logins", () => checkChoice(identity, name, IDENTITY_FIELDS[name].choices));
         });
         CONFIG.write(context.storage, {

@@ -4,6 +4,7 @@ import { AZURE_FIELDS, changedAzureAccess, tenantOf } from "@strongroom/cloud/pr
 import {
   definePath,
   encodeJson,
+  hasClusterVersion,
   type OperationDefinition,
   type PathDefinition,
   RawJson,
@@ -32,6 +33,8 @@ const write: OperationDefinition<typeof FIELDS> = {
       subscription_id: fields.get("subscription_id") ?? before?.subscription_id ?? "",
       root_password_ttl: (fields.get("root_password_ttl") ?? before?.root_password_ttl) || ROOT_PASSWORD_SECONDS,
     };
+    // A member of release 0.5.0 would use the tenant without a check.
+    if (!hasClusterVersion(context, 11)) tenantOf(row);
     const response = RETIRED.replace(context, () => CONFIG.write(context.storage, row));
     const warnings = warningsOf("Calls to Azure", () => tenantOf(row));
     return withWarnings(response, warnings);

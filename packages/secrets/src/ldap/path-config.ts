@@ -128,7 +128,7 @@ async function findBindEntry(
 function write(context: RequestContext, _request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
   const { storage } = context;
   const config = updatedSettings(CONFIG_FIELDS, CONFIG.read(storage), fields);
-  const warnings = check(config);
+  const warnings = check(config, context);
   const root = ACCOUNTS.read(storage, ROOT);
   const current = root?.username === config.binddn ? root.password : "";
   const password = fields.get("bindpass") || current;
@@ -147,7 +147,7 @@ function write(context: RequestContext, _request: LogicalRequest, fields: Fields
   return withWarnings(response, warnings);
 }
 
-function check(config: ConfigRow): readonly string[] {
+function check(config: ConfigRow, context?: RequestContext): readonly string[] {
   const { binddn, userattr, length, password_policy: policy } = config;
   if (binddn === "") throw refused("binddn is required");
   checkChoice(config, "schema", FIELDS.schema.choices);
@@ -155,5 +155,5 @@ function check(config: ConfigRow): readonly string[] {
   if (length !== 0 && policy !== "") throw refused("cannot set both 'password_policy' and 'length'");
   if (length !== 0 && (length < LENGTH.min || length > LENGTH.max))
     throw refused(`length must be from ${LENGTH.min} to ${LENGTH.max}`);
-  return checkConnection(config);
+  return checkConnection(config, context);
 }

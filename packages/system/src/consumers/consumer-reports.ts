@@ -28,6 +28,7 @@ import {
 import { fromUtf8 } from "@strongroom/runtime";
 import { CONSUMER_FIELDS, checkedPath, consumerNamed, consumerNameOf, printable, processOf } from "./consumer-name.ts";
 import { identityOf } from "./identity.ts";
+import { CLOCK_SKEW_MS } from "./readers.ts";
 import { type Consumed, currentVersionOf } from "./reports.ts";
 import { TokenSecrets } from "./token-secrets.ts";
 
@@ -164,7 +165,9 @@ class Reporting {
     const secret = this.#secrets.find(path);
     const before = secret && this.#read(secret);
     if (secret === undefined || before === undefined || before.stopped) return;
-    const { reportedMs } = this.#sender;
+    // The clock of the audit trail tells the reads before the stop from those of a restart.
+    const [logMs, wallMs] = [this.#sender.reportedMs, Math.floor(this.#services.dependencies.clock.wallMs())];
+    const reportedMs = Math.min(Math.max(wallMs, logMs - CLOCK_SKEW_MS), logMs + CLOCK_SKEW_MS);
     const passedOn = isPassedOn && { passedOn: { held: before.held, atMs: reportedMs } };
     // Older members do not know `passedOn`. Without a report, they too count the read as that of a reader.
     this.#write(secret, isPassedOn && !isUpgraded ? undefined : { ...before, ...passedOn, stopped: true, reportedMs });

@@ -4,7 +4,7 @@ import { nodeTimers } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { authOf, bodyOf, setClusterVersion, TestNode } from "../testing/index.ts";
 
 const APP = "secret/data/app";
@@ -141,6 +141,25 @@ describe("a read that names its consumer", () => {
     const reply = await call("update", "sys/consumer-reports", { ...as, body });
     expect([bodyOf(reply), await ask()]).toMatchObject([{ refused: [{ path: APP }] }, OLD_READER]);
   });
+
+  it.each([-1500, 0, 1500])(
+    "counts right after a stop with the same token, at a clock skew of %i ms",
+    async (skewMs) => {
+      const { time, node, rotate, start, ask } = await scene();
+      vi.spyOn(node.store, "logTimeMs").mockImplementation(() => Math.floor(time.wallMs()) - skewMs);
+      for (const host of ["ended", "restarted"]) {
+        const { token } = await start(host);
+        const as = { token, headers: { "strongroom-consumer": [`${host}/i/1`] } };
+        await node.call("read", APP, as);
+        await node.call("update", "sys/consumer-reports", { ...as, body: { host, instance: "i", released: [APP] } });
+        time.advance(10);
+        if (host === "restarted") await node.call("read", APP, as);
+        await rotate();
+        await start("other");
+        expect(await ask()).toBe(host === "ended" ? "yes" : OLD_READER);
+      }
+    },
+  );
 
   it("counts if the secret was created again with the reported number", async () => {
     const { call, rotate, start, ask } = await scene();

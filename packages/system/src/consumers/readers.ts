@@ -25,7 +25,7 @@ export interface Reader {
 }
 
 /** Audit records have the time of a node's clock, and rows the log time. */
-const CLOCK_SKEW_MS = 2000;
+export const CLOCK_SKEW_MS = 2000;
 /** A write has its time before it commits, so a read this soon after that time may have returned the previous value. */
 const COMMIT_MS = 100;
 
@@ -91,10 +91,10 @@ export class SecretReaders {
   }
 
   /** False if the consumer's last read has given it a value about which its report says nothing. */
-  #accountsFor({ stopped, reportedMs, held, token }: ConsumerReport, read: FoundRequest): boolean {
+  #accountsFor({ stopped, reportedMs, held }: ConsumerReport, read: FoundRequest): boolean {
     const { current } = this.#of;
-    // Another token may be that of a restart, whose first report may never arrive.
-    if (stopped) return Date.parse(read.time) <= reportedMs + (read.token === token ? CLOCK_SKEW_MS : 0);
+    // A later read may be that of a restart, whose first report may never arrive.
+    if (stopped) return Date.parse(read.time) <= reportedMs;
     if (!isSameVersion(held, current) || read.version === 0 || !isOldRead(read, current)) return true;
     // The secret was created again, which a report without a time cannot show.
     if (read.version === held.version) return held.timeMs !== undefined;

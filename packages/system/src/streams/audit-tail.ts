@@ -16,7 +16,7 @@ import { requireRequest, type StreamBudget } from "@strongroom/core/streams";
 import { invalid, RawJson } from "@strongroom/logical";
 import { asError, Slots, utf8 } from "@strongroom/runtime";
 import { visibleNamespaces } from "../audit/visible-namespaces.ts";
-import { namedSecret } from "../policies/secret-names.ts";
+import { namedSecret, otherPathsOf } from "../policies/secret-names.ts";
 
 const LAST_MAX = 1000;
 /** A tail polls the audit directory and reads it in large batches. */
@@ -43,9 +43,13 @@ export function auditTailPath(
         }
       },
     }));
-  const prefixOf = ({ namespace }: Pick<SystemContext, "namespace">, given: string): string => {
-    const secret = readLocally(store, (tx) => namedSecret({ services, tx }, namespace, given));
-    return secret?.isEndpoint === false && !secret.path.startsWith(given) ? secret.path : given;
+  /** A secret's name stands for all its routes. As in a search, reads mean those of the values. */
+  const prefixesOf = ({ namespace }: Pick<SystemContext, "namespace">, given: string, isOfReads: boolean) => {
+    return readLocally(store, (tx) => {
+      const secret = namedSecret({ services, tx }, namespace, given);
+      if (secret?.isEndpoint !== false || secret.path.startsWith(given)) return { path: given };
+      return { path: secret.path, alsoAt: isOfReads ? [] : otherPathsOf({ services, tx }, namespace, secret.path) };
+    });
   };
   return defineSystemPath({
     pattern: "audit-tail",
@@ -84,7 +88,7 @@ export function auditTailPath(
         handler: async (context, fields) => {
           const visible = visibleNamespaces(namespaces, context.namespace);
           const filter = {
-            path: prefixOf(context, fields.get("path")),
+            ...prefixesOf(context, fields.get("path"), fields.get("operations")?.join() === "read"),
             types: chosen("types", fields.get("types") ?? [], TYPES),
             operations: chosen("operations", fields.get("operations") ?? [], AUDITED_OPERATIONS),
             client: fields.get("client"),

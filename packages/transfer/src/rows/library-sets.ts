@@ -1,9 +1,9 @@
 /** The library sets of LDAP mounts, with the passwords of their accounts. They lend nothing until the cut-over. */
-import { type Body, get, strings } from "../move/kind.ts";
+import { type Body, get, put, strings } from "../move/kind.ts";
 import { RowError } from "../snapshot/errors.ts";
 import type { Row } from "../snapshot/folder.ts";
 import { StoredJson } from "../snapshot/stored-json.ts";
-import { joinedItems, NOT_IN_SNAPSHOT } from "./joins.ts";
+import { itemsIn, joinedItems, NOT_IN_SNAPSHOT } from "./joins.ts";
 import { eachMount, type Joiner, type RowImporter } from "./row-importer.ts";
 
 const WHAT = "library sets";
@@ -35,6 +35,23 @@ export const LIBRARY_ROWS: RowImporter = {
           "the account would be lent twice: check it in at the source, and import again",
         );
       }
+    }
+  }),
+};
+
+/** An account belongs to one set at most, so the copies lose their former accounts before any set gains one. */
+export const FORMER_ACCOUNTS: RowImporter = {
+  understands: LIBRARY_ROWS.understands,
+  after: "alias",
+  copy: eachMount(WHAT, async (mount, { run, plans }) => {
+    for (const { path, body } of plans ? [] : itemsIn(run, mount, "library/")) {
+      const copy = run.record.get(path) && run.to.items.get(path)?.body;
+      const names = strings(copy?.["service_account_names"]);
+      const kept = names.filter((name) => strings(body["service_account_names"]).includes(name));
+      if (copy?.["paused"] !== true || kept.length === names.length) continue;
+      if (kept.length > 0) await put(run.target, path, { service_account_names: kept });
+      // A set cannot be empty. The copier creates it again.
+      else await run.target.call({ method: "DELETE", path }).then(() => run.to.items.delete(path));
     }
   }),
 };

@@ -5,7 +5,7 @@ import { AUDIT_ROWS } from "./audit-salts.ts";
 import { CLOUD_ROWS } from "./cloud-objects.ts";
 import { CREDENTIALS } from "./credentials.ts";
 import { ID_ROWS } from "./ids.ts";
-import { LIBRARY_ROWS } from "./library-sets.ts";
+import { FORMER_ACCOUNTS, LIBRARY_ROWS } from "./library-sets.ts";
 import { MFA_ROWS } from "./mfa.ts";
 import { OIDC_ROWS } from "./oidc.ts";
 import { PKI_ROWS } from "./pki-keys.ts";
@@ -25,6 +25,7 @@ export const ROW_IMPORTERS: readonly RowImporter[] = [
   MFA_ROWS,
   TRANSIT_ROWS,
   TOTP_ROWS,
+  FORMER_ACCOUNTS,
   STATIC_ROLE_ROWS,
   RABBITMQ_ROWS,
   OIDC_ROWS,

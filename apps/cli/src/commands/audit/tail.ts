@@ -131,7 +131,7 @@ async function secretAt(names: SecretNames, path: string, isJson: boolean) {
 }
 
 /**
- * A node selects by one prefix, so this picks a secret's records from those of its mount. Of those before the first
+ * An older node selects by one prefix, so this picks a secret's records from those of its mount. Of those before the first
  * bookmark it keeps `count`. `ofValues` supplies older ones, if other secrets have crowded them out.
  */
 async function* narrowed(

@@ -67,8 +67,10 @@ export interface Advice {
   readonly mayAccept: boolean;
 }
 
-export function verdictText(verdict: Verdict, advice: Advice): string {
-  if (verdict.answer === "yes") return "Finished: nothing known speaks against it.";
+/** `since` is the start of the period whose readers the verdict has counted, if it has counted any. */
+export function verdictText(verdict: Verdict, advice: Advice, since: string | undefined): string {
+  const unseen = `programs without a report${since ? ` that last read it before ${seconds(since)}` : ""}`;
+  if (verdict.answer === "yes") return `Finished: nothing known speaks against it.\nNot checked: ${unseen}.`;
   const title = verdict.answer === "no" ? "Not finished:" : "Not known to be finished:";
   return reasonsText(title, verdict.reasons, advice);
 }

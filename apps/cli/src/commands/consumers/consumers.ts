@@ -96,12 +96,13 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
     const listing = body.data as unknown as Listing;
     const verdict = verdictAbout(listing, { acceptsReaders });
     const unreported = since === "0" ? undefined : await readersOf(api, listing, { path, since });
+    const countedSince = acceptsReaders ? undefined : listing.readers?.since;
     const text = (): string => {
       const isDenied = unreported?.gaps.some(({ kind }) => kind === "denied") === true;
       return [
         consumersText(path, listing, { all }),
         isDenied && listing.readers ? readerCountsText(listing.readers) : readersText(unreported),
-        ...(flags.wait ? ["", verdictText(verdict, adviceAbout(listing, acceptsReaders))] : []),
+        ...(flags.wait ? ["", verdictText(verdict, adviceAbout(listing, acceptsReaders), countedSince)] : []),
         "",
       ].join("\n");
     };

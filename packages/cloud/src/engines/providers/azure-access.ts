@@ -109,9 +109,8 @@ export function azureApi(
 }
 
 export function azureToken(access: AzureAccess, service: "graph" | "management"): Parameters<typeof bearer>[0] {
-  const { tenant_id: tenantId, client_id: clientId, client_secret: secret, environment } = access;
-  if (secret !== "") tenantOf(access);
-  const settings = new AzureMountSettings({ tenantId, clientId, secret, usesNode: secret === "" });
+  const { client_id: clientId, client_secret: secret, environment } = access;
+  const settings = new AzureMountSettings({ tenantId: tenantOf(access), clientId, secret, usesNode: secret === "" });
   const [authority, resource] = [azureEndpoint(access, "authority"), azureCloud(environment || undefined)[service]];
   return (signal, http) => requestAzureToken({ settings, authority, resource }, signal, http);
 }

@@ -17,7 +17,7 @@ import { newPassword } from "../passwords.ts";
 import { markOf } from "../root-session.ts";
 import { createUser, userGrant } from "./leased-user.ts";
 import { ROLES } from "./role-row.ts";
-import { planUser } from "./user-plan.ts";
+import { loginDnOf, planUser } from "./user-plan.ts";
 
 export const pathCreds: PathDefinition = definePath({
   pattern: "creds/*name",
@@ -48,7 +48,7 @@ function create(
     lease: userGrant(storage, { kind: "user", role: roleName, deletion: plan.deletion, ...markOf(context) }),
     async run(effect) {
       const data = { distinguished_names: await createUser(effect, plan), password, username: plan.username };
-      const login = { dn: data.distinguished_names[0] ?? "", password };
+      const login = { dn: loginDnOf(plan) ?? data.distinguished_names[0] ?? "", password };
       const logIn = (wait: Wait) => withDirectory(config, wait, (directory) => directory.bind(login));
       return { kind: "data", data, ...(role.verify_login && { warnings: await awaitLogin(effect, logIn) }) };
     },

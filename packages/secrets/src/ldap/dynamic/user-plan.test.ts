@@ -4,7 +4,7 @@ import { testContext } from "@strongroom/logical/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ROLE_FIELDS } from "./role-row.ts";
-import { planUser } from "./user-plan.ts";
+import { loginDnOf, planUser } from "./user-plan.ts";
 
 function create(attribute: string, { displayName = "ada", password = "sécret" } = {}) {
   const dn = "dn: cn={{.Username}},dc=org";
@@ -39,4 +39,11 @@ describe("planUser", () => {
     expect(() => create("{{.Password}}")).toThrow(/^invalid creation_ldif: line 2: expected "name: value"$/);
     expect(() => create("cn: a", { password: "a\nb" })).toThrow("no control characters");
   });
+});
+
+it.each([
+  "dn: cn=group\nuserPassword: *\n\ndn: cn=user\nuserPassword: secret\n\ndn: cn=other\nuserPassword: *",
+  "dn: cn=group\ncn: a\n\ndn: cn=user\nchangetype: modify\nreplace: unicodePwd\nunicodePwd:: IgA=\n-\n\ndn: cn=other\ncn: a",
+])("logs in as the entry that gets the password (%#)", (creation) => {
+  expect(loginDnOf({ username: "u", password: "secret", creation, deletion: "", rollback: "" })).toBe("cn=user");
 });

@@ -58,6 +58,14 @@ export function planUser({ nowMs, entropy, mount }: RequestContext, role: RoleRo
   };
 }
 
+/** Returns the DN of the entry that gets the password. If the template encodes it, that is the last entry that gets any. */
+export function loginDnOf({ creation, password }: UserPlan): string | undefined {
+  const passwords = parseLdif(creation)
+    .flatMap((record) => (record.kind === "delete" ? [] : record.attributes.map((each) => ({ ...record, ...each }))))
+    .filter(({ type }) => /^(?:userpassword|unicodepwd)\b/.test(type));
+  return (passwords.find(({ values }) => values.some((value) => value.includes(password))) ?? passwords.at(-1))?.dn;
+}
+
 /** Throws `LogicalError` unless the template gives valid LDIF. */
 export function renderLdif<N extends `${string}_ldif`>(
   role: Readonly<Record<N, string>>,
