@@ -12,9 +12,12 @@ import { assert } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 import { isInLoopback } from "@strongroom/test/loopback-network";
 import { type Peer, peerCommand, VAULTS } from "@strongroom/test/peers";
-import { type ClusterOptions, prepare, type Subject } from "./subject.ts";
+import { type ClusterOptions, leaderFirst, prepare, type Subject } from "./subject.ts";
 
 const START_TIMEOUT_MS = 120_000;
+/** On a busy machine, a peer may lose its leader while it is set up. */
+const ELECTION_STATUSES = new Set([0, 307, 500, 503]);
+const ATTEMPTS = 20;
 
 export function startBao(options: ClusterOptions): Promise<Subject> {
   return startPeer("OpenBao", options);
@@ -25,7 +28,7 @@ export async function startVault(options: ClusterOptions): Promise<Subject> {
   assert(isInLoopback(), "the nodes of Vault share the benchmark's network");
   const vault = await startPeer(VAULTS[0], options);
   try {
-    return { ...vault, targets: [String((await vault.asRoot("GET", "sys/leader"))["leader_address"])] };
+    return await leaderFirst({ ...vault, targets: vault.targets.slice(0, 1) });
   } catch (error) {
     await vault.close();
     throw error;
@@ -90,14 +93,21 @@ ${audit}
         return (await call(address, "GET", "sys/seal-status")).json["sealed"] === false;
       });
     }
+    let active = first;
     const asRoot = async (
       method: "GET" | "POST",
       path: string,
       body?: object,
     ): Promise<Readonly<Record<string, unknown>>> => {
-      const { status, json } = await call(first, method, path, body, rootToken);
-      if (status >= 300) throw new Error(`${name}: ${method} ${path}: ${status} ${JSON.stringify(json)}`);
-      return json;
+      for (let attempt = 1; ; attempt++) {
+        const { status, json } = await call(active, method, path, body, rootToken);
+        // A standby of OpenBao may not yet know what the last request has created.
+        if (path === "sys/leader") active = (json["leader_address"] as string | undefined) || active;
+        if (status >= 200 && status < 300) return json;
+        if (attempt === ATTEMPTS || !ELECTION_STATUSES.has(status))
+          throw new Error(`${name}: ${method} ${path}: ${status} ${JSON.stringify(json)}`);
+        await sleep(500);
+      }
     };
     await until(
       async () => (await call(first, "GET", "sys/leader", undefined, rootToken)).json["leader_address"] !== "",
@@ -132,21 +142,17 @@ function caller(ca: string): Caller {
     new Promise((resolve) => {
       const text = body === undefined ? "" : JSON.stringify(body);
       const headers = token === undefined ? {} : { "X-Vault-Token": token };
-      const request = httpsRequest(
-        new URL(`/v1/${path}`, address),
-        { method, ca, headers, agent: false },
-        (response) => {
-          const chunks: Buffer[] = [];
-          response.on("data", (chunk: Buffer) => chunks.push(chunk));
-          response.on("end", () => {
-            const answer = Buffer.concat(chunks).toString();
-            resolve({
-              status: response.statusCode ?? 0,
-              json: answer === "" ? {} : (JSON.parse(answer) as Answer["json"]),
-            });
+      const request = httpsRequest(new URL(`/v1/${path}`, address), { method, ca, headers }, (response) => {
+        const chunks: Buffer[] = [];
+        response.on("data", (chunk: Buffer) => chunks.push(chunk));
+        response.on("end", () => {
+          const answer = Buffer.concat(chunks).toString();
+          resolve({
+            status: response.statusCode ?? 0,
+            json: answer === "" ? {} : (JSON.parse(answer) as Answer["json"]),
           });
-        },
-      );
+        });
+      });
       request.on("error", () => resolve({ status: 0, json: {} }));
       request.end(text);
     });
@@ -168,7 +174,7 @@ async function until(holds: () => Promise<boolean>): Promise<void> {
 }
 
 function ended(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null) return Promise.resolve();
+  if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve();
   return new Promise((resolve) => {
     child.once("exit", () => resolve());
     child.kill();

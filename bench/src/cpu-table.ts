@@ -1,33 +1,25 @@
 /** The result of `npm run bench -- cpu` as a table in Markdown. */
 import { type Row, rowOf } from "./contest.ts";
 import { median } from "./median.ts";
+import { markdownTable } from "./table.ts";
 
-const HEAD = [
-  "work",
-  "baseline, µs",
-  "µs",
-  "share of the baseline's",
-  "of OpenBao's",
-  "with leases, µs",
-  "share of the baseline's",
-  "of OpenBao's",
-  "OpenBao, µs",
-];
+const REFERENCES = { baseline: "the baseline", openbao: "OpenBao" };
 
 /** A time is the median of the rounds. A share compares the same rounds, and has their median and range. */
 export function cpuTable(rows: readonly Row[]): string {
   const works = Map.groupBy(rows, ({ work, clients }) =>
     work === "idle" ? "an idle second" : `${work}, ${clients === 1 ? "one client" : `${clients} clients`}`,
   );
+  const references = Object.entries(REFERENCES).filter(([name]) => rows.some(({ subject }) => subject === name));
   const lines = [...works].map(([name, [first]]) => {
-    const [baseline, own, leases, bao] = ["baseline", "strongroom", "leases", "openbao"].map(
-      (subject) => first && rowOf(rows, subject, first.work, first.clients),
-    );
-    const compared = (row: Row | undefined): string[] => [time(row), share(row, baseline), share(row, bao)];
-    return [name, time(baseline), ...compared(own), ...compared(leases), time(bao)];
+    const of = (subject: string): Row | undefined => first && rowOf(rows, subject, first.work, first.clients);
+    const others = references.map(([subject]) => of(subject));
+    const compared = (row: Row | undefined): string[] => [time(row), ...others.map((other) => share(row, other))];
+    return [name, ...compared(of("strongroom")), ...compared(of("leases")), ...others.map(time)];
   });
-  const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
-  return [line(HEAD), `|${"---|".repeat(HEAD.length)}`, ...lines.map(line)].join("\n");
+  const shares = references.map(([, title]) => `share of ${title}'s`);
+  const times = references.map(([, title]) => `${title}, µs`);
+  return markdownTable(["work", "µs", ...shares, "with leases, µs", ...shares, ...times], lines);
 }
 
 function time(row: Row | undefined): string {

@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- cpu`: the CPU time that three nodes spend on a request, and on a second without requests. An earlier
- * release, this tree, this tree with read leases, and OpenBao take turns under the load of `npm run bench -- vault`.
+ * release, this tree, this tree with read leases, and OpenBao take turns under wrk's KV reads and writes.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -4,9 +4,9 @@
  * group commit (ADR 22). The contestants take turns, so that a slow minute of the machine affects both.
  * `--compare leases` measures Strongroom with and without read leases, beside an earlier release.
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { present } from "@strongroom/runtime";
 import { startBao } from "./bao.ts";
 import { builtBaseline, builtPackage } from "./built-package.ts";
@@ -14,7 +14,7 @@ import { DistantCluster, type Load, type Probe, type Sample } from "./distance/d
 import { GroupCommitSwitch } from "./distance/group-commit-switch.ts";
 import { type Latency, type LoadRow, leaseTable } from "./distance/lease-table.ts";
 import { compareLeases, comparePauses, latencyOf, type PauseRow } from "./distance/read-leases.ts";
-import { machine } from "./machine.ts";
+import { saveResult } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions, UsageError } from "./options.ts";
 import { startStrongroom } from "./strongroom.ts";
@@ -22,7 +22,7 @@ import { startTable } from "./table.ts";
 
 const OPTIONS = {
   compare: ["openbao", "openbao, or leases: read leases off and on, at the last of the delays"],
-  baseline: ["34e7395f", "for leases: a commit, or the directory of a clone whose bundle is built; empty for none"],
+  baseline: ["", "for leases: a commit, or the directory of a clone whose bundle is built, to run beside"],
   rounds: [6, "for leases: how often each release is measured with each setting"],
   nodes: ["3,5", "sizes of the clusters"],
   delays: ["1,10,30", "milliseconds between two nodes, in each direction"],
@@ -69,7 +69,10 @@ export async function distanceBench(args: readonly string[]): Promise<void> {
   const [sizes, delaysMs] = [listOf("nodes", options.nodes, 2), listOf("delays", options.delays, 1)];
   const { compare, json, rate, "group-rate": groupRate } = options;
   if (compare === "leases") {
-    save(json || "bench/results/distance-leases.json", await measureLeases(sizes, Number(delaysMs.at(-1)), options));
+    saveResult(
+      json || "bench/results/distance-leases.json",
+      await measureLeases(sizes, Number(delaysMs.at(-1)), options),
+    );
     return;
   }
   if (compare !== "openbao") throw new UsageError(`--compare is openbao or leases, not "${compare}"`);
@@ -77,12 +80,7 @@ export async function distanceBench(args: readonly string[]): Promise<void> {
   for (const nodes of sizes) settings.push(...(await measureSize(nodes, delaysMs, options)));
   printPeers(settings, options);
   printGroupCommit(settings, options);
-  save(json || "bench/results/distance.json", { rate, groupRate, settings });
-}
-
-function save(file: string, figures: object): void {
-  mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(file, `${JSON.stringify({ machine, ...figures }, undefined, 2)}\n`);
+  saveResult(json || "bench/results/distance.json", { rate, groupRate, settings });
 }
 
 async function measureLeases(sizes: readonly number[], delayMs: number, options: Options): Promise<object> {

@@ -1,7 +1,9 @@
 /**
- * `npm run bench -- libraries`: the libraries for Go and Python against three nodes, beside `hashicorp/vault/api` and hvac
- * against OpenBao. Each load has one client for each node, and shares the machine with the servers. Then one client reads
- * from its cache, and all libraries read and write while the leader is killed. The loads are in `bench/libraries`.
+ * `npm run bench -- libraries`: the libraries for Node, Go and Python against three nodes, beside node-vault,
+ * `hashicorp/vault/api` and hvac against OpenBao.
+ * Each load has one client for each node, and shares the machine with the servers. Then one client reads
+ * from its cache, and those for Go and Python read and write while the leader is killed.
+ * Their loads are in `bench/libraries`.
  */
 import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -13,6 +15,7 @@ import { LocalCluster } from "@strongroom/cli";
 import { startBao } from "./bao.ts";
 import { comparison, contest, type Entrant, HEADER, type LoadSize } from "./contest.ts";
 import { inParallel } from "./in-parallel.ts";
+import { libraryLoad, nodeVaultLoad } from "./library-load.ts";
 import { machine } from "./machine.ts";
 import { benchOptions } from "./options.ts";
 import { callOf, serversOf } from "./strongroom.ts";
@@ -59,11 +62,17 @@ export async function librariesBench(args: readonly string[]): Promise<void> {
       recipe: (size) => runner(subject)(language, subject === own ? "read" : "peer", size),
     });
     const entrants = [...LANGUAGES.map((each) => entrant(own, each)), entrant(bao, "go"), entrant(bao, "python")];
+    const addresses = cluster.nodes.map(({ grpcAddress }) => grpcAddress);
+    for (const operation of ["read", "write"] as const) {
+      const work = `node ${operation}`;
+      entrants.push({ subject: own, work, recipe: libraryLoad({ ...own, addresses }, operation) });
+      entrants.push({ subject: bao, work, recipe: nodeVaultLoad(bao, operation) });
+    }
     process.stdout.write(`${HEADER}\n`);
     const rows = await contest(entrants, { ...values, clients: [CLIENTS], warmUpSeconds: values["warm-up"] });
     // hvac has no interface for asyncio.
     const peerOf = ({ work }: { work: string }) =>
-      rows.find((row) => row.subject === "openbao" && row.work === (work === "go" ? "go" : "python"));
+      rows.find((row) => row.subject === "openbao" && row.work === (work === "asyncio" ? "python" : work));
     process.stdout.write(`\n${comparison(rows, peerOf)}\n`);
     await bao.close();
     bao = undefined;

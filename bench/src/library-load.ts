@@ -4,8 +4,8 @@
  */
 import { StrongroomClient } from "@strongroom/client";
 import nodeVault from "node-vault";
+import { closedLoop, forSeconds } from "./closed-loop.ts";
 import type { Load, LoadSize } from "./contest.ts";
-import { quantile } from "./quantile.ts";
 import type { Subject } from "./subject.ts";
 import { KEYS, type LoadResult } from "./wrk.ts";
 
@@ -28,7 +28,7 @@ export function libraryLoad(
       return async (name) => (operation === "write" ? kv.put(name, VALUE) : ((await kv.get(name)) ?? missing(name)));
     });
     try {
-      return await closedLoop(requests, size);
+      return await send(requests, size);
     } finally {
       for (const client of clients) client.close();
     }
@@ -42,32 +42,19 @@ export function nodeVaultLoad({ targets, ca, token }: Subject, operation: Operat
     return (name) =>
       operation === "write" ? client.write(`secret/data/${name}`, { data: VALUE }) : client.read(`secret/data/${name}`);
   });
-  return (size) => closedLoop(requests, size);
+  return (size) => send(requests, size);
 }
 
-async function closedLoop(
+async function send(
   requests: readonly Request[],
   { clients, seconds, leadInSeconds = 0 }: LoadSize,
 ): Promise<LoadResult> {
-  const latenciesMs: number[] = [];
-  let failures = 0;
+  const senders = Array.from({ length: clients }, (_, index) => requests[index % requests.length] as Request);
   let next = 0;
-  const fromMs = performance.now() + leadInSeconds * 1000;
-  const toMs = performance.now() + seconds * 1000;
-  const work = async (request: Request): Promise<void> => {
-    for (let startMs = performance.now(); startMs < toMs; startMs = performance.now()) {
-      try {
-        await request(`bench/${next++ % KEYS}`);
-        const endMs = performance.now();
-        if (endMs >= fromMs && endMs < toMs) latenciesMs.push(endMs - startMs);
-      } catch {
-        failures++;
-      }
-    }
-  };
-  await Promise.all(Array.from({ length: clients }, (_, index) => work(requests[index % requests.length] as Request)));
-  const perSecond = latenciesMs.length / (seconds - leadInSeconds);
-  return { perSecond, p50Ms: quantile(latenciesMs, 0.5), p99Ms: quantile(latenciesMs, 0.99), failures };
+  const work = (request: Request) => request(`bench/${next++ % KEYS}`);
+  const leadIn = await closedLoop(senders, { work, goesOn: forSeconds(leadInSeconds) });
+  const result = await closedLoop(senders, { work, goesOn: forSeconds(seconds - leadInSeconds) });
+  return { ...result, failures: leadIn.failures + result.failures };
 }
 
 function missing(name: string): never {

@@ -6,14 +6,15 @@ import { auditSearchBench } from "./audit-search.ts";
 import { backupBench } from "./backup.ts";
 import { batchWriteBench } from "./batch-write.ts";
 import { budgetsBench } from "./budgets.ts";
-import { clusterBench } from "./cluster.ts";
 import { consumersBench } from "./consumers.ts";
 import { consumersWaitBench } from "./consumers-wait.ts";
 import { cpuBench } from "./cpu.ts";
+import { deploymentBench } from "./deployment.ts";
 import { distanceBench } from "./distance.ts";
 import { failoverBench } from "./failover-bench.ts";
 import { fleetBench } from "./fleet.ts";
 import { importBench } from "./import.ts";
+import { kindsBench } from "./kinds.ts";
 import { kubernetesBench } from "./kubernetes.ts";
 import { kubernetesCheckBench } from "./kubernetes-check.ts";
 import { leakFormsBench } from "./leak-forms.ts";
@@ -29,20 +30,20 @@ import { parsersBench } from "./parsers.ts";
 import { raftBench } from "./raft.ts";
 import { referencesBench } from "./references.ts";
 import { soakBench } from "./soak.ts";
-import { vaultBench } from "./vault.ts";
 
 const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   backup: backupBench,
   "batch-write": batchWriteBench,
   agent: agentBench,
   budgets: budgetsBench,
-  cluster: clusterBench,
   consumers: consumersBench,
   "consumers-wait": consumersWaitBench,
   cpu: cpuBench,
+  deployment: deploymentBench,
   distance: distanceBench,
   "audit-search": auditSearchBench,
   import: importBench,
+  kinds: kindsBench,
   kubernetes: kubernetesBench,
   "kubernetes-check": kubernetesCheckBench,
   "leak-forms": leakFormsBench,
@@ -59,7 +60,6 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   raft: raftBench,
   references: referencesBench,
   soak: soakBench,
-  vault: vaultBench,
   approvals: approvalsBench,
 };
 

@@ -4,43 +4,50 @@
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { type Multiple, multiples, PEER_TITLES, type Row, rowOf } from "./contest.ts";
+import { chartOf } from "./chart.ts";
+import type { Row } from "./contest.ts";
 import { cpuTable } from "./cpu-table.ts";
+import { type DeploymentResult, deploymentHeadline, deploymentTable } from "./deployment-table.ts";
 import { type LoadRow, leaseTable } from "./distance/lease-table.ts";
 import type { PauseRow } from "./distance/read-leases.ts";
 import { type FleetRun, summaryOf } from "./fleet/run.ts";
+import {
+  BUSY_CLIENTS,
+  behindTable,
+  CLIENTS,
+  type KindsResult,
+  kindsHeadline,
+  kindsSummary,
+  ranking,
+  ratesTable,
+} from "./kinds/tables.ts";
 import type { Machine } from "./machine.ts";
+import { markdownTable as table } from "./table.ts";
 
 type Cell = string | number;
 type Figures<K extends string> = Readonly<Record<K, number>>;
 type Latency = Figures<"p50Ms" | "p99Ms">;
 
 const root = resolve(import.meta.dirname, "../..");
-const PAGES = ["docs/reference/performance.md", "docs/internals/costs.md", "docs/guides/operate/read-leases.md"].map(
-  (name) => resolve(root, name),
-);
-const { machine } = parse<object>("vault");
-/** A sentence for each result of another release in the block that is being written. */
+const PAGES = [
+  "README.md",
+  "docs/reference/performance.md",
+  "docs/internals/costs.md",
+  "docs/guides/operate/read-leases.md",
+].map((name) => resolve(root, name));
+const { machine, ...kinds } = parse<KindsResult>("kinds");
+/** A sentence for each result of another release or machine in the block that is being written. */
 const remarks: string[] = [];
 
 const BLOCKS: Readonly<Record<string, () => string>> = {
   machine: () =>
-    `Unless a table says otherwise, the figures are of release ${machine.release}, on ${machine.cores} virtual cores (${machine.cpu}) with Node ${machine.node.slice(1)}.`,
-  vault() {
-    const { rows } = result<{ rows: readonly Row[] }>("vault");
-    const range = (ratio: Multiple["throughput"]): string =>
-      `${ratio.median.toFixed(1)} × (${ratio.min.toFixed(1)}–${ratio.max.toFixed(1)})`;
-    const peers = Object.entries(PEER_TITLES).filter(([peer]) => rows.some(({ subject }) => subject === peer));
-    const rates = ["a second", ...peers.map(([, title]) => `${title}'s`)];
-    return table(
-      ["work", "clients", "median ms", "p99 ms", ...rates, "multiple of the faster peer", "for a second of server CPU"],
-      multiples(rows).map(({ work, clients, throughput, efficiency }) => {
-        const { perSecond = 0, p50Ms = 0, p99Ms = 0 } = rowOf(rows, "strongroom", work, clients) ?? {};
-        const others = peers.map(([peer]) => rowOf(rows, peer, work, clients)?.perSecond ?? "");
-        return [work, clients, p50Ms.toFixed(1), p99Ms, perSecond, ...others, range(throughput), range(efficiency)];
-      }),
-    );
-  },
+    `Unless a table says otherwise, the figures are from ${machine.cores} virtual cores (${machine.cpu}) with Node ${machine.node.slice(1)}.`,
+  headline: () => `${kindsHeadline(kinds)}\n${deploymentHeadline(result<DeploymentResult>("deployment"))}`,
+  kinds: () => kindsSummary(kinds),
+  behind: () => behindTable(kinds),
+  rates: () => ratesTable(kinds, CLIENTS[1]),
+  busy: () => ratesTable(kinds, BUSY_CLIENTS),
+  deployment: () => deploymentTable(result<DeploymentResult>("deployment")),
   budgets() {
     if (!existsSync(resolve(root, "bench/results/budgets-stored.json"))) return "No figures are recorded yet.";
     type Run = Figures<"size" | "p99Ms"> & { scenario: string; peaksMib: number[]; failures: string[] };
@@ -58,7 +65,7 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
   cpu() {
     if (!existsSync(resolve(root, "bench/results/cpu.json"))) return "No figures are recorded yet.";
     const { machine: own, rows } = parse<{ rows: readonly Row[] }>("cpu");
-    return `${cpuTable(rows)}\n\nThe figures are of release ${own.release}, on ${own.cores} virtual cores (${own.cpu}).`;
+    return `${cpuTable(withoutBaseline(rows))}\n\nThe figures are of release ${own.release}, on ${own.cores} virtual cores (${own.cpu}).`;
   },
   distance() {
     type Peer = { readonly write: Latency; readonly read: Latency; readonly staleShare: number };
@@ -87,11 +94,11 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
       Math.max(...pausesMs),
     ]);
     const head = ["node that stops responding", "leases", "shortest pause of writes, ms", "longest of three"];
-    return `${leaseTable(loads)}\n\n${table(head, rows)}`;
+    return `${leaseTable(withoutBaseline(loads))}\n\n${table(head, rows)}`;
   },
-  cluster() {
+  failover() {
     type Failover = Figures<"minMs" | "medianMs" | "maxMs" | "lost"> & { readonly gapsMs: readonly number[] };
-    const { gapsMs, minMs, medianMs, maxMs, lost } = result<{ failover: Failover }>("cluster").failover;
+    const { gapsMs, minMs, medianMs, maxMs, lost } = result<Failover>("failover-default");
     const head = ["kills", "shortest ms", "median ms", "longest ms", "acknowledged writes lost"];
     return table(head, [[gapsMs.length, minMs, medianMs, maxMs, lost]]);
   },
@@ -112,13 +119,12 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
   },
   fleet() {
     const { runs } = result<{ runs?: readonly (FleetRun & { name: string })[] }>("fleet");
-    const [own, baseline] = ["strongroom", "baseline"].map((name) => runs?.find((run) => run.name === name));
-    if (own === undefined || baseline === undefined) return "No figures are recorded yet.";
-    const earlier = summaryOf(baseline);
+    const own = runs?.find(({ name }) => name === "strongroom");
+    if (own === undefined) return "No figures are recorded yet.";
     const text = (value: number): Cell => (value < 100 ? value.toPrecision(3) : value);
     return table(
-      ["figure", "this release", "the baseline"],
-      Object.entries(summaryOf(own)).map(([figure, value]) => [figure, text(value), text(Number(earlier[figure]))]),
+      ["figure", "value"],
+      Object.entries(summaryOf(own)).map(([figure, value]) => [figure, text(value)]),
     );
   },
   backup() {
@@ -158,6 +164,10 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
   },
 };
 
+writeFileSync(
+  resolve(root, "docs/reference/performance.svg"),
+  chartOf(CLIENTS.toReversed().map((clients) => ranking(kinds, clients))),
+);
 for (const page of PAGES)
   writeFileSync(
     page,
@@ -174,13 +184,12 @@ function parse<T>(name: string): T & { readonly machine: Machine } {
 
 function result<T>(name: string): T {
   const found = parse<T>(name);
-  const { release } = found.machine;
+  const { release, cpu } = found.machine;
   if (release !== machine.release) remarks.push(`The figures of \`${name}\` are of release ${release}.`);
+  if (cpu !== machine.cpu) remarks.push(`\`${name}\` ran on another processor (${cpu}).`);
   return found;
 }
 
-function table(head: readonly string[], rows: readonly (readonly Cell[])[]): string {
-  const text = (cell: Cell): string => (typeof cell === "string" ? cell : Math.round(cell).toLocaleString("en"));
-  const line = (cells: readonly Cell[]): string => `| ${cells.map(text).join(" | ")} |`;
-  return [line(head), `|${"---|".repeat(head.length)}`, ...rows.map(line)].join("\n");
+function withoutBaseline<T extends { readonly subject: string }>(rows: readonly T[]): readonly T[] {
+  return rows.filter(({ subject }) => subject !== "baseline");
 }

@@ -59,3 +59,10 @@ export async function prepare(
     secretId: String(dataOf(secret)["secret_id"]),
   };
 }
+
+/** Returns the subject with as many targets, of which its present leader is the first. */
+export async function leaderFirst(subject: Subject): Promise<Subject> {
+  const { leader_address: leader } = await subject.asRoot("GET", "sys/leader");
+  if (typeof leader !== "string" || leader === "") throw new Error(`${subject.name} has no leader`);
+  return { ...subject, targets: [...new Set([leader, ...subject.targets])].slice(0, subject.targets.length) };
+}

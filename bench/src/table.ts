@@ -1,4 +1,4 @@
-/** Prints a table row by row, so that a long benchmark shows its figures as they arrive. */
+/** Tables in Markdown, and for the terminal, where a long benchmark shows its rows as they arrive. */
 
 type Cell = string | number;
 
@@ -18,4 +18,11 @@ export function startTable(head: readonly string[]): (row: readonly Cell[]) => v
 function textOf(cell: Cell): string {
   if (typeof cell === "string") return cell;
   return cell.toFixed(Number.isInteger(cell) || Math.abs(cell) >= 100 ? 0 : 1);
+}
+
+/** Formats a table for the manual. Numbers are rounded. */
+export function markdownTable(head: readonly string[], rows: readonly (readonly Cell[])[]): string {
+  const text = (cell: Cell): string => (typeof cell === "string" ? cell : Math.round(cell).toLocaleString("en"));
+  const line = (cells: readonly Cell[]): string => `| ${cells.map(text).join(" | ")} |`;
+  return [line(head), `|${"---|".repeat(head.length)}`, ...rows.map(line)].join("\n");
 }

@@ -28,6 +28,7 @@ export interface LoadResult {
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly failures: number;
+  readonly firstError?: string;
   /** The answers after the lead-in. wrk runs up to a tenth of a second longer than it was asked to. */
   readonly requests?: number;
 }

@@ -30,7 +30,13 @@ export const GENERATORS: readonly Generator[] = [
     summary: "the manual's tables of bench/results",
     command: "node --conditions=source bench/src/report.ts",
     inputs: ["bench/**"],
-    outputs: ["docs/reference/**/*.svg", "docs/reference/performance.md", "docs/internals/costs.md"],
+    outputs: [
+      "docs/reference/**/*.svg",
+      "docs/reference/performance.md",
+      "docs/internals/costs.md",
+      "docs/guides/operate/read-leases.md",
+      "README.md",
+    ],
   },
   {
     name: "stubs",

@@ -65,6 +65,20 @@ export const STORED_LOADS = {
     run: answered(`sys/offboard/${LEAVER}`, "GET"),
   },
 
+  /** Asks for a certificate from a role whose nested loops run until the program has spent its budget. */
+  cel: {
+    async fill(call) {
+      await call("sys/mounts/pki", { type: "pki" });
+      await call("pki/root/generate/internal", { common_name: "root", key_type: "ec" });
+      const variables = [{ name: "items", expression: JSON.stringify(times(200, (index) => index)) }];
+      const expression = "items.all(a, items.all(b, items.all(c, a + b + c >= 0)))";
+      await call("pki/cel/roles/loops", { cel_program: { variables, expression } });
+      const outcome = await call("pki/cel/issue/loops", { key_type: "ec" }).catch(String);
+      if (!outcome.includes("steps")) throw new Error(`the program has not spent its budget: ${outcome}`);
+    },
+    run: repeated((target, signal) => post(target, "pki/cel/issue/loops", { key_type: "ec" }, { signal })),
+  },
+
   /** Writes 900 KB to a source with 500 followers. It comes last, because its job outlasts it. */
   followers: {
     async fill(call) {

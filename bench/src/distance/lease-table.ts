@@ -1,5 +1,6 @@
 /** The loads of `npm run bench -- distance --compare leases` as a table in Markdown. */
 import { median } from "../median.ts";
+import { markdownTable } from "../table.ts";
 
 export interface Latency {
   readonly p50Ms: number;
@@ -27,7 +28,6 @@ export interface LoadRow {
 
 const HEAD = [
   "nodes",
-  "release",
   "leases",
   "read of a secret that is not being written",
   "of the secret written last",
@@ -43,14 +43,12 @@ export function leaseTable(rows: readonly LoadRow[]): string {
   const time = (ms: number): string => ms.toFixed(ms < 10 ? 1 : 0);
   const lines = rows.map((row) => [
     String(row.nodes),
-    row.subject === "baseline" ? "the last" : "this",
-    row.leases,
+    row.subject === "baseline" ? `${row.leases} (baseline)` : row.leases,
     ...[row.quietRead, row.newestRead, row.write].map(({ p50Ms, p99Ms }) => `${time(p50Ms)} / ${time(p99Ms)}`),
     time(median(row.roundsWriteP99Ms)),
     `${Math.round(row.busyShare * 100)} %`,
     `${row.staleReads} of ${row.checkedReads.toLocaleString("en")}`,
     String(row.failures),
   ]);
-  const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
-  return [line(HEAD), `|${"---|".repeat(HEAD.length)}`, ...lines.map(line)].join("\n");
+  return markdownTable(HEAD, lines);
 }

@@ -1,0 +1,50 @@
+/** Strongroom, OpenBao and Vault side by side, in one network that has nothing but loopback. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { rerunInLoopback } from "@strongroom/test/loopback-network";
+import { peerCommand, VAULTS } from "@strongroom/test/peers";
+import { startBao, startVault } from "./bao.ts";
+import { builtPackage } from "./built-package.ts";
+import { keyExchangeOf } from "./connection.ts";
+import { startStrongroom } from "./strongroom.ts";
+import type { Subject } from "./subject.ts";
+
+/** All ports are free in the benchmark's own network. */
+const BASE_PORT = 18_400;
+
+/** Installs the peers, and then runs this command again in its own network. */
+export function rerunWithPeers(): Promise<void> {
+  builtPackage();
+  peerCommand("OpenBao");
+  peerCommand(VAULTS[0]);
+  return rerunInLoopback();
+}
+
+/** Runs `use` with a new cluster of each product. `baseline` is the launcher of another release, which then joins them. */
+export async function withProducts(
+  use: (subjects: readonly Subject[]) => Promise<void>,
+  baseline?: string,
+): Promise<void> {
+  const directory = mkdtempSync(join(tmpdir(), "strongroom-bench-"));
+  const place = (i: number) => ({ directory: join(directory, String(i)), basePort: BASE_PORT + 100 * i });
+  const launchers = Object.entries({ strongroom: builtPackage(), ...(baseline !== undefined && { baseline }) });
+  const starts = [
+    ...launchers.map(async ([name, launcher], i) => ({ ...(await startStrongroom({ ...place(i), launcher })), name })),
+    startBao(place(2)),
+    startVault(place(3)),
+  ];
+  try {
+    await use(await Promise.all(starts));
+  } finally {
+    await Promise.allSettled(starts.map(async (starting) => (await starting).close()));
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+/** Prints the TLS key exchange of each subject, and returns them by the subjects' names. */
+export async function reportKeyExchanges(subjects: readonly Subject[]): Promise<Readonly<Record<string, string>>> {
+  const entries = await Promise.all(subjects.map(async (each) => [each.name, await keyExchangeOf(each)] as const));
+  process.stdout.write(`Key exchange: ${entries.map((entry) => entry.join(" ")).join(", ")}\n`);
+  return Object.fromEntries(entries);
+}
