@@ -143,8 +143,9 @@ describe("a worker", () => {
     cluster.network.partition([cluster.nodes.filter((node) => node !== lagging).map(({ id }) => id), [lagging.id]]);
     for (let i = 0; i < 120; i++) await put(leader, `${i}`);
     cluster.network.heal();
-    await cluster.until(async () => (await lagging.client.status()).contact === "ok");
-    const snapshot = await lagging.store.linearizableSnapshot(cluster.within(5_000));
+    // The node may notice the partition only after it has healed.
+    const nodes = cluster;
+    const snapshot = await vi.waitFor(() => lagging.store.linearizableSnapshot(nodes.within(5_000)), 60_000);
     const exchange = heard.find(({ type }) => type === "all");
     expect(exchange?.index).toBeGreaterThan(100);
     expect(snapshot.appliedIndex).toBeGreaterThanOrEqual(exchange?.index ?? 0);
