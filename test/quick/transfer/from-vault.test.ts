@@ -67,6 +67,20 @@ describe("an import from Vault", () => {
     });
   });
 
+  it("names the member of a restricting group until the group's alias has arrived too", async () => {
+    const [group, bob] = [await to.read("identity/group/name/barred"), await to.read("identity/entity/name/bob")];
+    to.amend(`read identity/group/id/${String(group["id"])}`, (data) => ({ ...data, member_entity_ids: [bob["id"]] }));
+    const { id: canonical_id } = await from.read("identity/group/name/barred");
+    await from.write("identity/group-alias", {
+      name: "barred",
+      canonical_id,
+      mount_accessor: await from.accessor("jwt"),
+    });
+    const effects = async () => ((await imported())["other_effects"] as Body[]).map(({ effect }) => effect);
+    expect(await effects()).toContain("first-login");
+    expect(await effects()).not.toContain("first-login");
+  });
+
   it("gives the copies the behaviour that Vault has without a setting", async () => {
     const key = generateKeyPairSync("ec", { namedCurve: "P-256" }).publicKey.export({ format: "pem", type: "spki" });
     await from.write("auth/jwt/config", { jwt_validation_pubkeys: [key] });

@@ -15,6 +15,28 @@ async function start(options: Parameters<ModelController["start"]>[0] = {}) {
   return { model, shop, bank, pass: (seconds = 2) => model.cluster.pass(seconds) };
 }
 
+describe("an ExternalSecret with an invalid spec", () => {
+  it.each([{ refreshInterval: "soon" }, { dataFrom: [] }])(
+    "%j keeps its lease until its source is gone",
+    async (spec) => {
+      const { model, shop, pass } = await start();
+      const generatorRef = { kind: "VaultDynamicSecret", name: "user" };
+      await shop.add(generatorRef.kind, "user", { spec: { provider: shop.provider, path: "db/creds/app" } });
+      await shop.addExternalSecret("web", {
+        secretStoreRef: { name: "unused" },
+        dataFrom: [{ sourceRef: { generatorRef } }],
+      });
+      await pass();
+      await shop.patch("ExternalSecret", "web", { spec });
+      await pass(20);
+      expect(model.cluster.live("db")).toHaveLength(1);
+      await shop.delete(generatorRef.kind, "user");
+      await pass(120);
+      expect(model.cluster.live("db")).toEqual([]);
+    },
+  );
+});
+
 describe("a ClusterExternalSecret", () => {
   const KIND = "ClusterExternalSecret";
 

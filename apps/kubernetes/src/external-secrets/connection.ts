@@ -34,11 +34,11 @@ const MAX_CHECKS_BETWEEN_LOGINS = 64;
 
 export class Connection {
   readonly id: string;
+  readonly source: Source;
   checkIntervalMs = 0;
   /** Each of these is called when the token's permissions have changed. */
   readonly rereaders: Set<() => void> = new Set();
   readonly #parts: ConnectionParts;
-  readonly #source: Source;
   readonly #provider: Provider;
   readonly #references: References;
   readonly #login: LoginMethod | undefined;
@@ -60,7 +60,7 @@ export class Connection {
     const { kind, metadata } = source.object;
     this.id = id;
     this.#parts = parts;
-    this.#source = source;
+    this.source = source;
     this.#provider = source.provider;
     this.#references = new References(parts.term.api, home);
     this.#login = source.isLocal ? undefined : loginOf(source.provider, this.#references);
@@ -101,7 +101,7 @@ export class Connection {
     void this.#probe?.run(isDue);
     const wasWatched = this.#announcedWatch;
     const hasWatchChanged = wasWatched !== undefined && wasWatched !== this.isWatched();
-    if (this.fault !== this.#announcedFault || hasWatchChanged) this.#parts.onFault(this.#source);
+    if (this.fault !== this.#announcedFault || hasWatchChanged) this.#parts.onFault(this.source);
     this.#announcedFault = this.fault;
     if (this.#delivery === undefined || !isDue) return;
     this.#checkedAtMs = nowMs;
@@ -128,7 +128,7 @@ export class Connection {
   #report(error: Error): void {
     if (error.message !== this.#reported) this.#logger.warn("a login has a problem", { error });
     this.#reported = error.message;
-    this.#parts.onLogin(this.#source);
+    this.#parts.onLogin(this.source);
   }
 
   async #open(): Promise<Delivery> {
@@ -136,7 +136,7 @@ export class Connection {
     const { term, state, metrics, overlapMs, onLogin } = this.#parts;
     const { server, namespace, headers, auth } = this.#provider;
     this.#checkedAtMs = term.clock.monotonicMs();
-    const { isLocal } = this.#source;
+    const { isLocal } = this.source;
     const isSecure = /^https:/i.test(server);
     this.#delivery = new Delivery(
       {
@@ -156,13 +156,13 @@ export class Connection {
         // Each ExternalSecret sets its own pace.
         pollMs: MAX_INTERVAL_MS,
         onError: (error) => this.#report(error),
-        onLoginFailure: () => onLogin(this.#source),
+        onLoginFailure: () => onLogin(this.source),
         onDiscoveryProblem: (error) => this.#logger.info("not all members can be used", { error }),
         onActivity: ({ kind }) => {
           metrics.requests(kind).add();
           if (kind !== "login") return;
           void this.#probe?.run(false);
-          onLogin(this.#source);
+          onLogin(this.source);
         },
       },
       // The author of a store must not reach the cloud's metadata service through the controller.

@@ -118,7 +118,7 @@ export class Sync {
       outcome = await this.#apply(object, served);
     } catch (error) {
       served.feeds.refuse();
-      if (error instanceof NoAccessError) {
+      if (error instanceof NoAccessError || this.#hasLostSource(served)) {
         served.feeds.close({ staysInUse: true });
         served.connections = [];
       }
@@ -206,6 +206,14 @@ export class Sync {
     for (const reference of referencesOf(object)) {
       if (catalog.ownerOf(reference, namespace) === "ours") catalog.resolve(reference, namespace);
     }
+  }
+
+  /** True if the source of a login is deleted or handed over. An invalid spec may no longer name it. */
+  #hasLostSource({ feeds, connections }: Served): boolean {
+    return [...feeds.connections, ...connections].some(({ source: { object } }) => {
+      const { name, namespace = "" } = object.metadata;
+      return this.#parts.catalog.ownerOf({ kind: object.kind, name }, namespace) !== "ours";
+    });
   }
 
   async #wishesOf({ metadata }: Custom, plan: Plan, served: Served): Promise<Wish[]> {

@@ -11,6 +11,7 @@ import {
 import { ROOT_POLICY } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import { enclosingOwner, inNamespace, namespaceOf, type Owned } from "../common/namespace.ts";
+import { pathInMethod } from "../token/subjects.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
 import { storedOrigin } from "../token/token-origin.ts";
 import { choosesFreely, type MandateParts } from "./mandate.ts";
@@ -87,14 +88,13 @@ async function rolesOf(
   const home = enclosingOwner(namespaceOf(tx), token);
   if (login === undefined || home === undefined) return { roles: [] };
   const { mount, storage } = login;
-  const paths = [mount.entry.path, ...mount.entry.formerPaths].sort((a, b) => b.length - a.length);
-  const mountPath = paths.find((path) => token.path.startsWith(path));
-  if (mountPath === undefined) return { roles: [] };
+  const path = pathInMethod(mount.entry, token.path);
+  if (path === undefined) return { roles: [] };
   const { leaseHandle, policies } = token;
   const lease =
     leaseHandle === "" ? undefined : inNamespace(tx, home, () => parts.tokens.leases.lookup(tx, leaseHandle));
   const roles = await mount.backend.rolesOfLogin?.(storage, {
-    path: token.path.slice(mountPath.length),
+    path,
     role: lease?.loginRole,
     metadata: new Map(Object.entries(token.meta)),
     policies,

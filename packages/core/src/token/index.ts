@@ -13,6 +13,7 @@ export {
   clientSubjects,
   credentialSubject,
   entitySubjects,
+  pathInMethod,
   pathSubject,
   recordSubject,
   roleSubject,

@@ -56,6 +56,12 @@ export function batchSubjects(mounts: ClusterMounts, token: TokenEntry): readonl
   return [own, ...loginSubjects(mounts, token)];
 }
 
+/** Returns the path of a login within its auth method, which may have moved since. */
+export function pathInMethod({ path: current, formerPaths }: MountEntry, path: string): string | undefined {
+  const start = [current, ...formerPaths].sort((a, b) => b.length - a.length).find((each) => path.startsWith(each));
+  return start && path.slice(start.length);
+}
+
 /** The directories that enclose the token's path. Earlier releases kept the path in the client's spelling. */
 function placesOf(mounts: ClusterMounts, token: Login): readonly LeasePrefix[] {
   const method = token.path.startsWith(TOKEN_MOUNT.path) ? undefined : mounts.enabled(token.loginMountUuid);

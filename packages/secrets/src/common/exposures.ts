@@ -49,6 +49,8 @@ export interface ExposedKind {
   formerName?(path: string, mount: MountInfo): string | undefined;
   /** Returns the values in parts, between which the caller pauses. A part may be empty. */
   current(secret: Secret): Iterable<readonly SecretValue[]>;
+  /** Works like `current`, for all values that an undelete or a rollback can bring back. These keep their marks. */
+  restorable?(secret: Secret): Iterable<readonly SecretValue[]>;
   /** Is called only for a secret that has current values. The caller pauses between the items. */
   seen(secret: Secret, read: PastRead): Iterable<Seen>;
   /** Returns the path that rotates one of the keys, if there is one. */
@@ -73,6 +75,10 @@ export function digestOf(value: string | Uint8Array): string {
 /** Judges a secret that keeps only its current values, by the time at which they were written. */
 export function seenSince(writtenMs: number, { timeMs }: PastRead, values: readonly SecretValue[]): readonly Seen[] {
   return writtenMs > timeMs + CLOCK_SKEW_MS ? [] : [{ values, isCertain: writtenMs <= timeMs }];
+}
+
+export function isMarked(storage: RowReader, name: string, digest: string): boolean {
+  return EXPOSED.read(storage, name)?.digests.includes(digest) === true;
 }
 
 /** Gives a known value the digests that stand for it from now on. A value that was replaced has none. */
@@ -121,22 +127,25 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
       const name = nameOf(path, mount);
       if (name === undefined) return;
       const { known, marked, row } = await compared(kind, { ...context, name }, reads);
-      const digests = [...new Set([...marked, ...known.map(({ digest }) => digest)])];
+      const due = [...marked, ...known.map(({ digest }) => digest)];
+      const digests = new Set([...formerDigests(kind, row, marked), ...due]);
       const readsMs = [...new Set([...(row?.readsMs ?? []), ...reads.map(({ timeMs }) => timeMs)])].slice(-READS_KEPT);
       const sinceMs = row !== undefined && marked.size > 0 ? row.sinceMs : Math.floor(nowMs);
-      const replaced = row && replacedIn(row, marked, context);
-      if (digests.length > 0) EXPOSED.write(storage, name, { sinceMs, digests, readsMs, ...replaced });
+      const replaced = row && replacedIn(row, digests, context);
+      if (due.length > 0) EXPOSED.write(storage, name, { sinceMs, digests: [...digests], readsMs, ...replaced });
     },
     dismiss({ storage, mount, nowMs }, path) {
       const name = nameOf(path, mount);
       if (name === undefined || !isExposed(kind, { storage, name, nowMs })) return false;
-      EXPOSED.write(storage, name, { ...EXPOSED.require(storage, name), digests: [] });
+      const row = EXPOSED.require(storage, name);
+      const current = new Set([...kind.current({ storage, name, nowMs })].flat().map(({ digest }) => digest));
+      EXPOSED.write(storage, name, { ...row, digests: formerDigests(kind, row, current) });
       return true;
     },
   };
 }
 
-/** Drops the digests of replaced values once a day, and the row with its secret. */
+/** Drops the digests of values that are gone once a day, and the row with its secret. */
 export function exposureJob(kind: ExposedKind): JobKind {
   return {
     rows: EXPOSED.folder,
@@ -155,16 +164,32 @@ export function exposureJob(kind: ExposedKind): JobKind {
     },
     async run(work, name) {
       await work.writeAs(undefined, async (storage, _mandate, _mountWith, clusterVersion) => {
-        const { current, marked, row } = await compared(kind, { storage, name, nowMs: work.nowMs() }, []);
+        const secret = { storage, name, nowMs: work.nowMs() };
+        const { current, marked, row } = await compared(kind, secret, []);
         if (row === undefined) return;
-        const replaced = replacedIn(row, marked, { clusterVersion });
-        if (current.length === 0) EXPOSED.delete(storage, name);
-        else if (marked.size < row.digests.length)
-          EXPOSED.write(storage, name, { ...row, digests: [...marked], ...replaced });
+        const kept = new Set([...(await restorableOf(kind, secret, formerDigests(kind, row, marked))), ...marked]);
+        if (current.length + kept.size === 0) EXPOSED.delete(storage, name);
+        else if (kept.size < row.digests.length)
+          EXPOSED.write(storage, name, { ...row, digests: [...kept], ...replacedIn(row, kept, { clusterVersion }) });
       });
       return work.nowMs() + CHECK_MS;
     },
   };
+}
+
+/** Returns the digests of a row that are not current, if their values may come back. */
+function formerDigests(kind: ExposedKind, row: ExposedRow | undefined, current: ReadonlySet<string>): string[] {
+  return kind.restorable && row ? row.digests.filter((digest) => !current.has(digest)).slice(-REPLACED_KEPT) : [];
+}
+
+async function restorableOf(kind: ExposedKind, secret: Secret & { storage: LogicalStorage }, digests: string[]) {
+  const gone = new Set(digests);
+  for (const part of kind.restorable?.(secret) ?? []) {
+    if (gone.size === 0) break;
+    for (const { digest } of part) gone.delete(digest);
+    await secret.storage.pacer.step(part.length);
+  }
+  return digests.filter((digest) => !gone.has(digest));
 }
 
 /** Remembers the digests that leave a row, so that no rollout goes back to their values. */

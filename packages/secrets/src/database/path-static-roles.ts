@@ -25,7 +25,7 @@ import {
   rotationBusyError,
   withWarnings,
 } from "@strongroom/logical";
-import { changeExposure, digestOf } from "../common/exposures.ts";
+import { changeExposure, digestOf, isMarked } from "../common/exposures.ts";
 import { PAUSED_FIELD, PENDING_PASSWORD_FIELD, requirePausable } from "../common/paused-role.ts";
 import { activeUser, usersOf, withAlternate } from "./alternate-user.ts";
 import { accountOf } from "./connection-account.ts";
@@ -208,8 +208,8 @@ function save(context: RequestContext, fields: Given, connections: Connections):
   );
   if (before !== undefined) {
     const changed = withPause(role, fields, context.nowMs);
-    STATIC_ROLES.write(storage, name, changed);
     keepExposure(context, name, { before, after: changed });
+    STATIC_ROLES.write(storage, name, changed);
     if (changed.password !== before.password) {
       storage.announce?.([{ name, kind: "put", operation: "rotate" }], context.nowMs);
     }
@@ -223,7 +223,12 @@ function save(context: RequestContext, fields: Given, connections: Connections):
 
 /** A password that an offboarded client knows stays marked when the role gains or loses its second user. */
 function keepExposure({ storage }: RequestContext, name: string, roles: Record<"before" | "after", StaticRoleRow>) {
-  const { username, password } = roles.before;
+  const { username, password, alternate: idle } = roles.before;
+  if (idle && idle.username !== roles.after.alternate?.username && isMarked(storage, name, userDigest(idle.username))) {
+    throw refused(
+      "an offboarded client may know the alternate user's password: first rotate the role twice, or call sys/expiring/dismiss",
+    );
+  }
   const digestIn = ({ alternate }: StaticRoleRow): string => (alternate ? userDigest(username) : digestOf(password));
   changeExposure(storage, name, digestIn(roles.before), [digestIn(roles.after)]);
 }

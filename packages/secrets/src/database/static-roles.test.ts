@@ -111,21 +111,34 @@ describe("a static role", () => {
   });
 
   it.each([
-    [{}, { alternate_username: "b" }],
-    [{ alternate_username: "b" }, { alternate_username: "" }],
-    [{ paused: true }, { paused: false }],
+    [{}, [{ alternate_username: "b" }]],
+    [{}, [{ alternate_username: "b" }, { alternate_username: "" }]],
+    [{ paused: true }, [{ paused: false }]],
   ])("has a password that stays known to a leaver when %j becomes %j", async (before, after) => {
-    const { assess, markDue } = exposureHooks(EXPOSED_PASSWORD);
+    const hooks = exposureHooks(EXPOSED_PASSWORD);
     const context = { ...testContext(), storage: mount.storage };
     const reads = [{ timeMs: START_MS, version: 0, isWebhook: false }];
     await write("static-roles/app", before);
-    await markDue(context, "static-creds/app", reads);
+    await hooks.markDue(context, "static-creds/app", reads);
     mount.nowMs += HOUR_MS / 2;
-    await write("static-roles/app", after);
-    expect(await assess(context, "static-creds/app", reads)).toMatchObject({ isDue: true });
+    for (const fields of after) await write("static-roles/app", fields);
+    expect(await hooks.assess(context, "static-creds/app", reads)).toMatchObject({ isDue: true });
     for (const password of ["second", "third"])
       staticRow("app").confirm(mount.storage, row(), { password, busyUntilMs: 0, nowMs: mount.nowMs });
-    expect(await assess(context, "static-creds/app", reads)).toBe(undefined);
+    expect(await hooks.assess(context, "static-creds/app", reads)).toBe(undefined);
+  });
+
+  it.each(["", "c"])("takes the alternate_username %j only once no leaver knows the idle password", async (name) => {
+    const context = { ...testContext(), storage: mount.storage };
+    const reads = [{ timeMs: START_MS, version: 0, isWebhook: false }];
+    await write("static-roles/app", { alternate_username: "b" });
+    await exposureHooks(EXPOSED_PASSWORD).markDue(context, "static-creds/app", reads);
+    await write("static-roles/app", { alternate_username: "b" });
+    expect(await refusal("static-roles/app", { alternate_username: name })).toContain("rotate the role twice");
+    for (const password of ["second", "third"])
+      staticRow("app").confirm(mount.storage, row(), { password, busyUntilMs: 0, nowMs: mount.nowMs });
+    await write("static-roles/app", { alternate_username: name });
+    expect(row().alternate?.username ?? "").toBe(name);
   });
 
   it("shows its second user and its checks, and keeps that user while it is handed out", async () => {

@@ -54,6 +54,9 @@ export const EXPOSED_VERSIONED: ExposedKind = {
   formerName: (path, { options }) => (options.get(UPGRADED) === "true" ? path : undefined),
   current,
   seen,
+  *restorable(secret) {
+    for (const version of historyOf(secret).versions) yield* valuesOf(secret, version);
+  },
   rotatePath(storage, name, keys) {
     const key = ROTATIONS.read(storage, name)?.key;
     return key && keys.includes(key) ? `rotate/${name}` : undefined;

@@ -18,6 +18,7 @@ interface MethodType<S extends FieldSchemas, M extends MfaMethod> {
   readonly required: readonly string[];
   /** `before` with the request's settings. Throws `LogicalError`. */
   changed(names: Pick<MfaMethod, "id" | "name">, before: M | undefined, fields: Fields<S>): M;
+  warningsOfChange?(before: M, after: M): readonly string[];
 }
 
 export const METHOD_ID = { type: "string", description: "The method's id.", default: "" } as const;
@@ -62,16 +63,12 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
   const { type, title } = kind;
   const settings = { ...(kind.fields as FieldSchemas), method_name: METHOD_NAME };
   const form = { required: kind.required, common: ["method_name"] };
-  const write = async (
-    context: SystemContext,
-    fields: Fields<typeof settings>,
-    id: string,
-    before?: M,
-  ): Promise<string> => {
+  const write = async (context: SystemContext, fields: Fields<typeof settings>, id: string, before?: M): Promise<M> => {
     await requireIdentityVersion(services);
     const names = { id, name: fields.get("method_name") ?? before?.name ?? "" };
-    save(services, context, kind.changed(names, before, fields as unknown as Fields<S>));
-    return names.id;
+    const method = kind.changed(names, before, fields as unknown as Fields<S>);
+    save(services, context, method);
+    return method;
   };
   return [
     defineSystemPath({
@@ -90,7 +87,7 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
           handler: async (context, fields) => {
             const isTaken = (id: string): boolean => methodsOf(services, context).some((method) => method.id === id);
             const id = importedId(chosenId(context, fields.get("imported_id")), isTaken) ?? randomUuid(context.entropy);
-            return { kind: "data", data: { method_id: await write(context, fields, id) } };
+            return { kind: "data", data: { method_id: (await write(context, fields, id)).id } };
           },
         },
       },
@@ -113,8 +110,8 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
           summary: "Change the method; omitted settings are kept.",
           handler: async (context, fields) => {
             const before = requireMethod<M>(services, context, type, fields.get("method_id"));
-            await write(context, fields, before.id, before);
-            return { kind: "empty" };
+            const after = await write(context, fields, before.id, before);
+            return { kind: "empty", warnings: kind.warningsOfChange?.(before, after) ?? [] };
           },
         },
         delete: {

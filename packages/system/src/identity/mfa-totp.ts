@@ -22,6 +22,8 @@ type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts">;
 
 /** A longer name would need a QR code with more pixels. */
 const LABEL_CHARACTERS = 64;
+const LOCKS_OUT =
+  "People who enrolled here with other settings can no longer log in. Destroy and generate their secrets, or undo this with ";
 
 const SETTINGS = {
   issuer: { type: "string", description: "The name that authenticator apps show." },
@@ -78,6 +80,7 @@ export function mfaTotpPaths(services: Services): readonly SystemPath[] {
       fields: SETTINGS,
       required: ["issuer"],
       changed,
+      warningsOfChange: (before, after) => (codeForm(before) === codeForm(after) ? [] : [LOCKS_OUT + codeForm(before)]),
     }),
     ...secretPaths(services),
   ];
@@ -256,6 +259,11 @@ function changed(names: Pick<TotpMethod, "id" | "name">, stored: TotpMethod | un
   };
   check(method);
   return method;
+}
+
+/** Returns the settings that an authenticator app keeps from its enrolment. */
+function codeForm({ algorithm, digits, periodSeconds }: TotpMethod): string {
+  return `algorithm=${algorithm} digits=${digits} period=${periodSeconds}`;
 }
 
 function check({ issuer, periodSeconds, keyBytes, qrPixels, skew, maxAttempts }: TotpMethod): void {

@@ -116,6 +116,14 @@ function keyOf({ mount, prefix }: LeasePrefix): string {
   return `${mount.uuid}/${prefix}`;
 }
 
+/** True if `directory` reaches a mount only by a former path, which another one has now. A lease does not record its path. */
+function isSuperseded({ mount }: LeasePrefix, places: readonly LeasePrefix[], directory: string): boolean {
+  const overlap = (a: string, b: string): boolean => a.startsWith(b) || b.startsWith(a);
+  if (overlap(mount.path, directory)) return false;
+  const taken = places.map((other) => other.mount.path).filter((path) => overlap(path, directory));
+  return mount.formerPaths.some((former) => taken.some((path) => overlap(path, former)));
+}
+
 interface Order {
   readonly settled: RevocationProgress;
   readonly warnings: readonly string[];
@@ -137,7 +145,13 @@ function order(
   }
   const covered: LeasePrefix[] = [];
   const warnings: string[] = [];
-  for (const place of prefixesOf(mounts.table(transaction, "write"), directoryOf(prefix))) {
+  const places = prefixesOf(mounts.table(transaction, "write"), directoryOf(prefix));
+  for (const place of places) {
+    if (isSuperseded(place, places, directoryOf(prefix))) {
+      const moved = place.mount.path + place.prefix;
+      warnings.push(`The mount that had this path before keeps its leases and tokens. To end them, revoke ${moved}.`);
+      continue;
+    }
     const { prefixes, isComplete } = (prepared as FoundSpellings).get(keyOf(place)) ?? {
       prefixes: [place],
       isComplete: true,

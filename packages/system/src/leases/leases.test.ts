@@ -54,6 +54,17 @@ it.each(["db/prod/creds", "db/creds"])("revokes %s of a mount that has moved bel
   expect(outside.live.size).toBe(0);
 });
 
+it.each(["revoke-prefix/db/creds", "revoke-force/db"])("%s spares the mount that had the path before", async (path) => {
+  await leader.call("update", "sys/remount", { body: { from: "db", to: "moved" } });
+  await leader.call("update", "sys/mounts/db", { body: { type: "lease-test" } });
+  await leader.call("update", "db/roles/app", { body: { ttl: "1h" } });
+  const [ended, kept] = [await grant(), await grant(follower, "moved/creds/app")];
+  const answer = await leader.call("update", `sys/leases/${path}`, { body: { sync: false } });
+  for (const task of ["lease-tasks", "lease-expiry"]) await leader.core.background.run(task);
+  expect([await lookup(ended.id), await lookup(kept.id)]).toMatchObject([undefined, { id: kept.id }]);
+  expect(answer).toHaveProperty("warnings.1", expect.stringContaining("revoke moved/"));
+});
+
 describe.each(["leader", "follower"] as const)("on the %s", (which) => {
   const node = (): TestNode => (which === "leader" ? leader : follower);
 

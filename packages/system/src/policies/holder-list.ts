@@ -3,6 +3,7 @@ import { inNamespace, isWithin, type Namespace } from "@strongroom/core/common";
 import type { SystemContext } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
 import type { Standing } from "@strongroom/core/standing";
+import { pathInMethod, type TokenEntry } from "@strongroom/core/token";
 import { formatTimestamp, type LogicalResponse, RawJson, refused, withWarnings } from "@strongroom/logical";
 import { utf8, type Verdict, verdictOf } from "@strongroom/runtime";
 import { auditIdOf, type Client, isOwnerOf, isTokenOf } from "../clients/client.ts";
@@ -179,6 +180,13 @@ export class HolderList {
     return mounts;
   }
 
+  /** Returns the path that revokes the token today. */
+  #loginPathOf({ path, loginMountUuid }: TokenEntry, home: Namespace): string {
+    const method = [...this.#mountsOf(home).values()].find(({ entry }) => entry.uuid === loginMountUuid)?.entry;
+    const below = method && pathInMethod(method, path);
+    return method && below ? method.path + below : path;
+  }
+
   #namesOf({ kind, id, name, entity, entry }: Holder, home: Namespace): object {
     const names = { kind, namespace: this.placeOf(home), id, name };
     if (kind === "group" || kind === "role") return names;
@@ -192,7 +200,7 @@ export class HolderList {
       role: roles[0]?.slice(this.#within.path.length) ?? "",
       created_by: creator?.displayName ?? "",
       ...(kind === "batch"
-        ? { login_path: entry.path, expire_time: formatTimestamp(entry.expireTimeMs) }
+        ? { login_path: this.#loginPathOf(entry, home), expire_time: formatTimestamp(entry.expireTimeMs) }
         : { token: auditIdOf(this.#review.services, id) }),
     };
   }

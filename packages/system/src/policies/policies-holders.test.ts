@@ -143,6 +143,13 @@ describe.each([
     expect((await review(endpoint, body)).holders).toEqual([]);
   });
 
+  it("gives the path that revokes a batch token after a move of its auth method", async () => {
+    await login("mia", { token_type: "batch" });
+    await node.call("delete", "auth/userpass/users/mia");
+    await write("sys/remount", { from: "auth/userpass", to: "auth/staff" });
+    expect((await review(endpoint, body)).holders).toMatchObject([{ login_path: "auth/staff/login/mia" }]);
+  });
+
   it("warns of the batch tokens that no release has recorded", async () => {
     await setClusterVersion(node, 8);
     expect((await review(endpoint, body)).warnings).toContain("batch tokens from before the upgrade");

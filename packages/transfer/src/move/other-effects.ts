@@ -226,7 +226,9 @@ async function firstLogins({ model, copies, guard, policies }: Scope): Promise<F
       .withGroups([entity])
       .filter(({ kind, body }) => kind === GROUPS && body["type"] === "external")) {
       const isMember = strings(copies.found(group)?.body["login_members"]).includes(copies.found(entity)?.id ?? "");
-      if (!isMember && (await guard.isRestricted(group)))
+      // Any login can end the membership in a group without its alias.
+      const staysMember = isMember && model.aliasesOf(group).every((alias) => copies.found(alias) !== undefined);
+      if (!staysMember && (await guard.isRestricted(group)))
         note(`the restrictions of the group ${String(group.body["name"])}`);
     }
   }

@@ -73,6 +73,26 @@ describe("the secrets that a client knows", () => {
     expect(await currentVersion(world, "db")).toBe(2);
   });
 
+  it("are due again when an undelete or a rollback brings their values back", async () => {
+    await start(10);
+    const names = ["deleted", "dismissed", "marked", "replaced"];
+    const paths = names.map((name) => `secret/data/${name}`);
+    for (const name of names) await world.put(name, { password: "old" });
+    later();
+    await read(await login("mia"), ...paths);
+    await offboard("mia");
+    await world.data("delete", "secret/data/deleted");
+    for (const name of names.slice(1)) await world.put(name, { password: "new" });
+    for (const name of ["dismissed", "marked"]) await world.write(`sys/expiring/mark/secret/data/${name}`);
+    await world.write("sys/expiring/dismiss", { path: "secret/data/dismissed" });
+    world.time.skip(2 * 86_400_000);
+    await runLink(world);
+    expect(await due()).toEqual(["secret/data/marked"]);
+    await world.write("secret/undelete/deleted", { versions: [1] });
+    for (const name of names.slice(1)) await world.put(name, { password: "old" });
+    expect(await due()).toEqual(paths);
+  });
+
   it("are never rotated through its webhook, nor through one without an owner, which is not clean", async () => {
     await start(8);
     const rotation = { period: "720h", key: "password", webhook_url };

@@ -95,6 +95,16 @@ describe("a login with a second factor", () => {
     expect(await send({ mfa_request_id: await requestId() })).toContain("missing mfa_payload");
   });
 
+  it.each([{ algorithm: "SHA256" }, { digits: 8 }, { period: 60 }])(
+    "fails after %j, whose write warns",
+    async (body) => {
+      const change = () => world.node.call("update", `identity/mfa/method/totp/${methodId}`, { body });
+      expect(await change()).toHaveProperty("warnings", [expect.stringContaining("can no longer log in")]);
+      expect(await change()).not.toHaveProperty("warnings.0");
+      expect(await wireCode(validate(await requestId(), appCode()))).toContain("failed to satisfy");
+    },
+  );
+
   it("expires after five minutes", async () => {
     const id = await requestId();
     world.time.advance(300_000);
