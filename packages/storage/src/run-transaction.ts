@@ -166,8 +166,9 @@ async function runWrite<T>(
         lost = lostGuard(draft, verdict);
         turn = contention.lost(lost, draft, store.clock.monotonicMs() - startMs);
       }
-      await turn;
-      // A stalled passenger leaves the line while its body still runs, and two runs must not overlap.
+      // A stalled passenger leaves the line while its body still runs. That run ends before the next one, or an error.
+      // oxlint-disable-next-line typescript/no-misused-promises -- `finally` does await its callback
+      await turn.finally(() => sharedRun);
       const shared = await sharedRun;
       if (self.outcome !== undefined) return resultOf(present(shared, "a passenger has run"), self.outcome);
       options.signal?.throwIfAborted();

@@ -64,8 +64,12 @@ export async function commitShared(own: CommandDraft, turn: Turn): Promise<Verdi
     if (lost && own.guards.includes(lost)) return { outcome: "conflict", guard: own.guards.indexOf(lost) };
   } catch (error) {
     const wroteNothing = [NotCommittedError, UnavailableError, DiskFullError].some((kind) => error instanceof kind);
-    if (!wroteNothing) for (const { owner } of aboard) owner.outcome = { error };
-    if (!wroteNothing || store.clock.monotonicMs() >= wait.deadlineMs) throw error;
+    if (!wroteNothing) {
+      for (const { owner } of aboard) owner.outcome = { error };
+      throw error;
+    }
+    if (store.clock.monotonicMs() >= wait.deadlineMs)
+      throw new NotCommittedError("the write was not committed before its deadline; try again");
   } finally {
     for (const waiter of aboard) {
       if (waiter.owner.outcome === undefined) waiter.resume();

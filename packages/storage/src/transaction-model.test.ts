@@ -151,6 +151,13 @@ async function check(seed: number): Promise<number> {
   return feed.length - new Set(feed.map(({ revision }) => JSON.stringify(revision))).size;
 }
 
+it.each([
+  ["tells a late transaction nothing of its passenger's full disk", 591498517],
+  ["ends no request while its stalled body runs", 8749093],
+])("%s", async (_title, seed) => {
+  await check(seed);
+});
+
 it("gives every history of racing transactions a serial order, and each request its true outcome", async () => {
   const minutes = Number(process.env["MODEL_MINUTES"] ?? 0);
   const first = Number(process.env["STRONGROOM_SEED"] ?? (minutes > 0 ? randomInt(1e9) : 1));
