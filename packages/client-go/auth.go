@@ -18,13 +18,6 @@ import (
 // A Source returns a credential. Each login calls it again.
 type Source func(context.Context) (string, error)
 
-// An OptionalSource is a [Source] or nil. Unlike a function, it keeps a struct comparable.
-type OptionalSource interface{ source() Source }
-
-func (s Source) source() Source { return s }
-
-func isSet(s OptionalSource) bool { return s != nil && s.source() != nil }
-
 // Text is the source of a fixed credential.
 func Text(text string) Source {
 	return func(context.Context) (string, error) { return text, nil }

@@ -7,14 +7,31 @@ import (
 
 // AppRole logs in with a role ID and, unless SecretID is nil, a secret ID.
 type AppRole struct {
-	RoleID       string // Selects the role.
-	SecretID     Source // Each login reads it again.
-	Mount        string // The method's path below auth/. The default is its type.
-	RoleIDSource Source // Replaces RoleID. Each login reads it again.
-	WrappedBy    string // SecretID is a wrapping token that was created at this path, such as auth/approle/role/app/secret-id.
+	RoleID   string // Selects the role.
+	SecretID Source // Each login reads it again.
+	Mount    string // The method's path below auth/. The default is its type.
 }
 
-func (a AppRole) logIn(ctx context.Context, c *Client) (_ grant[token], err error) {
+// AppRoleOptions are other sources of the two IDs, for [AppRole.With].
+type AppRoleOptions struct {
+	RoleIDSource Source   // Replaces RoleID. Each login reads it again.
+	WrappedBy    string   // SecretID is a wrapping token that was created at this path, such as auth/approle/role/app/secret-id.
+	_            struct{} // Forces keyed literals, so that fields can be added.
+}
+
+// With returns this login with further settings.
+func (a AppRole) With(options AppRoleOptions) Auth { return appRoleLogin{a, options} }
+
+type appRoleLogin struct {
+	AppRole
+	AppRoleOptions
+}
+
+func (a AppRole) logIn(ctx context.Context, c *Client) (grant[token], error) {
+	return a.With(AppRoleOptions{}).logIn(ctx, c)
+}
+
+func (a appRoleLogin) logIn(ctx context.Context, c *Client) (_ grant[token], err error) {
 	if a.RoleIDSource != nil {
 		if a.RoleID, err = c.readSource(ctx, a.RoleIDSource); err != nil {
 			return grant[token]{}, err
@@ -35,7 +52,7 @@ type wrappedSecretID struct {
 	refusals        refusals
 }
 
-func (w *wrappedSecretID) open(ctx context.Context, c *Client, a AppRole) error {
+func (w *wrappedSecretID) open(ctx context.Context, c *Client, a appRoleLogin) error {
 	text, err := c.readSource(ctx, a.SecretID)
 	if err != nil || text == w.token.Reveal() {
 		return err

@@ -30,7 +30,7 @@ func TestTheAgentOfAzureArcGetsOnlyItsKeys(t *testing.T) {
 			}
 			fmt.Fprintf(w, `{"access_token": %q}`, proof)
 		}))
-		got, err := Azure{}.arcToken(t.Context(), agent.URL, keys)
+		got, err := azureLogin{}.arcToken(t.Context(), agent.URL, keys)
 		agent.Close()
 		if got != want || (err == nil) != (want != "") || strings.Contains(fmt.Sprint(err), "hunter2") {
 			t.Errorf("%s: got %q and %v", file, got, err)
@@ -38,8 +38,14 @@ func TestTheAgentOfAzureArcGetsOnlyItsKeys(t *testing.T) {
 	}
 }
 
+// Programs for release 0.5.0 may have unkeyed literals, so these structs can get no further field.
+var _ = []any{
+	AppRole{"", nil, ""}, Azure{"", "", "", ""}, GCP{"", "", "", ""}, Kubernetes{"", nil, ""}, JWT{"", nil, ""}, Cert{"", ""},
+	CacheLimits{0, 0, 0}, Write{"", nil, nil}, Lease{"", 0, false},
+}
+
 func TestCloudLoginsStayComparable(t *testing.T) {
-	if (Azure{Role: "a"}) == (Azure{}) || (GCP{Credentials: Text("key")}) == (GCP{}) {
+	if (Azure{Role: "a"}) == (Azure{}) || (GCP{Role: "a"}) == (GCP{}) {
 		t.Error("a login with settings equals the empty one")
 	}
 }

@@ -20,20 +20,37 @@ import (
 // GCP logs in as the service account of a machine in Google Cloud. GCE_METADATA_HOST names another metadata server.
 // To log in with your own proof, use [JWT] with this method's mount.
 type GCP struct {
-	Role           string         // The role to log in with.
-	ServiceAccount string         // If set, IAM signs a token for this account, in place of the machine's identity token.
-	IAMEndpoint    string         // The default is Google's.
-	Mount          string         // The method's path below auth/. The default is its type.
-	Credentials    OptionalSource // The JSON key file of a service account, whose key then signs the token.
-	JWTLifetime    time.Duration  // The lifetime of a service account's token. The default is 10 minutes.
+	Role           string // The role to log in with.
+	ServiceAccount string // If set, IAM signs a token for this account, in place of the machine's identity token.
+	IAMEndpoint    string // The default is Google's.
+	Mount          string // The method's path below auth/. The default is its type.
+}
+
+// GCPOptions are the settings of a service account's token, for [GCP.With].
+type GCPOptions struct {
+	Credentials Source        // The JSON key file of a service account, whose key then signs the token.
+	JWTLifetime time.Duration // The lifetime of a service account's token. The default is 10 minutes.
+	_           struct{}      // Forces keyed literals, so that fields can be added.
+}
+
+// With returns this login with further settings.
+func (a GCP) With(options GCPOptions) Auth { return gcpLogin{a, options} }
+
+type gcpLogin struct {
+	GCP
+	GCPOptions
 }
 
 func (a GCP) logIn(ctx context.Context, c *Client) (grant[token], error) {
+	return a.With(GCPOptions{}).logIn(ctx, c)
+}
+
+func (a gcpLogin) logIn(ctx context.Context, c *Client) (grant[token], error) {
 	return JWT{Role: a.Role, JWT: a.proof, Mount: cmp.Or(a.Mount, "gcp")}.logIn(ctx, c)
 }
 
-func (a GCP) proof(ctx context.Context) (string, error) {
-	if isSet(a.Credentials) {
+func (a gcpLogin) proof(ctx context.Context) (string, error) {
+	if a.Credentials != nil {
 		return a.signWithKey(ctx)
 	}
 	account := "http://" + cmp.Or(os.Getenv("GCE_METADATA_HOST"), "metadata.google.internal") +
@@ -56,15 +73,15 @@ func (a GCP) proof(ctx context.Context) (string, error) {
 	return signed.Field("signedJwt"), err
 }
 
-func (a GCP) claims(account string) []byte {
+func (a gcpLogin) claims(account string) []byte {
 	expiry := time.Now().Add(cmp.Or(a.JWTLifetime, 10*time.Minute))
 	claims, _ := json.Marshal(map[string]any{"sub": account, "aud": "vault/" + a.Role, "exp": expiry.Unix()})
 	return claims
 }
 
 // signWithKey needs no call to IAM, because Google publishes the public half of each key file.
-func (a GCP) signWithKey(ctx context.Context) (string, error) {
-	text, err := a.Credentials.source()(ctx)
+func (a gcpLogin) signWithKey(ctx context.Context) (string, error) {
+	text, err := a.Credentials(ctx)
 	if err != nil {
 		return "", err
 	}

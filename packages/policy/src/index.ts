@@ -41,6 +41,7 @@ export type {
   RuleOrigin,
   ShareHolder,
 } from "./policy.ts";
+export { CAPABILITIES } from "./policy.ts";
 export { isPlainPolicyName, requirePlainPolicyName, requirePolicyName } from "./policy-name.ts";
 export { mergeRules, RuleSet } from "./rule-set.ts";
 export type { TemplateSelector } from "./template.ts";

@@ -72,9 +72,9 @@ export async function readsBy(api: Api, folder: Folder, recipient: Recipient): P
 
 /** Returns the former paths of the secrets that have moved after a read. The trail does not show where a move has led. */
 async function movedSince(search: Search, searchTheirs: Search): Promise<readonly string[]> {
-  const moves = (await search({ path: "*/move/*", operations: "update" }))
-    .filter(({ result }) => result === "ok")
-    .map(({ path, time }) => ({ time, source: path.replace("/move/", "/data/").replace(/\/?$/, "/") }));
+  const moves = (await search({ path: "*/move*", operations: "update" }))
+    .filter(({ path, result }) => result === "ok" && `${path}/`.includes("/move/"))
+    .map(({ path, time }) => ({ time, source: path.replace(/\/?$/, "/").replace("/move/", "/data/") }));
   const reads = moves.length > 0 ? await searchTheirs({ path: "*/data/*", readers: "true" }) : [];
   return reads
     .filter(({ path, time }) => moves.some((move) => time <= move.time && `${path}/`.startsWith(move.source)))

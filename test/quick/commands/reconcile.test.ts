@@ -434,3 +434,40 @@ describe("the tasks of a hold", () => {
     expect(await tasks()).toEqual([]);
   });
 });
+
+it("asks to repeat an unclean offboarding for the period whose records the restored cluster has", async () => {
+  const old = await Site.open();
+  await old.write("sys/auth/approle", { type: "approle" });
+  await old.write("auth/approle/role/web", { role_id: "web" });
+  await old.policy("issuer", { "auth/approle/*": "update" });
+  const { token } = await old.person("mia", ["issuer"]);
+  await old.write("auth/approle/role/web/secret-id", {}, { token });
+  const { reconcile } = await restored(old, () => old.write("sys/offboard/mia"));
+  expect(await reconcile()).toContain("offboard -since=2030-01-01T00:11:00.000Z until it is clean");
+});
+
+describe("a deletion of what has another name in the backup", () => {
+  it.each([
+    ["kv move secret/shop/ secret/store/", "sys/shares/secret/store/viewer:ann"],
+    ["secrets move secret kv", "sys/shares/kv/shop/viewer:ann"],
+    ["secrets move secret kv", "sys/mounts/kv"],
+    ["auth move userpass staff", "auth/staff/users/ann"],
+    ["write identity/entity/id/ID name=anna", "identity/entity/name/anna"],
+    ["write identity/entity/id/ID name=anna", "sys/shares/secret/shop/viewer:anna"],
+    // Release 0.5.0 ends a share in this way, and the restored cluster has converted it.
+    ["status", "sys/policies/acl/share/ann-viewer-1a2b3c4d"],
+  ])("stays a task after %s: %s", async (rename, path) => {
+    const old = await Site.open();
+    await old.put("shop/db");
+    const { id } = await old.person("ann");
+    await old.write("sys/shares/secret/shop/viewer:ann");
+    const { reconcile, tasks } = await restored(old, async () => {
+      await old.run(rename.replace("ID", id));
+      for (const each of [path, "sys/policies/acl/newer"]) await old.data("delete", each);
+    });
+    expect(await reconcile()).toContain("under an earlier name");
+    expect((await tasks()).filter((task) => /^(?:withdrawn|deletion) /.test(task))).toEqual([
+      expect.stringContaining(path),
+    ]);
+  });
+});

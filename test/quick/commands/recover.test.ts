@@ -170,3 +170,20 @@ describe("recover", () => {
     `);
   });
 });
+
+it.each([
+  ["recover", "recover -snapshot-id=ID secret/app/changed"],
+  ["scan", "namespace scan"],
+  ["list", "kv link list secret"],
+])("advises and explains the capability %s when %s is refused", async (capability, command) => {
+  const { site, id } = await damaged();
+  const token = await site.token("writer", { "*": "create read update" });
+  const line = command.replace("ID", id);
+  const advised = /See why with: strongroom (.*)/.exec((await site.run({ line, token })).err)?.[1] ?? "";
+  const explain = () => site.run({ line: advised.replaceAll("'", ""), token });
+  expect((await explain()).out).toContain(`Denied: ${capability} `);
+  const { out: policy } = await site.run(line.replace(/(?= secret)|$/, " -output-policy"));
+  await site.policy("writer", policy);
+  expect((await explain()).out).toContain(`Allowed: ${capability} `);
+  expect((await site.run({ line, token })).err).not.toContain("403");
+});

@@ -3,7 +3,7 @@ import { startHarness } from "../testing/harness.ts";
 import { DEFAULT_ADVICE, hintFor } from "./advice.ts";
 
 const DENIED = {
-  method: "GET",
+  operation: "read" as const,
   path: "secret/data/it's",
   namespace: undefined,
   status: 403,
@@ -14,12 +14,12 @@ const DENIED = {
 describe("hintFor", () => {
   it.each([
     [{}, `policy explain 'secret/data/it'\\''s' read`],
-    [{ method: "PUT", path: "a", namespace: "shop" }, "policy explain -namespace='shop' 'a' update"],
+    [{ operation: "update" as const, path: "a", namespace: "shop" }, "policy explain -namespace='shop' 'a' update"],
     [{ path: "sys/policies/explain" }, "need update on sys/policies/explain"],
     [{ subcode: "invalid_token" }, "A token of a namespace needs -namespace"],
     [{ subcode: "invalid_token", path: "shop/auth/userpass/login/mia" }, "disabled or locked out"],
     [{ subcode: "invalid_token", path: "auth/sso/oidc/auth_url" }, "Check the login's"],
-    [{ method: "POST", path: "sys/mfa/validate" }, "Log in again."],
+    [{ path: "sys/mfa/validate" }, "Log in again."],
     [{ status: 400, code: "invalid_request", subcode: "root_namespace_only" }, "unset VAULT_NAMESPACE"],
     [{ status: 503, code: "sealed", subcode: undefined }, "operator init"],
   ])("answers %j with %j", (refused, hint) => {

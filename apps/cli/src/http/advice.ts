@@ -1,4 +1,5 @@
 /** What the user can do about a failed request. */
+import type { AclOperation } from "@strongroom/policy";
 import { shellQuoted } from "@strongroom/runtime";
 
 /** Names the settings of a connection as a command takes them. */
@@ -21,7 +22,7 @@ export const DEFAULT_ADVICE: Advice = {
 };
 
 interface Refused {
-  readonly method: string;
+  readonly operation: AclOperation;
   readonly path: string;
   readonly namespace: string | undefined;
   readonly isAnonymous?: boolean;
@@ -35,7 +36,6 @@ const LOG_IN =
 export const TOKEN_ENDED: string = `The token in VAULT_TOKEN or ~/.vault-token is unknown or has expired. ${LOG_IN}\nA token of a namespace needs -namespace or VAULT_NAMESPACE.`;
 const EXPLAIN = "sys/policies/explain";
 const LOGIN = /(?:^|\/)auth\/.{1,500}\/(?:login|oidc\/(?:auth_url|callback|poll))(?:\/|$)/;
-const OPERATIONS: Readonly<Record<string, string>> = { GET: "read", LIST: "list", PATCH: "patch", DELETE: "delete" };
 
 /** Returns the next step after an error response, if there is a usual one. */
 export function hintFor(refused: Refused, advice: Advice): string | undefined {
@@ -52,7 +52,7 @@ export function hintFor(refused: Refused, advice: Advice): string | undefined {
     : undefined;
 }
 
-function denialHint({ method, path, namespace, subcode, isAnonymous }: Refused, advice: Advice): string {
+function denialHint({ operation, path, namespace, subcode, isAnonymous }: Refused, advice: Advice): string {
   if (LOGIN.test(path)) return "Check the login's credential and role. Its account may also be disabled or locked out.";
   // No policy decides about the second step of a login.
   if (path.endsWith("sys/mfa/validate"))
@@ -65,5 +65,5 @@ function denialHint({ method, path, namespace, subcode, isAnonymous }: Refused, 
   if (path === EXPLAIN)
     return `The token's policies need update on ${EXPLAIN}, which the built-in policy "default" grants.`;
   const command = `strongroom policy explain ${namespace ? `-namespace=${shellQuoted(namespace)} ` : ""}${shellQuoted(path)}`;
-  return `See why with: ${command} ${OPERATIONS[method] ?? "update\nIf the path is new, ask about create."}`;
+  return `See why with: ${command} ${operation}${operation === "update" ? "\nIf the path is new, ask about create." : ""}`;
 }

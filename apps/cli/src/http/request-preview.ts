@@ -1,5 +1,6 @@
 /** Output of -output-curl-string and -output-policy, which print a command's request instead of sending it. */
 
+import type { AclOperation } from "@strongroom/policy";
 import { shellQuoted } from "@strongroom/runtime";
 
 /** Format of the output, and the parts of the connection that it needs. */
@@ -49,18 +50,9 @@ export function curlCommand({ method, url, headers, body }: PreviewedRequest, pr
 }
 
 /** Formats a policy that allows the request. `sudo`: the path is root-protected. */
-export function policyFor(method: string, path: string, sudo: boolean): string {
-  const own = CAPABILITIES[method] ?? [];
+export function policyFor(operation: AclOperation, path: string, sudo: boolean): string {
+  // A write needs `create` or `update`, depending on whether data exists.
+  const own = operation === "update" ? ["create", "update"] : [operation];
   const capabilities = [...own, ...(sudo ? ["sudo"] : [])].map((capability) => `"${capability}"`).join(", ");
   return `path ${JSON.stringify(path)} {\n  capabilities = [${capabilities}]\n}\n`;
 }
-
-/** A write needs `create` or `update`, depending on whether data exists. */
-const CAPABILITIES: Readonly<Record<string, readonly string[]>> = {
-  GET: ["read"],
-  LIST: ["list"],
-  PUT: ["create", "update"],
-  POST: ["create", "update"],
-  PATCH: ["patch"],
-  DELETE: ["delete"],
-};

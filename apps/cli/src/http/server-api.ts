@@ -7,6 +7,7 @@ import type { IncomingMessage } from "node:http";
 import { type CallError, HttpCaller, type OpenReply, refusalOf } from "@strongroom/client/api";
 import type { Api, ApiBody, ApiRequest, ApiResponse } from "@strongroom/client/commands";
 import { HttpClient } from "@strongroom/network/http";
+import type { AclOperation } from "@strongroom/policy";
 import { asError, parseExactly, trimEnd, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { LocalError, RemoteError } from "../errors.ts";
@@ -25,6 +26,14 @@ const PREFLIGHT_AT_GATE =
   "The command needs this response to go on, so it cannot wait for an approval. " +
   "Ask for each step by itself, with strongroom read or write and -approval-reason=TEXT.";
 
+const OPERATIONS = {
+  GET: "read",
+  LIST: "list",
+  PUT: "update",
+  POST: "update",
+  PATCH: "patch",
+  DELETE: "delete",
+} as const;
 const TOO_LARGE = 413;
 const FOREIGN_TEXT_MAX = 500;
 const BODY_BYTES_MAX = 64 * 1024 * 1024;
@@ -66,7 +75,8 @@ export class ServerApi implements Api {
   async #previewOf(preview: Preview, request: ApiRequest): Promise<RequestPreview> {
     const { method, path, body } = request;
     const target = targetOf(request);
-    if (preview.as === "policy") return new RequestPreview(policyFor(method, path, await this.#needsSudo(path)));
+    if (preview.as === "policy")
+      return new RequestPreview(policyFor(operationOf(request), path, await this.#needsSudo(path)));
     const verb = method === "LIST" ? "GET" : method;
     const url = requestUrl(this.#connection.address, target);
     const headers = this.#headers(request);
@@ -148,7 +158,7 @@ export class ServerApi implements Api {
     const { namespace, advice = DEFAULT_ADVICE } = this.#connection;
     const isAnonymous = !(request.token ?? this.#connection.token);
     const isBatch = request.path.endsWith("sys/batch-write");
-    const refused = { ...refusal, method: request.method, path: request.path, namespace, status, isAnonymous };
+    const refused = { ...refusal, operation: operationOf(request), path: request.path, namespace, status, isAnonymous };
     const gate = isBatch ? BATCH_AT_GATE : request.preflight === true ? PREFLIGHT_AT_GATE : undefined;
     const hint = hintFor(refused, gate === undefined ? advice : { gate, ...advice });
     if (refusal.subcode === "approval_required") {
@@ -237,6 +247,12 @@ function targetOf({ method, path, query = {} }: ApiRequest): string {
   // LIST is sent as GET, because proxies may reject the method LIST.
   if (method === "LIST") search.set("list", "true");
   return `${requestTarget(path)}${search.size === 0 ? "" : `?${search.toString()}`}`;
+}
+
+/** Returns the operation that the policies must allow. */
+function operationOf({ method, query = {} }: ApiRequest): AclOperation {
+  if ("recover_snapshot_id" in query) return "recover";
+  return (["scan", "list"] as const).find((name) => /^(?:1|t|true)$/i.test(String(query[name]))) ?? OPERATIONS[method];
 }
 
 /** Yields the body. Throws an error that names the server if the connection ends early. */

@@ -71,6 +71,23 @@ export function lostWriteOf(record: RequestRecord): LostWrite | undefined {
   };
 }
 
+/** Matches the policy of a share of release 0.5.0, which the restored cluster has converted. */
+export const FORMER_SHARE: RegExp =
+  /(?:^|\/)sys\/polic(?:y|ies\/acl)\/share\/[^/]{1,99}-(?:viewer|editor|approver)-\w{8}$/;
+const OF_FOLDER = /(?:^|\/)sys\/shares\//;
+const OF_IDENTITY = /(?:^|\/)(?:sys\/shares|identity\/(?:entity|group|membership))\//;
+const OF_MOUNT = /(?:^|\/)sys\/(?:shares|mounts|auth)\/|^(?!sys\/|identity\/)/;
+
+/** Matches the paths that a write may have renamed. The new name is in its body, which the record does not show. */
+export function renamedBy(record: RequestRecord): RegExp | undefined {
+  const { path, type, inMount } = placeOf(record);
+  if (path === "sys/remount") return OF_MOUNT;
+  if (type.startsWith("kv") && /^move(?:\/|$)/.test(inMount)) return OF_FOLDER;
+  const setsName =
+    /^identity\/(?:entity|group)(?:$|\/id\/|-alias)/.test(path) && record.request?.data?.["name"] !== undefined;
+  return setsName || path === "identity/entity/merge" ? OF_IDENTITY : undefined;
+}
+
 /** A record does not show the options of its mount, so each variant of its type gives a class. */
 function classesOf({ path, type, inMount }: Place, operation: Operation): readonly EffectClass[] {
   const system = CATALOGUE.find((each) => each.category === "system" && path.startsWith(each.type));

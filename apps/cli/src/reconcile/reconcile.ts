@@ -4,13 +4,15 @@ import { asError, shellQuoted } from "@strongroom/runtime";
 import { Failures, inventoryOf, type PacedApi, put, Selection } from "@strongroom/transfer";
 import { LocalError } from "../errors.ts";
 import { type History, OVERLAP_MS, readHistory } from "./history.ts";
-import { type LostWrite, TASK_KINDS } from "./lost-writes.ts";
+import { TASK_KINDS } from "./lost-writes.ts";
 import type { Task } from "./recorded-request.ts";
 import { HOLD, Repeater } from "./repeater.ts";
 import type { Revocation } from "./revocations.ts";
 
 /** The server keeps the first thousand that are not done. */
 const TASKS_SENT_MAX = 5000;
+const MAY_BE_BACK =
+  "It may be back under an earlier name, or as a converted share: end it there. `strongroom kv share MOUNT` lists shares";
 
 export interface Reconciliation {
   readonly backupTime: string;
@@ -75,7 +77,7 @@ export async function reconcile(
       : `${message}. If it served requests later, find those records, and reconcile again with all files`,
     ...(isLoss && { loss: isLoss }),
   }));
-  const { lost, absent } = await checkWrites(run, history.writes);
+  const { lost, absent } = await checkWrites(run, history);
   const rank = ({ kind }: Task): number => TASK_KINDS.indexOf(kind);
   const tasks = [...repeater.tasks, ...repeater.followUps, ...failed, ...keys, ...silences, ...lost].sort(
     (a, b) => rank(a) - rank(b) || a.time.localeCompare(b.time),
@@ -156,15 +158,16 @@ async function advanceCrls({ api, isPlan, failures }: Run): Promise<readonly str
 /** Sets apart the deletions of what does not exist here: it was created after the backup, or has been deleted again. */
 async function checkWrites(
   { api }: Run,
-  writes: readonly LostWrite[],
+  { writes, renamed }: History,
 ): Promise<{ readonly lost: readonly Task[]; readonly absent: ReadonlySet<string> }> {
   const lost: Task[] = [];
   const absent = new Set<string>();
   for (const { isCheckable, ...task } of writes) {
     const { status } = isCheckable ? await api.send({ method: "GET", path: task.path }) : { status: 200 };
     const isAbsent = status === 404 || (status === 400 && /(?:^|\/)sys\/(?:auth|mounts)\//.test(task.path));
-    if (isAbsent) absent.add(task.path);
-    else lost.push(task);
+    if (!isAbsent) lost.push(task);
+    else if (renamed.some((pattern) => pattern.test(task.path))) lost.push({ ...task, remedy: MAY_BE_BACK });
+    else absent.add(task.path);
   }
   return { lost, absent };
 }

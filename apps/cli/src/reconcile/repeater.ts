@@ -134,7 +134,8 @@ export class Repeater {
     const held = ["logins", "tokens", "leases", "standing"].flatMap((list) => plan[list] as readonly Data[]);
     const { problems } = this.#isPlan ? plan : await this.#put(path, { since: this.#since });
     const reasons = problems as readonly string[];
-    if (reasons.length > 0) remind(`Run strongroom offboard until it is clean: ${reasons.join("; ")}`);
+    if (reasons.length > 0)
+      remind(`Run strongroom offboard -since=${this.#since} until it is clean: ${reasons.join("; ")}`);
     return held.some(({ state }) => state !== "disabled" && state !== "stopped");
   }
 

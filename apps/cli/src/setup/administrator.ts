@@ -1,5 +1,6 @@
 /** The first administrator: a user of `auth/userpass` in a group whose policy allows everything. */
 
+import { BUILT_IN_POLICIES, CAPABILITIES, DEFAULT_POLICY } from "@strongroom/policy";
 import { PASSWORD_LOGIN } from "@strongroom/sharing/invitation";
 import type { Connection } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
@@ -11,10 +12,11 @@ import type { Administrator } from "./plan.ts";
 const POLICY_NAME = "strongroom-admin";
 const POLICY_PATH = `sys/policies/acl/${POLICY_NAME}`;
 const GROUP_PATH = "identity/group/name/strongroom-admins";
-const POLICY = `path "*" {
-  capabilities = ["create", "read", "update", "patch", "delete", "list", "sudo"]
-}
-`;
+const ALL = CAPABILITIES.flatMap((name) => (name === "deny" ? [] : `"${name}"`)).join(", ");
+/** Only the most specific rule applies, so each rule of `default` would replace the one for `*`. */
+const POLICY = [{ pattern: "*" }, ...(BUILT_IN_POLICIES.get(DEFAULT_POLICY)?.rules ?? [])]
+  .map(({ pattern }) => `path "${pattern}" {\n  capabilities = [${ALL}]\n}\n`)
+  .join("\n");
 
 interface Login {
   readonly entityId: string;
@@ -35,7 +37,7 @@ export async function createAdministrator(
   const policy = (await read(api, POLICY_PATH))?.["policy"];
   if (policy === undefined) await write(api, POLICY_PATH, { policy: POLICY });
   const edited =
-    policy === undefined || policy === POLICY ? "" : `The policy ${POLICY_NAME} was edited, and stays as it is.\n`;
+    policy === undefined || policy === POLICY ? "" : `The policy ${POLICY_NAME} has other rules, and stays as it is.\n`;
   if ((await read(api, "sys/auth"))?.["userpass/"] === undefined) await write(api, "sys/auth/userpass", PASSWORD_LOGIN);
   const { entityId, text } =
     password === undefined ? await invited(api, name, address) : await withPassword(connection, { name, password });

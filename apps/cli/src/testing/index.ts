@@ -9,5 +9,6 @@ export { VARIABLES } from "../input/variable-descriptions.ts";
 export { loginFrom } from "../run/run-login.ts";
 export { SecretFeed } from "../run/secret-feed.ts";
 export { sourceOf } from "../run/sources.ts";
+export { createAdministrator } from "../setup/administrator.ts";
 export { NodeProcess } from "../setup/node-process.ts";
 export { type Result, type RunOptions, run, startHarness } from "./harness.ts";

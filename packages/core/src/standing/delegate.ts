@@ -32,7 +32,7 @@ export async function delegate(
   for (const name of policies) {
     if (name === ROOT_POLICY) throw invalidField("the root policy cannot be delegated");
     if (!choosesFreely(tx, token) && !held.includes(name)) {
-      const text = `permission denied: this token does not hold the policy ${JSON.stringify(name)}`;
+      const text = `permission denied: this token does not hold the policy ${JSON.stringify(name)}: use one that does, such as from "token create -policy"`;
       throw new LogicalError("permission_denied", text, { fromState: true });
     }
     if (parts.policies.get(tx, name) === undefined) {

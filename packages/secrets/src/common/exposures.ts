@@ -88,6 +88,14 @@ export function changeExposure(storage: LogicalStorage, name: string, digest: st
   EXPOSED.write(storage, name, { ...row, digests: row.digests.flatMap((each) => (each === digest ? next : each)) });
 }
 
+/** Gives a copy the mark of its original. Returns about the bytes that it has written. */
+export function copyExposure(from: Pick<Secret, "storage" | "name">, storage: LogicalStorage, name: string): number {
+  const row = EXPOSED.read(from.storage, from.name);
+  if (row === undefined) return 0;
+  EXPOSED.write(storage, name, row);
+  return JSON.stringify(row).length;
+}
+
 /** Returns the digests of the values that an offboarded client knows, and that the secret no longer has. */
 export async function replacedDigests(
   kind: ExposedKind,

@@ -9,6 +9,7 @@ import {
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { LIMITS } from "@strongroom/storage";
+import { copyExposure } from "../common/exposures.ts";
 import { changeOf } from "./changes.ts";
 import { type Route, requireEndpoint, requireSource, type TransferKind, takesDeleted } from "./copy-access.ts";
 import { isDeleted } from "./find-version.ts";
@@ -95,6 +96,7 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
     const history = { kind: "history", key, metadata, versions, shownAs, how: kind } as const;
     const stored = present(storeVersions(context, target, history), "the name of a copy is free");
     written.push(changeOf({ name: key, operation: "data-write", before: undefined, after: stored.metadata }, nowMs));
+    size.addWithJob(key, copyExposure({ storage: context.storage, name }, target.storage, key));
     if (kind === "move") {
       const rotation = ROTATIONS.read(context.storage, name);
       if (rotation?.pending !== undefined) throw refused("a secret is being rotated: complete that rotation first");
@@ -162,6 +164,11 @@ class CommandSize {
 
   constructor(kind: TransferKind) {
     this.#count = kind === "move" ? 2 : 1;
+  }
+
+  /** Counts a row, if it has any bytes, and the rows of its job. */
+  addWithJob(path: string, valueBytes: number): void {
+    if (valueBytes > 0) for (const bytes of [valueBytes, 0, 0, 0]) this.add(path, bytes);
   }
 
   add(path: string, valueBytes: number): void {

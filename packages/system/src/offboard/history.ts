@@ -89,6 +89,14 @@ export class History {
     return writes;
   }
 
+  /** Returns the last move of each secret or folder that may have succeeded, by any client and oldest first. */
+  async moves(): Promise<readonly FoundRequest[]> {
+    const asked = { path: "*/move*", since: this.#since, operations: ["update"] };
+    const moves = await this.#search({ ...asked, only: "reads", limit: WRITTEN_PATHS_MAX });
+    if (moves.length >= WRITTEN_PATHS_MAX) this.gaps.add("more secrets have moved than one search can list");
+    return moves;
+  }
+
   /** Returns the first request of the client that each member has, at `path` or anywhere. */
   firstRequests(path = ""): Promise<readonly FoundRequest[]> {
     const { name, names } = this.client;

@@ -42,7 +42,8 @@ function offboardPath(services: Services, systems: () => readonly SystemBackend[
       accept: {
         type: "comma-string-slice",
         size: "medium",
-        description: "Logins that the client has written and cannot use: their paths, or folders that end in a slash.",
+        description:
+          "Logins that the client has written and cannot use, and secrets that have moved since it read them: their paths, or folders that end in a slash.",
       },
       destroy_secret_ids: {
         type: "bool",

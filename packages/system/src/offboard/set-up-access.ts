@@ -19,7 +19,7 @@ import type { Offboarding } from "./offboarding.ts";
 
 export interface SetUpWish {
   readonly systems: readonly SystemBackend[];
-  /** The paths of logins that the client cannot use, or folders of them with a slash at the end. */
+  /** The paths of logins that the client cannot use and of moved secrets, or folders of them with a slash at the end. */
   readonly accepted: readonly string[];
 }
 
@@ -37,7 +37,7 @@ export async function reportSetUp(run: Offboarding, history: History | undefined
       await review.pacer.step();
       for await (const { name, admits } of objectsOf(run, review, wish.systems, write)) {
         if (own.includes(name)) continue;
-        const isAccepted = wish.accepted.some((each) => (each.endsWith("/") ? name.startsWith(each) : name === each));
+        const isAccepted = accepts(wish, name);
         if (admits && !isAccepted) open.add(name);
         const detail = `written at ${formatTimestamp(Date.parse(write.time))}`;
         run.report.grant({ kind: admits ? "login" : "access", name, state: isAccepted ? "accepted" : "stays", detail });
@@ -45,11 +45,20 @@ export async function reportSetUp(run: Offboarding, history: History | undefined
     }
   });
   if (open.size === 0) return true;
-  const more = open.size > NAMED_MAX ? ` and ${open.size - NAMED_MAX} more` : "";
   run.report.doubts.add(
-    `the client may get in through what it has written at ${[...open].slice(0, NAMED_MAX).join(", ")}${more}: delete each, or replace its credentials and repeat with -accept=PATH`,
+    `the client may get in through what it has written at ${someOf([...open])}: delete each, or replace its credentials and repeat with -accept=PATH`,
   );
   return false;
+}
+
+export function accepts({ accepted }: SetUpWish, name: string): boolean {
+  return accepted.some((each) => (each.endsWith("/") ? name.startsWith(each) : name === each));
+}
+
+export function someOf(names: readonly string[]): string {
+  return (
+    names.slice(0, NAMED_MAX).join(", ") + (names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "")
+  );
 }
 
 /** Lists the client's join tokens that have not expired. Returns true if one of them has not ended. */

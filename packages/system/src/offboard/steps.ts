@@ -15,6 +15,7 @@ import { History } from "./history.ts";
 import { type Holdings, holdingsOf, ownerTest } from "./holdings.ts";
 import { reportInvitations } from "./invitations.ts";
 import { type CredentialWish, settleCredentials } from "./issued-credentials.ts";
+import { reportMoved } from "./moved-secrets.ts";
 import type { Offboarding } from "./offboarding.ts";
 import { type Case, mayLogIn, reportLimits, reportRemains, secretsOf } from "./remains.ts";
 import { markDue, rotate } from "./replace-secrets.ts";
@@ -56,6 +57,7 @@ export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since" |
   for (const secret of secrets) report.secret(secret, secret.isDue ? "due" : "current", secret.obstacle);
   if (isSelf) report.problems.add("the client has the token of this request");
   if (!isUpgraded) report.problems.add(NEEDS_UPGRADE);
+  await reportMoved(run, history, wish.setUp);
   await reportSetUp(run, history, wish.setUp);
   await reportJoinTokens(run, history?.client ?? target.client);
   await reportInvitations(run, history?.client ?? target.client, holdings.namespaces);
@@ -91,6 +93,7 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   }
   const settled = await settleCredentials(run, history?.client ?? target.client, holdings, wish.credentials);
   await markDue(run, await secretsOf(run, history, holdings));
+  await reportMoved(run, history, wish.setUp);
   const hasNoLogin = await reportSetUp(run, history, wish.setUp);
   const isShutOut = hasNoLogin && !(await mayLogIn(run, target)) && !holdings.tokens.some(({ isLive }) => isLive);
   const rotates = wish.rotates && isShutOut && settled.isShutOut && target.doubt === undefined;

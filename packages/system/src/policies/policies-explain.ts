@@ -15,6 +15,8 @@ import { withOpenOperations } from "./open-paths.ts";
 import { pathOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
 import { namedSecret, nameOfPath, storePathOf } from "./secret-names.ts";
 
+const EXPLAINED = [...OPERATIONS, "scan", "recover"] as const;
+
 export function policiesExplainPath(
   services: Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies" | "tokens">,
   systems: () => readonly SystemBackend[],
@@ -32,7 +34,7 @@ export function policiesExplainPath(
       },
       operation: {
         type: "string",
-        description: `The operation to explain: one of ${OPERATIONS.join(", ")}.`,
+        description: `The operation to explain: one of ${EXPLAINED.join(", ")}.`,
         default: "read",
       },
       parameters: {
@@ -107,7 +109,7 @@ export function policiesExplainPath(
             await pacer.step(policy.length);
             mayReadAll &&= mayRead(reader, policy);
           }
-          const explanation = takesPolicy(target, operation)
+          const explanation = takesPolicy(target, sentAs(operation))
             ? explain(asker, query, mayReadAll)
             : explainOpen(asker, query);
           await pacer.step(path.length);
@@ -136,9 +138,13 @@ function visibleNames(acl: CompiledAcl, ...[scope, within, given, operation]: Pa
   return { path, name: nameOfPath(scope, within, path) };
 }
 
-function operationOf(raw: string): Operation {
-  const operation = OPERATIONS.find((candidate) => candidate === raw);
-  if (operation === undefined) throw invalid(`operation must be one of ${OPERATIONS.join(", ")}`);
+function sentAs(operation: (typeof EXPLAINED)[number]): Operation {
+  return operation === "scan" ? "list" : operation === "recover" ? "update" : operation;
+}
+
+function operationOf(raw: string): (typeof EXPLAINED)[number] {
+  const operation = EXPLAINED.find((candidate) => candidate === raw);
+  if (operation === undefined) throw invalid(`operation must be one of ${EXPLAINED.join(", ")}`);
   return operation;
 }
 

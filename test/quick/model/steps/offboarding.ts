@@ -103,7 +103,9 @@ async function send(world: World, client: string, { rotate, gated, fate }: Offbo
   const gate = gated && (gated === "deletion" ? home + client : world.secret("*", "rotate"));
   // This caller waits at gates, so the server could hold a step.
   const caller = gate && { token: (await gateOfficer(world, gate)).officer, headers: {} };
-  const body = { rotate, destroy_secret_ids: fate === "destroy", adopt_secret_ids: fate === "adopt" };
+  // Each step that moves a secret deletes it at its new path.
+  const accept = `${world.place}secret/`.slice(home.length);
+  const body = { rotate, accept, destroy_secret_ids: fate === "destroy", adopt_secret_ids: fate === "adopt" };
   const request = world.ask("update", `${home}sys/offboard/${client}`, { ...caller, body });
   const { result, data, text } = await cluster.sweepDuring(request);
   if (result === undefined) throw new Violation(`the offboarding fails: ${text}`);

@@ -39,7 +39,7 @@ const SETTING_FLAGS = {
   policies: {
     kind: "string",
     value: "NAMES",
-    help: "Policies that each secret is checked against, separated by commas.",
+    help: "Policies that each secret is checked against, separated by commas. The token must hold them.",
   },
   interval: {
     kind: "string",

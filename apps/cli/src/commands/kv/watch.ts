@@ -64,7 +64,7 @@ export const kvWatch: Command = defineCommand({
 async function policyPreview(api: ServerApi, path: string): Promise<RequestPreview> {
   const data = endpoint(await kvPath(api, path, undefined), "data");
   const patterns = data.endsWith("/") ? [`${data}*`] : [data, `${data}/*`];
-  return new RequestPreview(patterns.map((pattern) => policyFor("GET", pattern, false)).join("\n"));
+  return new RequestPreview(patterns.map((pattern) => policyFor("read", pattern, false)).join("\n"));
 }
 
 function changeLine({ revision, time, kind, mount, path, version, data }: ChangeMessage): string {

@@ -1,0 +1,69 @@
+/** The secrets that a leaver knows stay in sight when they get another name. */
+import { describe, expect, it } from "vitest";
+import { Site } from "./site.ts";
+
+async function open() {
+  const site = await Site.open();
+  await site.write("sys/mounts/other", { type: "kv-v2" });
+  for (const name of ["shop/db", "shop/unread"]) await site.put(name, { password: name });
+  await site.policy("staff", { "secret/*": "read" });
+  const { token } = await site.person("lea", ["staff"]);
+  await site.read("secret/data/shop/db", { token });
+  await site.pass(5);
+  const due = async () =>
+    [...new Set(JSON.stringify(await site.read("sys/expiring")).match(/\w+\/data\/[\w/]+/g))].sort();
+  return { site, due };
+}
+
+describe("a secret that a leaver knows", () => {
+  it.each([
+    ["move secret/shop/ secret/store/", ["secret/data/store/db"]],
+    ["move -one-by-one secret/shop/ other/", ["other/data/db"]],
+    ["copy secret/shop/db other/db", ["other/data/db", "secret/data/shop/db"]],
+  ])("is due after kv %s until it has a new value", async (line, paths) => {
+    const { site, due } = await open();
+    await site.session("offboard lea", `kv ${line}`);
+    expect(await due()).toEqual(paths);
+    for (const path of paths) await site.write(path, { data: { password: "new" } });
+    expect(await due()).toEqual([]);
+  });
+
+  it("is due when it is undeleted days later", async () => {
+    const { site, due } = await open();
+    await site.session("offboard lea", "kv delete secret/shop/db");
+    site.time.jumpWall(2 * 86_400_000);
+    await site.pass(5);
+    expect(await due()).toEqual([]);
+    await site.run("kv undelete -versions=1 secret/shop/db");
+    expect(await due()).toEqual(["secret/data/shop/db"]);
+  });
+
+  it.each(["secret/shop/ other/", "-one-by-one secret/shop/ other/", "secret/shop/db other/db", "secret/ other/"])(
+    "keeps the offboarding from being clean after kv move %s",
+    async (line) => {
+      const { site } = await open();
+      await site.run(`kv move ${line}`);
+      expect(await site.session("offboard lea")).toMatch(/has read secret\/shop\/db before a move.*exit 3/s);
+      expect((await site.run("offboard -accept=secret/shop/ lea")).code).toBe(0);
+    },
+  );
+
+  it("is named if its mount has moved between the read and the move", async () => {
+    const { site } = await open();
+    await site.session("secrets move secret kv", "kv move kv/shop/ other/");
+    expect(await site.session("offboard lea")).toContain("shop/db before a move");
+  });
+
+  it("is named by kv unshare after a move of all secrets of the mount", async () => {
+    const { site } = await open();
+    await site.session("kv share secret/shop lea viewer", "kv move secret/ other/");
+    expect(await site.session("kv unshare other/shop lea")).toContain("read and then moved");
+  });
+
+  it("is not taken for moved after a refused move, or that of another secret", async () => {
+    const { site } = await open();
+    await site.put("shop/d");
+    await site.session("kv move secret/shop/db secret/shop/unread", "kv move secret/shop/d other/d");
+    expect((await site.run("offboard lea")).code).toBe(0);
+  });
+});
