@@ -55,6 +55,12 @@ async function end(host: WorkerHost, graceMs: number): Promise<void> {
   await host.close(graceMs);
 }
 
+/** Ends this thread between two turns. Node aborts the process if a thread is terminated while it reads from an HTTP/2 client. */
+function exit(): void {
+  tell({ type: "closed" });
+  process.exit();
+}
+
 try {
   const host = await WorkerHost.open({
     settings,
@@ -108,7 +114,7 @@ try {
         return;
       case "close":
         end(host, message.graceMs).then(
-          () => tell({ type: "closed" }),
+          () => nodeTimers.immediate(exit),
           (error: unknown) => onFatal(asError(error)),
         );
         return;

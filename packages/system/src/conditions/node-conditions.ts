@@ -139,10 +139,12 @@ export class NodeSurvey {
   /** The view is undefined if the replica does not answer. */
   async look(): Promise<{ readonly states: readonly ConditionState[]; readonly view?: ClusterSummary }> {
     const { seal, cluster, clock } = this.#parts;
-    const [status, view] = await Promise.all([seal.status(), cluster.status().catch(asError)]);
+    const [status, view] = await Promise.all([seal.status().catch(() => undefined), cluster.status().catch(asError)]);
     const nowMs = clock.wallMs();
-    this.#sealedSinceMs = status.sealed ? (this.#sealedSinceMs ?? nowMs) : undefined;
-    const own = sealStates(status, this.#sealedSinceMs);
+    this.#sealedSinceMs = status?.sealed ? (this.#sealedSinceMs ?? nowMs) : undefined;
+    const own = status
+      ? sealStates(status, this.#sealedSinceMs)
+      : [NOT_INITIALIZED, SEALED].map((kind) => ({ kind, subjects: [], doubt: "the seal's record cannot be read" }));
     if (!(view instanceof Error))
       return { states: [...own, ...contactStates(view), ...memberStates(view, nowMs)], view };
     const doubt = "the replica does not answer";

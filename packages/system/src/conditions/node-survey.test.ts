@@ -1,5 +1,5 @@
 import { present } from "@strongroom/runtime";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { openCluster } from "../testing/index.ts";
 import { NodeSurvey } from "./node-conditions.ts";
 
@@ -21,4 +21,14 @@ it("leaves unknown what a node learns from its peers, until they have answered a
     "no_failure_tolerance",
   ]);
   expect(await unknown(2, true)).toEqual([]);
+});
+
+it("reports damaged data when the seal's own record is unreadable", async () => {
+  const { node } = await openCluster();
+  const { dependencies } = node.services;
+  node.cluster.summary = { ...node.cluster.summary, contact: "damaged" };
+  vi.spyOn(dependencies.seal, "status").mockRejectedValue(new Error("a table file has changed"));
+  const { states } = await new NodeSurvey(dependencies).look();
+  expect(states.filter(({ subjects }) => subjects.length > 0).map(({ kind }) => kind.name)).toEqual(["data_damaged"]);
+  expect(states.filter(({ doubt }) => doubt).map(({ kind }) => kind.name)).toEqual(["not_initialized", "sealed"]);
 });
