@@ -100,9 +100,10 @@ describe("an approval", () => {
     await confirm("Ask");
     await sees("pending");
     await site.write(path, change);
-    await site.callAs("bob", "update", "sys/control-group/authorize", {
-      body: { accessor: address().split("/").at(-1) },
-    });
+    // The page's own look at the request may have ended it already.
+    await site
+      .callAs("bob", "update", "sys/control-group/authorize", { body: { accessor: address().split("/").at(-1) } })
+      .catch((error) => expect(error.message).toContain("was changed after this request was made"));
   }
 
   it("holds a policy's edit, which then undoes no later change", async () => {
