@@ -18,7 +18,7 @@ import type { JobPlanner } from "./jobs/job-planner.ts";
 import type { JobRows } from "./jobs/job-rows.ts";
 import { JobRunner } from "./jobs/job-runner.ts";
 import { JobUpgrade } from "./jobs/job-upgrade.ts";
-import { Scheduler } from "./jobs/scheduler.ts";
+import { scheduler } from "./jobs/scheduler.ts";
 import { EngineWork, type EngineWorkParts } from "./mounts/engine-work.ts";
 import { IDENTITY_MOUNT, SYSTEM_MOUNT } from "./mounts/mount-entry.ts";
 import type { Mount } from "./mounts/mount-table.ts";
@@ -70,7 +70,7 @@ export function createScheduler(services: SchedulerServices): readonly Backgroun
   });
   const upgrade = new JobUpgrade({ rows, owners, logger });
   return [
-    new Scheduler({ runner, upgrade, timers, nowMs: () => store.logTimeMs() }),
+    scheduler(runner, upgrade, timers, () => store.logTimeMs()),
     new JobKeeper({ rows, owners, runner, metrics }),
   ];
 }

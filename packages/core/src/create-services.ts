@@ -21,7 +21,7 @@ import { standingSource } from "./expiring/standing-source.ts";
 import { timedChangeSource } from "./expiring/timed-change-source.ts";
 import { tokenSource } from "./expiring/token-source.ts";
 import { ChangeFeed } from "./feed/change-feed.ts";
-import { FeedSweeper } from "./feed/feed-sweeper.ts";
+import { feedSweeper } from "./feed/feed-sweeper.ts";
 import { Idempotency } from "./idempotency/idempotency.ts";
 import { IdempotencySweeper } from "./idempotency/idempotency-sweeper.ts";
 import { aliasIndexJob } from "./identity/alias-indexer.ts";
@@ -37,19 +37,19 @@ import { JobPlanner } from "./jobs/job-planner.ts";
 import { JobRows } from "./jobs/job-rows.ts";
 import { createLeases, type Leases } from "./lease/leases.ts";
 import { MountSweeper } from "./lease/mount-sweeper.ts";
-import { MountTableSplit } from "./mounts/mount-table-split.ts";
+import { mountTableSplit } from "./mounts/mount-table-split.ts";
 import { Mounts } from "./mounts/mounts.ts";
-import { MoveSettler } from "./move/move-settler.ts";
+import { moveSettler } from "./move/move-settler.ts";
 import { KeyKeeper } from "./namespaces/key-keeper.ts";
-import { LostKeySweeper } from "./namespaces/lost-key-sweeper.ts";
+import { lostKeySweeper } from "./namespaces/lost-key-sweeper.ts";
 import { NamespaceKeys } from "./namespaces/namespace-keys.ts";
 import { NamespaceRekeys } from "./namespaces/namespace-rekeys.ts";
 import { NamespaceSeals } from "./namespaces/namespace-seals.ts";
 import { NamespaceStore } from "./namespaces/namespace-store.ts";
-import { NamespaceSweeper } from "./namespaces/namespace-sweeper.ts";
+import { namespaceSweeper } from "./namespaces/namespace-sweeper.ts";
 import { ShareCollection } from "./namespaces/share-collection.ts";
 import { VolatileSecrets } from "./namespaces/volatile-secrets.ts";
-import { KeyRotation } from "./node/key-rotation.ts";
+import { keyRotation } from "./node/key-rotation.ts";
 import { VersionRecorder } from "./node/version-history.ts";
 import { PasswordPolicyStore } from "./policies/password-policy-store.ts";
 import { PolicyStore } from "./policies/policy-store.ts";
@@ -147,7 +147,7 @@ export function createServices(
   const loadedSnapshots = new LoadedSnapshots(dependencies);
   const { configuredAuditDevices = [] } = dependencies;
   const roles = new TokenRoles(keys);
-  const scheduled = {
+  const shared = {
     dependencies,
     budgets,
     namespaces,
@@ -162,6 +162,9 @@ export function createServices(
     clusterVersion,
     leases,
     schedules,
+  };
+  const scheduled = {
+    ...shared,
     rows: jobs,
     planner,
     identityJobs,
@@ -181,17 +184,17 @@ export function createServices(
   ];
   for (const task of [
     mountSweeper,
-    new NamespaceSweeper({
+    namespaceSweeper({
       namespaces,
       deleteRows: (leader, prefix) => jobs.deleteWithRows(leader, prefix),
       hasMounts: (tx) => mounts.table(tx, "read").state.closing.length > 0,
       logger,
       metrics,
     }),
-    new LostKeySweeper(sealParts),
-    new MountTableSplit({ mounts, cluster: dependencies.cluster, logger }),
+    lostKeySweeper(sealParts),
+    mountTableSplit(mounts, dependencies.cluster, logger),
     new IdempotencySweeper(barrier),
-    new FeedSweeper(barrier),
+    feedSweeper(barrier),
     tokenSweeper,
     tokens.batchLogins,
     new HoldReporter(dependencies),
@@ -200,9 +203,9 @@ export function createServices(
     new BackupKeeper({ ...dependencies, schedules, loaded: loadedSnapshots }),
     new TokenTidier({ tokens: tokens.store, logger }),
     new VersionRecorder({ barrier, program: dependencies }),
-    new KeyRotation({ barrier, logger }),
+    keyRotation(barrier, logger),
     ...leases.background,
-    new MoveSettler({ ...scheduled, leaseQuotas }),
+    moveSettler({ ...scheduled, leaseQuotas }),
     ...(configuredAuditDevices.length === 0
       ? []
       : [new ConfiguredAuditDevices(configuredAuditDevices, { table: auditTable, entropy })]),
@@ -218,34 +221,21 @@ export function createServices(
     });
   };
   const services: CoreServices = {
-    dependencies,
-    budgets,
-    namespaces,
-    namespaceKeys: keys,
+    ...shared,
     namespaceSeals: seals,
     namespaceRekeys: new NamespaceRekeys({ ...sealParts, seals }),
     volatileSecrets: secrets,
     keyKeeper: new KeyKeeper({ ...sealParts, onKeysWiped }),
-    mounts,
-    identities,
-    bounds,
     quotas: new QuotaStore({ store, barrier }),
     leaseQuotas,
-    clusterVersion,
     limiter: new RateLimiter(),
-    tokens,
-    roles,
-    policies,
     shares,
-    passwordPolicies,
-    leases,
     jobs,
     standing,
     wrapper: new ResponseWrapper({ keys, tokens, namespaces }),
     gatekeeper: endpoints.gatekeeper,
     idempotency: new Idempotency(dependencies),
     auditTable,
-    schedules,
     loadedSnapshots,
     feed: new ChangeFeed({ ...dependencies, recordings: mounts.recordings }),
     streams: new OpenStreams({ ...dependencies, authenticator: tokens.authenticator, policies, namespaces }),

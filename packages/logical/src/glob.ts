@@ -1,4 +1,5 @@
-import { Budget, LogicalError } from "@strongroom/runtime";
+import { Budget } from "@strongroom/runtime";
+import { invalid } from "./errors.ts";
 
 const MATCH_LIMITS = { steps: 1_000_000, bytes: 64 * 1024 * 1024 };
 
@@ -28,11 +29,8 @@ export function matchesGlob(pattern: string, text: string): boolean {
 export function checkMatchCost(patterns: readonly unknown[], texts: readonly unknown[]): void {
   const characters = (list: readonly unknown[]): number =>
     list.reduce<number>((sum, item) => sum + (typeof item === "string" ? item.length : 0), 0);
-  const refuse = (reason: string): LogicalError =>
-    new LogicalError(
-      "invalid_request",
-      `cannot compare ${texts.length} values with ${patterns.length} of the role: ${reason}`,
-    );
+  const refuse = (reason: string): Error =>
+    invalid(`cannot compare ${texts.length} values with ${patterns.length} of the role: ${reason}`);
   new Budget(MATCH_LIMITS, refuse).spend(
     patterns.length * texts.length,
     patterns.length * characters(texts) + texts.length * characters(patterns),

@@ -1,5 +1,5 @@
 /** The limits of the metadata of entities, aliases and groups. */
-import { LogicalError } from "@strongroom/runtime";
+import { invalidField } from "./errors.ts";
 
 const METADATA = { pairs: 64, keyBytes: 128, valueBytes: 512 } as const;
 
@@ -10,8 +10,7 @@ export function metadataOf(given: ReadonlyMap<string, string>): Readonly<Record<
       key !== "" && Buffer.byteLength(key) <= METADATA.keyBytes && Buffer.byteLength(value) <= METADATA.valueBytes,
   );
   if (given.size > METADATA.pairs || !fits) {
-    throw new LogicalError(
-      "invalid_field",
+    throw invalidField(
       `metadata has at most ${METADATA.pairs} pairs, with keys of 1 to ${METADATA.keyBytes} bytes and values of at most ${METADATA.valueBytes}`,
     );
   }

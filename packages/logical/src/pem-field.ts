@@ -2,6 +2,7 @@
 
 import { LogicalError } from "@strongroom/runtime";
 import { type PemKind, type ReadBlock, readPem, X509Error } from "@strongroom/x509/pem";
+import { invalid } from "./errors.ts";
 
 /** As `readPem`, but throws `LogicalError`, which names the field. */
 export function readPemField(
@@ -13,9 +14,7 @@ export function readPemField(
   try {
     return readPem(text, used, harmless);
   } catch (cause) {
-    throw cause instanceof X509Error
-      ? new LogicalError("invalid_request", `${name}: ${cause.message}`, { cause })
-      : cause;
+    throw cause instanceof X509Error ? invalid(`${name}: ${cause.message}`, cause) : cause;
   }
 }
 

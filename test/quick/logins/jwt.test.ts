@@ -1,6 +1,6 @@
 import { generateKeyPairSync, sign } from "node:crypto";
 import { CLUSTER_VERSION_KEY, encodeClusterVersion } from "@strongroom/storage";
-import { bodyOf } from "@strongroom/system/testing";
+import { bodyOf, setClusterVersion } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { type Data, type LoginMount, openMount, serve } from "./login-mount.ts";
@@ -258,6 +258,24 @@ describe("a CEL role", () => {
     await expect(celLogin({ teams: [] })).rejects.toThrow("blocked authorization: no team");
     await expect(celLogin({ teams: ["red"], aud: "other" })).rejects.toThrow("invalid audience");
     await expect(celLogin({})).rejects.toThrow("error executing cel program");
+  });
+
+  it("stops the webhooks of its logins when it is deleted", async () => {
+    const { world } = mount;
+    await setClusterVersion(world.node);
+    await world.write("sys/mounts/kv", { type: "kv-v2" });
+    await world.write("kv/data/db", { data: { password: "first" } });
+    await world.policy("app", 'path "kv/*" { capabilities = ["create", "read", "update", "patch", "sudo"] }');
+    await mount.write("cel/role/ci", {
+      cel_program: { expression: "pb.Auth{policies: ['app']}" },
+      bound_audiences: "vault",
+    });
+    const { token } = await celLogin({});
+    const webhook_url = await serve((_request, response) => response.end());
+    await world.write("kv/rotation/db", { period: "1h", key: "password", webhook_url }, { token });
+    expect(await world.read("sys/standing")).toMatchObject({ items: [{ state: "running" }] });
+    await world.call("delete", "auth/it/cel/role/ci");
+    expect(await world.read("sys/standing")).toMatchObject({ items: [{ state: "stopped" }] });
   });
 
   it.each([

@@ -19,7 +19,7 @@ import { outermost, ownerId, ROOT_NAMESPACE } from "../common/namespace.ts";
 import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import type { MountEntry } from "../mounts/mount-entry.ts";
 import type { NamespacedPath } from "../namespaces/namespace-tree.ts";
-import type { CoreResult, WrapInfo } from "../request/request.ts";
+import type { CoreRequest, CoreResult, WrapInfo } from "../request/request.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
 import { auditAuth, auditMount, auditOutcome, auditResponse } from "./audit-records.ts";
 import type { AuditSettings, AuditTable } from "./audit-table.ts";
@@ -35,20 +35,12 @@ export interface AuditTrailServices {
 }
 
 /** What is known of a request when it arrives. */
-export interface IncomingRequest {
-  readonly id: string;
+export interface IncomingRequest
+  extends Pick<CoreRequest, "id" | "path" | "namespace" | "remoteAddress">,
+    Partial<Pick<CoreRequest, "query" | "token" | "wrapTtlSeconds" | "remotePort" | "header" | "via">> {
   /** Empty if unknown. */
   readonly operation: Operation | "help" | "";
-  readonly path: string;
-  readonly namespace: string;
-  readonly query?: ReadonlyMap<string, readonly string[]>;
-  readonly token?: Uint8Array;
-  readonly wrapTtlSeconds?: number;
-  readonly remoteAddress: string;
-  readonly remotePort?: number;
-  readonly header?: (name: string) => readonly string[];
   readonly batch?: { readonly path: string };
-  readonly via?: string;
 }
 
 export class AuditTrail {

@@ -11,7 +11,7 @@ import {
   parseBackupName,
   removeOldBackups,
 } from "@strongroom/backup";
-import { asError, type Clock, type Logger, sleep, type Timers } from "@strongroom/runtime";
+import { asError, type RuntimeParts, sleep } from "@strongroom/runtime";
 import { clusterVersionOf } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
@@ -30,13 +30,10 @@ const MAX_ERROR_LENGTH = 1024;
 const SLICE_MS = 10;
 const LONGEST_REST_MS = 100;
 
-export interface BackupJobParts {
+export interface BackupJobParts extends RuntimeParts {
   readonly schedules: Schedules;
   readonly cluster: Pick<ClusterView, "snapshot" | "status">;
   readonly backups: BackupHost;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
 }
 
 export function backupJobs(parts: BackupJobParts): CoreJobKind {

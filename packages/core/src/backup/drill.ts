@@ -44,7 +44,7 @@ const PURPOSES: Readonly<Record<number, readonly string[]>> = {
   [KEY_KIND.token]: ["token"],
   [KEY_KIND.accessor]: ["accessor"],
   [KEY_KIND.idempotencyKey]: ["request-id", "request-id-fence"],
-  [KEY_KIND.index]: ["lease-index", "job", "lease-task"],
+  [KEY_KIND.index]: ["lease-index", "job", "lease-task", "request-demand"],
   [KEY_KIND.joinToken]: ["join-origin"],
   [KEY_KIND.feed]: ["change-feed"],
 };

@@ -113,19 +113,12 @@ export interface SystemTouchContext extends TouchContext {
   readonly transaction: Transaction;
 }
 
-export interface SystemOperation<S extends FieldSchemas, Context> {
-  /** One line for help and OpenAPI. */
-  readonly summary: string;
+export interface SystemOperation<S extends FieldSchemas, Context>
+  extends Pick<OperationDefinition, "summary" | "writes" | "scans" | "preparesOnDemand"> {
   /** Replaces the `effect` of the path. */
   readonly effect?: DeclaredEffect<S, SystemTouchContext>;
-  /** A read whose handler may write. */
-  readonly writes?: true;
-  /** A list whose handler also serves scans; see `isScan`. */
-  readonly scans?: true;
   /** Runs before the transaction, on a read-only one. The handler receives the result as `context.prepared`. */
   prepare?(this: void, context: Context & Preparing, fields: Fields<S>, request: LogicalRequest): Promise<unknown>;
-  /** `prepare` runs only after the handler has returned `NEEDS_PREPARE`. */
-  readonly preparesOnDemand?: true;
   /** `request` has the body and the query as they were sent, for the few endpoints whose fields do not describe them. */
   handler(
     this: void,
@@ -166,38 +159,21 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
     Partial<Record<Operation, SystemOperation<S, R extends "effect" ? EffectContext : SystemContext>>>
   >;
   /** Turns an `update` of something absent into a `create` before the policy check. Receives the captures only. */
-  existence?(context: SystemContext, fields: Fields<S>): boolean;
+  existence?(this: void, context: SystemContext, fields: Fields<S>): boolean;
 }
 
 /** Defines an endpoint of the server's own, and type-checks its fields against its handlers. */
 export function defineSystemPath<const S extends FieldSchemas, const R extends Run = "transaction">(
   definition: SystemPathDefinition<S, R>,
 ): SystemPath {
-  const { pattern, fields, synopsis, description, takesArbitraryInput, returnsSecrets, object, effect, comparison } =
-    definition;
-  const { names, caseless, keepsSpelling, requestHeaders, emptyIsAbsent, form, task, move } = definition;
+  // The router's `access` is that of engines, and has other values.
+  const { access: _access, existence, ...declared } = definition;
   const operations = Object.entries(definition.operations).map(([name, operation]) => [name, forRouter(operation)]);
   const path = definePath<S>({
-    pattern,
-    fields,
-    synopsis,
-    description,
-    ...(object && { object }),
-    ...(effect && { effect }),
-    ...(form && { form }),
-    ...(task && { task }),
-    ...(move && { move }),
-    ...(names && { names }),
-    ...(caseless && { caseless }),
-    ...(keepsSpelling && { keepsSpelling }),
-    ...(requestHeaders && { requestHeaders }),
-    ...(emptyIsAbsent && { emptyIsAbsent }),
-    ...(comparison && { comparison }),
-    ...(returnsSecrets && { returnsSecrets }),
-    ...(takesArbitraryInput && { takesArbitraryInput }),
+    ...declared,
     operations: Object.fromEntries(operations),
-    ...(definition.existence && {
-      existence: (context, _request, captures) => definition.existence?.(SystemContext.of(context), captures) === true,
+    ...(existence && {
+      existence: (context, _request, captures) => existence(SystemContext.of(context), captures),
     }),
   });
   return { run: "transaction", reply: "envelope", ...definition, path };

@@ -4,7 +4,7 @@ import { streamScene } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { LeaderStore } from "../background/leader-store.ts";
-import { FeedSweeper } from "./feed-sweeper.ts";
+import { feedSweeper } from "./feed-sweeper.ts";
 import { RETENTION_MS } from "./recordings.ts";
 
 let world: MemoryCluster;
@@ -16,7 +16,7 @@ afterEach(() => world.node.core.close());
 const feedRows = async () => (await world.node.store.rows()).filter(({ key }) => key[0] === KEY_KIND.feed);
 const pathsOf = (messages: readonly Message[]) => messages.map(({ path }) => path);
 const sweep = (rowsKept?: number) =>
-  new FeedSweeper(world.node.barrier, rowsKept).run(new LeaderStore(world.node.store, new AbortController().signal));
+  feedSweeper(world.node.barrier, rowsKept).run(new LeaderStore(world.node.store, new AbortController().signal));
 
 /** Starts the recording, and returns the revision of its start. */
 async function watchBriefly(mount = "secret"): Promise<string> {

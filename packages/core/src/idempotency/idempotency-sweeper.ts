@@ -3,9 +3,9 @@
  * old ones form a range at the front.
  */
 import type { Barrier } from "@strongroom/barrier";
-import { type KeyRange, keyAfter } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
+import { rangePages } from "../common/pages.ts";
 import { raiseFence } from "./idempotency.ts";
 import { bucketOf, minuteOfKey, olderThan } from "./idempotency-key.ts";
 
@@ -39,8 +39,16 @@ export class IdempotencySweeper implements BackgroundTask {
   async run(store: LeaderStore): Promise<void> {
     const presentMs = store.presentMs();
     if (this.#isPaused(presentMs, store.monotonicMs())) return;
-    let range = olderThan(ROW_LIFE_MINUTES, presentMs);
-    while (range !== undefined) range = await this.#sweepNext(store, range);
+    const range = olderThan(ROW_LIFE_MINUTES, presentMs);
+    if (range === undefined) return;
+    // A row that an old state shows in the range can only have been deleted since.
+    for await (const rows of rangePages(range, (rest) => store.localRows(rest, ROWS_PER_COMMAND))) {
+      const buckets = new Set(rows.map(({ key }) => bucketOf(minuteOfKey(key))));
+      await store.write((tx) => {
+        for (const bucket of buckets) raiseFence(tx, this.#barrier, bucket);
+        for (const { key } of rows) tx.delete(key);
+      });
+    }
   }
 
   #isPaused(presentMs: number, monotonicMs: number): boolean {
@@ -50,19 +58,5 @@ export class IdempotencySweeper implements BackgroundTask {
     const leaptMs = presentMs - last.presentMs - (monotonicMs - last.monotonicMs);
     if (leaptMs > LEAP_MS) this.#pausedUntilMs = monotonicMs + PAUSE_AFTER_LEAP_MS;
     return monotonicMs < this.#pausedUntilMs;
-  }
-
-  /** Sweeps as much as fits into one command; returns the rest of the range. */
-  async #sweepNext(store: LeaderStore, range: KeyRange): Promise<KeyRange | undefined> {
-    // A row that an old state shows in the range can only have been deleted since.
-    const keys = (await store.localRows(range, ROWS_PER_COMMAND)).map(({ key }) => key);
-    const last = keys.at(-1);
-    if (last === undefined) return undefined;
-    const buckets = new Set(keys.map((key) => bucketOf(minuteOfKey(key))));
-    await store.write((tx) => {
-      for (const bucket of buckets) raiseFence(tx, this.#barrier, bucket);
-      for (const key of keys) tx.delete(key);
-    });
-    return { gte: keyAfter(last), lt: range.lt };
   }
 }

@@ -3,7 +3,6 @@
  * docs/formats/identity.md lists them.
  */
 
-import type { BarrierView } from "@strongroom/barrier";
 import { type LogicalError, refused } from "@strongroom/logical";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { ORIGINS } from "../node/cluster-view.ts";
@@ -16,7 +15,7 @@ import { checkName, NameIndex } from "./names.ts";
 /** Has the time at which a job next looks at a membership with an end: that end, or 0 once it is withdrawn, lifted or merged. */
 export const MEMBER_ENDS = "member-end/";
 const COUNT_PAGE = 512;
-const names = new NameIndex("entity-name");
+const names = new NameIndex("entity");
 
 export class EntityStore {
   readonly aliasNames: AliasNames;
@@ -50,17 +49,17 @@ export class EntityStore {
   }
 
   byName(tx: Transaction, name: string): Entity | undefined {
-    return this.#found(tx, names.find(this.#rows.view(tx), name));
+    return this.get(tx, names.find(this.#rows.view(tx), name) ?? "");
   }
 
   /** If the auth method ignores case and several aliases match, the one with the exact spelling wins. */
   byAliasName(tx: Transaction, name: ReportedName): Entity | undefined {
-    return this.#found(tx, this.aliasNames.match(tx, name).ownerIds[0]);
+    return this.get(tx, this.aliasNames.match(tx, name).ownerIds[0] ?? "");
   }
 
   byAliasId(tx: Transaction, id: string): Entity | undefined {
     if (id === "" || id.includes("/")) return undefined;
-    return this.#found(tx, readText(this.#rows.view(tx), aliasPath(id)));
+    return this.get(tx, readText(this.#rows.view(tx), aliasPath(id)) ?? "");
   }
 
   ids(tx: Transaction): Promise<readonly string[]> {
@@ -105,10 +104,7 @@ export class EntityStore {
     if (before && after) checkBinding(before, { before: before.aliases, after: after.aliases }, check);
     const view = this.#rows.view(tx);
     const { id } = (after ?? before) as Entity;
-    if (before?.name !== after?.name) {
-      if (before !== undefined) names.remove(view, before.name);
-      if (after !== undefined) addName(view, after);
-    }
+    names.change(view, id, { before: before?.name, after: after?.name });
     this.#saveAliases(tx, id, before?.aliases ?? [], after?.aliases ?? []);
     const groups = difference(before?.groupIds ?? [], after?.groupIds ?? []);
     for (const group of groups.removed) view.delete(memberPath(group, id));
@@ -149,10 +145,6 @@ export class EntityStore {
       this.aliasNames.add(tx, alias, id);
     }
   }
-
-  #found(tx: Transaction, id: string | undefined): Entity | undefined {
-    return id === undefined ? undefined : this.get(tx, id);
-  }
 }
 
 const NOTHING = new Uint8Array(0);
@@ -176,14 +168,6 @@ function mergedPath(id: string): string {
 
 function aliasPath(id: string): string {
   return `alias/${id}`;
-}
-
-function addName(view: BarrierView, { id, name }: Entity): void {
-  checkName(name, "an entity");
-  if (names.find(view, name) !== undefined) {
-    throw refused("entity name is already in use");
-  }
-  names.add(view, name, id);
 }
 
 export function aliasInUse(): LogicalError {

@@ -4,7 +4,6 @@
  * row, so a transaction that has listed them and guards that row misses none.
  */
 
-import type { BarrierView } from "@strongroom/barrier";
 import { refused } from "@strongroom/logical";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { groupsEpoch, hasNarrowEpochs, raiseEpochs } from "../common/epochs.ts";
@@ -17,7 +16,7 @@ import type { Group, GroupAlias } from "./group.ts";
 import { GROUPS_KEY, type IdentityRows, readJson, readText, writeJson, writeText } from "./identity-rows.ts";
 import { checkName, NameIndex } from "./names.ts";
 
-const names = new NameIndex("group-name");
+const names = new NameIndex("group");
 /** Has a row for each deleted group whose id is still in the rows of entities. */
 export const DELETED = "deleted-group/";
 /** Each takes two rows, and a command has a limited number. */
@@ -41,17 +40,17 @@ export class GroupStore {
   }
 
   byName(tx: Transaction, name: string): Group | undefined {
-    return this.#found(tx, names.find(this.#rows.view(tx), name));
+    return this.get(tx, names.find(this.#rows.view(tx), name) ?? "");
   }
 
   /** If the auth method ignores case and several aliases match, the one with the exact spelling wins. */
   byAliasName(tx: Transaction, name: ReportedName): Group | undefined {
-    return this.#found(tx, this.aliasNames.match(tx, name).ownerIds[0]);
+    return this.get(tx, this.aliasNames.match(tx, name).ownerIds[0] ?? "");
   }
 
   byAliasId(tx: Transaction, id: string): Group | undefined {
     if (id === "" || id.includes("/")) return undefined;
-    return this.#found(tx, readText(this.#rows.view(tx), aliasPath(id)));
+    return this.get(tx, readText(this.#rows.view(tx), aliasPath(id)) ?? "");
   }
 
   ids(tx: Transaction): Promise<readonly string[]> {
@@ -138,10 +137,7 @@ export class GroupStore {
       checkBinding(before, { before: before.alias ? [before.alias] : [], after: [after.alias] }, check);
     const view = this.#rows.view(tx);
     const group = (after ?? before) as Group;
-    if (before?.name !== after?.name) {
-      if (before !== undefined) names.remove(view, before.name);
-      if (after !== undefined) addName(view, after);
-    }
+    names.change(view, group.id, { before: before?.name, after: after?.name });
     this.#saveAlias(tx, group.id, before?.alias, after?.alias);
     const children = difference(before?.memberGroupIds ?? [], after?.memberGroupIds ?? []);
     for (const id of children.removed) {
@@ -254,10 +250,6 @@ export class GroupStore {
     const group = this.get(tx, id);
     if (group !== undefined) writeJson(this.#rows.view(tx), groupPath(id), { ...group, ...change(group) });
   }
-
-  #found(tx: Transaction, id: string | undefined): Group | undefined {
-    return id === undefined ? undefined : this.get(tx, id);
-  }
 }
 
 const NOTHING = new Uint8Array(0);
@@ -273,12 +265,4 @@ function groupPath(id: string): string {
 
 function aliasPath(id: string): string {
   return `group-alias/${id}`;
-}
-
-function addName(view: BarrierView, { id, name }: Group): void {
-  checkName(name, "a group");
-  if (names.find(view, name) !== undefined) {
-    throw refused("group name is already in use");
-  }
-  names.add(view, name, id);
 }

@@ -1,4 +1,5 @@
 /** A group of entities and other groups. Its policies apply to all direct and indirect members. */
+import type { Alias } from "./entity.ts";
 
 export interface Group {
   readonly id: string;
@@ -28,10 +29,4 @@ export interface GroupAccess {
   readonly maxTtlSeconds: number;
 }
 
-export interface GroupAlias {
-  readonly id: string;
-  readonly name: string;
-  readonly mountAccessor: string;
-  readonly creationTimeMs: number;
-  readonly lastUpdateTimeMs: number;
-}
+export type GroupAlias = Pick<Alias, "id" | "name" | "mountAccessor" | "creationTimeMs" | "lastUpdateTimeMs">;

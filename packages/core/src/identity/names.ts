@@ -3,7 +3,7 @@
  * their case.
  */
 import type { BarrierView } from "@strongroom/barrier";
-import { invalidField } from "@strongroom/logical";
+import { invalidField, refused } from "@strongroom/logical";
 import { readText, writeText } from "./identity-rows.ts";
 
 const MAX_BYTES = 1024;
@@ -27,10 +27,10 @@ export function segmentOf(name: string): string {
  * row has its lower-case form.
  */
 export class NameIndex {
-  readonly #directory: string;
+  readonly #kind: "entity" | "group";
 
-  constructor(directory: string) {
-    this.#directory = directory;
+  constructor(kind: "entity" | "group") {
+    this.#kind = kind;
   }
 
   /** The id with the name in any case. Guards that there is none. */
@@ -40,28 +40,30 @@ export class NameIndex {
     return readText(view, this.#shown(lower)) ?? readText(view, this.#lower(lower));
   }
 
-  /** The caller has made sure with `find` that the name is free. */
-  add(view: BarrierView, name: string, id: string): void {
-    const lower = name.toLowerCase();
-    writeText(view, this.#shown(name), id);
-    if (lower !== name) writeText(view, this.#lower(lower), id);
-  }
-
-  remove(view: BarrierView, name: string): void {
-    const lower = name.toLowerCase();
-    view.delete(this.#shown(name));
-    if (lower !== name) view.delete(this.#lower(lower));
+  /** Adds, replaces or removes the name of `id`. Throws `LogicalError` if the new one is invalid or taken. */
+  change(view: BarrierView, id: string, { before, after }: Record<"before" | "after", string | undefined>): void {
+    if (before === after) return;
+    if (before !== undefined) for (const path of this.#pathsOf(before)) view.delete(path);
+    if (after === undefined) return;
+    checkName(after, this.#kind === "entity" ? "an entity" : "a group");
+    if (this.find(view, after) !== undefined) throw refused(`${this.#kind} name is already in use`);
+    for (const path of this.#pathsOf(after)) writeText(view, path, id);
   }
 
   async list(view: BarrierView): Promise<readonly string[]> {
-    return (await view.list(`${this.#directory}/`)).map(decodeURIComponent).sort();
+    return (await view.list(`${this.#kind}-name/`)).map(decodeURIComponent).sort();
+  }
+
+  #pathsOf(name: string): readonly string[] {
+    const lower = name.toLowerCase();
+    return lower === name ? [this.#shown(name)] : [this.#shown(name), this.#lower(lower)];
   }
 
   #shown(name: string): string {
-    return `${this.#directory}/${segmentOf(name)}`;
+    return `${this.#kind}-name/${segmentOf(name)}`;
   }
 
   #lower(name: string): string {
-    return `${this.#directory}-lower/${segmentOf(name)}`;
+    return `${this.#kind}-name-lower/${segmentOf(name)}`;
   }
 }

@@ -3,55 +3,39 @@
  * start of the index of due jobs, so a mount without due work costs nothing and is never built.
  */
 import type { Timers } from "@strongroom/runtime";
-import { type Invalidation, type KeyedRow, mapKey } from "@strongroom/storage";
+import { type KeyedRow, mapKey } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import { isHeld } from "../background/hold.ts";
 import { Lanes } from "../background/lanes.ts";
-import type { LeaderStore } from "../background/leader-store.ts";
 import { DUE_JOBS, isHeldJob } from "./job-keys.ts";
 import type { DueJob, JobRunner } from "./job-runner.ts";
 import type { JobUpgrade } from "./job-upgrade.ts";
 
-export interface SchedulerParts {
-  readonly runner: JobRunner;
-  readonly upgrade: JobUpgrade;
-  readonly timers: Timers;
-  /** The log time. */
-  readonly nowMs: () => number;
-}
-
-export class Scheduler implements BackgroundTask {
-  readonly name = "scheduler";
-  readonly everyMs = 1000;
-  readonly #parts: SchedulerParts;
-
-  constructor(parts: SchedulerParts) {
-    this.#parts = parts;
-  }
-
-  wakesOn(event: Invalidation): boolean {
-    return DUE_JOBS.wakes(event, this.#parts.nowMs());
-  }
-
-  run(store: LeaderStore): Promise<void> {
-    const { runner, upgrade, timers } = this.#parts;
-    const lanes = new Lanes<DueJob>(store, timers, (jobs) => runner.run(store, jobs));
-    const offer = (jobs: readonly DueJob[]): Promise<void> =>
-      store.readLocally(async (tx) => {
-        for (const job of isHeld(tx) ? jobs.filter(({ id }) => !isHeldJob(id)) : jobs) {
-          const id = mapKey(job.id);
-          if (lanes.has(id)) continue;
-          lanes.offer(runner.laneOf(tx, job, store.nowMs()), id, job);
-          await tx.pacer.step();
-        }
+/** `nowMs` returns the log time. */
+export function scheduler(runner: JobRunner, upgrade: JobUpgrade, timers: Timers, nowMs: () => number): BackgroundTask {
+  return {
+    name: "scheduler",
+    everyMs: 1000,
+    wakesOn: (event) => DUE_JOBS.wakes(event, nowMs()),
+    run(store) {
+      const lanes = new Lanes<DueJob>(store, timers, (jobs) => runner.run(store, jobs));
+      const offer = (jobs: readonly DueJob[]): Promise<void> =>
+        store.readLocally(async (tx) => {
+          for (const job of isHeld(tx) ? jobs.filter(({ id }) => !isHeldJob(id)) : jobs) {
+            const id = mapKey(job.id);
+            if (lanes.has(id)) continue;
+            lanes.offer(runner.laneOf(tx, job, store.nowMs()), id, job);
+            await tx.pacer.step();
+          }
+        });
+      const visit = (page: readonly KeyedRow[]): Promise<void> =>
+        offer(page.map(({ key }) => ({ key, id: DUE_JOBS.idOf(key) })));
+      const searchIndex = DUE_JOBS.search(store, visit);
+      return lanes.run(async () => {
+        if (await upgrade.startIndex(store)) return searchIndex();
+        await upgrade.searchRows(store, offer);
+        return "end";
       });
-    const visit = (page: readonly KeyedRow[]): Promise<void> =>
-      offer(page.map(({ key }) => ({ key, id: DUE_JOBS.idOf(key) })));
-    const searchIndex = DUE_JOBS.search(store, visit);
-    return lanes.run(async () => {
-      if (await upgrade.startIndex(store)) return searchIndex();
-      await upgrade.searchRows(store, offer);
-      return "end";
-    });
-  }
+    },
+  };
 }

@@ -135,6 +135,7 @@ export class LeaseManager implements LeaseStore {
       internal: this.#parts.internals.decrypt(tx, ref, entry.internal),
       ttlSeconds: entry.ttlSeconds,
       maxTtlSeconds: entry.maxTtlSeconds,
+      loginRole: entry.loginRole,
     };
   }
 

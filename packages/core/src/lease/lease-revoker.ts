@@ -6,7 +6,7 @@
  */
 import { tokenRowKey } from "@strongroom/barrier";
 import type { EngineTransactions, HeldLease, PrepareContext } from "@strongroom/logical";
-import { asError, assert, type Clock, type Logger, present, StrongroomError, type Timers } from "@strongroom/runtime";
+import { asError, assert, present, type RuntimeParts, StrongroomError } from "@strongroom/runtime";
 import { LeadershipLostError, type Transaction } from "@strongroom/storage";
 import { eachAtMost } from "../background/each-at-most.ts";
 import type { Lane } from "../background/lanes.ts";
@@ -47,7 +47,7 @@ export interface DueLease {
   readonly lane: Lane;
 }
 
-export interface LeaseRevokerParts {
+export interface LeaseRevokerParts extends RuntimeParts {
   readonly rows: LeaseRows;
   readonly internals: LeaseInternals;
   readonly parked: ParkedLeases;
@@ -61,9 +61,6 @@ export interface LeaseRevokerParts {
     wait: { readonly deadlineMs: number; readonly signal: AbortSignal },
   ) => PrepareContext;
   readonly metrics: LeaseMetrics;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
   /** Called when leases of a mount were processed. */
   readonly onWorked: (mountUuid: string) => void;
 }
@@ -356,39 +353,36 @@ export class LeaseRevoker {
     }
   }
 
-  #settle(store: LeaderStore, outcomes: ReadonlyMap<ClaimedLease, string>): Promise<void> {
+  async #settle(store: LeaderStore, outcomes: ReadonlyMap<ClaimedLease, string>): Promise<void> {
     const { rows, metrics, logger } = this.#parts;
     const given: { readonly leaseId: string; readonly error: string; readonly forced: boolean }[] = [];
-    return store
-      .write((tx) => {
-        given.length = 0;
-        const nowMs = Math.floor(store.nowMs());
-        let done = 0;
-        for (const [{ ref, leaseId, claimedUntilMs }, error] of outcomes) {
-          const entry = rows.get(tx, ref);
-          if (entry === undefined || entry.claimedUntilMs !== claimedUntilMs) continue;
-          if (error === "" || entry.force) {
-            rows.remove(tx, ref, entry);
-            done++;
-            if (error !== "") given.push({ leaseId, error, forced: true });
-            continue;
-          }
-          const over = entry.attempts >= MAX_ATTEMPTS;
-          const next = over ? ({ state: "irrevocable" } as const) : { dueMs: nowMs + retryMs(entry.attempts) };
-          rows.replace(tx, ref, { before: entry, after: { ...entry, ...next, claimedUntilMs: 0, error } });
-          if (entry.attempts === MAX_ATTEMPTS) given.push({ leaseId, error, forced: false });
+    const removed = await store.write((tx) => {
+      given.length = 0;
+      const nowMs = Math.floor(store.nowMs());
+      let done = 0;
+      for (const [{ ref, leaseId, claimedUntilMs }, error] of outcomes) {
+        const entry = rows.get(tx, ref);
+        if (entry === undefined || entry.claimedUntilMs !== claimedUntilMs) continue;
+        if (error === "" || entry.force) {
+          rows.remove(tx, ref, entry);
+          done++;
+          if (error !== "") given.push({ leaseId, error, forced: true });
+          continue;
         }
-        return done;
-      })
-      .then((done) => {
-        metrics.expirations.add(done);
-        for (const { leaseId, error, forced } of given) {
-          const what = forced
-            ? "deleted a lease by force; its credentials may still be valid"
-            : "a lease is irrevocable for now; it is retried until its revocation works";
-          logger.warn(what, { lease: leaseId, reason: error });
-        }
-      });
+        const over = entry.attempts >= MAX_ATTEMPTS;
+        const next = over ? ({ state: "irrevocable" } as const) : { dueMs: nowMs + retryMs(entry.attempts) };
+        rows.replace(tx, ref, { before: entry, after: { ...entry, ...next, claimedUntilMs: 0, error } });
+        if (entry.attempts === MAX_ATTEMPTS) given.push({ leaseId, error, forced: false });
+      }
+      return done;
+    });
+    metrics.expirations.add(removed);
+    for (const { leaseId, error, forced } of given) {
+      const what = forced
+        ? "deleted a lease by force; its credentials may still be valid"
+        : "a lease is irrevocable for now; it is retried until its revocation works";
+      logger.warn(what, { lease: leaseId, reason: error });
+    }
   }
 }
 

@@ -93,10 +93,10 @@ export class LeaseTasks implements BackgroundTask {
   async run(store: LeaderStore): Promise<void> {
     let failure: unknown;
     for await (const page of rangePages(taskRange(), (rest) => store.rows(rest, TASKS_PER_PAGE))) {
-      for (const row of page) {
+      for (const { key, row } of page) {
         try {
-          await this.#do(store, this.#read(row), row.row.revision.index);
-          await store.write((tx) => tx.delete(row.key));
+          await this.#do(store, ROW.decode(this.#parts.barrier.openValue(key, PURPOSE, row)), row.revision.index);
+          await store.write((tx) => tx.delete(key));
         } catch (thrown) {
           // A failed task does not stop the others.
           failure ??= asError(thrown);
@@ -104,10 +104,6 @@ export class LeaseTasks implements BackgroundTask {
       }
     }
     if (failure !== undefined) throw failure;
-  }
-
-  #read({ key, row }: KeyedRow): LeaseTask {
-    return ROW.decode(this.#parts.barrier.openValue(key, PURPOSE, row));
   }
 
   async #do(store: LeaderStore, task: LeaseTask, askedAtIndex: number): Promise<void> {
@@ -118,8 +114,7 @@ export class LeaseTasks implements BackgroundTask {
       this.#parts.logger.info("leases under a prefix are being revoked", { mount: task.mountUuid, leases: marked });
       return;
     }
-    const { checked, mended } = await this.#tidy(store);
-    this.#parts.logger.info("checked all leases", { leases: checked, mended });
+    await this.#tidy(store);
   }
 
   /**
@@ -220,14 +215,14 @@ export class LeaseTasks implements BackgroundTask {
     return page.length > 0;
   }
 
-  async #tidy(store: LeaderStore): Promise<{ readonly checked: number; readonly mended: number }> {
+  async #tidy(store: LeaderStore): Promise<void> {
     let checked = 0;
     let mended = 0;
     for await (const page of rangePages(DUE_LEASES.all, (rest) => store.rows(rest, LEASES_PER_PAGE))) {
       checked += page.length;
       mended += await store.write((tx) => this.#tidyPage(tx, page));
     }
-    return { checked, mended };
+    this.#parts.logger.info("checked all leases", { leases: checked, mended });
   }
 
   #tidyPage(tx: Transaction, page: readonly KeyedRow[]): number {

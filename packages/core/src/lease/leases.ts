@@ -1,6 +1,6 @@
 /** Connects the parts of the leases, and lists their background tasks. */
 import type { Barrier } from "@strongroom/barrier";
-import type { Clock, Entropy, Logger, Metrics, Timers } from "@strongroom/runtime";
+import type { Entropy, Metrics, RuntimeParts } from "@strongroom/runtime";
 import type { ReplicatedStore } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { Bounds } from "../identity/bounds.ts";
@@ -8,7 +8,7 @@ import type { Mounts } from "../mounts/mounts.ts";
 import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
-import { ExpiryWorker } from "./expiry-worker.ts";
+import { expiryWorker } from "./expiry-worker.ts";
 import { LaneHealth } from "./lane-health.ts";
 import { LeaseCounter } from "./lease-counter.ts";
 import { LeaseInternals } from "./lease-internals.ts";
@@ -20,7 +20,7 @@ import { LeaseRows } from "./lease-rows.ts";
 import { LeaseTasks } from "./lease-tasks.ts";
 import { ParkedLeases } from "./parked-leases.ts";
 
-export interface LeasesParts extends Pick<LeaseRevokerParts, "tokens" | "context" | "onWorked"> {
+export interface LeasesParts extends RuntimeParts, Pick<LeaseRevokerParts, "tokens" | "context" | "onWorked"> {
   readonly store: Pick<ReplicatedStore, "logTimeMs">;
   readonly barrier: Barrier;
   readonly mounts: Mounts;
@@ -29,9 +29,6 @@ export interface LeasesParts extends Pick<LeaseRevokerParts, "tokens" | "context
   readonly leaseQuotas: LeaseQuotas;
   readonly bounds: Bounds;
   readonly entropy: Entropy;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
   readonly metrics: Metrics;
 }
 
@@ -57,7 +54,7 @@ export function createLeases(parts: LeasesParts): Leases {
   const revoker = new LeaseRevoker({ ...parts, rows, internals, parked, health, metrics });
   const manager = new LeaseManager({ ...parts, rows, internals, metrics, nowMs });
   const tasks = new LeaseTasks({ ...parts, rows, manager });
-  const worker = new ExpiryWorker({ rows, revoker, metrics, timers: parts.timers, nowMs });
+  const worker = expiryWorker({ rows, revoker, metrics, timers: parts.timers, nowMs });
   const retrier = new LeaseRetrier({ rows, revoker, health, timers: parts.timers });
   const background = [worker, retrier, tasks, parked, new LeaseCounter(metrics)];
   return { manager, rows, internals, tasks, revoker, metrics, background };

@@ -10,52 +10,36 @@ import {
 } from "@strongroom/logical";
 import type { Entropy, Logger, Timers } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import type { LeaderStore } from "../background/leader-store.ts";
 import type { PasswordPolicyStore } from "../policies/password-policy-store.ts";
 import type { Mount } from "./mount-table.ts";
 import type { Mounts } from "./mounts.ts";
 
-export interface EngineWorkParts {
+export interface EngineWorkParts extends Pick<EngineTransactions, "entropy" | "mount" | "signal" | "timers"> {
   readonly mounts: Mounts;
   readonly passwordPolicies: PasswordPolicyStore;
-  readonly entropy: Entropy;
-  readonly timers: Pick<Timers, "after">;
   readonly logger: Logger;
-  readonly mount: MountInfo;
-  readonly signal: AbortSignal;
   /** That of the commands. */
   readonly pacer: Pacer;
   readonly store: { logTimeMs(): number };
-  readonly commands: {
-    read<T>(body: (tx: Transaction) => Promise<T> | T): Promise<T>;
-    write<T>(body: (tx: Transaction) => Promise<T> | T): Promise<T>;
-  };
+  readonly commands: Pick<LeaderStore, "read" | "write">;
 }
 
 export class EngineWork implements EngineTransactions {
+  readonly mount: MountInfo;
+  readonly entropy: Entropy;
+  readonly timers: Pick<Timers, "after">;
+  readonly pacer: Pacer;
+  readonly signal: AbortSignal;
   readonly #parts: EngineWorkParts;
 
   constructor(parts: EngineWorkParts) {
+    this.mount = parts.mount;
+    this.entropy = parts.entropy;
+    this.timers = parts.timers;
+    this.pacer = parts.pacer;
+    this.signal = parts.signal;
     this.#parts = parts;
-  }
-
-  get mount(): MountInfo {
-    return this.#parts.mount;
-  }
-
-  get entropy(): Entropy {
-    return this.#parts.entropy;
-  }
-
-  get timers(): Pick<Timers, "after"> {
-    return this.#parts.timers;
-  }
-
-  get pacer(): Pacer {
-    return this.#parts.pacer;
-  }
-
-  get signal(): AbortSignal {
-    return this.#parts.signal;
   }
 
   nowMs(): number {

@@ -1,7 +1,7 @@
 /**
  * The rows of the mount table. Before cluster version 4 the table is a single row, which every change rewrites. From
  * then on it has parts, which divide the mounts by UUID, and a change rewrites and decodes only the parts that it
- * affects. `MountTableSplit` converts the old form into the new one.
+ * affects. `mountTableSplit` converts the old form into the new one.
  */
 import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { fromUtf8, utf8 } from "@strongroom/runtime";

@@ -17,48 +17,49 @@ interface ClosedMove {
   readonly isCutOver: boolean;
 }
 
-export class MoveSettler implements BackgroundTask {
-  readonly name = "move-settle";
-  readonly everyMs = 2_000;
-  readonly #services: MoveServices;
-
-  constructor(services: MoveServices) {
-    this.#services = services;
-  }
-
-  async run(store: LeaderStore): Promise<void> {
-    const { barrier } = this.#services.dependencies;
-    // A move has no way back from either end, so a local state that shows one is right.
-    const closed = await store.readLocally((tx) =>
-      ledgersOf(this.#services, tx).flatMap((move) => {
-        const state = stateOfMove(barrier, tx, move);
-        return state === "open" ? [] : [{ move, isCutOver: state === "cut-over" }];
-      }),
-    );
-    for (const each of closed) {
-      let isEmpty = true;
-      for (const kind of KIND_NAMES) if (!(await this.#settle(store, each, kind))) isEmpty = false;
-      if (isEmpty) await store.write((tx) => new Ledger(this.#services, tx, { ...each, nowMs: store.nowMs() }).close());
-    }
-  }
-
-  /** Returns false if rows are left. */
-  async #settle(store: LeaderStore, closed: ClosedMove, kind: KindName): Promise<boolean> {
-    const options = { move: closed.move, nowMs: store.nowMs() };
-    let isEmpty = true;
-    for (let after: Uint8Array | undefined; ; ) {
-      const page = await store.read((tx) =>
-        new Ledger(this.#services, tx, options).page(kind, { after, limit: ROWS_PER_COMMAND }),
+export function moveSettler(services: MoveServices): BackgroundTask {
+  return {
+    name: "move-settle",
+    everyMs: 2_000,
+    async run(store) {
+      const { barrier } = services.dependencies;
+      // A move has no way back from either end, so a local state that shows one is right.
+      const closed = await store.readLocally((tx) =>
+        ledgersOf(services, tx).flatMap((move) => {
+          const state = stateOfMove(barrier, tx, move);
+          return state === "open" ? [] : [{ move, isCutOver: state === "cut-over" }];
+        }),
       );
-      if (page.length === 0) return isEmpty;
-      await store.write(async (tx) => {
-        const ledger = new Ledger(this.#services, tx, options);
-        for (const { path } of page) {
-          if (!ledger.settle(kind, path, closed)) isEmpty = false;
-          await tx.pacer.step();
-        }
-      });
-      after = page.at(-1)?.storageKey;
-    }
+      for (const each of closed) {
+        let isEmpty = true;
+        for (const kind of KIND_NAMES) if (!(await settle(services, store, each, kind))) isEmpty = false;
+        if (isEmpty) await store.write((tx) => new Ledger(services, tx, { ...each, nowMs: store.nowMs() }).close());
+      }
+    },
+  };
+}
+
+/** Returns false if rows are left. */
+async function settle(
+  services: MoveServices,
+  store: LeaderStore,
+  closed: ClosedMove,
+  kind: KindName,
+): Promise<boolean> {
+  const options = { move: closed.move, nowMs: store.nowMs() };
+  let isEmpty = true;
+  for (let after: Uint8Array | undefined; ; ) {
+    const page = await store.read((tx) =>
+      new Ledger(services, tx, options).page(kind, { after, limit: ROWS_PER_COMMAND }),
+    );
+    if (page.length === 0) return isEmpty;
+    await store.write(async (tx) => {
+      const ledger = new Ledger(services, tx, options);
+      for (const { path } of page) {
+        if (!ledger.settle(kind, path, closed)) isEmpty = false;
+        await tx.pacer.step();
+      }
+    });
+    after = page.at(-1)?.storageKey;
   }
 }

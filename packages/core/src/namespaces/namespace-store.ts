@@ -150,8 +150,7 @@ export class NamespaceStore {
   }
 
   #head(tx: Transaction): Head {
-    const row = this.#view(tx).get(TREE_PATH);
-    return row === undefined ? { created: 0 } : HEAD_ROW.decode(row);
+    return HEAD_ROW.read(this.#view(tx), TREE_PATH) ?? { created: 0 };
   }
 
   #replace(tx: Transaction, part: number, ids: ReadonlySet<string>, entries: Part): void {

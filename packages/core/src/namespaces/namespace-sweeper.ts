@@ -4,13 +4,13 @@
  * deletes the remaining rows, and removes the namespace last, so the next leader repeats an interrupted sweep.
  */
 import { fromHex, type Logger, type Metrics } from "@strongroom/runtime";
-import { type Invalidation, KEY_KIND, makeKey, type Transaction } from "@strongroom/storage";
+import { KEY_KIND, makeKey, type Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import { eachAtMost } from "../background/each-at-most.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { changesEpoch, MOUNTS_EPOCH, NAMESPACES_EPOCH } from "../common/epochs.ts";
 import { enterNamespace, isWithin } from "../common/namespace.ts";
-import { type NamespaceMetrics, namespaceMetrics } from "./namespace-metrics.ts";
+import { namespaceMetrics } from "./namespace-metrics.ts";
 import type { NamespaceStore } from "./namespace-store.ts";
 
 const NAMESPACES_AT_A_TIME = 16;
@@ -25,45 +25,36 @@ export interface NamespaceSweeperParts {
   readonly metrics: Metrics;
 }
 
-export class NamespaceSweeper implements BackgroundTask {
-  readonly name = "namespace-sweep";
-  readonly everyMs = 60_000;
-  readonly #parts: NamespaceSweeperParts;
-  readonly #metrics: NamespaceMetrics;
-
-  constructor(parts: NamespaceSweeperParts) {
-    this.#parts = parts;
-    this.#metrics = namespaceMetrics(parts.metrics);
-  }
-
-  wakesOn(event: Invalidation): boolean {
-    return changesEpoch(event, NAMESPACES_EPOCH) || changesEpoch(event, MOUNTS_EPOCH);
-  }
-
-  async run(store: LeaderStore): Promise<void> {
-    const { namespaces, hasMounts, deleteRows, logger } = this.#parts;
-    const emptied = await store.read((tx) => {
-      const { size, closing } = namespaces.tree(tx, "read");
-      this.#metrics.all.set(size);
-      this.#metrics.closing.set(closing.length);
-      // A sealed namespace is deleted together with its descendants, and they go first.
-      const busy = closing.filter((namespace) => hasMounts(enterNamespace(tx, namespace)));
-      return closing.filter((namespace) => !busy.some((other) => isWithin(other, namespace))).reverse();
-    });
-    for (let at = 0; at < emptied.length; at += NAMESPACES_AT_A_TIME) {
-      const batch = emptied.slice(at, at + NAMESPACES_AT_A_TIME);
-      await eachAtMost(batch.length, batch, async ({ id }) => {
-        await deleteRows(store, makeKey(KEY_KIND.barrier, fromHex(id)));
+export function namespaceSweeper(parts: NamespaceSweeperParts): BackgroundTask {
+  const { namespaces, hasMounts, deleteRows, logger } = parts;
+  const metrics = namespaceMetrics(parts.metrics);
+  return {
+    name: "namespace-sweep",
+    everyMs: 60_000,
+    wakesOn: (event) => changesEpoch(event, NAMESPACES_EPOCH) || changesEpoch(event, MOUNTS_EPOCH),
+    async run(store) {
+      const emptied = await store.read((tx) => {
+        const { size, closing } = namespaces.tree(tx, "read");
+        metrics.all.set(size);
+        metrics.closing.set(closing.length);
+        // A sealed namespace is deleted together with its descendants, and they go first.
+        const busy = closing.filter((namespace) => hasMounts(enterNamespace(tx, namespace)));
+        return closing.filter((namespace) => !busy.some((other) => isWithin(other, namespace))).reverse();
       });
-      await store.write((tx) => {
-        for (const namespace of batch) namespaces.remove(tx, namespace);
-      });
-      for (const { path, id } of batch) logger.info("deleted a namespace", { namespace: path, id });
-    }
-  }
-
-  standBy(): void {
-    this.#metrics.all.set(0);
-    this.#metrics.closing.set(0);
-  }
+      for (let at = 0; at < emptied.length; at += NAMESPACES_AT_A_TIME) {
+        const batch = emptied.slice(at, at + NAMESPACES_AT_A_TIME);
+        await eachAtMost(batch.length, batch, async ({ id }) => {
+          await deleteRows(store, makeKey(KEY_KIND.barrier, fromHex(id)));
+        });
+        await store.write((tx) => {
+          for (const namespace of batch) namespaces.remove(tx, namespace);
+        });
+        for (const { path, id } of batch) logger.info("deleted a namespace", { namespace: path, id });
+      }
+    },
+    standBy() {
+      metrics.all.set(0);
+      metrics.closing.set(0);
+    },
+  };
 }

@@ -133,8 +133,7 @@ export class ShareCollection {
   #stored(tx: Transaction, namespace: SealableNamespace): Collected | undefined {
     const { store, barrier } = this.#parts;
     if (namespace.seal.sharesUntilMs <= store.logTimeMs()) return undefined;
-    const bytes = barrier.view(tx, sealScopeOf(namespace)).get(PATH);
-    return bytes && ROW.decode(bytes);
+    return ROW.read(barrier.view(tx, sealScopeOf(namespace)), PATH);
   }
 }
 

@@ -7,7 +7,6 @@ import { JsonRow } from "@strongroom/logical";
 import { type Logger, present } from "@strongroom/runtime";
 import { KEYRING_KEY, type Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
-import type { LeaderStore } from "../background/leader-store.ts";
 import { CLUSTER_EPOCH, raiseEpochs } from "../common/epochs.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 
@@ -56,33 +55,29 @@ export function rotateKeyring(tx: Transaction, barrier: Barrier, nowMs: number):
   raiseEpochs(tx, [CLUSTER_EPOCH]);
 }
 
-export class KeyRotation implements BackgroundTask {
-  readonly name = "key-rotation";
-  readonly everyMs: number = CHECK_MS;
-  readonly #barrier: Barrier;
-  readonly #logger: Logger;
-
-  constructor(parts: { readonly barrier: Barrier; readonly logger: Logger }) {
-    this.#barrier = parts.barrier;
-    this.#logger = parts.logger;
-  }
-
-  async run(store: LeaderStore): Promise<void> {
-    const isDue = (tx: Transaction): boolean => {
-      const { enabled, maxOperations, intervalMs } = readRotationSettings(tx, this.#barrier);
-      const { installedMs, operations } = keyUse(tx, this.#barrier);
-      return enabled && (operations >= maxOperations || (intervalMs > 0 && store.nowMs() - installedMs >= intervalMs));
-    };
-    if (!(await store.read(isDue))) return;
-    const term = await store.write((tx) => {
-      const { term: current } = keyUse(tx, this.#barrier);
-      // Another request may have rotated it meanwhile.
-      if (!isDue(tx) || current >= AUTOMATIC_TERMS) return current;
-      rotateKeyring(tx, this.#barrier, store.nowMs());
-      return current + 1;
-    });
-    if (term >= AUTOMATIC_TERMS)
-      this.#logger.warn("the encryption key is due, but only an operator can rotate it now", { term });
-    else this.#logger.info("the encryption key was rotated automatically", { term });
-  }
+export function keyRotation(barrier: Barrier, logger: Logger): BackgroundTask {
+  return {
+    name: "key-rotation",
+    everyMs: CHECK_MS,
+    async run(store) {
+      const isDue = (tx: Transaction): boolean => {
+        const { enabled, maxOperations, intervalMs } = readRotationSettings(tx, barrier);
+        const { installedMs, operations } = keyUse(tx, barrier);
+        return (
+          enabled && (operations >= maxOperations || (intervalMs > 0 && store.nowMs() - installedMs >= intervalMs))
+        );
+      };
+      if (!(await store.read(isDue))) return;
+      const term = await store.write((tx) => {
+        const { term: current } = keyUse(tx, barrier);
+        // Another request may have rotated it meanwhile.
+        if (!isDue(tx) || current >= AUTOMATIC_TERMS) return current;
+        rotateKeyring(tx, barrier, store.nowMs());
+        return current + 1;
+      });
+      if (term >= AUTOMATIC_TERMS)
+        logger.warn("the encryption key is due, but only an operator can rotate it now", { term });
+      else logger.info("the encryption key was rotated automatically", { term });
+    },
+  };
 }

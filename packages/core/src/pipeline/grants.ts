@@ -6,7 +6,6 @@ import {
   invalid,
   type LeaseGrant,
   type LogicalError,
-  type MountInfo,
   type Origin,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
@@ -23,14 +22,9 @@ import { type LoginRequest, logIn } from "../token/mfa-login.ts";
 import type { TokenServices } from "../token/token-services.ts";
 
 /** The request that gets the token or the lease. */
-export interface Grantee {
-  readonly mount: MountInfo;
-  readonly path: string;
-  readonly remoteAddress: string;
+export interface Grantee extends Pick<LoginRequest, "mount" | "nowMs" | "path" | "remoteAddress"> {
   /** Undefined for a login. */
   readonly bearer: Bearer | undefined;
-  /** The log time. */
-  readonly nowMs: number;
 }
 
 export interface GrantedLease {
@@ -56,7 +50,7 @@ export function loginResult(
 }
 
 /**
- * Registers the lease of a secret. With `claimedUntilMs`, it counts only after `LeaseStore.confirm`, and is revoked if
+ * Registers the lease of a secret. With `claimedUntilMs`, it counts only after `LeaseStore.settle`, and is revoked if
  * that does not happen in time. Throws `LogicalError` if the lease would expire at once.
  */
 export function grantLease(

@@ -53,8 +53,8 @@ const ROW = new JsonRow<StoredPolicy>("a policy's row", {
   older: { 1: (stored) => stored as StoredPolicy },
   versionOf: ({ expiresMs }) => (expiresMs === undefined ? 1 : 2),
 });
-/** Limit for the cached sets of policies, and for the sets with template values, whatever clients do. Large ones count as several. */
 const NAMES_A_PAGE = 256;
+/** Limit for the cached sets of policies, and for the sets with template values, whatever clients do. Large ones count as several. */
 const CACHED_SETS = 1_000;
 const CACHED_ACLS = 2_000;
 /** With more policies, a write guards the one epoch of all policies of the namespace, until it has lost a conflict. */

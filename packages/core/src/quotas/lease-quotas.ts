@@ -43,8 +43,7 @@ export class LeaseQuotas {
   }
 
   all(tx: Transaction): Quotas {
-    const bytes = this.#barrier.view(tx, SYSTEM_SCOPE).get(PATH);
-    return bytes === undefined ? {} : ROW.decode(bytes).quotas;
+    return ROW.read(this.#barrier.view(tx, SYSTEM_SCOPE), PATH)?.quotas ?? {};
   }
 
   save(tx: Transaction, quotas: Quotas): void {

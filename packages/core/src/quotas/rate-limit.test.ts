@@ -1,6 +1,9 @@
+import { encodeRow, KEY_KIND, prefixRange } from "@strongroom/storage";
 import type { MemoryCluster } from "@strongroom/system/testing";
 import { identityScene, wireCode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
+import { Drill } from "../backup/drill.ts";
+import { firstRows } from "../common/first-rows.ts";
 import { RateLimiter } from "./rate-limiter.ts";
 
 interface Burst {
@@ -111,6 +114,19 @@ describe("a rate limit", () => {
       await new Promise(setImmediate);
     }
     expect(await served(world, { count: 9, node: 1 })).toBe(3);
+  });
+
+  it("leaves rows that the drill of a backup decrypts", async () => {
+    const world = await identityScene();
+    await limit(world, "secret", { path: "secret/", rate: 10, interval: "1h" });
+    await served(world, { count: 6 });
+    world.time.advance(1_000);
+    await new Promise(setImmediate);
+    const demand = prefixRange(Uint8Array.of(KEY_KIND.index, 0x94));
+    const rows = await firstRows(world.store.localSnapshot(), demand, 10);
+    const drill = new Drill(world.node.barrier);
+    await drill.add(rows.map(({ key, row }) => ({ key, value: encodeRow(row) })));
+    expect((await drill.report()).rows).toMatchObject({ decrypted: 1, failed: 0 });
   });
 
   it("of a namespace covers its descendants only if it is inheritable", async () => {

@@ -82,7 +82,7 @@ export class StandingService {
       await tx.pacer.step();
     }
     if (!selects(SYSTEM_MOUNT.path)) return;
-    for (const access of await this.#parts.systemStanding.list(inNamespace(tx, namespace, () => this.#ownContext(tx))))
+    for (const access of await this.#parts.systemStanding.list(inNamespace(tx, namespace, () => this.#contextOf(tx))))
       yield inNamespace(tx, namespace, () => this.#evaluate(tx, namespace, access));
   }
 
@@ -148,24 +148,19 @@ export class StandingService {
     if (isBehindSeal(namespace)) throw new NamespaceSealedError();
     return inNamespace(tx, namespace, () => {
       if (path.startsWith(SYSTEM_MOUNT.path))
-        return change(this.#parts.systemStanding, this.#ownContext(tx), path.slice(SYSTEM_MOUNT.path.length));
+        return change(this.#parts.systemStanding, this.#contextOf(tx), path.slice(SYSTEM_MOUNT.path.length));
       const mount = findMount(this.#parts.mounts.table(tx, "read"), path);
       if (mount?.backend.standing === undefined) return false;
       return change(mount.backend.standing, this.#contextOf(tx, mount), path.slice(mount.entry.path.length));
     });
   }
 
-  #contextOf(tx: Transaction, mount: Mount): StandingScope {
-    const { mounts, dependencies } = this.#parts;
-    const nowMs = dependencies.store.logTimeMs();
-    return { storage: mounts.storage(tx, mount), mount: mount.info, nowMs, mountWith: mounts.finder(tx) };
-  }
-
-  #ownContext(tx: Transaction): StandingScope {
+  /** Without a mount, it is the context of `sys/`. */
+  #contextOf(tx: Transaction, mount?: Mount): StandingScope {
     const { mounts, identities, dependencies } = this.#parts;
-    const mount = mounts.table(tx, "read").system.info;
-    const nowMs = dependencies.store.logTimeMs();
-    return { storage: identities.rows.view(tx), mount, nowMs, mountWith: mounts.finder(tx) };
+    const { info } = mount ?? mounts.table(tx, "read").system;
+    const storage = mount === undefined ? identities.rows.view(tx) : mounts.storage(tx, mount);
+    return { storage, mount: info, nowMs: dependencies.store.logTimeMs(), mountWith: mounts.finder(tx) };
   }
 
   #evaluate(tx: Transaction, namespace: Namespace, access: StandingAccess): Standing {

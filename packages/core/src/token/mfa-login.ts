@@ -4,14 +4,7 @@
  */
 
 import { createHash } from "node:crypto";
-import {
-  type AliasCase,
-  LogicalError,
-  type MountInfo,
-  type RowReader,
-  refused,
-  type TokenGrant,
-} from "@strongroom/logical";
+import { type AliasCase, LogicalError, type RowReader, refused, type TokenGrant } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { namespaceOf, ownedBy } from "../common/namespace.ts";
@@ -25,7 +18,7 @@ import { withIdentity } from "../identity/token-identity.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import { CHECKS_AT_USE } from "../node/cluster-view.ts";
 import type { AuthInfo, MfaRequirement } from "../request/request.ts";
-import { issueLogin } from "./login.ts";
+import { issueLogin, type LoginContext } from "./login.ts";
 import { loginSubjects } from "./subjects.ts";
 import type { TokenServices } from "./token-services.ts";
 
@@ -39,13 +32,7 @@ export interface LoginServices {
   readonly tokens: Pick<TokenServices, "cutoffs" | "issuer">;
 }
 
-export interface LoginRequest {
-  readonly mount: MountInfo;
-  /** The full request path. */
-  readonly path: string;
-  /** The socket's remote address. */
-  readonly remoteAddress: string;
-  readonly nowMs: number;
+export interface LoginRequest extends Omit<LoginContext, "entityId"> {
   readonly entropy: Entropy;
   /** The values of the header `X-Vault-MFA`. */
   readonly mfaHeaders: readonly string[];

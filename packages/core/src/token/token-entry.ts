@@ -56,15 +56,10 @@ export interface TokenEntry extends Owned {
 }
 
 /** Version 1 supported only root tokens. */
-interface StoredV1 {
-  readonly accessor: string;
-  readonly policies: readonly string[];
-  readonly creationTimeMs: number;
-  readonly ttlSeconds: number;
-  readonly displayName: string;
-  readonly path: string;
-  readonly orphan: boolean;
-}
+type StoredV1 = Pick<
+  TokenEntry,
+  "accessor" | "policies" | "creationTimeMs" | "ttlSeconds" | "displayName" | "path" | "orphan"
+>;
 
 type StoredV2 = Omit<TokenEntry, "parentHash" | "loginMountUuid" | "origin"> & {
   readonly parent: string;
