@@ -4,6 +4,7 @@ import { type Api, list, orDenied, write } from "./api.ts";
 import { roleAmong } from "./credentials.ts";
 import { loginName, membersOf } from "./directory.ts";
 import { changesOf, type Folder, valuesPath } from "./folder.ts";
+import type { Holder } from "./responses.ts";
 import {
   givesAccess,
   type HolderBody,
@@ -48,14 +49,8 @@ export interface Access {
 }
 
 /** An entity, a group, a token or a login role, as `who-can` lists it. */
-interface Found {
-  readonly kind: string;
-  readonly namespace: string;
-  readonly id: string;
-  readonly name: string;
-  readonly logins?: readonly string[];
+interface Found extends Omit<Holder, "rules"> {
   readonly rules: readonly Rule[];
-  readonly conditions: readonly string[];
   /** Set if a part of its access needs an approval, and another part does not. */
   readonly partly_gated?: true;
   readonly writes: boolean;

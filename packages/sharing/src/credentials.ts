@@ -1,12 +1,7 @@
 /** The tokens and roles of an application, which all hold its policy. */
 import { type Api, read, remove, write } from "./api.ts";
+import type { NamedHolder } from "./responses.ts";
 import type { Step } from "./share.ts";
-
-interface Credential {
-  readonly kind: string;
-  readonly namespace: string;
-  readonly id: string;
-}
 
 const PROBE = 'path "sharing/holders" { capabilities = ["subscribe"] }';
 
@@ -15,13 +10,13 @@ export function policyPath(name: string): string {
 }
 
 /** Lists all that holds a policy in this namespace, by asking whose access another text would change. */
-export async function holdersOf(api: Api, name: string): Promise<readonly Credential[]> {
-  const { data } = await write<{ holders: Credential[] }>(api, "sys/policies/diff", { name, policy: PROBE });
+export async function holdersOf(api: Api, name: string): Promise<readonly NamedHolder[]> {
+  const { data } = await write<{ holders: NamedHolder[] }>(api, "sys/policies/diff", { name, policy: PROBE });
   return (data?.holders ?? []).filter(({ namespace }) => namespace === "");
 }
 
 /** Returns the path of the role among the holders of an application's policy. */
-export function roleAmong(holders: readonly Pick<Credential, "kind" | "id">[]): string | undefined {
+export function roleAmong(holders: readonly Pick<NamedHolder, "kind" | "id">[]): string | undefined {
   return holders.find(({ kind, id }) => kind === "role" && id.includes("/role/"))?.id;
 }
 

@@ -10,16 +10,11 @@ import {
   defineSystemPath,
   type SystemBackend,
   type SystemContext,
+  type SystemOperation,
   type SystemPath,
 } from "@strongroom/core/endpoint";
 import { AUTH_PREFIX, isAuthMount, type MountEntry } from "@strongroom/core/mounts";
-import {
-  type FieldSchemas,
-  type JsonValue,
-  type LogicalResponse,
-  openApiDocument,
-  openApiPaths,
-} from "@strongroom/logical";
+import { type FieldSchemas, type JsonValue, openApiDocument, openApiPaths } from "@strongroom/logical";
 import { visibleMounts } from "./mounts/internal-ui-mounts.ts";
 
 const FIELDS = {
@@ -42,9 +37,13 @@ export function openApiPath(
   systems: () => readonly SystemBackend[],
 ): SystemPath {
   const { version } = services.dependencies;
-  const handler = (context: SystemContext, generic: boolean): LogicalResponse => {
-    const paths = describedPaths(services, context, { generic, systems: systems() });
-    return { kind: "data", data: openApiDocument(version, paths) };
+  const show: SystemOperation<typeof FIELDS, SystemContext> = {
+    summary: "Show the API as an OpenAPI document.",
+    handler: (context, fields) => {
+      const generic = fields.get("generic_mount_paths");
+      const paths = describedPaths(services, context, { generic, systems: systems() });
+      return { kind: "data", data: openApiDocument(version, paths) };
+    },
   };
   return defineSystemPath({
     pattern: "internal/specs/openapi",
@@ -53,16 +52,7 @@ export function openApiPath(
     reply: "plain",
     idempotent: true,
     fields: FIELDS,
-    operations: {
-      read: {
-        summary: "Show the API as an OpenAPI document.",
-        handler: (context, fields) => handler(context, fields.get("generic_mount_paths")),
-      },
-      update: {
-        summary: "Show the API as an OpenAPI document.",
-        handler: (context, fields) => handler(context, fields.get("generic_mount_paths")),
-      },
-    },
+    operations: { read: show, update: show },
     synopsis: "The API as an OpenAPI document.",
     description: "Describes the mounts that the token's policies reach; without a token, the public ones.",
   });

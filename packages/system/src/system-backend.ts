@@ -77,7 +77,7 @@ import { stepDownPath } from "./node/step-down.ts";
 import { versionHistoryPath } from "./node/version-history.ts";
 import { offboardPaths } from "./offboard/offboard.ts";
 import { openApiPath } from "./openapi.ts";
-import { capabilitiesAccessorPath, capabilitiesPath, capabilitiesSelfPath } from "./policies/capabilities.ts";
+import { capabilitiesPaths } from "./policies/capabilities.ts";
 import { internalUiResultantAclPath } from "./policies/internal-ui-resultant-acl.ts";
 import { policiesAclPath, policyPath } from "./policies/policies-acl.ts";
 import { policiesAclNamePath, policyNamePath } from "./policies/policies-acl-name.ts";
@@ -131,12 +131,7 @@ import { tokenCreatePaths } from "./token/create.ts";
 import { tokenLogoutPath } from "./token/logout.ts";
 import { tokenLookupAccessorPath, tokenLookupPath, tokenLookupSelfPath } from "./token/lookup.ts";
 import { tokenRenewAccessorPath, tokenRenewPath, tokenRenewSelfPath } from "./token/renew.ts";
-import {
-  tokenRevokeAccessorPath,
-  tokenRevokeOrphanPath,
-  tokenRevokePath,
-  tokenRevokeSelfPath,
-} from "./token/revoke.ts";
+import { tokenRevokeAccessorPath, tokenRevokePaths, tokenRevokeSelfPath } from "./token/revoke.ts";
 import { tokenRevokeBatchPath } from "./token/revoke-batch.ts";
 import { tokenRolePath, tokenRolesPath } from "./token/roles.ts";
 import { tokenTidyPath } from "./token/tidy.ts";
@@ -291,9 +286,7 @@ const NAMESPACE_PATHS = [
 /** Endpoints that know all paths, these included. */
 const PATHS_ABOUT_PATHS = [
   approvalPaths,
-  capabilitiesPath,
-  capabilitiesAccessorPath,
-  capabilitiesSelfPath,
+  capabilitiesPaths,
   consumerReportsPath,
   consumersPath,
   expiringPath,
@@ -319,8 +312,7 @@ const TOKEN_PATHS = [
   tokenRenewSelfPath,
   tokenRevokeAccessorPath,
   tokenRevokeBatchPath,
-  tokenRevokeOrphanPath,
-  tokenRevokePath,
+  tokenRevokePaths,
   tokenRevokeSelfPath,
   tokenLogoutPath,
   tokenRolePath,

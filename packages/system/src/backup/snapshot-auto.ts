@@ -4,9 +4,10 @@ import { ageSeconds, type Destination, type Schedule, storeAt } from "@strongroo
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { BackupHost } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
-import { formatTimestamp, invalid, listResponse, refused } from "@strongroom/logical";
+import { formatTimestamp, invalid, refused } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
 import { clusterVersionOf } from "@strongroom/storage";
+import { nameListPath } from "../name-list.ts";
 import { backupConditions } from "./backup-conditions.ts";
 import { changedSettings, SCHEDULE_FIELDS, SCHEDULE_FORM, settingsBody } from "./schedule-fields.ts";
 
@@ -19,17 +20,12 @@ export function snapshotAutoPaths(services: Services): readonly SystemPath[] {
   return [schedulesPath(services), schedulePath(services), statusPath(services)];
 }
 
-function schedulesPath({ schedules }: Pick<CoreServices, "schedules">): SystemPath {
-  return defineSystemPath({
+function schedulesPath({ schedules }: Services): SystemPath {
+  return nameListPath({
     pattern: "storage/raft/snapshot-auto/config",
     access: "sudo",
-    fields: {},
-    operations: {
-      list: {
-        summary: "List the names of the backup schedules.",
-        handler: ({ transaction }) => listResponse([...schedules.names(transaction)]),
-      },
-    },
+    names: (tx) => [...schedules.names(tx)],
+    summary: "List the names of the backup schedules.",
     synopsis: "The names of all backup schedules.",
     description: "Each schedule writes to one folder or bucket.",
   });

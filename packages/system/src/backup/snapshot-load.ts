@@ -14,10 +14,7 @@ export function snapshotLoadPaths(services: Services): readonly SystemPath[] {
   return [uploadPath(services), loadedPath(services), loadFromStorePath(services), storedBackupsPath(services)];
 }
 
-function uploadPath({
-  loadedSnapshots,
-  dependencies: { store },
-}: Pick<CoreServices, "dependencies" | "loadedSnapshots">): SystemPath {
+function uploadPath({ loadedSnapshots, dependencies: { store } }: Services): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot-load",
     effect: "session",
@@ -48,10 +45,7 @@ function uploadPath({
   });
 }
 
-function loadedPath({
-  loadedSnapshots,
-  dependencies: { backups },
-}: Pick<CoreServices, "dependencies" | "loadedSnapshots">): SystemPath {
+function loadedPath({ loadedSnapshots, dependencies: { backups } }: Services): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot-load/:snapshot_id",
     effect: "session",

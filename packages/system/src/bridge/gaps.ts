@@ -200,8 +200,7 @@ function requireVersion(tx: Transaction): void {
 function parseGaps(list: JsonNode | undefined): readonly Pick<StoredGap, "mendedBy" | "path" | "reason">[] {
   if (list !== undefined && list.kind !== "array") throw invalid("open must be a list");
   return (list?.elements() ?? []).map((node) => {
-    const member = (name: string): JsonNode | undefined => (node.isObject() ? node.get(name) : undefined);
-    const [path, reason, fields] = [member("path")?.asString(), member("reason")?.asString(), member("mended_by")];
+    const [path, reason, fields] = [node.at("path")?.asString(), node.at("reason")?.asString(), node.at("mended_by")];
     if (path === undefined || reason === undefined) throw invalid("each gap needs the texts path and reason");
     const mendedBy = fields?.kind === "array" ? fields.elements().flatMap((name) => name.asString() ?? []) : undefined;
     return { path, reason: reason.slice(0, MAX_TEXT_LENGTH), ...(mendedBy && { mendedBy }) };

@@ -48,29 +48,27 @@ const LEASE_TERMS = {
   },
 } as const satisfies FieldSchemas;
 
-const TOKEN = {
-  id: secret("The ID as the old server has stored it, which the long form contains."),
-  accessor: text("The accessor."),
-  parent: text("The name of the item that has brought its parent."),
-  path: text("The path of the request that created it."),
-  policies: list("The policies."),
-  display_name: text("The display name."),
-  meta: METADATA,
-  entity_id: text("The ID of its entity here."),
-  role: text("The token role that created it."),
-  num_uses: USES,
-  bound_cidrs: list("The networks that it can be used from."),
-  ttl: duration("The lifetime that it was created with."),
-  explicit_max_ttl: duration("The limit of its lifetime."),
-  period: duration("The lifetime after each renewal."),
-  ...LEASE_TERMS,
-} as const satisfies FieldSchemas;
-
 export const TOKEN_FORM: ItemForm<"tokens"> = formOf({
   what: "service tokens",
   description:
     "A parent must come before its children, and only a root token may send a root token. A token with counted uses is refused until the cut-over.",
-  members: TOKEN,
+  members: {
+    id: secret("The ID as the old server has stored it, which the long form contains."),
+    accessor: text("The accessor."),
+    parent: text("The name of the item that has brought its parent."),
+    path: text("The path of the request that created it."),
+    policies: list("The policies."),
+    display_name: text("The display name."),
+    meta: METADATA,
+    entity_id: text("The ID of its entity here."),
+    role: text("The token role that created it."),
+    num_uses: USES,
+    bound_cidrs: list("The networks that it can be used from."),
+    ttl: duration("The lifetime that it was created with."),
+    explicit_max_ttl: duration("The limit of its lifetime."),
+    period: duration("The lifetime after each renewal."),
+    ...LEASE_TERMS,
+  },
   twins: ({ parent, role, path, entityId }) => [
     parent === "" ? "auth/token/create-orphan" : "",
     "auth/token/create",
@@ -102,16 +100,14 @@ export const TOKEN_FORM: ItemForm<"tokens"> = formOf({
   }),
 });
 
-const VALUE = {
-  token: text("The name of the item that has brought its token."),
-  path: text("The path in the cubbyhole."),
-  value: { type: "string", secret: true, size: "body", description: "The JSON object, as text.", default: "" },
-} as const satisfies FieldSchemas;
-
 export const CUBBYHOLE_FORM: ItemForm<"cubbyholes"> = formOf({
   what: "values in cubbyholes",
   description: "A wrapping token has the values `response` and `wrapinfo`.",
-  members: VALUE,
+  members: {
+    token: text("The name of the item that has brought its token."),
+    path: text("The path in the cubbyhole."),
+    value: { type: "string", secret: true, size: "body", description: "The JSON object, as text.", default: "" },
+  },
   twins: ({ path }) => [`cubbyhole/${path}`],
   endedAt: "cubbyhole/*",
   convert(fields) {
@@ -121,16 +117,14 @@ export const CUBBYHOLE_FORM: ItemForm<"cubbyholes"> = formOf({
   },
 });
 
-const LEASE = {
-  id: text("The ID of the lease."),
-  token: text("The name of the item that has brought its token, if that has moved."),
-  ...LEASE_TERMS,
-} as const satisfies FieldSchemas;
-
 export const LEASE_FORM: ItemForm<"leases"> = formOf({
   what: "leases",
   description: "This cluster neither renews nor revokes them until the cut-over.",
-  members: LEASE,
+  members: {
+    id: text("The ID of the lease."),
+    token: text("The name of the item that has brought its token, if that has moved."),
+    ...LEASE_TERMS,
+  },
   twins: ({ id }) => [id.split("/").slice(0, -1).join("/")],
   endedAt: "sys/leases/revoke-force/*",
   convert: (fields) => ({
@@ -144,26 +138,24 @@ export const LEASE_FORM: ItemForm<"leases"> = formOf({
   }),
 });
 
-const SECRET_ID = {
-  mount: text("The path of the auth method, such as auth/approle/."),
-  role: text("The name of the role."),
-  hmac_key: secret("The role's key at the old server."),
-  hmac: secret("The HMAC-SHA-256 of the secret ID under that key, in hexadecimal."),
-  accessor: text("The accessor."),
-  creation_time: time("its creation"),
-  last_updated_time: time("its last use"),
-  expiration_time: time("its end"),
-  ttl: duration("The lifetime that it was created with."),
-  num_uses: USES,
-  metadata: METADATA,
-  cidr_list: list("The networks that it can be used from."),
-  token_bound_cidrs: list("The networks that its tokens can be used from."),
-} as const satisfies FieldSchemas;
-
 export const SECRET_ID_FORM: ItemForm<"secret-ids"> = formOf({
   what: "secret IDs",
   description: "One with counted uses is refused until the cut-over.",
-  members: SECRET_ID,
+  members: {
+    mount: text("The path of the auth method, such as auth/approle/."),
+    role: text("The name of the role."),
+    hmac_key: secret("The role's key at the old server."),
+    hmac: secret("The HMAC-SHA-256 of the secret ID under that key, in hexadecimal."),
+    accessor: text("The accessor."),
+    creation_time: time("its creation"),
+    last_updated_time: time("its last use"),
+    expiration_time: time("its end"),
+    ttl: duration("The lifetime that it was created with."),
+    num_uses: USES,
+    metadata: METADATA,
+    cidr_list: list("The networks that it can be used from."),
+    token_bound_cidrs: list("The networks that its tokens can be used from."),
+  },
   twins: ({ mount, role }, { mountAt }) => [`${mountAt(mount)?.path ?? mount}role/${role}/secret-id`],
   endedAt: "auth/+/role/+/secret-id/destroy",
   convert: (fields) => ({
@@ -183,16 +175,18 @@ export const SECRET_ID_FORM: ItemForm<"secret-ids"> = formOf({
   }),
 });
 
-const ALIASES = {
-  entity_id: text("The ID of the entity here."),
-  metadata: { type: "object", size: "large", description: "The metadata of each alias, by the accessor of its mount." },
-  group_ids: list("The IDs of all its external groups."),
-} as const satisfies FieldSchemas;
-
 export const ALIASES_FORM: ItemForm<"aliases"> = formOf({
   what: "metadata of aliases and members of external groups",
   description: "Otherwise only a login writes these, and the policies of a moved token depend on them.",
-  members: ALIASES,
+  members: {
+    entity_id: text("The ID of the entity here."),
+    metadata: {
+      type: "object",
+      size: "large",
+      description: "The metadata of each alias, by the accessor of its mount.",
+    },
+    group_ids: list("The IDs of all its external groups."),
+  },
   twins: ({ entityId, groupIds, metadata }) => [
     `identity/entity/id/${entityId}`,
     metadata.size > 0 ? "identity/entity-alias/id/+" : "",
@@ -207,7 +201,7 @@ export const ALIASES_FORM: ItemForm<"aliases"> = formOf({
 });
 
 /** Type-checks the members against their conversion. */
-function formOf<Item, S extends FieldSchemas>(form: Form<Item, S>): Form<Item, FieldSchemas> {
+function formOf<Item, const S extends FieldSchemas>(form: Form<Item, S>): Form<Item, FieldSchemas> {
   return form;
 }
 

@@ -41,6 +41,8 @@ const PLACES = {
   namespace: { type: "string", description: "The namespace that was imported into. Paths begin in it.", default: "" },
 } as const satisfies FieldSchemas;
 
+type Places = Pick<Fields<typeof PLACES>, "get">;
+
 const POLICY_FIELDS = {
   ...PLACES,
   remote_namespace: { type: "string", description: "The namespace that was imported from.", default: "" },
@@ -125,7 +127,7 @@ async function open(
   const nowMs = Math.floor(store.logTimeMs());
   const untilMs = untilMsOf(fields.get("until"), nowMs);
   requireBridgeVersion((await runTransaction(store, clusterVersionOf, { mode: "read", deadlineMs, signal })).result);
-  const mounts = await selected(services, context, await search(services, context, fields), fields);
+  const mounts = await selected(services, context, fields);
   const needs = { rules: await rulesOf(services, context, mounts), seconds: (untilMs - nowMs) / 1000 };
   const { clusterId, warnings } = await checkOldServer(settings, needs, signal);
   const state = { id: toHex(entropy.bytes(8)), untilMs, attemptedMs: nowMs, syncedMs: 0, problems: [] };
@@ -142,7 +144,7 @@ async function open(
   return { kind: "data", data: { problems }, ...(warnings.length > 0 && { warnings }) };
 }
 
-async function close(services: Services, context: Context, fields: Fields<typeof PLACES>): Promise<LogicalResponse> {
+async function close(services: Services, context: Context, fields: Places): Promise<LogicalResponse> {
   const found = await search(services, context, fields);
   const names = namesIn(found, fields);
   const closed: string[] = [];
@@ -163,7 +165,7 @@ async function policy(
   context: Context,
   fields: Fields<typeof POLICY_FIELDS>,
 ): Promise<LogicalResponse> {
-  const mounts = [...(await selected(services, context, await search(services, context, fields), fields))];
+  const mounts = [...(await selected(services, context, fields))];
   const namespace = remoteNamespaceOf(fields);
   for (const mount of (await searchMounts(services, context)).mounts) {
     const work = workOf(services, context, mount);
@@ -176,14 +178,12 @@ async function policy(
   return { kind: "data", data: { policy: rules.join("") } };
 }
 
-function search(services: Services, context: Context, fields: { get(name: "namespace"): string }): Promise<Search> {
+function search(services: Services, context: Context, fields: Places): Promise<Search> {
   return searchMounts(services, context, withSlash(fields.get("namespace")));
 }
 
-type Named = { get(name: "mounts"): readonly string[] | undefined };
-
 /** Throws `LogicalError` for a name that is neither a mount that can have a bridge, nor a namespace. */
-function namesIn({ mounts, namespaces }: Search, fields: Named): readonly string[] {
+function namesIn({ mounts, namespaces }: Search, fields: Places): readonly string[] {
   const names = (fields.get("mounts") ?? []).map(withSlash);
   const root = namespaces[0]?.path ?? "";
   const known = new Set([...mounts.map(({ path }) => path), ...namespaces.map(({ path }) => path.slice(root.length))]);
@@ -197,12 +197,8 @@ function isNamed(names: readonly string[], path: string): boolean {
 }
 
 /** Returns the named mounts, and those of the named namespaces that have imported objects. */
-async function selected(
-  services: Services,
-  context: Context,
-  found: Search,
-  fields: Named,
-): Promise<readonly BridgedMount[]> {
+async function selected(services: Services, context: Context, fields: Places): Promise<readonly BridgedMount[]> {
+  const found = await search(services, context, fields);
   const names = namesIn(found, fields);
   if (names.length === 0) throw invalid("missing mounts");
   const mounts: BridgedMount[] = [];

@@ -2,7 +2,8 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { changeBrowserSettings, readBrowserSettings } from "@strongroom/core/node";
-import { invalid, invalidField, listResponse, refused } from "@strongroom/logical";
+import { invalid, invalidField, refused } from "@strongroom/logical";
+import { nameListPath } from "../name-list.ts";
 import { canonicalHeaderName } from "./header-name.ts";
 
 const MAX_HEADERS = 32;
@@ -12,19 +13,14 @@ const RESERVED =
   /^(?:X-Vault-.*|Content-(?:Length|Type|Encoding)|Transfer-Encoding|Connection|Keep-Alive|Trailer|Upgrade)$/;
 
 export function uiHeadersPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
-  return defineSystemPath({
+  return nameListPath({
     pattern: "config/ui/headers",
     access: "sudo",
-    fields: {},
-    operations: {
-      list: {
-        summary: "List the names of the added headers.",
-        handler: ({ transaction }) => {
-          const { pageHeaders } = readBrowserSettings(transaction, barrier);
-          return listResponse(pageHeaders.map(({ name }) => name).sort());
-        },
-      },
+    names: (tx) => {
+      const { pageHeaders } = readBrowserSettings(tx, barrier);
+      return pageHeaders.map(({ name }) => name).sort();
     },
+    summary: "List the names of the added headers.",
     synopsis: "List the headers that are added to web pages.",
     description: "No headers are added by default.",
   });

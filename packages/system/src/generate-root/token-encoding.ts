@@ -2,16 +2,11 @@
 
 import { randomBase62 } from "@strongroom/core/common";
 import { SERVICE_TOKEN_CHARACTERS } from "@strongroom/core/token";
-import { invalid } from "@strongroom/logical";
+import { type FieldSchema, invalid } from "@strongroom/logical";
 import { type Entropy, fromUtf8, utf8 } from "@strongroom/runtime";
 import { parsePgpKey, type TokenEncoding } from "@strongroom/seal";
 
-interface TextField {
-  readonly type: "string";
-  readonly secret?: true;
-  readonly size?: "large";
-  readonly description: string;
-}
+type TextField = FieldSchema & { readonly type: "string" };
 
 /** The fields that `tokenEncodingOf` reads. */
 export const TOKEN_ENCODING_FIELDS: { readonly otp: TextField; readonly pgp_key: TextField } = {

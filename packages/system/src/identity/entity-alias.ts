@@ -25,25 +25,21 @@ import { chosenId } from "../tools/chosen-id.ts";
 import { bindingCheck } from "./binding-check.ts";
 import { aliasBody, mountMembers, recordBody } from "./identity-body.ts";
 import { changesOf } from "./identity-effects.ts";
-import { LIST_FIELDS, listPage, requireIdentityVersion } from "./identity-fields.ts";
+import {
+  ALIAS_MOUNT,
+  ALIAS_NAME,
+  LIST_FIELDS,
+  listPage,
+  PUBLIC_ID,
+  requireIdentityVersion,
+} from "./identity-fields.ts";
 import { aliasNameAt } from "./mount-alias.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">;
 
 const SETTINGS = {
-  name: {
-    type: "string",
-    meaning: "loose-name",
-    meaningVaries: true,
-    description: "The user's name in the auth method.",
-    default: "",
-  },
-  mount_accessor: {
-    type: "string",
-    refersTo: "login-mount",
-    description: "The accessor of the auth method.",
-    default: "",
-  },
+  name: { ...ALIAS_NAME, description: "The user's name in the auth method." },
+  mount_accessor: { ...ALIAS_MOUNT, description: "The accessor of the auth method." },
   canonical_id: { type: "string", refersTo: "entity", description: "The entity (default: a new one).", default: "" },
   entity_id: { type: "string", aliases: ["canonical_id"], description: "Older name of canonical_id.", default: "" },
   custom_metadata: { type: "kv-pairs", description: "Facts about the user, which templates in policies can use." },
@@ -56,17 +52,8 @@ const SETTINGS = {
   },
   issuer: { type: "string", restricts: false, description: "The provider of external_id. Only a new alias takes it." },
   imported_id: IMPORTED_ID,
+  id: { ...PUBLIC_ID, description: "The ID of an alias that exists." },
 } as const satisfies FieldSchemas;
-
-const WITH_ID = {
-  ...SETTINGS,
-  id: {
-    type: "string",
-    // An ID of the identity store is no credential.
-    secret: false,
-    description: "The ID of an alias that exists.",
-  },
-} as const;
 
 type Settings = Fields<typeof SETTINGS>;
 
@@ -77,7 +64,7 @@ export function entityAliasPaths(services: Services): readonly SystemPath[] {
 function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
   const { entities } = services.identities;
   const metadata = noEffect("kv-pairs", "Logins set the metadata of an alias: use custom_metadata.");
-  const declared: typeof WITH_ID = { ...WITH_ID, ...(pattern === "persona" && { metadata }) };
+  const declared: typeof SETTINGS = { ...SETTINGS, ...(pattern === "persona" && { metadata }) };
   return [
     defineSystemPath({
       pattern,
@@ -87,7 +74,7 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
       operations: {
         update: {
           summary: "Create or change an alias.",
-          handler: (context, fields) => write(services, context, fields.get("id") ?? "", fields),
+          handler: (context, fields) => write(services, context, fields),
         },
       },
       synopsis: "Create or change an alias of an entity.",
@@ -103,8 +90,7 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
           summary: "List the ids of all aliases of entities.",
           handler: async ({ transaction }, fields) => {
             const table = services.mounts.table(transaction, "read");
-            const page = { after: fields.get("after"), limit: fields.get("limit") };
-            return listPage(transaction.pacer, await entities.aliasIds(transaction), page, (id) => {
+            return listPage(transaction.pacer, await entities.aliasIds(transaction), fields, (id) => {
               const entity = entities.byAliasId(transaction, id);
               const alias = entity?.aliases.find((each) => each.id === id);
               if (entity === undefined || alias === undefined) return undefined;
@@ -142,7 +128,7 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
         },
         update: {
           summary: "Change an alias.",
-          handler: (context, fields) => write(services, context, fields.get("id") ?? "", fields),
+          handler: (context, fields) => write(services, context, fields),
         },
         delete: {
           summary: "Delete an alias.",
@@ -166,9 +152,9 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
 }
 
 /** An alias is a part of its entity. A write may name it by its ID, or by its name in an auth method. */
-function effectOf(services: Services): OperationEffect<typeof WITH_ID, SystemTouchContext> {
+function effectOf(services: Services): OperationEffect<typeof SETTINGS, SystemTouchContext> {
   const { entities } = services.identities;
-  const find = (context: SystemTouchContext, given: Fields<typeof WITH_ID>) => {
+  const find = (context: SystemTouchContext, given: Fields<typeof SETTINGS>) => {
     const [id, name, accessor] = [given.get("id"), given.get("name"), given.get("mount_accessor")];
     const canonicalId = given.get("canonical_id") || given.get("entity_id");
     if (id) return { id, canonicalId, owner: entities.byAliasId(context.transaction, id) };
@@ -190,13 +176,9 @@ function effectOf(services: Services): OperationEffect<typeof WITH_ID, SystemTou
   };
 }
 
-async function write(
-  services: Services,
-  context: SystemContext,
-  id: string,
-  settings: Settings,
-): Promise<LogicalResponse> {
+async function write(services: Services, context: SystemContext, settings: Settings): Promise<LogicalResponse> {
   await requireIdentityVersion(services);
+  const id = settings.get("id") ?? "";
   const { transaction, entropy, nowMs } = context;
   const { entities } = services.identities;
   const [given, accessor] = [settings.get("name"), settings.get("mount_accessor")];
@@ -205,7 +187,7 @@ async function write(
   if (id !== "") {
     const owner = entities.byAliasId(transaction, id);
     if (owner === undefined) throw refused("invalid alias ID provided");
-    return change(services, context, { owner, id, name: given, settings, canonicalId });
+    return change(services, context, settings, { owner, id, name: given, canonicalId });
   }
   if (given === "" || accessor === "") throw refused("'id' or 'mount_accessor' and 'name' must be provided");
   const reported = aliasNameAt(services, context, accessor, given);
@@ -214,7 +196,7 @@ async function write(
   const known = owner?.aliases.find((alias) => alias.mountAccessor === accessor);
   if (owner !== undefined && known !== undefined) {
     // Templates in policies may depend on the stored spelling, so only a write by id changes it.
-    return change(services, context, { owner, id: known.id, name: known.name, settings, canonicalId });
+    return change(services, context, settings, { owner, id: known.id, name: known.name, canonicalId });
   }
   const created = newEntity(transaction, entities, { aliasName: name, mountAccessor: accessor, entropy, nowMs });
   const [externalId, issuer] = [settings.get("external_id"), settings.get("issuer")];
@@ -248,19 +230,14 @@ const LOOKALIKE = "Another alias of this auth method differs only in case. Each 
 
 /** Changes an alias, and moves it if the request names another entity. */
 function change(
-  services: Pick<CoreServices, "identities" | "mounts" | "policies">,
+  services: Services,
   context: SystemContext,
-  wish: {
-    readonly owner: Entity;
-    readonly id: string;
-    readonly name: string;
-    readonly settings: Settings;
-    readonly canonicalId: string;
-  },
+  settings: Settings,
+  wish: { readonly owner: Entity; readonly id: string; readonly name: string; readonly canonicalId: string },
 ): LogicalResponse {
   const { transaction, nowMs } = context;
   const { entities } = services.identities;
-  const { owner, id, settings, canonicalId } = wish;
+  const { owner, id, canonicalId } = wish;
   const old = present(
     owner.aliases.find((each) => each.id === id),
     "the index of aliases names their owner",

@@ -16,7 +16,9 @@ import { differsFrom, entityDigest, requireCas } from "./check-and-set.ts";
 import { briefEntities, ENTITY_LIST_FIELDS } from "./entity-brief.ts";
 import { briefAlias, entityBody } from "./identity-body.ts";
 import { namedByFields, namesIn } from "./identity-effects.ts";
-import { LIST_FIELDS, listPage, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
+import { LIST_FIELDS, listPage, PUBLIC_ID, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
+
+type Services = Pick<CoreServices, "budgets" | "dependencies" | "identities" | "mounts">;
 
 const SETTINGS = {
   metadata: { type: "kv-pairs", description: "Facts about the entity, which templates in policies can use." },
@@ -36,9 +38,7 @@ const ID = { type: "string", description: "The entity's id." } as const;
 
 type Settings = Fields<typeof SETTINGS>;
 
-export function entityPaths(
-  services: Pick<CoreServices, "budgets" | "dependencies" | "identities" | "mounts">,
-): readonly SystemPath[] {
+export function entityPaths(services: Services): readonly SystemPath[] {
   const { identities } = services;
   const { entities } = identities;
   return [
@@ -49,12 +49,7 @@ export function entityPaths(
       fields: {
         ...SETTINGS,
         name: NAME,
-        id: {
-          type: "string",
-          // An ID of the identity store is no credential.
-          secret: false,
-          description: "The entity to change, if it exists.",
-        },
+        id: { ...PUBLIC_ID, description: "The entity to change, if it exists." },
       },
       operations: {
         update: {
@@ -79,11 +74,10 @@ export function entityPaths(
           summary: "List the ids of all entities.",
           handler: async (context, fields) => {
             const { transaction } = context;
-            const page = { after: fields.get("after"), limit: fields.get("limit") };
             const isBrief = fields.get("brief") || fields.get("search") !== "" || fields.has("ids");
             if (isBrief) return await briefEntities(services, context, fields);
             const table = services.mounts.table(transaction, "read");
-            return listPage(transaction.pacer, await entities.ids(transaction), page, (id) => {
+            return listPage(transaction.pacer, await entities.ids(transaction), fields, (id) => {
               const entity = entities.get(transaction, id);
               if (entity === undefined) return undefined;
               const aliases = entity.aliases.map((alias) => briefAlias(table, alias));
@@ -130,10 +124,7 @@ export function entityPaths(
         list: {
           summary: "List the names of all entities.",
           handler: async ({ transaction }, fields) =>
-            listPage(transaction.pacer, await entities.names(transaction), {
-              after: fields.get("after"),
-              limit: fields.get("limit"),
-            }),
+            listPage(transaction.pacer, await entities.names(transaction), fields),
         },
       },
       synopsis: "The names of all entities.",
@@ -152,12 +143,7 @@ export function entityPaths(
       fields: {
         ...SETTINGS,
         name: { type: "string", description: "The entity's name, in any case." },
-        id: {
-          type: "string",
-          // An ID of the identity store is no credential.
-          secret: false,
-          description: "Write only if the entity with the name has this ID.",
-        },
+        id: { ...PUBLIC_ID, description: "Write only if the entity with the name has this ID." },
       },
       operations: {
         read: {
@@ -221,18 +207,14 @@ export function entityPaths(
 }
 
 /** Throws `LogicalError`. */
-function requireEntity(
-  { identities }: Pick<CoreServices, "identities">,
-  { transaction }: SystemContext,
-  id: string,
-): Entity {
+function requireEntity({ identities }: Services, { transaction }: SystemContext, id: string): Entity {
   const entity = identities.entities.get(transaction, id);
   if (entity === undefined) throw refused("entity not found from id");
   return entity;
 }
 
 function read(
-  { identities, mounts }: Pick<CoreServices, "identities" | "mounts">,
+  { identities, mounts }: Services,
   { transaction }: SystemContext,
   entity: Entity | undefined,
 ): LogicalResponse {
@@ -242,7 +224,7 @@ function read(
 }
 
 async function write(
-  services: Pick<CoreServices, "dependencies" | "identities">,
+  services: Services,
   { transaction, entropy, nowMs }: SystemContext,
   wish: { readonly known: Entity | undefined; readonly name: string; readonly settings: Settings },
 ): Promise<LogicalResponse> {
@@ -273,7 +255,7 @@ async function write(
 }
 
 async function remove(
-  { identities }: Pick<CoreServices, "identities">,
+  { identities }: Services,
   { transaction }: SystemContext,
   ids: readonly string[],
 ): Promise<LogicalResponse> {

@@ -10,13 +10,7 @@ const MAX_APPROVER_GROUPS = 64;
 /** The longest time of a membership with an end. */
 export const MAX_MEMBERSHIP_SECONDS: number = 366 * 86_400;
 
-type Described<Type> = { readonly type: Type; readonly description: string };
-
-export const ACCESS_FIELDS: {
-  readonly approver_group_ids: Described<"comma-string-slice"> & { readonly refersTo: "group" };
-  readonly required_approvals: Described<"int">;
-  readonly max_access_ttl: Described<"duration">;
-} = {
+export const ACCESS_FIELDS = {
   approver_group_ids: {
     type: "comma-string-slice",
     refersTo: "group",
@@ -27,7 +21,7 @@ export const ACCESS_FIELDS: {
     description: "The number of approvals that a request to join needs (default: 1).",
   },
   max_access_ttl: { type: "duration", description: "The longest membership that an entity can ask for." },
-};
+} as const;
 
 /** An older member would take a membership with an end for a lasting one. Throws `LogicalError` while there is any. */
 export function requireApprovalsVersion(

@@ -23,25 +23,21 @@ import { bindingCheck } from "./binding-check.ts";
 import { newGroup } from "./group.ts";
 import { briefAlias, groupAliasBody } from "./identity-body.ts";
 import { changesOf } from "./identity-effects.ts";
-import { LIST_FIELDS, listPage, requireIdentityVersion } from "./identity-fields.ts";
+import {
+  ALIAS_MOUNT,
+  ALIAS_NAME,
+  LIST_FIELDS,
+  listPage,
+  PUBLIC_ID,
+  requireIdentityVersion,
+} from "./identity-fields.ts";
 import { aliasNameAt } from "./mount-alias.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">;
 
 const SETTINGS = {
-  name: {
-    type: "string",
-    meaning: "loose-name",
-    meaningVaries: true,
-    description: "The group's name in the auth method.",
-    default: "",
-  },
-  mount_accessor: {
-    type: "string",
-    refersTo: "login-mount",
-    description: "The accessor of the auth method.",
-    default: "",
-  },
+  name: { ...ALIAS_NAME, description: "The group's name in the auth method." },
+  mount_accessor: { ...ALIAS_MOUNT, description: "The accessor of the auth method." },
   canonical_id: {
     type: "string",
     refersTo: "group",
@@ -49,17 +45,8 @@ const SETTINGS = {
     default: "",
   },
   imported_id: IMPORTED_ID,
+  id: { ...PUBLIC_ID, description: "The ID of an alias that exists." },
 } as const satisfies FieldSchemas;
-
-const WITH_ID = {
-  ...SETTINGS,
-  id: {
-    type: "string",
-    // An ID of the identity store is no credential.
-    secret: false,
-    description: "The ID of an alias that exists.",
-  },
-} as const;
 
 export function groupAliasPaths(services: Services): readonly SystemPath[] {
   const { groups } = services.identities;
@@ -68,11 +55,11 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
       pattern: "group-alias",
       effect: effectOf(services),
       access: "policy",
-      fields: WITH_ID,
+      fields: SETTINGS,
       operations: {
         update: {
           summary: "Create or change the alias of a group.",
-          handler: (context, fields) => write(services, context, fields.get("id") ?? "", fields),
+          handler: (context, fields) => write(services, context, fields),
         },
       },
       synopsis: "Create or change the alias of an external group.",
@@ -87,8 +74,7 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
           summary: "List the ids of all aliases of groups.",
           handler: async ({ transaction }, fields) => {
             const table = services.mounts.table(transaction, "read");
-            const page = { after: fields.get("after"), limit: fields.get("limit") };
-            return listPage(transaction.pacer, await groups.aliasIds(transaction), page, (id) => {
+            return listPage(transaction.pacer, await groups.aliasIds(transaction), fields, (id) => {
               const group = groups.byAliasId(transaction, id);
               if (group?.alias === undefined) return undefined;
               const { id: _key, ...brief } = briefAlias(table, group.alias);
@@ -105,7 +91,7 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
       object: { noun: "group alias", list: "group-alias/id" },
       effect: effectOf(services),
       access: "policy",
-      fields: WITH_ID,
+      fields: SETTINGS,
       operations: {
         read: {
           summary: "Show the alias of a group.",
@@ -118,7 +104,7 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
         },
         update: {
           summary: "Change the alias of a group.",
-          handler: (context, fields) => write(services, context, fields.get("id") ?? "", fields),
+          handler: (context, fields) => write(services, context, fields),
         },
         delete: {
           summary: "Delete the alias of a group.",
@@ -136,9 +122,9 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
 }
 
 /** An alias is a part of its group. A write may name it by its ID, or by its name in an auth method. */
-function effectOf(services: Services): OperationEffect<typeof WITH_ID, SystemTouchContext> {
+function effectOf(services: Services): OperationEffect<typeof SETTINGS, SystemTouchContext> {
   const { groups } = services.identities;
-  const ownerOf = (context: SystemTouchContext, given: Fields<typeof WITH_ID>): Group | undefined => {
+  const ownerOf = (context: SystemTouchContext, given: Fields<typeof SETTINGS>): Group | undefined => {
     const [id, name, accessor] = [given.get("id"), given.get("name"), given.get("mount_accessor")];
     if (id) return groups.byAliasId(context.transaction, id);
     return name && accessor
@@ -160,10 +146,10 @@ function effectOf(services: Services): OperationEffect<typeof WITH_ID, SystemTou
 async function write(
   services: Services,
   context: SystemContext,
-  id: string,
   settings: Fields<typeof SETTINGS>,
 ): Promise<LogicalResponse> {
   await requireIdentityVersion(services);
+  const id = settings.get("id") ?? "";
   const { transaction, entropy, nowMs } = context;
   const { groups } = services.identities;
   const owner = id === "" ? undefined : groups.byAliasId(transaction, id);

@@ -18,7 +18,7 @@ import { differsFrom, requireCas } from "./check-and-set.ts";
 import { ACCESS_FIELDS, accessOf } from "./group-access.ts";
 import { briefAlias, groupBody } from "./identity-body.ts";
 import { namedByFields, namesIn } from "./identity-effects.ts";
-import { LIST_FIELDS, listPage, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
+import { LIST_FIELDS, listPage, PUBLIC_ID, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
 
 const SETTINGS = {
   type: {
@@ -60,12 +60,7 @@ export function groupPaths(
       fields: {
         ...SETTINGS,
         name: NAME,
-        id: {
-          type: "string",
-          // An ID of the identity store is no credential.
-          secret: false,
-          description: "The group to change, if it exists.",
-        },
+        id: { ...PUBLIC_ID, description: "The group to change, if it exists." },
       },
       operations: {
         update: {
@@ -90,8 +85,7 @@ export function groupPaths(
           summary: "List the ids of all groups.",
           handler: async ({ transaction }, fields) => {
             const table = services.mounts.table(transaction, "read");
-            const page = { after: fields.get("after"), limit: fields.get("limit") };
-            return listPage(transaction.pacer, await groups.ids(transaction), page, async (id) => {
+            return listPage(transaction.pacer, await groups.ids(transaction), fields, async (id) => {
               const group = groups.get(transaction, id);
               if (group === undefined) return undefined;
               return {
@@ -143,10 +137,7 @@ export function groupPaths(
         list: {
           summary: "List the names of all groups.",
           handler: async ({ transaction }, fields) =>
-            listPage(transaction.pacer, await groups.names(transaction), {
-              after: fields.get("after"),
-              limit: fields.get("limit"),
-            }),
+            listPage(transaction.pacer, await groups.names(transaction), fields),
         },
       },
       synopsis: "The names of all groups.",
@@ -297,8 +288,7 @@ function checkMemberGroups(tx: Transaction, groups: GroupStore, group: Group): v
   const above = new Set([group.id, ...groups.ofEntity(tx, { groupIds: [group.id] }).inherited.map(({ id }) => id)]);
   for (const id of group.memberGroupIds) {
     if (above.has(id)) {
-      const message = `cyclic relationship detected for member group ID ${JSON.stringify(id)}`;
-      throw refused(message);
+      throw refused(`cyclic relationship detected for member group ID ${JSON.stringify(id)}`);
     }
     if (groups.get(tx, id) === undefined) {
       throw refused(`invalid member group ID ${JSON.stringify(id)}`);

@@ -5,6 +5,7 @@ import { IDENTITIES } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import {
   canonicalPolicyName,
+  type Fields,
   invalid,
   invalidField,
   type LogicalResponse,
@@ -20,6 +21,12 @@ export const LIST_FIELDS = {
   after: { type: "string", description: "Return only keys after this one.", default: "" },
   limit: { type: "int", description: "Maximum number of keys (default: all).", default: 0 },
 } as const;
+
+/** The base of a field named `id`. An ID of the identity store is no credential. */
+export const PUBLIC_ID = { type: "string", secret: false } as const;
+
+export const ALIAS_NAME = { type: "string", meaning: "loose-name", meaningVaries: true, default: "" } as const;
+export const ALIAS_MOUNT = { type: "string", refersTo: "login-mount", default: "" } as const;
 
 /** Older members of the cluster would ignore what identities restrict. Throws `LogicalError` while there are any. */
 export async function requireIdentityVersion({ dependencies }: Pick<CoreServices, "dependencies">): Promise<void> {
@@ -44,17 +51,17 @@ export function policiesOf(given: readonly string[]): readonly string[] {
 export async function listPage(
   pacer: Pacer,
   keys: readonly string[],
-  { after, limit }: { readonly after: string; readonly limit: number },
+  fields: Pick<Fields<typeof LIST_FIELDS>, "get">,
   detail?: (key: string) => JsonMembers | undefined | Promise<JsonMembers | undefined>,
-  maxDetailed: number = MAX_DETAILED,
 ): Promise<LogicalResponse> {
+  const [after, limit] = [fields.get("after"), fields.get("limit")];
   if (limit < 0) throw invalidField("limit cannot be negative");
   const rest = after === "" ? keys : keys.filter((key) => key > after);
   const page = limit === 0 ? rest : rest.slice(0, limit);
   if (page.length === 0) return { kind: "not-found" };
   if (detail === undefined) return { kind: "list", keys: page };
-  if (page.length > maxDetailed) {
-    const warning = `key_info is only returned for up to ${maxDetailed} keys; list them in pages with "limit" and "after"`;
+  if (page.length > MAX_DETAILED) {
+    const warning = `key_info is only returned for up to ${MAX_DETAILED} keys; list them in pages with "limit" and "after"`;
     return { kind: "list", keys: page, warnings: [warning] };
   }
   const info = new Map<string, JsonMembers>();

@@ -7,16 +7,10 @@ import { isImportableId } from "@strongroom/logical/bridge";
 import { chosenId } from "../tools/chosen-id.ts";
 import { newGroup, typeOf } from "./group.ts";
 import { namedByFields } from "./identity-effects.ts";
-import { requireIdentityVersion } from "./identity-fields.ts";
+import { PUBLIC_ID, requireIdentityVersion } from "./identity-fields.ts";
 
 const FIELDS = {
-  id: {
-    type: "string",
-    // An ID of the identity store is no credential.
-    secret: false,
-    description: "The ID, a UUID that is not in use in the namespace.",
-    default: "",
-  },
+  id: { ...PUBLIC_ID, description: "The ID, a UUID that is not in use in the namespace.", default: "" },
   name: { type: "string", meaning: "lower-case", description: "The name, which must not be in use.", default: "" },
 } as const;
 

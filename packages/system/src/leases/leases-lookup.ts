@@ -3,7 +3,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { unknownLease } from "@strongroom/core/lease";
 import { deniedByPolicy } from "@strongroom/core/request";
-import { type FieldSchemas, type LogicalError, listResponse, refused } from "@strongroom/logical";
+import { type FieldSchemas, listResponse } from "@strongroom/logical";
 import { trimEnd } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { leaseBody, leaseIdOf } from "./lease-body.ts";
@@ -83,9 +83,4 @@ async function children({ leases, mounts }: Services, tx: Transaction, prefix: s
     }
   }
   return [...names].sort();
-}
-
-/** Vault's error for an id that cannot exist. */
-export function noSuchLease(): LogicalError {
-  return refused("lease not found");
 }

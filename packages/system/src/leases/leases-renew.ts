@@ -7,7 +7,6 @@ import type { FoundLease } from "@strongroom/core/lease";
 import { EngineWork, type Mount, withDeadline } from "@strongroom/core/mounts";
 import { beforeCutOver, type FieldSchemas, type HeldLease, refused } from "@strongroom/logical";
 import { LEASE_ID_IN_PATH, leaseIdOf } from "./lease-body.ts";
-import { noSuchLease } from "./leases-lookup.ts";
 
 type Services = Pick<CoreServices, "bounds" | "dependencies" | "leases" | "mounts" | "passwordPolicies">;
 
@@ -44,11 +43,9 @@ function pathOf(services: Services, pattern: string): SystemPath {
         summary: "Renew a lease.",
         handler: async (context, fields) => {
           const leaseId = leaseIdOf(fields.get("url_lease_id"), fields.get("lease_id"));
-          const found = services.leases.manager.find(context.transaction, leaseId, "write");
-          if (
-            found?.entry.state === "live" &&
-            services.leases.manager.awaitsCutOver(context.transaction, found.entry)
-          ) {
+          const { manager } = services.leases;
+          const found = manager.find(context.transaction, leaseId, "write");
+          if (found?.entry.state === "live" && manager.awaitsCutOver(context.transaction, found.entry)) {
             throw refused(beforeCutOver("renews this lease"));
           }
           const renewable = checked(found, context.nowMs);
@@ -73,7 +70,7 @@ async function renew(
   const { byUuid, byPath } = mounts.table(transaction, "read");
   const mount = byUuid.get(ref.mountUuid);
   // Leases of a closing mount cannot be renewed.
-  if (mount === undefined || byPath.get(mount.entry.path) !== mount) throw noSuchLease();
+  if (mount === undefined || byPath.get(mount.entry.path) !== mount) throw refused("lease not found");
   const { issueTimeMs, expireTimeMs } = entry;
   const internal = leases.internals.decrypt(transaction, ref, entry.internal);
   const path = ref.path.slice(0, Math.max(0, ref.path.lastIndexOf("/")));
@@ -105,7 +102,7 @@ async function renew(
 
 /** If the extension fails, so does the request: the client then renews again, which extends it again. */
 function extendAfterCommit(
-  { mounts, passwordPolicies, dependencies }: Pick<CoreServices, "dependencies" | "mounts" | "passwordPolicies">,
+  { mounts, passwordPolicies, dependencies }: Services,
   context: SystemContext,
   { backend, info }: Mount,
   lease: HeldLease,
@@ -123,7 +120,7 @@ function extendAfterCommit(
 
 /** Returns the lease if it can be renewed. Throws `LogicalError`. */
 function checked(found: FoundLease | undefined, nowMs: number): FoundLease {
-  if (found === undefined || found.entry.state !== "live") throw noSuchLease();
+  if (found === undefined || found.entry.state !== "live") throw refused("lease not found");
   if (found.entry.expireTimeMs <= nowMs) throw refused("lease expired");
   if (found.entry.kind === "token") throw refused("tokens cannot be renewed through this endpoint");
   if (!found.entry.renewable) throw refused("lease is not renewable");

@@ -95,11 +95,7 @@ function touchesOf(prefix: string, force: boolean): readonly Touch[] {
 type FoundSpellings = ReadonlyMap<string, Spellings>;
 
 /** Lists directories of leases, which a transaction that writes may not do. */
-async function findSpellings(
-  { leases, mounts }: Pick<CoreServices, "leases" | "mounts">,
-  tx: Transaction,
-  prefix: string,
-): Promise<FoundSpellings> {
+async function findSpellings({ leases, mounts }: Services, tx: Transaction, prefix: string): Promise<FoundSpellings> {
   const table = mounts.table(tx, "read");
   const found = new Map<string, Spellings>();
   for (const place of prefixesOf(table, directoryOf(prefix))) {

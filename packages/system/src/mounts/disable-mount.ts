@@ -11,15 +11,13 @@ import { hasCutoffs, pathSubject } from "@strongroom/core/token";
 import { StrongroomError } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { awaitRevocation } from "../leases/await-revocation.ts";
-import { revokePrefixes } from "../leases/prefix-revocation.ts";
+import { type RevocationProgress, revokePrefixes } from "../leases/prefix-revocation.ts";
 import { withoutMount } from "./mount-change.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "tokens">;
+
 /** The request fails after its commit while credentials from the path `at` remain, also from a mount that was disabled earlier. */
-export async function disableMount(
-  services: Pick<CoreServices, "dependencies" | "leases" | "mounts" | "tokens">,
-  context: SystemContext,
-  at: string,
-): Promise<void> {
+export async function disableMount(services: Services, context: SystemContext, at: string): Promise<void> {
   const { transaction, namespace, request, nowMs } = context;
   const { mounts, dependencies, tokens } = services;
   const { state } = mounts.table(transaction, "write");
@@ -36,6 +34,8 @@ export async function disableMount(
     const leased = await withCredentials(services, tx, at);
     return leased.length === 0 ? undefined : revokePrefixes(services, tx, leased, { force: false, dropsDormant: true });
   };
+  const revoked = (progress: RevocationProgress, askedAtIndex: number): Promise<void> =>
+    awaitRevocation(dependencies.store, request, (tx) => progress(tx, askedAtIndex));
   const first = await revoke(transaction);
   if (first === undefined) disable(transaction);
   if (first === undefined && (uuid === undefined || !issuesCredentials(services, transaction, uuid))) return;
@@ -43,32 +43,20 @@ export async function disableMount(
     if (first !== undefined) {
       const askedAtIndex = revision?.index ?? Number.POSITIVE_INFINITY;
       const outcome = uuid === undefined ? DISABLED : "The mount stays enabled";
-      await explained(
-        at,
-        outcome,
-        awaitRevocation(dependencies.store, request, (tx) => first(tx, askedAtIndex)),
-      );
+      await explained(at, outcome, revoked(first, askedAtIndex));
       await commands.write((tx) => disable(enterNamespace(tx, namespace)));
     }
     // Clients may have received credentials until the mount was disabled.
     const last = await commands.write((tx) => revoke(enterNamespace(tx, namespace)));
     if (last === undefined) return;
-    await explained(
-      at,
-      DISABLED,
-      awaitRevocation(dependencies.store, request, (tx) => last(tx, Number.POSITIVE_INFINITY)),
-    );
+    await explained(at, DISABLED, revoked(last, Number.POSITIVE_INFINITY));
   });
 }
 
 const DISABLED = "The mount is disabled";
 
 /** The enabled and disabled mounts at a path that have leases with an effect in another system. */
-async function withCredentials(
-  services: Pick<CoreServices, "leases" | "mounts">,
-  tx: Transaction,
-  at: string,
-): Promise<readonly LeasePrefix[]> {
+async function withCredentials(services: Services, tx: Transaction, at: string): Promise<readonly LeasePrefix[]> {
   const { mounts, closing } = services.mounts.table(tx, "read").state;
   const leased: LeasePrefix[] = [];
   for (const mount of [...mounts, ...closing]) {
@@ -79,7 +67,7 @@ async function withCredentials(
   return leased;
 }
 
-function issuesCredentials({ mounts }: Pick<CoreServices, "mounts">, tx: Transaction, uuid: string): boolean {
+function issuesCredentials({ mounts }: Services, tx: Transaction, uuid: string): boolean {
   return mounts.table(tx, "read").byUuid.get(uuid)?.backend.revoke !== undefined;
 }
 

@@ -111,13 +111,8 @@ const MAX_LIST = 100;
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
 const MAX_ITEM_LENGTH = 256;
 
-export type ConfigFields = Fields<typeof CONFIG_FIELDS>;
+type ConfigFields = Fields<typeof CONFIG_FIELDS>;
 type HeaderList = "passthrough_request_headers" | "allowed_response_headers";
-
-/** The member `config` of a body. */
-export function configOf(node: JsonNode | undefined): ConfigFields {
-  return objectFields(CONFIG_FIELDS, node).fields;
-}
 
 /** `entry` with the settings in `config`; the others are unchanged. Throws `LogicalError`. */
 export function withConfig(entry: MountEntry, config: ConfigFields): MountEntry {

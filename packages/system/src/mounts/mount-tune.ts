@@ -3,7 +3,6 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { MountEntry, MountTable, MountView } from "@strongroom/core/mounts";
 import { type FieldSchemas, type Fields, refused } from "@strongroom/logical";
-import type { Transaction } from "@strongroom/storage";
 import { requireSharesRestricted } from "../shares/moved-mount.ts";
 import { tuneBody } from "./mount-body.ts";
 import { checkTunable, type MountCategory, mountPathOf, otherSpelling, withMountTuned } from "./mount-change.ts";
@@ -12,7 +11,7 @@ import { CONFIG_FIELDS, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
 type Services = Pick<CoreServices, "mounts" | "policies" | "shares">;
 
 const FIELDS = {
-  path: { type: "string", description: "The mount's description." },
+  path: { type: "string", description: "The mount's path." },
   description: { type: "string", size: "medium", description: "A description for operators." },
   options: { type: "kv-pairs", description: 'Options to change; "" removes one, the others are kept.' },
   plugin_version: PLUGIN_VERSION,
@@ -46,7 +45,9 @@ export function mountTunePath(services: Services, category: MountCategory): Syst
         handler: async ({ transaction }, fields) => {
           const { entry } = findView(mounts.table(transaction, "write"), category, fields);
           checkTunable(entry.path);
-          await tune(services, transaction, entry, fields);
+          const changed = tuned(services, entry, fields);
+          await requireSharesRestricted({ services, tx: transaction }, changed);
+          mounts.change(transaction, (state) => withMountTuned(state, changed));
           return { kind: "empty" };
         },
       },
@@ -56,13 +57,7 @@ export function mountTunePath(services: Services, category: MountCategory): Syst
   });
 }
 
-async function tune(
-  services: Services,
-  tx: Transaction,
-  entry: MountEntry,
-  fields: Fields<typeof FIELDS>,
-): Promise<void> {
-  const { mounts } = services;
+function tuned({ mounts }: Services, entry: MountEntry, fields: Fields<typeof FIELDS>): MountEntry {
   const options = new Map(Object.entries(entry.options));
   for (const [name, value] of fields.get("options") ?? []) {
     if (value === "") options.delete(name);
@@ -73,9 +68,7 @@ async function tune(
     options: Object.fromEntries(mounts.retuned(entry, options)),
     description: fields.get("description") ?? entry.description,
   };
-  const changed = withConfig(described, fields);
-  await requireSharesRestricted({ services, tx }, changed);
-  mounts.change(tx, (state) => withMountTuned(state, changed));
+  return withConfig(described, fields);
 }
 
 /** `sys/mounts/auth/token/tune` also refers to the auth method, as in Vault. Throws `LogicalError`. */

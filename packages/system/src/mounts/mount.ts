@@ -19,7 +19,7 @@ import {
   type Mounts,
   PLAIN_MOUNT,
 } from "@strongroom/core/mounts";
-import { type FieldSchemas, invalid, noEffect, refused } from "@strongroom/logical";
+import { type FieldSchemas, invalid, noEffect, objectFields, refused } from "@strongroom/logical";
 import { IMPORTED_ID } from "@strongroom/logical/bridge";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
@@ -36,7 +36,7 @@ import {
   SEND_THERE,
   withMount,
 } from "./mount-change.ts";
-import { CONFIG_FIELDS, configOf, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
+import { CONFIG_FIELDS, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "namespaces" | "tokens">;
 
@@ -46,30 +46,18 @@ const CONFIG_MEMBERS = {
   plugin_version: noEffect("string", "Engines are built in."),
 } as const;
 
+/** A flag that reads back, and has no other effect. */
+const STORED_FLAG = { type: "bool", lacking: "no-effect", default: false } as const;
+
 const FIELDS = {
   path: { type: "string", description: "The mount's path, such as secret." },
   type: { type: "string", description: 'The engine or method, such as "kv" or "userpass".' },
   description: { type: "string", size: "medium", description: "A description for operators.", default: "" },
   config: { type: "object", members: CONFIG_MEMBERS, description: "The settings of sys/mounts/:path/tune." },
   options: { type: "kv-pairs", description: 'Options of the engine, such as version "2".' },
-  local: {
-    type: "bool",
-    lacking: "no-effect",
-    description: "There is only one cluster.",
-    default: false,
-  },
-  seal_wrap: {
-    type: "bool",
-    lacking: "no-effect",
-    description: "Everything is encrypted the same way.",
-    default: false,
-  },
-  external_entropy_access: {
-    type: "bool",
-    lacking: "no-effect",
-    description: "There is only one source.",
-    default: false,
-  },
+  local: { ...STORED_FLAG, description: "There is only one cluster." },
+  seal_wrap: { ...STORED_FLAG, description: "Everything is encrypted the same way." },
+  external_entropy_access: { ...STORED_FLAG, description: "There is only one source." },
   plugin_name: { type: "string", aliases: ["type"], description: "The type of the mount, if `type` is missing." },
   plugin_version: PLUGIN_VERSION,
   imported_id: {
@@ -152,7 +140,7 @@ export function mountPath(services: Services, category: MountCategory): SystemPa
             sealWrap: fields.get("seal_wrap"),
             externalEntropyAccess: fields.get("external_entropy_access"),
           };
-          const entry = withConfig(plain, configOf(fields.get("config")));
+          const entry = withConfig(plain, objectFields(CONFIG_FIELDS, fields.get("config")).fields);
           mounts.change(transaction, (state) => withMount(state, entry));
           await mounts.initialize(transaction, entry, { nowMs, entropy });
           return { kind: "empty" };

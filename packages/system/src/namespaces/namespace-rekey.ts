@@ -11,9 +11,8 @@ import { OutcomeUnknownError, type Transaction } from "@strongroom/storage";
 import { approvedBody, NEW_SEAL_FIELDS, rekeyStatusBody, verificationBody } from "../rekey/rekey-body.ts";
 import { REKEY_FAMILIES, type RekeyFamily } from "../rekey/rekey-family.ts";
 import { nonceOf } from "../seal/nonce.ts";
-import { keyMembers, pgpKeysOf } from "../seal/pgp-keys.ts";
+import { deliverShares, keyMembers, pgpKeysOf } from "../seal/pgp-keys.ts";
 import { shareOf } from "../seal/share-field.ts";
-import { deliverShares } from "./new-shares.ts";
 
 type Services = Pick<CoreServices, "namespaceRekeys" | "namespaces" | "volatileSecrets">;
 
@@ -153,18 +152,14 @@ function requireSudo({ sudo }: Context): void {
 }
 
 /** The request's namespace in the state of a later transaction. */
-function current(
-  { namespaces }: Pick<CoreServices, "namespaces">,
-  tx: Transaction,
-  context: Context,
-): SealableNamespace {
+function current({ namespaces }: Services, tx: Transaction, context: Context): SealableNamespace {
   const namespace = namespaces.tree(tx, "write").ownerOf(ownedBy(context.namespace));
   if (namespace === undefined || namespace.closing || !isSealable(namespace)) throw new NamespaceNotFoundError();
   return namespace;
 }
 
 async function transact(
-  services: Pick<CoreServices, "namespaces" | "volatileSecrets">,
+  services: Services,
   context: Context,
   body: (tx: Transaction, namespace: SealableNamespace, hold: Hold) => Promise<JsonMembers>,
 ): Promise<DataResponse> {
@@ -176,7 +171,7 @@ async function transact(
 
 /** Like `transact`, with the request's share. */
 async function submit(
-  services: Pick<CoreServices, "namespaces" | "volatileSecrets">,
+  services: Services,
   context: Context,
   fields: Fields<typeof SHARE_FIELDS>,
   body: (tx: Transaction, namespace: SealableNamespace, share: RekeyShare) => Promise<JsonMembers>,

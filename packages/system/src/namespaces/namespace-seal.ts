@@ -10,11 +10,9 @@ import { shareOf } from "../seal/share-field.ts";
 import { NO_SUCH_NAMESPACE } from "./namespace-body.ts";
 import { childNamed, NAME_FIELD, nameOf } from "./namespace-name.ts";
 
-type Services = Pick<CoreServices, "namespaceSeals" | "namespaces">;
+type Services = Pick<CoreServices, "leases" | "mounts" | "namespaceSeals" | "namespaces" | "volatileSecrets">;
 
-export function namespaceSealPaths(
-  services: Services & Pick<CoreServices, "leases" | "mounts" | "volatileSecrets">,
-): readonly SystemPath[] {
+export function namespaceSealPaths(services: Services): readonly SystemPath[] {
   return [statusPath, sealPath, unsealPath, deleteSealedPath].map((make) => make(services));
 }
 
@@ -57,7 +55,7 @@ function sealPath(services: Services): SystemPath {
   });
 }
 
-function unsealPath(services: Pick<CoreServices, "namespaceSeals" | "namespaces" | "volatileSecrets">): SystemPath {
+function unsealPath(services: Services): SystemPath {
   const { namespaceSeals: seals, volatileSecrets } = services;
   return defineSystemPath({
     pattern: "namespaces/*path/unseal",
@@ -94,9 +92,7 @@ function unsealPath(services: Pick<CoreServices, "namespaceSeals" | "namespaces"
   });
 }
 
-function deleteSealedPath(
-  services: Pick<CoreServices, "leases" | "mounts" | "namespaceSeals" | "namespaces">,
-): SystemPath {
+function deleteSealedPath(services: Services): SystemPath {
   const { namespaces, namespaceSeals: seals, mounts } = services;
   return defineSystemPath({
     pattern: "namespaces/*path/delete-sealed",
@@ -127,7 +123,7 @@ function deleteSealedPath(
 }
 
 /** Throws `LogicalError`. A namespace that is being deleted can be unsealed, because revoking its leases needs the key. */
-function sealableChild(services: Pick<CoreServices, "namespaces">, tx: Transaction, name: string): SealableNamespace {
+function sealableChild(services: Services, tx: Transaction, name: string): SealableNamespace {
   const namespace = childNamed(services, tx, nameOf(name));
   if (namespace === undefined || namespace.discarded) throw refused(NO_SUCH_NAMESPACE);
   if (!isSealable(namespace)) throw refused("namespace is not sealable");

@@ -8,11 +8,12 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { type JsonNode, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { leftBehindWarnings } from "../mounts/left-behind.ts";
-import { pgpKeysOf } from "../seal/pgp-keys.ts";
+import { deliverShares, PGP_KEYS_FIELD, pgpKeysOf } from "../seal/pgp-keys.ts";
 import { NO_SUCH_NAMESPACE, namespaceBody } from "./namespace-body.ts";
 import { childNamed, NAME_FIELD, nameOf } from "./namespace-name.ts";
-import { deliverShares } from "./new-shares.ts";
 import { parseSealConfig } from "./seal-config.ts";
+
+type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaceKeys" | "namespaceSeals" | "namespaces">;
 
 const MAX_PATH_LENGTH = 512;
 const MAX_DEPTH = 16;
@@ -20,9 +21,7 @@ const MAX_DEPTH = 16;
 const MAX_NAMESPACES = 20_000;
 const MAX_METADATA_BYTES = 8192;
 
-export function namespacePath(
-  services: Pick<CoreServices, "dependencies" | "mounts" | "namespaceKeys" | "namespaceSeals" | "namespaces">,
-): SystemPath {
+export function namespacePath(services: Services): SystemPath {
   const { namespaces } = services;
   return defineSystemPath({
     pattern: "namespaces/*path",
@@ -44,11 +43,7 @@ export function namespacePath(
         description: 'For a new namespace, a seal of its own: seal "shamir" { shares = 5, threshold = 3 }.',
         default: "",
       },
-      pgp_keys: {
-        type: "json",
-        size: "large",
-        description: "A public PGP key in base64 for each share, which is then returned encrypted to it.",
-      },
+      pgp_keys: PGP_KEYS_FIELD,
     },
     operations: {
       read: {
@@ -107,7 +102,7 @@ export function namespacePath(
 }
 
 async function create(
-  { namespaces, mounts, dependencies }: Pick<CoreServices, "dependencies" | "mounts" | "namespaces">,
+  { namespaces, mounts, dependencies }: Services,
   tx: Transaction,
   name: string,
 ): Promise<Namespace> {
@@ -127,22 +122,13 @@ async function create(
   return namespaces.create(tx, name);
 }
 
-function save(
-  { namespaces }: Pick<CoreServices, "namespaces">,
-  tx: Transaction,
-  namespace: Namespace,
-  details: NamespaceDetails,
-): JsonMembers {
+function save({ namespaces }: Services, tx: Transaction, namespace: Namespace, details: NamespaceDetails): JsonMembers {
   if (namespace.closing) throw refused(`the namespace "${namespace.path}" is being deleted; try again when it is gone`);
   namespaces.putDetails(tx, namespace, details);
   return namespaceBody(namespace, details);
 }
 
-function close(
-  services: Pick<CoreServices, "mounts" | "namespaceKeys" | "namespaces">,
-  tx: Transaction,
-  namespace: Namespace,
-): void {
+function close(services: Services, tx: Transaction, namespace: Namespace): void {
   const { namespaces, namespaceKeys, mounts } = services;
   // Throws if the namespace is sealed: revoking its leases needs its key.
   namespaceKeys.of(tx, namespace);

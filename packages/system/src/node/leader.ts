@@ -14,7 +14,8 @@ export function leaderPath({ dependencies }: Pick<CoreServices, "dependencies">)
         handler: async () => {
           const status = await dependencies.cluster.status();
           const leader = status.members.find(({ nodeId }) => nodeId === status.leaderId);
-          const since = status.leadingSinceMs === undefined ? "0001-01-01T00:00:00Z" : isoTime(status.leadingSinceMs);
+          const { leadingSinceMs } = status;
+          const since = leadingSinceMs === undefined ? "0001-01-01T00:00:00Z" : new Date(leadingSinceMs).toISOString();
           return {
             kind: "data",
             data: {
@@ -22,7 +23,8 @@ export function leaderPath({ dependencies }: Pick<CoreServices, "dependencies">)
               is_self: status.leaderId !== 0 && status.leaderId === status.nodeId,
               active_time: since,
               leader_address: leader?.apiAddress ?? "",
-              leader_cluster_address: clusterUrl(leader?.clusterAddress ?? ""),
+              // Empty while the leader has not reported its address: on the first node before init.
+              leader_cluster_address: leader?.clusterAddress ? `https://${leader.clusterAddress}` : "",
               performance_standby: false,
               performance_standby_last_remote_wal: 0,
               raft_committed_index: status.commitIndex,
@@ -35,13 +37,4 @@ export function leaderPath({ dependencies }: Pick<CoreServices, "dependencies">)
     synopsis: "The leader's addresses.",
     description: "The response is this node's view. The addresses are empty while there is no leader.",
   });
-}
-
-/** Empty while the leader has not reported its address: on the first node before init. */
-function clusterUrl(address: string): string {
-  return address === "" ? "" : `https://${address}`;
-}
-
-function isoTime(wallMs: number): string {
-  return new Date(wallMs).toISOString();
 }

@@ -53,8 +53,7 @@ export function invitationPaths(services: Services): readonly SystemPath[] {
       operations: {
         list: {
           summary: "List the invited people who have no password yet.",
-          handler: (context, fields) =>
-            list(services, context, { after: fields.get("after"), limit: fields.get("limit") }),
+          handler: (context, fields) => list(services, context, fields),
         },
       },
       synopsis: "The invitations that are not accepted.",
@@ -159,7 +158,7 @@ function withdraw(services: Services, { transaction: tx }: SystemContext, name: 
 async function list(
   services: Services,
   { transaction: tx, nowMs }: SystemContext,
-  page: { readonly after: string; readonly limit: number },
+  page: Fields<typeof LIST_FIELDS>,
 ): Promise<LogicalResponse> {
   const found = new Map<string, Invitation>();
   for (const name of await invitedNames(services.identities.rows.view(tx))) {

@@ -4,9 +4,10 @@ import { aclPathOf, type CoreServices, type SystemContext, targetOf } from "@str
 import { type Entity, newEntity } from "@strongroom/core/identity";
 import { AUTH_PREFIX, type Mount } from "@strongroom/core/mounts";
 import { checkApproved } from "@strongroom/core/policies";
-import { formatTimestamp, invalidField, LogicalError, refused } from "@strongroom/logical";
+import { formatTimestamp, invalidField, type LogicalError, refused } from "@strongroom/logical";
 import { fromUtf8, present, trimAround } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import { denied } from "../approvals/checks.ts";
 import { authMountsOf, personOf } from "../clients/login-names.ts";
 import { aliasNameAt } from "../identity/mount-alias.ts";
 import {
@@ -119,8 +120,7 @@ function requireRightOnUser(
   const acl = policies.aclWith(tx, bearer.entry, bearer.identity, "write");
   const asked = aclPathOf(targetOf([], mounts.table(tx, "read"), path), path, (mount) => mounts.storage(tx, mount));
   if (checkApproved(acl, { ...asked, operation, parameters: PASSWORD_ONLY }, approval).outcome === "allowed") return;
-  const text = `permission denied: this invitation also needs ${operation} on ${path}`;
-  throw new LogicalError("permission_denied", text, { fromState: true });
+  throw denied(`this invitation also needs ${operation} on ${path}`);
 }
 
 /** Commands find a person by the name of any login, so a name at another auth method is taken too. */

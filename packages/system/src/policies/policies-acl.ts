@@ -1,20 +1,16 @@
 /** `sys/policies/acl`, and `sys/policy` for older clients: the names of all policies. */
 
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
-import { type LogicalResponse, listResponse } from "@strongroom/logical";
+import type { LogicalResponse } from "@strongroom/logical";
 import { requirePolicyName } from "@strongroom/policy";
+import { nameListPath } from "../name-list.ts";
 
 export function policiesAclPath({ policies }: Pick<CoreServices, "policies">): SystemPath {
-  return defineSystemPath({
+  return nameListPath({
     pattern: "policies/acl",
     access: "policy",
-    fields: {},
-    operations: {
-      list: {
-        summary: "List the names of all policies.",
-        handler: async (context) => listResponse(await policies.list(context.transaction)),
-      },
-    },
+    names: (tx) => policies.list(tx),
+    summary: "List the names of all policies.",
     synopsis: "The names of all policies.",
     description: "The root policy, which has no text, comes last.",
   });

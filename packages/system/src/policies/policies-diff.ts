@@ -17,10 +17,11 @@ import {
 import { CLIENT_FIELD, HolderList } from "./holder-list.ts";
 import type { Holder } from "./holders.ts";
 import { locatePath, policyTextOf } from "./policy-body.ts";
-import { pacerOfAcl, queuedReview, type Review, type ReviewServices } from "./review.ts";
+import { pacerOfAcl, queuedReview, type ReviewServices } from "./review.ts";
 import { aclKeyOf, ReviewPolicies } from "./review-policies.ts";
 import { ruleWarnings } from "./rule-warnings.ts";
 import { usedChanges } from "./standing-holders.ts";
+import type { ReviewParts } from "./twin-gates.ts";
 
 type Templates = Pick<Holder, "templates" | "isShared">;
 
@@ -67,11 +68,7 @@ export function policiesDiffPath(services: ReviewServices, systems: () => readon
 
 /** Adds the holders whose access would change to `list`. */
 export async function addChangedHolders(
-  {
-    review,
-    systems,
-    list,
-  }: { readonly review: Review; readonly systems: readonly SystemBackend[]; readonly list: HolderList },
+  { review, systems, list }: ReviewParts,
   { namespace }: SystemContext,
   proposed: Policy,
 ): Promise<void> {

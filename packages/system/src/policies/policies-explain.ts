@@ -11,6 +11,7 @@ import {
 import { invalid, type JsonValue, LogicalError, lowerCase, OPERATIONS, type Operation } from "@strongroom/logical";
 import { type AclQuery, type CompiledAcl, type Explanation, explain, explainOpen } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
+import { TOKEN_TEXT } from "../token/named-token.ts";
 import { withOpenOperations } from "./open-paths.ts";
 import { pathOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
 import { namedSecret, nameOfPath, storePathOf } from "./secret-names.ts";
@@ -50,9 +51,7 @@ export function policiesExplainPath(
         default: false,
       },
       token: {
-        type: "string",
-        secret: true,
-        size: "medium",
+        ...TOKEN_TEXT,
         description: "Another token than this request's: needs access to sys/capabilities.",
         default: "",
       },

@@ -1,19 +1,14 @@
 /** `sys/policies/password`: the names of all password policies. */
 
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { listResponse } from "@strongroom/logical";
+import type { CoreServices, SystemPath } from "@strongroom/core/endpoint";
+import { nameListPath } from "../name-list.ts";
 
 export function policiesPasswordPath({ passwordPolicies }: Pick<CoreServices, "passwordPolicies">): SystemPath {
-  return defineSystemPath({
+  return nameListPath({
     pattern: "policies/password",
     access: "policy",
-    fields: {},
-    operations: {
-      list: {
-        summary: "List the names of all password policies.",
-        handler: async (context) => listResponse(await passwordPolicies.list(context.transaction)),
-      },
-    },
+    names: (tx) => passwordPolicies.list(tx),
+    summary: "List the names of all password policies.",
     synopsis: "The names of all password policies.",
     description: "Engines that generate passwords refer to these names.",
   });

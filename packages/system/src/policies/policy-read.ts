@@ -1,9 +1,8 @@
 /** Shows a policy, one of its versions, or its history. All three are reads of the policy's own path, with its rules. */
 import type { SystemContext } from "@strongroom/core/endpoint";
-import { type Fields, formatTimestamp, type JsonValue, type LogicalResponse, refused } from "@strongroom/logical";
+import type { JsonMembers } from "@strongroom/core/request";
+import { type Fields, formatTimestamp, type LogicalResponse, refused } from "@strongroom/logical";
 import { type History, type HistoryServices, type PolicyVersion, VersionedPolicy } from "./policy-history.ts";
-
-type Data = { readonly [name: string]: JsonValue };
 
 export const READ_FIELDS = {
   version: { type: "int", description: "For a read: the version to show, also of a policy that has ended." },
@@ -16,7 +15,7 @@ export function shownPolicy(
   { transaction, nowMs }: SystemContext,
   name: string,
   textName = "policy",
-): Data | undefined {
+): JsonMembers | undefined {
   const text = services.policies.textOf(transaction, name);
   if (text === undefined) return undefined;
   const versioned = new VersionedPolicy(services, transaction, name, nowMs);
@@ -51,11 +50,11 @@ export function readPolicy(
   );
 }
 
-function responseOf(data: Data | undefined): LogicalResponse {
+function responseOf(data: JsonMembers | undefined): LogicalResponse {
   return data === undefined ? { kind: "not-found" } : { kind: "data", data };
 }
 
-function settingsOf({ number, modifiedMs, casRequired, expiresMs }: History): Data {
+function settingsOf({ number, modifiedMs, casRequired, expiresMs }: History): JsonMembers {
   return {
     version: number,
     cas_required: casRequired,
@@ -64,7 +63,7 @@ function settingsOf({ number, modifiedMs, casRequired, expiresMs }: History): Da
   };
 }
 
-function shownVersion({ number, createdMs, actor, entityId, restoredFrom }: PolicyVersion): Data {
+function shownVersion({ number, createdMs, actor, entityId, restoredFrom }: PolicyVersion): JsonMembers {
   return {
     version: number,
     ...timeOf("created_time", createdMs),
@@ -73,6 +72,6 @@ function shownVersion({ number, createdMs, actor, entityId, restoredFrom }: Poli
   };
 }
 
-function timeOf(name: string, timeMs: number | undefined): Data {
+function timeOf(name: string, timeMs: number | undefined): JsonMembers {
   return timeMs === undefined ? {} : { [name]: formatTimestamp(timeMs) };
 }

@@ -13,7 +13,7 @@ import { sharedRequests } from "./shared-effects.ts";
 const PARTS_MAX = 2000;
 const WITH_APPROVAL: Access = { rules: [], conditions: ["approval"] };
 
-interface Parts {
+export interface ReviewParts {
   readonly review: Review;
   readonly systems: readonly SystemBackend[];
   readonly list: HolderList;
@@ -21,13 +21,13 @@ interface Parts {
 
 /** Looks only at the holders that have a gate, since it needs all of their rules. */
 export class TwinGates {
-  readonly #parts: Parts;
+  readonly #parts: ReviewParts;
   readonly #home: Namespace;
   readonly #question: PatternQuestion;
   readonly #access: HolderAccess;
   readonly #shared = new Map<string, readonly string[]>();
 
-  constructor(parts: Parts, home: Namespace, question: PatternQuestion) {
+  constructor(parts: ReviewParts, home: Namespace, question: PatternQuestion) {
     this.#parts = parts;
     this.#home = home;
     this.#question = question;

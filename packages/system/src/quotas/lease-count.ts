@@ -3,22 +3,18 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { addLeaseTask } from "@strongroom/core/lease";
 import { createLeaseCount, deleteLeaseCount, leaseCount, type QuotaScope } from "@strongroom/core/quotas";
-import { listResponse, refused } from "@strongroom/logical";
+import { refused } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import { nameListPath } from "../name-list.ts";
 import { quotaNamed, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
 
 export function leaseQuotasPath({ leaseQuotas }: Pick<CoreServices, "leaseQuotas">): SystemPath {
-  return defineSystemPath({
+  return nameListPath({
     pattern: "quotas/lease-count",
     access: "policy",
-    fields: {},
-    operations: {
-      list: {
-        summary: "List the names of all lease-count quotas.",
-        handler: ({ transaction }) => listResponse(Object.keys(leaseQuotas.all(transaction)).sort()),
-      },
-    },
+    names: (tx) => Object.keys(leaseQuotas.all(tx)).sort(),
+    summary: "List the names of all lease-count quotas.",
     synopsis: "The names of all lease-count quotas.",
     description: "A lease counts against the most specific one.",
   });

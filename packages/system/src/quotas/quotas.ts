@@ -2,7 +2,8 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { RateLimit } from "@strongroom/core/quotas";
-import { type JsonNode, type LogicalResponse, listResponse, readBack, refused, unsupported } from "@strongroom/logical";
+import { type JsonNode, type LogicalResponse, readBack, refused, unsupported } from "@strongroom/logical";
+import { nameListPath } from "../name-list.ts";
 import { quotaNamed, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
 
 const BY_ADDRESS = "A limit counts the requests of each client address.";
@@ -69,16 +70,11 @@ export function quotasConfigPath({ quotas }: Pick<CoreServices, "quotas">): Syst
 }
 
 export function rateLimitsPath({ quotas }: Pick<CoreServices, "quotas">): SystemPath {
-  return defineSystemPath({
+  return nameListPath({
     pattern: "quotas/rate-limit",
     access: "policy",
-    fields: {},
-    operations: {
-      list: {
-        summary: "List the names of all rate limits.",
-        handler: ({ transaction }) => listResponse(Object.keys(quotas.settings(transaction).rateLimits).sort()),
-      },
-    },
+    names: (tx) => Object.keys(quotas.settings(tx).rateLimits).sort(),
+    summary: "List the names of all rate limits.",
     synopsis: "The names of all rate limits.",
     description: "Of several limits the most specific one applies to a request.",
   });

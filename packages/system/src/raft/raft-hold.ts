@@ -13,14 +13,14 @@ import { tasksBody } from "./hold-tasks.ts";
 import { canStoreTasks, findRestore, writeRestore } from "./restore-row.ts";
 import type { Task } from "./task-list.ts";
 
+type Services = Pick<CoreServices, "jobs" | "leases" | "mounts" | "namespaceKeys" | "namespaces">;
+
 const MAX_LISTED = 1000;
 const MAX_COUNTED = 100_000;
 /** The paths of the static roles of the database, LDAP and AWS engines. */
 const STATIC_ROLE = /^static-roles?\/(.+)$/;
 
-export function raftHoldPath(
-  services: Pick<CoreServices, "jobs" | "leases" | "mounts" | "namespaceKeys" | "namespaces">,
-): SystemPath {
+export function raftHoldPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/hold",
     effect: "session",
@@ -110,7 +110,7 @@ function passwordTask({ namespace, mount, subject, dueMs }: DueJob): readonly Ta
 }
 
 function jobOf(
-  services: Pick<CoreServices, "jobs" | "mounts" | "namespaceKeys" | "namespaces">,
+  services: Services,
   { tx, nowMs }: { readonly tx: Transaction; readonly nowMs: number },
   { key }: KeyedRow,
 ): DueJob {
@@ -132,11 +132,7 @@ function jobOf(
   return { namespace: namespace?.path ?? "", mount: path, name, dueMs: jobs.get(tx, id)?.dueMs ?? 0, subject };
 }
 
-function leaseBody(
-  { namespaces, mounts, leases }: Pick<CoreServices, "leases" | "mounts" | "namespaces">,
-  tx: Transaction,
-  row: KeyedRow,
-): JsonMembers {
+function leaseBody({ namespaces, mounts, leases }: Services, tx: Transaction, row: KeyedRow): JsonMembers {
   const ref = leases.rows.refOf(row);
   const owner = leaseOwner(ref.path);
   return {

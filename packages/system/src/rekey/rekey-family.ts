@@ -6,7 +6,6 @@
 import type { SealGate } from "@strongroom/core/node";
 import type { ReplyForm } from "@strongroom/core/request";
 import { invalid } from "@strongroom/logical";
-import { present } from "@strongroom/runtime";
 
 export interface RekeyFamily {
   readonly prefix: string;
@@ -17,13 +16,8 @@ export interface RekeyFamily {
   readonly listenerMayOpen: boolean;
 }
 
-/** Returns the first family that replaces the same shares. The others share its gates. */
-export function firstFamily({ target }: Pick<RekeyFamily, "target">): RekeyFamily {
-  return present(
-    REKEY_FAMILIES.find((family) => family.target === target),
-    "each kind of share has a family",
-  );
-}
+/** The first family for each kind of share. The others share its gates. */
+export const FIRST_PREFIX = { unseal: "rekey", recovery: "rekey-recovery-key" } as const;
 
 export const REKEY_FAMILIES: readonly RekeyFamily[] = [
   { prefix: "rekey", backup: "rekey/backup", reply: "plain", target: "unseal", listenerMayOpen: true },

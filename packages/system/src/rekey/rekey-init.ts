@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { invalid, noEffect } from "@strongroom/logical";
 import { pgpKeysOf } from "../seal/pgp-keys.ts";
 import { NEW_SEAL_FIELDS, rekeyStatusBody } from "./rekey-body.ts";
-import { checkTarget, firstFamily, REKEY_FAMILIES } from "./rekey-family.ts";
+import { checkTarget, FIRST_PREFIX, REKEY_FAMILIES } from "./rekey-family.ts";
 
 export function rekeyInitPaths({ dependencies }: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
   const { seal } = dependencies;
@@ -12,7 +12,7 @@ export function rekeyInitPaths({ dependencies }: Pick<CoreServices, "dependencie
   return REKEY_FAMILIES.map((family) =>
     defineSystemPath({
       pattern: `${family.prefix}/init`,
-      effect: { class: "access", sameAs: `${firstFamily(family).prefix}/init` },
+      effect: { class: "access", sameAs: `${FIRST_PREFIX[family.target]}/init` },
       access: "sudo",
       open: ["read"],
       ceremony: { kind: "rekey", listenerMayOpen: family.listenerMayOpen },

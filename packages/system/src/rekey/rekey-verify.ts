@@ -5,7 +5,7 @@ import { invalid } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
 import type { RekeyStatus } from "@strongroom/seal";
 import { giveRekeyShare, verificationBody } from "./rekey-body.ts";
-import { firstFamily, REKEY_FAMILIES } from "./rekey-family.ts";
+import { FIRST_PREFIX, REKEY_FAMILIES } from "./rekey-family.ts";
 
 export function rekeyVerifyPaths({ dependencies }: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
   const { seal } = dependencies;
@@ -13,7 +13,7 @@ export function rekeyVerifyPaths({ dependencies }: Pick<CoreServices, "dependenc
   return REKEY_FAMILIES.map(({ prefix, reply, target, listenerMayOpen }) =>
     defineSystemPath({
       pattern: `${prefix}/verify`,
-      effect: { class: "access", sameAs: `${firstFamily({ target }).prefix}/verify` },
+      effect: { class: "access", sameAs: `${FIRST_PREFIX[target]}/verify` },
       access: "sudo",
       open: ["read", "update"],
       ceremony: { kind: "rekey", listenerMayOpen },

@@ -11,14 +11,14 @@ import { present, type SecretBytes } from "@strongroom/runtime";
 import {
   checkLabels,
   encodeCustodians,
-  encryptShares,
   encryptToPgpKey,
   type PgpKey,
   parsePgpKey,
+  type SealConfig,
   unproven,
 } from "@strongroom/seal";
 import { CUSTODIANS_KEY } from "@strongroom/storage";
-import { keyMembers, pgpKeysOf } from "./pgp-keys.ts";
+import { deliverShares, keyMembers, PGP_KEYS_FIELD, pgpKeysOf } from "./pgp-keys.ts";
 
 const MAX_SHARES = 255;
 const DEFAULT_SHARES = 5;
@@ -51,11 +51,7 @@ export function initPath({ dependencies }: Pick<CoreServices, "dependencies">): 
         lacking: "no-effect",
         description: "A key service wraps the key itself, not shares.",
       },
-      pgp_keys: {
-        type: "json",
-        size: "large",
-        description: "A public PGP key in base64 for each share, which is then returned encrypted to it.",
-      },
+      pgp_keys: PGP_KEYS_FIELD,
       recovery_pgp_keys: {
         type: "json",
         size: "large",
@@ -107,7 +103,11 @@ export function initPath({ dependencies }: Pick<CoreServices, "dependencies">): 
           });
           logger.info("the cluster is initialised", { shares: options.shares, threshold: options.threshold });
           const token = present(rootToken, "init prepared its rows");
-          return { kind: "data", data: await reply(keys, token, { pgpKeys, rootTokenPgpKey, status }) };
+          const shares = await deliverShares(keys, pgpKeys, keyMembers);
+          const members = status.recoverySeal
+            ? { keys: [], keys_base64: [], recovery_keys: shares.keys, recovery_keys_base64: shares.keys_base64 }
+            : shares;
+          return { kind: "data", data: { ...members, root_token: await deliverToken(token, rootTokenPgpKey) } };
         },
       },
     },
@@ -117,39 +117,16 @@ export function initPath({ dependencies }: Pick<CoreServices, "dependencies">): 
   });
 }
 
-/** Writes all secrets into JSON as bytes, then wipes them. */
-async function reply(
-  keys: readonly SecretBytes[],
-  rootToken: SecretBytes,
-  {
-    pgpKeys,
-    rootTokenPgpKey,
-    status,
-  }: {
-    readonly pgpKeys: readonly PgpKey[];
-    readonly rootTokenPgpKey: PgpKey | undefined;
-    readonly status: SealStatus;
-  },
-): Promise<{ readonly [key: string]: JsonValue }> {
-  const shares = keyMembers(pgpKeys.length > 0 ? await encryptShares(keys, pgpKeys) : keys.map((key) => key.expose()));
-  const token = rootToken.expose();
-  const data = {
-    ...(status.recoverySeal
-      ? { keys: [], keys_base64: [], recovery_keys: shares.keys, recovery_keys_base64: shares.keys_base64 }
-      : shares),
-    root_token:
-      rootTokenPgpKey === undefined ? textJson(token) : base64Json(await encryptToPgpKey(rootTokenPgpKey.bytes, token)),
-  };
-  for (const key of keys) key.wipe();
-  rootToken.wipe();
-  return data;
+/** Writes the token into JSON as bytes, then wipes it. */
+async function deliverToken(token: SecretBytes, pgpKey: PgpKey | undefined): Promise<JsonValue> {
+  const bytes = token.expose();
+  const json = pgpKey === undefined ? textJson(bytes) : base64Json(await encryptToPgpKey(pgpKey.bytes, bytes));
+  token.wipe();
+  return json;
 }
 
 /** The shares of the unseal key or, with auto-unseal, the recovery keys. */
-function readOptions(
-  { body }: LogicalRequest,
-  { type, recoverySeal }: SealStatus,
-): { readonly shares: number; readonly threshold: number } {
+function readOptions({ body }: LogicalRequest, { type, recoverySeal }: SealStatus): SealConfig {
   const [own, other] = recoverySeal ? (["recovery", "secret"] as const) : (["secret", "recovery"] as const);
   const otherKeys = recoverySeal ? "pgp_keys" : "recovery_pgp_keys";
   const wrong = [`${other}_shares`, `${other}_threshold`, otherKeys].filter((name) => has(body, name));

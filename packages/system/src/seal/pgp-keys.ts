@@ -2,7 +2,14 @@
 
 import { base64Json, hexJson } from "@strongroom/core/common";
 import { invalid, type JsonNode, type JsonValue } from "@strongroom/logical";
-import { type PgpKey, parsePgpKey } from "@strongroom/seal";
+import type { SecretBytes } from "@strongroom/runtime";
+import { encryptShares, type PgpKey, parsePgpKey } from "@strongroom/seal";
+
+export const PGP_KEYS_FIELD = {
+  type: "json",
+  size: "large",
+  description: "A public PGP key in base64 for each share, which is then returned encrypted to it.",
+} as const;
 
 /** The keys of a list that names one for each of `shares` shares, or none. Throws `InvalidPgpKeyError`. */
 export async function pgpKeysOf(node: JsonNode | undefined, shares: number): Promise<readonly PgpKey[]> {
@@ -21,4 +28,17 @@ export async function pgpKeysOf(node: JsonNode | undefined, shares: number): Pro
 /** The members `keys` and `keys_base64` of a response. */
 export function keyMembers(keys: readonly Uint8Array[]): { readonly keys: JsonValue; readonly keys_base64: JsonValue } {
   return { keys: keys.map(hexJson), keys_base64: keys.map(base64Json) };
+}
+
+/** Calls `encode` with the shares, encrypted to the PGP keys if there are any. Wipes the shares. */
+export async function deliverShares<T>(
+  shares: readonly SecretBytes[],
+  pgpKeys: readonly PgpKey[],
+  encode: (shares: readonly Uint8Array[]) => T,
+): Promise<T> {
+  try {
+    return encode(pgpKeys.length > 0 ? await encryptShares(shares, pgpKeys) : shares.map((share) => share.expose()));
+  } finally {
+    for (const share of shares) share.wipe();
+  }
 }

@@ -8,11 +8,7 @@ import { API_VERSION } from "../api-version.ts";
 
 export async function sealStatusBody(
   status: SealStatus,
-  {
-    seal,
-    cluster,
-    ...program
-  }: Pick<CoreServices["dependencies"], "seal" | "cluster" | "version" | "buildDate" | "commit">,
+  { seal, cluster, ...program }: CoreServices["dependencies"],
 ): Promise<JsonMembers> {
   const identity =
     status.sealed || status.clusterId === undefined

@@ -102,12 +102,11 @@ export function auditTailPath(
           const withAccess = streams.admit(context);
           const authorize = (): void =>
             withAccess((acl) => requireRequest(acl, context.request, { sudo: true, fields: fields.schemas }));
+          const stream = { account: context.account, weight: TAIL_WEIGHT, authorize };
           if (fields.get("cluster")) {
             const options = { from: startOf(after, last, parseClusterCursor, "1/000001-9f2c41d0:120"), follow, filter };
             return streams.respond({
-              account: context.account,
-              weight: TAIL_WEIGHT,
-              authorize,
+              ...stream,
               source: (signal, budget) => {
                 const members = (): Promise<TailedMember[]> => metered(context.account.tenant, signal, budget);
                 return clusterMessages(clusterTail({ ...options, signal }, { members, clock, timers }), budget);
@@ -117,9 +116,7 @@ export function auditTailPath(
           const options = { from: startOf(after, last, parseTailCursor, "000001-9f2c41d0:120"), follow, filter };
           const parts = { disk, salt: new AuditSalt(barrier), clock, timers };
           return streams.respond({
-            account: context.account,
-            weight: TAIL_WEIGHT,
-            authorize,
+            ...stream,
             source: (signal, budget) => messages(new AuditTail({ ...options, signal }, { ...parts, budget }), budget),
           });
         },

@@ -64,7 +64,7 @@ export function eventsSubscribePath(
           const { withAccess } = rights;
           const namespace = namespacePrefix(context.request);
           const describe = (change: FeedChange): VaultEvent | undefined =>
-            withAccess((_acl, tx, bearer) => eventFor(services, tx, { bearer, selection, change }));
+            withAccess((_acl, tx, bearer) => eventFor(services, tx, bearer, selection, change));
           const resync = (reason: string): VaultEvent => {
             const metadata = { modified: "false", reason };
             return { type: "resync", timeMs: dependencies.store.logTimeMs(), metadata, namespace };
@@ -106,11 +106,9 @@ async function* messages(
 function eventFor(
   { mounts, namespaces, policies }: Pick<CoreServices, "mounts" | "namespaces" | "policies">,
   tx: Transaction,
-  {
-    bearer,
-    selection,
-    change,
-  }: { readonly bearer: Bearer; readonly selection: Selection; readonly change: FeedChange },
+  bearer: Bearer,
+  selection: Selection,
+  change: FeedChange,
 ): VaultEvent | undefined {
   const mount = mounts.all(tx, "read").enabled(change.mount);
   const owner = mount && namespaces.tree(tx, "read").ownerOf(mount.entry);

@@ -14,7 +14,7 @@ import { type FieldSchemas, type Fields, invalid, LogicalError, refused } from "
 import { ROOT_POLICY } from "@strongroom/policy";
 import { utf8 } from "@strongroom/runtime";
 import { requireGatesKept } from "../approvals/kept-gates.ts";
-import { decideToken, type TokenWish } from "./create-token.ts";
+import { decideToken, type Maker, type TokenWish } from "./create-token.ts";
 import { durationField } from "./duration-field.ts";
 
 type Services = Pick<CoreServices, "budgets" | "identities" | "mounts" | "namespaces" | "policies" | "tokens"> & {
@@ -136,10 +136,7 @@ async function create(
   services: Services,
   context: SystemContext,
   fields: Fields<CreateFields & FieldSchemas>,
-  by: {
-    readonly orphan: boolean;
-    readonly role: { readonly name: string; readonly role: TokenRole } | undefined;
-  },
+  by: Pick<Maker, "orphan" | "role">,
 ): Promise<{ readonly kind: "empty"; readonly warnings?: readonly string[] }> {
   const { tokens, policies, mounts, identities } = services;
   const { transaction, bearer, sudo, nowMs, request } = context;

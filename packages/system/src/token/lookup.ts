@@ -19,7 +19,7 @@ import {
 import { present, utf8 } from "@strongroom/runtime";
 import type { ReviewServices } from "../policies/review.ts";
 import { prepareName, tokenOfName } from "./named-accessor.ts";
-import { namespaceOfNamed } from "./named-token.ts";
+import { namespaceOfNamed, TOKEN_TEXT } from "./named-token.ts";
 
 type Services = Pick<CoreServices, "identities" | "namespaces">;
 
@@ -30,7 +30,7 @@ export function tokenLookupSelfPath(services: Services): SystemPath {
     effect: { class: "none", as: "read" },
     access: "policy",
     follows: "token",
-    fields: { token: { type: "string", secret: true, size: "medium", description: "This parameter is ignored." } },
+    fields: { token: { ...TOKEN_TEXT, description: "This parameter is ignored." } },
     operations: {
       read: { summary: "Show the token of this request.", handler: lookup },
       update: { summary: "Show the token of this request.", handler: lookup },
@@ -57,13 +57,7 @@ export function tokenLookupPath(services: Pick<CoreServices, "identities" | "nam
     effect: { class: "none", as: "read" },
     access: "policy",
     fields: {
-      token: {
-        type: "string",
-        secret: true,
-        size: "medium",
-        description: "The token to look up (default: the one of this request).",
-        default: "",
-      },
+      token: { ...TOKEN_TEXT, description: "The token to look up (default: the one of this request).", default: "" },
     },
     operations: {
       read: {

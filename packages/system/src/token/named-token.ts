@@ -6,6 +6,9 @@ import { PermissionDeniedError } from "@strongroom/core/request";
 import type { TokenEntry } from "@strongroom/core/token";
 import type { Transaction } from "@strongroom/storage";
 
+/** The base of a field that holds a token. */
+export const TOKEN_TEXT = { type: "string", secret: true, size: "medium" } as const;
+
 /** The namespace of such a token. Throws `PermissionDeniedError` for any other token. */
 export function namespaceOfNamed(
   { namespaces }: Pick<CoreServices, "namespaces">,

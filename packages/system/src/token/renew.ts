@@ -27,7 +27,7 @@ import {
   type TokenGrant,
 } from "@strongroom/logical";
 import { present, utf8 } from "@strongroom/runtime";
-import { namespaceOfNamed } from "./named-token.ts";
+import { namespaceOfNamed, TOKEN_TEXT } from "./named-token.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "roles" | "tokens">;
 
@@ -59,10 +59,7 @@ interface Prepared {
 }
 
 export function tokenRenewSelfPath(services: Services): SystemPath {
-  const schemas = {
-    ...INCREMENT,
-    token: { type: "string", secret: true, size: "medium", description: "This parameter is ignored." },
-  } as const;
+  const schemas = { ...INCREMENT, token: { ...TOKEN_TEXT, description: "This parameter is ignored." } } as const;
   return defineSystemPath({
     pattern: "renew-self",
     effect: "session",
@@ -81,14 +78,9 @@ export function tokenRenewSelfPath(services: Services): SystemPath {
   });
 }
 
-export function tokenRenewPath(
-  services: Pick<CoreServices, "dependencies" | "identities" | "mounts" | "namespaces" | "roles" | "tokens">,
-): SystemPath {
+export function tokenRenewPath(services: Services & Pick<CoreServices, "namespaces">): SystemPath {
   const { store } = services.tokens;
-  const schemas = {
-    ...INCREMENT,
-    token: { type: "string", secret: true, size: "medium", description: "The token to renew." },
-  } as const;
+  const schemas = { ...INCREMENT, token: { ...TOKEN_TEXT, description: "The token to renew." } } as const;
   return defineSystemPath({
     pattern: "renew",
     effect: "session",
@@ -190,7 +182,7 @@ async function renew(services: Services, context: SystemContext, token: Renewed)
 
 /** Undefined for a token that no login created. */
 function loginOf(
-  { mounts, tokens, dependencies }: Pick<CoreServices, "dependencies" | "mounts" | "tokens">,
+  { mounts, tokens, dependencies }: Services,
   context: SystemContext,
   { entry, incrementSeconds }: Renewed,
 ): Login | undefined {
@@ -225,11 +217,7 @@ async function currentGrant(
 }
 
 /** Throws `LogicalError` if the role that created the token no longer exists. */
-function roleOf(
-  { roles }: Pick<CoreServices, "roles">,
-  { transaction }: SystemContext,
-  entry: TokenEntry,
-): TokenRole | undefined {
+function roleOf({ roles }: Services, { transaction }: SystemContext, entry: TokenEntry): TokenRole | undefined {
   if (entry.role === "") return undefined;
   const role = roles.get(transaction, entry.role);
   if (role !== undefined) return role;

@@ -11,11 +11,11 @@ import { utf8 } from "@strongroom/runtime";
 import { sealedLeaseWarnings } from "../leases/lease-warnings.ts";
 import type { ReviewServices } from "../policies/review.ts";
 import { prepareName, tokenOfName } from "./named-accessor.ts";
-import { namespaceOfNamed } from "./named-token.ts";
+import { namespaceOfNamed, TOKEN_TEXT } from "./named-token.ts";
 
 type Services = Pick<CoreServices, "leases" | "namespaces" | "tokens">;
 
-const TOKEN = { token: { type: "string", secret: true, size: "medium", description: "The token to revoke." } } as const;
+const TOKEN = { token: { ...TOKEN_TEXT, description: "The token to revoke." } } as const;
 const DONE = { kind: "empty" } as const;
 
 export function tokenRevokeSelfPath(services: Services): SystemPath {
@@ -25,7 +25,7 @@ export function tokenRevokeSelfPath(services: Services): SystemPath {
     access: "policy",
     follows: "token",
     idempotent: true,
-    fields: { token: { type: "string", secret: true, size: "medium", description: "This parameter is ignored." } },
+    fields: { token: { ...TOKEN_TEXT, description: "This parameter is ignored." } },
     operations: {
       update: {
         summary: "Revoke the token of this request.",
@@ -41,12 +41,8 @@ export function tokenRevokeSelfPath(services: Services): SystemPath {
   });
 }
 
-export function tokenRevokePath(services: Services): SystemPath {
-  return byId(services, "revoke", "tree");
-}
-
-export function tokenRevokeOrphanPath(services: Services): SystemPath {
-  return byId(services, "revoke-orphan", "orphan");
+export function tokenRevokePaths(services: Services): readonly SystemPath[] {
+  return [byId(services, "revoke-orphan", "orphan"), byId(services, "revoke", "tree")];
 }
 
 export function tokenRevokeAccessorPath(services: ReviewServices): SystemPath {

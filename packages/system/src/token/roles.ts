@@ -2,15 +2,9 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { NEW_ROLE, type TokenRole } from "@strongroom/core/token";
-import {
-  type FieldSchemas,
-  type Fields,
-  invalid,
-  type JsonValue,
-  listResponse,
-  unsupported,
-} from "@strongroom/logical";
+import { type FieldSchemas, type Fields, invalid, type JsonValue, unsupported } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
+import { nameListPath } from "../name-list.ts";
 import { durationField } from "./duration-field.ts";
 
 const FIELDS = {
@@ -130,16 +124,11 @@ export function tokenRolePath({ roles }: Pick<CoreServices, "roles">): SystemPat
 }
 
 export function tokenRolesPath({ roles }: Pick<CoreServices, "roles">): SystemPath {
-  return defineSystemPath({
+  return nameListPath({
     pattern: "roles",
     access: "policy",
-    fields: {},
-    operations: {
-      list: {
-        summary: "List all token roles.",
-        handler: async (context) => listResponse(await roles.list(context.transaction)),
-      },
-    },
+    names: (tx) => roles.list(tx),
+    summary: "List all token roles.",
     synopsis: "List all token roles.",
     description: "The list contains the names of the token roles in ascending order.",
   });

@@ -41,7 +41,7 @@ export function hashPaths(): readonly SystemPath[] {
 }
 
 function pathOf(pattern: string, captures: FieldSchemas): SystemPath {
-  const fields: FieldSchemas = { ...BODY, ...captures };
+  const fields: typeof BODY & FieldSchemas = { ...BODY, ...captures };
   return defineSystemPath({
     pattern,
     effect: { class: "none", sameAs: "tools/hash" },
@@ -54,13 +54,12 @@ function pathOf(pattern: string, captures: FieldSchemas): SystemPath {
           const name = (given.get("urlalgorithm") ?? given.get("algorithm")) as string;
           const algorithm = ALGORITHMS.get(name);
           if (algorithm === undefined) throw invalid(`unsupported algorithm ${name}`);
-          const format = given.get("format") as string;
+          const format = given.get("format");
           if (format !== "hex" && format !== "base64") {
             throw invalid(`unsupported encoding format "${format}"; must be "hex" or "base64"`);
           }
-          const sum = createHash(algorithm)
-            .update(inputOf(given.get("input") as string | undefined))
-            .digest(format);
+          const input = inputOf(given.get("input"));
+          const sum = createHash(algorithm).update(input).digest(format);
           return { kind: "data", data: { sum } };
         },
       },

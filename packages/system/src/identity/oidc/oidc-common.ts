@@ -20,8 +20,8 @@ export function nameIn(name: string | undefined): string {
 /** Scheme, host and port without a slash at the end, or empty. Throws `LogicalError`. */
 export function issuerOf(given: string): string {
   if (given === "") return "";
-  const url = URL.canParse(given) ? new URL(given) : undefined;
-  const plain = url !== undefined && /^https?:$/.test(url.protocol) && url.username === "" && url.password === "";
+  const url = URL.parse(given);
+  const plain = url !== null && /^https?:$/.test(url.protocol) && url.username === "" && url.password === "";
   if (plain && url.pathname === "/" && url.search === "" && url.hash === "") return url.origin;
   throw invalid("invalid issuer: give an origin without a path, such as https://secrets.example.com:8200");
 }
@@ -85,7 +85,7 @@ export function randomText(entropy: SystemContext["entropy"], length: number): s
   return fromUtf8(randomBase62(entropy, length));
 }
 
-/** Names and details of all rows of a kind. */
+/** Sorts names, and drops duplicates. */
 export function namesOf(all: Iterable<string>): readonly string[] {
   return [...new Set(all)].sort();
 }

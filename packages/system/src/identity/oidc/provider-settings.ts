@@ -10,9 +10,10 @@ import {
   type Provider,
 } from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
-import { type LogicalResponse, listResponse, refused } from "@strongroom/logical";
+import { type LogicalResponse, refused } from "@strongroom/logical";
 import { IMPORTED_ID } from "@strongroom/logical/bridge";
 import type { Transaction } from "@strongroom/storage";
+import { nameListPath } from "../../name-list.ts";
 import { chosenId } from "../../tools/chosen-id.ts";
 import { requireIdentityVersion } from "../identity-fields.ts";
 import {
@@ -48,17 +49,11 @@ export function providerSettingsPaths(services: Services): readonly SystemPath[]
 function assignmentPaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
   return [
-    defineSystemPath({
+    nameListPath({
       pattern: "oidc/assignment",
       access: "policy",
-      fields: {},
-      operations: {
-        list: {
-          summary: "List the names of all assignments.",
-          handler: async ({ transaction }) =>
-            listResponse(namesOf([ALLOW_ALL, ...(await oidc.assignments.all(transaction)).keys()])),
-        },
-      },
+      names: async (tx) => namesOf([ALLOW_ALL, ...(await oidc.assignments.all(tx)).keys()]),
+      summary: "List the names of all assignments.",
       synopsis: "The names of all assignments.",
       description: 'The assignment "allow_all" always exists.',
     }),
@@ -118,16 +113,11 @@ function assignmentPaths(services: Services): readonly SystemPath[] {
 function scopePaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
   return [
-    defineSystemPath({
+    nameListPath({
       pattern: "oidc/scope",
       access: "policy",
-      fields: {},
-      operations: {
-        list: {
-          summary: "List the names of all scopes.",
-          handler: async ({ transaction }) => listResponse([...(await oidc.scopes.all(transaction)).keys()]),
-        },
-      },
+      names: async (tx) => [...(await oidc.scopes.all(tx)).keys()],
+      summary: "List the names of all scopes.",
       synopsis: "The names of all scopes.",
       description: 'The scope "openid" always exists and is not listed.',
     }),
@@ -427,8 +417,8 @@ function clientBody(client: OidcClient): JsonMembers {
 /** Throws `LogicalError` for an address that a browser would run as a script, and for an incomplete one. */
 function redirectsOf(given: readonly string[]): readonly string[] {
   for (const uri of given) {
-    const url = URL.canParse(uri) ? new URL(uri) : undefined;
-    if (url === undefined || url.hash !== "" || /^(?:javascript|data|vbscript|blob):$/.test(url.protocol)) {
+    const url = URL.parse(uri);
+    if (url === null || url.hash !== "" || /^(?:javascript|data|vbscript|blob):$/.test(url.protocol)) {
       throw refused(`the redirect URI ${JSON.stringify(uri)} is not a complete address without a fragment`);
     }
   }

@@ -180,7 +180,7 @@ export function providerPaths(services: Services): readonly SystemPath[] {
               const signing = oidc.keys.get(transaction, key);
               return signing === undefined ? [] : publicKeys(signing, nowMs);
             });
-            return { kind: "data", data: { keys: keys } };
+            return { kind: "data", data: { keys } };
           },
         },
       },
@@ -211,7 +211,7 @@ function discovery(issuer: string, { scopes }: Provider): JsonMembers {
 }
 
 function authorize(
-  { identities }: Pick<CoreServices, "identities">,
+  { identities }: Services,
   { transaction, bearer, identity, entropy, nowMs }: SystemContext,
   fields: Fields<typeof AUTHORIZE_FIELDS>,
 ): DataResponse {
@@ -412,15 +412,13 @@ function userinfo(
 
 /** The claims of all scopes that still exist. */
 function scopeClaims(
-  { identities }: Pick<CoreServices, "identities">,
+  { identities }: Services,
   { transaction, nowMs }: Pick<SystemContext, "transaction" | "nowMs">,
   scopes: readonly string[],
   identity: Identity,
 ): Readonly<Record<string, unknown>> {
   const templates = scopes.map((scope) => identities.oidc.scopes.get(transaction, scope)?.template ?? "");
-  return Object.assign({}, ...templates.map((template) => claimsOf(template, identity, nowMs))) as Readonly<
-    Record<string, unknown>
-  >;
+  return Object.assign({}, ...templates.map((template) => claimsOf(template, identity, nowMs)));
 }
 
 function isAssigned(

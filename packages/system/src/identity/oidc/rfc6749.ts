@@ -6,11 +6,11 @@ const LOOPBACK = new Set(["127.0.0.1", "[::1]", "localhost"]);
 /** A loopback address may have any port (RFC 8252 §7.3); everything else must be equal. */
 export function isRedirectAllowed(uri: string, allowed: readonly string[]): boolean {
   if (allowed.includes(uri)) return true;
-  const given = URL.canParse(uri) ? new URL(uri) : undefined;
-  if (given === undefined || !LOOPBACK.has(given.hostname)) return false;
+  const given = URL.parse(uri);
+  if (given === null || !LOOPBACK.has(given.hostname)) return false;
   return allowed.some((each) => {
-    const url = URL.canParse(each) ? new URL(each) : undefined;
-    if (url === undefined) return false;
+    const url = URL.parse(each);
+    if (url === null) return false;
     url.port = given.port;
     return url.href === given.href;
   });

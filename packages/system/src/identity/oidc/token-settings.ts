@@ -11,7 +11,8 @@ import {
   rotated,
   type SigningKey,
 } from "@strongroom/core/identity";
-import { type LogicalResponse, listResponse, refused, withWarnings } from "@strongroom/logical";
+import { type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
+import { nameListPath } from "../../name-list.ts";
 import { requireIdentityVersion } from "../identity-fields.ts";
 import {
   DAY_SECONDS,
@@ -73,18 +74,11 @@ function configPath(services: Services): SystemPath {
 function keyPaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
   return [
-    defineSystemPath({
+    nameListPath({
       pattern: "oidc/key",
       access: "policy",
-      fields: {},
-      operations: {
-        list: {
-          summary: "List the names of all signing keys.",
-          handler: async ({ transaction }) => {
-            return listResponse(namesOf([DEFAULT_KEY, ...(await oidc.keys.all(transaction)).keys()]));
-          },
-        },
-      },
+      names: async (tx) => namesOf([DEFAULT_KEY, ...(await oidc.keys.all(tx)).keys()]),
+      summary: "List the names of all signing keys.",
       synopsis: "The names of all signing keys.",
       description: 'The key "default" is created when it is first needed.',
     }),
@@ -224,16 +218,11 @@ async function outlastingWarnings(
 function rolePaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
   return [
-    defineSystemPath({
+    nameListPath({
       pattern: "oidc/role",
       access: "policy",
-      fields: {},
-      operations: {
-        list: {
-          summary: "List the names of all roles.",
-          handler: async ({ transaction }) => listResponse([...(await oidc.roles.all(transaction)).keys()]),
-        },
-      },
+      names: async (tx) => [...(await oidc.roles.all(tx)).keys()],
+      summary: "List the names of all roles.",
       synopsis: "The names of all roles for identity tokens.",
       description: "A role determines the key, the claims and the audience of tokens.",
     }),
