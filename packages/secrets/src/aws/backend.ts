@@ -2,8 +2,9 @@
 import { awsRootRotation } from "@strongroom/cloud/engines";
 import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from "@strongroom/logical";
 import { exposureHooks, exposureJob } from "../common/exposures.ts";
+import { configuredGrant } from "../common/lease-row.ts";
 import { RETIRED, ROOT } from "./config-rows.ts";
-import { MOVED_USERS, renewUser, revokeUser } from "./iam-user.ts";
+import { MOVED_USERS, revokeUser } from "./iam-user.ts";
 import { pathLease, pathRoot } from "./path-config.ts";
 import { pathCreds, pathSts } from "./path-creds.ts";
 import { pathRoleList, pathRoles } from "./path-roles.ts";
@@ -34,7 +35,7 @@ const aws: Backend = defineBackend({
     pathRotateRole,
   ],
   movedLeases: MOVED_USERS,
-  renew: renewUser,
+  renew: configuredGrant,
   revoke: revokeUser,
   jobs: [rotation.job, RETIRED.job, root.job, staticRoleJob, exposureJob(EXPOSED_KEY)],
   exposures: exposureHooks(EXPOSED_KEY),

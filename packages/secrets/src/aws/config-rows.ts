@@ -1,4 +1,4 @@
-/** The stored connection to AWS, and the lifetimes of IAM users. */
+/** The stored connection to AWS. */
 import { type AwsConnection, DEFAULT_CONNECTION } from "@strongroom/cloud/aws";
 import { type RowReader, SingleRow } from "@strongroom/logical";
 import { RetiredSettings } from "../common/retired-settings.ts";
@@ -10,15 +10,7 @@ export interface RootRow {
   readonly usernameTemplate: string;
 }
 
-/** `config/lease`. 0: the mount's. */
-export interface LeaseRow {
-  readonly ttlSeconds: number;
-  readonly maxTtlSeconds: number;
-}
-
 export const ROOT: SingleRow<RootRow> = new SingleRow({ path: "config/root", format: 1 });
-
-export const LEASE: SingleRow<LeaseRow> = new SingleRow({ path: "config/lease", format: 1, cached: true });
 
 export const DEFAULT_ROOT: RootRow = { connection: DEFAULT_CONNECTION, usernameTemplate: "" };
 

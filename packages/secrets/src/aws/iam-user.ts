@@ -5,14 +5,12 @@ import {
   boundedWait,
   type EffectResponse,
   type HeldLease,
-  type Internal,
-  type LeaseGrant,
-  type LogicalStorage,
   type MovedLeaseHooks,
   type PrepareContext,
   type RequestContext,
 } from "@strongroom/logical";
-import { LEASE, RETIRED } from "./config-rows.ts";
+import { configuredGrant } from "../common/lease-row.ts";
+import { RETIRED } from "./config-rows.ts";
 import { type RoleRow, tagList } from "./role-row.ts";
 
 interface NewUser {
@@ -27,7 +25,7 @@ export function userEffect(request: RequestContext, user: NewUser): EffectRespon
   const { connection, role, username } = user;
   return {
     kind: "effect",
-    lease: grantFor(request.storage, { username, ...RETIRED.markOf(request, connection) }),
+    lease: configuredGrant(request, { internal: { username, ...RETIRED.markOf(request, connection) } }),
     run: async (context) => {
       const { signal } = boundedWait(context.signal);
       const settings = {
@@ -52,10 +50,6 @@ export const MOVED_USERS: MovedLeaseHooks = {
   add: (_context, { data }) => (data.flag("is_sts") ? {} : { username: data.required("username") }),
 };
 
-export function renewUser({ storage }: RequestContext, { internal }: HeldLease): LeaseGrant {
-  return grantFor(storage, internal);
-}
-
 /** The lease of a session names no user, and AWS cannot revoke a session. */
 export async function revokeUser({ storage, mount, signal }: PrepareContext, lease: HeldLease): Promise<void> {
   const { username } = lease.internal;
@@ -63,10 +57,6 @@ export async function revokeUser({ storage, mount, signal }: PrepareContext, lea
   await RETIRED.revoke(storage, lease, (connection) =>
     changeIam(connectionFor(mount, connection), signal, (iam) => deleteUser(iam, username)).orRepeated(),
   );
-}
-
-function grantFor(storage: LogicalStorage, internal: Internal): LeaseGrant {
-  return { ttlSeconds: 0, maxTtlSeconds: 0, ...LEASE.read(storage), renewable: true, internal };
 }
 
 async function grantPermissions(iam: Iam, { role, roleName, username: UserName }: NewUser): Promise<void> {

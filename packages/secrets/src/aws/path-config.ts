@@ -16,8 +16,9 @@ import {
   warningsOf,
   withWarnings,
 } from "@strongroom/logical";
-import { isMalformed } from "../common/username-template.ts";
-import { DEFAULT_ROOT, LEASE, RETIRED, ROOT } from "./config-rows.ts";
+import { LEASE } from "../common/lease-row.ts";
+import { isMalformed, sampleInput } from "../common/username-template.ts";
+import { DEFAULT_ROOT, RETIRED, ROOT } from "./config-rows.ts";
 import { DEFAULT_TEMPLATE, makeName, renderName } from "./names.ts";
 
 export const pathRoot: PathDefinition = definePath({
@@ -34,10 +35,10 @@ export const pathRoot: PathDefinition = definePath({
     update: {
       summary: "Configure the credentials with which the engine calls AWS.",
       handler: (context, _request, fields) => {
-        const { storage, nowMs, entropy } = context;
+        const { storage } = context;
         const before = ROOT.read(storage) ?? DEFAULT_ROOT;
         const usernameTemplate = fields.get("username_template") ?? before.usernameTemplate;
-        const sample = { displayName: "token", roleName: "role", nowMs, entropy };
+        const sample = sampleInput(context);
         if (fields.has("username_template") && !isMalformed(usernameTemplate))
           renderName("IAM", usernameTemplate, sample);
         const stsFallback = changedFallback(before.connection, fields);

@@ -24,7 +24,7 @@ function create(): Backend {
     };
   };
   const [rotation, persisted] = [azureRootRotation(CONFIG), persistedObjects(connect)];
-  const root = scheduledRoot(pathConfig(), rotation);
+  const root = scheduledRoot(pathConfig, rotation);
   return defineBackend({
     type: "azure",
     title: "Azure credentials",

@@ -41,37 +41,35 @@ const write: OperationDefinition<typeof FIELDS> = {
   },
 };
 
-export function pathConfig(): PathDefinition {
-  return definePath({
-    pattern: "config",
-    object: { noun: "settings" },
-    form: { common: ["tenant_id", "subscription_id", "client_id", "client_secret"] },
-    fields: FIELDS,
-    existence: ({ storage }) => CONFIG.read(storage) !== undefined,
-    operations: {
-      create: write,
-      update: write,
-      read: {
-        summary: "Show the configuration, without the secret.",
-        handler: ({ storage }) => {
-          const row = CONFIG.read(storage);
-          const { subscription_id = "", tenant_id = "", client_id = "", environment = "" } = row ?? {};
-          const root_password_ttl = row?.root_password_ttl ?? 0;
-          const addresses = (["authority_host", "graph_endpoint", "resource_manager_endpoint"] as const).flatMap(
-            (name) => (row?.[name] ? [[name, row[name]] as const] : []),
-          );
-          const settings = { subscription_id, tenant_id, client_id, environment, root_password_ttl };
-          // Without a configuration, Vault's clients expect exactly these empty settings. Nothing is added to raw JSON.
-          if (row === undefined) return { kind: "data", data: new RawJson(encodeJson(settings)) };
-          return { kind: "data", data: { ...settings, ...Object.fromEntries(addresses) } };
-        },
-      },
-      delete: {
-        summary: "Delete the configuration. It is kept out of sight while leases need it.",
-        handler: (context) => RETIRED.replace(context, () => context.storage.delete(CONFIG.path)),
+export const pathConfig: PathDefinition = definePath({
+  pattern: "config",
+  object: { noun: "settings" },
+  form: { common: ["tenant_id", "subscription_id", "client_id", "client_secret"] },
+  fields: FIELDS,
+  existence: ({ storage }) => CONFIG.read(storage) !== undefined,
+  operations: {
+    create: write,
+    update: write,
+    read: {
+      summary: "Show the configuration, without the secret.",
+      handler: ({ storage }) => {
+        const row = CONFIG.read(storage);
+        const { subscription_id = "", tenant_id = "", client_id = "", environment = "" } = row ?? {};
+        const root_password_ttl = row?.root_password_ttl ?? 0;
+        const addresses = (["authority_host", "graph_endpoint", "resource_manager_endpoint"] as const).flatMap(
+          (name) => (row?.[name] ? [[name, row[name]] as const] : []),
+        );
+        const settings = { subscription_id, tenant_id, client_id, environment, root_password_ttl };
+        // Without a configuration, Vault's clients expect exactly these empty settings. Nothing is added to raw JSON.
+        if (row === undefined) return { kind: "data", data: new RawJson(encodeJson(settings)) };
+        return { kind: "data", data: { ...settings, ...Object.fromEntries(addresses) } };
       },
     },
-    synopsis: "Configures the connection to Azure.",
-    description: "Omitted settings are kept.",
-  });
-}
+    delete: {
+      summary: "Delete the configuration. It is kept out of sight while leases need it.",
+      handler: (context) => RETIRED.replace(context, () => context.storage.delete(CONFIG.path)),
+    },
+  },
+  synopsis: "Configures the connection to Azure.",
+  description: "Omitted settings are kept.",
+});

@@ -119,10 +119,8 @@ export class CloudObjects<Row extends Pausable, Item extends CloudObject> {
   ): EffectResponse {
     const [before, pending] = [this.#kind.rows.read(storage, name), this.#changes.read(storage, name)];
     if (before?.paused) throw refused(`${name} is paused, because the old server uses it: run \`strongroom cut-over\``);
-    if (pending !== undefined && pending.claim !== "" && pending.dueMs > nowMs) {
-      const message = `another change of ${name} has not ended: try again in a few minutes`;
-      throw new LogicalError("overloaded", message, { fromState: true });
-    }
+    if (pending !== undefined && pending.claim !== "" && pending.dueMs > nowMs)
+      throw busy(`another change of ${name} has not ended: try again in a few minutes`);
     const id = randomUuid(entropy);
     const listed = withObjects(pending?.listed ?? [], before ? this.#kind.objectsOf(before) : [], nowMs);
     this.#changes.write(storage, name, { claim: id, dueMs: nowMs + CLAIM_MS, listed });
@@ -226,10 +224,8 @@ export class CloudObjects<Row extends Pausable, Item extends CloudObject> {
   #announce(claim: Claim, objects: readonly Item[]): Promise<void> {
     return this.#update(claim, (storage, row) => {
       const listed = withObjects(row.listed, objects, claim.context.nowMs());
-      if (listed.length > MAX_LISTED) {
-        const message = "too many objects of earlier changes are not deleted yet: see `strongroom expiring`";
-        throw new LogicalError("overloaded", message, { fromState: true });
-      }
+      if (listed.length > MAX_LISTED)
+        throw busy("too many objects of earlier changes are not deleted yet: see `strongroom expiring`");
       this.#changes.write(storage, claim.name, { ...row, listed });
     });
   }
@@ -253,10 +249,7 @@ export class CloudObjects<Row extends Pausable, Item extends CloudObject> {
   #update({ context, name, id }: Claim, body: (storage: LogicalStorage, row: ChangeRow<Item>) => void): Promise<void> {
     return context.write((storage) => {
       const row = this.#changes.read(storage, name);
-      if (row?.claim !== id)
-        throw new LogicalError("overloaded", `the change of ${name} has taken too long: try again`, {
-          fromState: true,
-        });
+      if (row?.claim !== id) throw busy(`the change of ${name} has taken too long: try again`);
       body(storage, row);
     });
   }
@@ -282,4 +275,8 @@ function withObjects<Item extends CloudObject>(
 ): readonly Listed<Item>[] {
   const all = [...listed, ...objects.map((object) => ({ object, sinceMs }))];
   return [...new Map(all.map((each) => [each.object.id, each])).values()];
+}
+
+function busy(message: string): LogicalError {
+  return new LogicalError("overloaded", message, { fromState: true });
 }

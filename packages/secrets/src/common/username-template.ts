@@ -56,6 +56,11 @@ export function makeUsername(template: string, input: UsernameInput): string {
   return name;
 }
 
+/** Returns the input with which a write tries a template. */
+export function sampleInput({ nowMs, entropy }: Pick<UsernameInput, "nowMs" | "entropy">): UsernameInput {
+  return { displayName: "token", roleName: "role", nowMs, entropy };
+}
+
 /** True for a syntax error or an unknown field. Vault fails on these too, but may render what fails here for another reason. */
 export function isMalformed(template: string): boolean {
   const hasUnknownField = /\{\{[- ]{0,9}\.(?!(?:DisplayName|PolicyName|RoleName|Type)\b)\w/.test(template);

@@ -6,7 +6,6 @@ import { type Backend, type BackendFactory, defineBackend, REPORTS_JOB, schedule
 import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { RETIRED } from "./connection-account.ts";
 import { Connections } from "./connections.ts";
-import { driverOf } from "./drivers/index.ts";
 import { currentPassword, EXPOSED_PASSWORD } from "./exposed-password.ts";
 import { connectionOf, extendUser, MOVED_USERS, renewGrant, revokeUser } from "./leased-user.ts";
 import { pathConfig, pathConfigList } from "./path-config.ts";
@@ -19,13 +18,10 @@ import { pathStaticRoleList, pathStaticRoles } from "./path-static-roles.ts";
 import { rootRotationJob } from "./root-rotation.ts";
 import { staticRoleJob } from "./static-rotation.ts";
 
-export const databaseFactory: BackendFactory = {
-  type: "database",
-  category: "secret",
-  create: (): Backend => createBackend(new Connections(driverOf)),
-};
+export const databaseFactory: BackendFactory = { type: "database", category: "secret", create: createBackend };
 
-function createBackend(connections: Connections): Backend {
+function createBackend(): Backend {
+  const connections = new Connections();
   const root = scheduledRoot(pathConfig(connections), rootPassword(connections));
   return defineBackend({
     type: "database",

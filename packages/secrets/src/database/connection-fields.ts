@@ -28,7 +28,10 @@ const COMMON = {
     type: "bool",
     description: "Whether username and password are inserted into connection_url without escaping them.",
   },
-  max_open_connections: { type: "int", description: "The most connections of one worker (default 4)." },
+  max_open_connections: {
+    type: "int",
+    description: "The most connections of one worker (default 4). Negative: no limit.",
+  },
   max_idle_connections: {
     type: "int",
     description: "The most connections that stay open unused. 0: as max_open_connections; negative: none.",

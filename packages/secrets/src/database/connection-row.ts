@@ -92,7 +92,8 @@ export function settingsOf(
 ): ConnectionSettings {
   const { details } = row;
   const text = (field: string): string => String(details[field] ?? "");
-  const max = Number(details["max_open_connections"] ?? 0) || MAX_OPEN;
+  const maxOpen = Number(details["max_open_connections"] ?? 0);
+  const max = maxOpen < 0 ? Infinity : maxOpen || MAX_OPEN;
   const maxIdle = Number(details["max_idle_connections"] ?? 0);
   const tls = {
     ...(text("tls_ca") === "" ? {} : { ca: text("tls_ca") }),

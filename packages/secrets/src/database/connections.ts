@@ -1,8 +1,9 @@
 /** The open connections of one worker, for one mount. */
 import { type EngineTransactions, OutsideChange, type Wait } from "@strongroom/logical";
-import { CONNECTIONS, type NamedConnection, settingsOf } from "./connection-row.ts";
+import { CONNECTIONS, type NamedConnection, requireConnection, settingsOf } from "./connection-row.ts";
 import { isLoginRefused } from "./database-error.ts";
-import type { Database, DatabaseDriver, DatabaseReader } from "./driver.ts";
+import type { Database, DatabaseReader } from "./driver.ts";
+import { driverOf } from "./drivers/index.ts";
 
 type Context = Pick<EngineTransactions, "entropy" | "mount">;
 
@@ -16,18 +17,17 @@ interface Held {
 }
 
 export class Connections {
-  readonly #driverOf: (plugin: string) => DatabaseDriver;
   /** By the connection's name. */
   readonly #held = new Map<string, Held>();
-
-  /** `driverOf` throws `LogicalError` for an unknown plugin. */
-  constructor(driverOf: (plugin: string) => DatabaseDriver) {
-    this.#driverOf = driverOf;
-  }
 
   /** Runs `work`, which changes no user. Throws `DatabaseError` and what `work` throws. */
   read<T>(context: Context, target: Target, work: (database: DatabaseReader) => Promise<T>): Promise<T> {
     return this.#withEitherPassword(context, target, work);
+  }
+
+  /** As `read`, with the stored settings. Throws `LogicalError` if there are none. */
+  async readNamed<T>(context: EngineTransactions, name: string, work: (db: DatabaseReader) => Promise<T>): Promise<T> {
+    return this.read(context, { name, row: await context.read((storage) => requireConnection(storage, name)) }, work);
   }
 
   change<T>(context: Context, target: Target, work: (database: Database) => Promise<T>): OutsideChange<T> {
@@ -55,7 +55,7 @@ export class Connections {
   /** Logs in anew, and returns the password that works: the current or the pending one. Throws `DatabaseError`. */
   async findPassword({ entropy, mount }: Context, { name, row }: NamedConnection, wait: Wait): Promise<string> {
     const logIn = async (password: string): Promise<string> => {
-      const database = await this.#driverOf(row.plugin).open(settingsOf({ name, row, mount }, password), entropy);
+      const database = await driverOf(row.plugin).open(settingsOf({ name, row, mount }, password), entropy);
       await database.verify(wait).finally(() => close(database));
       return password;
     };
@@ -79,7 +79,7 @@ export class Connections {
   ): Promise<T> {
     const { plugin, revision, rotation } = row;
     const key = isRetired ? `${name}/retired` : name;
-    const open = (password: string) => this.#driverOf(plugin).open(settingsOf({ name, row, mount }, password), entropy);
+    const open = (password: string) => driverOf(plugin).open(settingsOf({ name, row, mount }, password), entropy);
     try {
       return await this.#use(key, { revision, open: () => open(row.password) }, work);
     } catch (error) {

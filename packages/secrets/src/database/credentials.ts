@@ -1,21 +1,15 @@
 /** New credentials: what the client gets, and what the database is told. */
-import { createPrivateKey, createPublicKey, generateKeyPair, type KeyObject, X509Certificate } from "node:crypto";
-import { promisify } from "node:util";
+import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
 import { type EngineTransactions, LogicalError, type RequestContext, randomPassword } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import { usablePem } from "@strongroom/x509/pem";
+import { newKeyPair } from "../common/key-pair.ts";
 import { signClientCertificate } from "./client-certificate.ts";
 import type { ConnectionRow } from "./connection-row.ts";
 import { PASSWORD } from "./credential-config.ts";
 import type { Credential } from "./driver.ts";
 import type { CredentialConfig } from "./role-row.ts";
 
-const CURVES: Readonly<Record<string, string>> = {
-  "224": "secp224r1",
-  "256": "prime256v1",
-  "384": "secp384r1",
-  "521": "secp521r1",
-};
 /** For clients and databases whose clocks are behind. */
 const CLOCK_SKEW_MS = 30_000;
 
@@ -37,26 +31,11 @@ function policyOf(connection: ConnectionRow, { settings }: CredentialConfig): st
 
 /** A private key in PEM. It takes too long for the thread of a request. */
 export async function newRsaKey({ settings }: CredentialConfig): Promise<string> {
-  const { privateKey } = await promisify(generateKeyPair)("rsa", { modulusLength: Number(settings["key_bits"]) });
+  const { privateKey } = await newKeyPair("rsa", Number(settings["key_bits"]));
   return pemOf(privateKey);
 }
 
-/** A new password or private key for a static role. Undefined if `prepareSecret` has not made the key. */
-export function newSecret(
-  context: Pick<RequestContext, "entropy" | "generatePassword" | "prepared">,
-  connection: ConnectionRow,
-  credential: CredentialConfig,
-): string | undefined {
-  if (credential.type !== "rsa_private_key") return newPassword(context, connection, credential);
-  return typeof context.prepared === "string" ? context.prepared : undefined;
-}
-
-/** What `newSecret` needs, for the `prepare` of an operation. */
-export async function prepareSecret(credential: CredentialConfig | undefined): Promise<string | undefined> {
-  return credential?.type === "rsa_private_key" ? newRsaKey(credential) : undefined;
-}
-
-/** `newSecret` outside of a request. */
+/** A new password or private key, outside of a request. */
 export async function newSecretLater(
   context: EngineTransactions,
   connection: ConnectionRow,
@@ -93,7 +72,7 @@ export async function newClientCertificate(
   if (certificate.validToDate.getTime() < expiresAtMs) {
     throw new LogicalError("invalid_request", "the role's ca_cert expires before the user would: replace it");
   }
-  const { publicKey, privateKey } = await newKeyPair(key_type, key_bits);
+  const { publicKey, privateKey } = await newKeyPair(key_type, Number(key_bits));
   const signed = signClientCertificate({
     commonName: username,
     publicKey,
@@ -105,15 +84,6 @@ export async function newClientCertificate(
     entropy,
   });
   return { client_certificate: signed, private_key: pemOf(privateKey), private_key_type: key_type };
-}
-
-function newKeyPair(
-  type: string,
-  bits: string,
-): Promise<{ readonly publicKey: KeyObject; readonly privateKey: KeyObject }> {
-  if (type === "rsa") return promisify(generateKeyPair)("rsa", { modulusLength: Number(bits) });
-  if (type === "ec") return promisify(generateKeyPair)("ec", { namedCurve: CURVES[bits] ?? "" });
-  return promisify(generateKeyPair)("ed25519");
 }
 
 function pemOf(key: KeyObject): string {

@@ -50,6 +50,7 @@ export interface DatabaseUser {
   readonly expiresAtMs?: number;
   /** The result of the driver's `databaseOf` when the user was created. */
   readonly database?: string | undefined;
+  readonly credential?: Credential;
 }
 
 /** A user with the credential that it is to get. */

@@ -1,7 +1,6 @@
 /** Tries the credential that a rotation has set, as an application would. */
 import { boundedWait, type EngineTransactions, type Wait } from "@strongroom/logical";
 import { activeUser, rotatedUser } from "./alternate-user.ts";
-import { requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { DatabaseError, isLoginRefused } from "./database-error.ts";
 import type { DatabaseReader, Login } from "./driver.ts";
@@ -23,7 +22,7 @@ export async function requireLogin(
 ): Promise<void> {
   if (!isTestedFirst(role)) return;
   const login = { username: rotatedUser(role), password, peer: activeUser(role) };
-  const failure = await onDatabase(context, connections, role, (database) => loginFailure(database, login, wait));
+  const failure = await connections.readNamed(context, role.connection, (db) => loginFailure(db, login, wait));
   if (failure === undefined) return;
   const loginError = `${failure}, so it is not handed out. Repair the user, or set verify_login=false`;
   await context.write((storage) => {
@@ -45,7 +44,7 @@ export async function firstAccepted(
 ): Promise<number | undefined> {
   // The rotation of a role with two users changes the one that clients do not get.
   if (role.alternate || role.verifiesLogin === false || role.credential.type !== "password") return undefined;
-  return onDatabase(context, connections, role, async (database) => {
+  return connections.readNamed(context, role.connection, async (database) => {
     const works = (tried: string): Promise<boolean> =>
       database.logIn({ username: role.username, password: tried }, wait).then(
         () => true,
@@ -67,7 +66,7 @@ export async function warnAboutUsers(
   const wait = boundedWait(context.signal);
   const login = { username: activeUser(role), password: role.password, peer: role.alternate && rotatedUser(role) };
   const isTested = role.verifiesLogin !== false && role.credential.type === "password" && !isTestedFirst(role);
-  const findings = await onDatabase(context, connections, role, async (database) => [
+  const findings = await connections.readNamed(context, role.connection, async (database) => [
     isTested ? await loginFailure(database, login, wait) : undefined,
     await difference(database, login, wait),
   ]);
@@ -80,16 +79,6 @@ export async function warnAboutUsers(
 
 function isTestedFirst({ alternate, verifiesLogin, credential }: StaticRoleRow): boolean {
   return alternate !== undefined && verifiesLogin === true && credential.type === "password";
-}
-
-async function onDatabase<T>(
-  context: EngineTransactions,
-  connections: Connections,
-  { connection: name }: StaticRoleRow,
-  work: (database: DatabaseReader) => Promise<T>,
-): Promise<T> {
-  const row = await context.read((storage) => requireConnection(storage, name));
-  return connections.read(context, { name, row }, work);
 }
 
 async function loginFailure(database: DatabaseReader, login: Login, wait: Wait): Promise<string | undefined> {

@@ -18,7 +18,7 @@ import {
   warningsOf,
   withWarnings,
 } from "@strongroom/logical";
-import { makeUsername } from "../common/username-template.ts";
+import { makeUsername, sampleInput } from "../common/username-template.ts";
 import { accountOf, RETIRED, shownUrl } from "./connection-account.ts";
 import { CLOUD_SQL_ONLY, DETAIL_FIELDS, mergeDetails, shownDetails } from "./connection-fields.ts";
 import { CONNECTION_FORM } from "./connection-form.ts";
@@ -174,10 +174,7 @@ function configure(context: RequestContext, fields: Given): LogicalResponse {
   const row = merge(context, fields);
   requireClusterVersion(context, driverOf(row.plugin).clusterVersion ?? 0, row.plugin);
   const template = String(row.details["username_template"] ?? "");
-  if (template !== "") {
-    const { nowMs, entropy } = context;
-    makeUsername(template, { displayName: "token", roleName: "role", nowMs, entropy });
-  }
+  if (template !== "") makeUsername(template, sampleInput(context));
   const prepared = context.prepared as Prepared | undefined;
   if (prepared?.revision !== row.revision) return NEEDS_PREPARE;
   if (prepared.owners !== undefined && !addOwner(context, [accountOf(row).username], prepared.owners))

@@ -39,7 +39,7 @@ import {
   requireSupported,
   shownCredential,
 } from "./credential-fields.ts";
-import { newSecret, prepareSecret } from "./credentials.ts";
+import { newPassword, newRsaKey } from "./credentials.ts";
 import { nameOf, ROLE_NAME } from "./fields.ts";
 import { warnAboutUsers } from "./login-check.ts";
 import { credentialWarnings, missingCredential } from "./missing-placeholders.ts";
@@ -173,7 +173,8 @@ async function prepare({ storage }: PrepareContext, fields: Given): Promise<Prep
   const name = nameOf(fields);
   const role = merge(STATIC_ROLES.read(storage, name) ?? NEW, fields);
   const usernames = accountNames(requireConnection(storage, role.connection), role);
-  return { owners: await checkOwners(storage, { name, role }, usernames), key: await prepareSecret(role.credential) };
+  const owners = await checkOwners(storage, { name, role }, usernames);
+  return { owners, key: role.credential.type === "rsa_private_key" ? await newRsaKey(role.credential) : undefined };
 }
 
 /** The role's users, as the database spells them. */
@@ -202,10 +203,8 @@ function save(context: RequestContext, fields: Given, connections: Connections):
   if (fields.get("pending_password") && (before?.paused !== true || role.credential.type !== "password")) {
     throw refused("only an existing role that is paused and has a password takes pending_password");
   }
-  const warnings = credentialWarnings(
-    "rotation_statements",
-    missingCredential(row, role.statements, role.credential.type),
-  );
+  const missing = missingCredential(row, role.statements, role.credential.type);
+  const warnings = credentialWarnings("rotation_statements", missing);
   if (before !== undefined) {
     const changed = withPause(role, fields, context.nowMs);
     keepExposure(context, name, { before, after: changed });
@@ -215,10 +214,7 @@ function save(context: RequestContext, fields: Given, connections: Connections):
     }
     return withWarnings({ kind: "empty" }, warnings);
   }
-  return withWarnings(
-    create({ ...context, prepared: prepared?.key }, { name, role, row, fields, connections }),
-    warnings,
-  );
+  return withWarnings(create(context, fields, connections, { name, role, row }), warnings);
 }
 
 /** A password that an offboarded client knows stays marked when the role gains or loses its second user. */
@@ -273,13 +269,9 @@ export function namesAreUnique(): LogicalError {
 
 function create(
   context: RequestContext,
-  {
-    name,
-    role,
-    row,
-    fields,
-    connections,
-  }: { name: string; role: StaticRoleRow; row: ConnectionRow; fields: Given; connections: Connections },
+  fields: Given,
+  connections: Connections,
+  { name, role, row }: { name: string; role: StaticRoleRow; row: ConnectionRow },
 ): LogicalResponse {
   const { storage, nowMs } = context;
   const password = fields.get("password") ?? "";
@@ -291,7 +283,8 @@ function create(
     if (password !== "") storage.announce?.([{ name, kind: "put", operation: "static-role-create" }], nowMs);
     return { kind: "empty" };
   }
-  const secret = newSecret(context, row, role.credential);
+  const key = (context.prepared as Prepared | undefined)?.key;
+  const secret = role.credential.type === "rsa_private_key" ? key : newPassword(context, row, role.credential);
   if (secret === undefined) return NEEDS_PREPARE;
   const first = { row: created, password: secret };
   const claim = claimRotation(context, staticRow(name, { creates: true }), first);

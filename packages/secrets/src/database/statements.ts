@@ -3,7 +3,7 @@
  * where its placeholder stands, so it can neither end a literal nor change what the database reads.
  */
 import { invalid } from "@strongroom/logical";
-import type { Credential, DatabaseUser } from "./driver.ts";
+import type { DatabaseUser } from "./driver.ts";
 import { type Region, type SqlDialect, sqlRegions } from "./sql-regions.ts";
 
 /** The values of placeholders by name. A value is undefined if the user has another kind of credential. */
@@ -15,10 +15,11 @@ const IDENTIFIERS: ReadonlySet<string> = new Set(["name", "username"]);
 
 /**
  * Single statements without blanks around them. Each text holds statements separated by `;`, a JSON array of such texts, or
- * the base64 of either.
+ * the base64 of either. Returns `fallback` if they hold no statement.
  */
-export function readStatements(texts: readonly string[], dialect: SqlDialect): string[] {
-  return unpackTexts(texts).flatMap((text) => splitSql(text, dialect));
+export function readStatements(texts: readonly string[], dialect: SqlDialect, ...fallback: string[]): string[] {
+  const statements = unpackTexts(texts).flatMap((text) => splitSql(text, dialect));
+  return statements.length > 0 ? statements : fallback;
 }
 
 /** Replaces each text that is a JSON array of strings, or base64, by what it contains. */
@@ -40,7 +41,7 @@ export function placeholdersIn(texts: readonly string[]): readonly string[] {
 }
 
 /** The values of `{{name}}`, `{{username}}`, `{{password}}`, `{{public_key}}` and `{{expiration}}`, as far as the user has them. */
-export function statementValues(user: DatabaseUser & { readonly credential?: Credential }): StatementValues {
+export function statementValues(user: DatabaseUser): StatementValues {
   const values = new Map<string, string | undefined>([
     ["name", user.username],
     ["username", user.username],

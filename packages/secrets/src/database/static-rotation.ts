@@ -100,10 +100,7 @@ export function staticRoleJob(connections: Connections): JobKind {
       const checkMs = await waitForConsumers(context, name, role);
       if (checkMs !== undefined) return checkMs;
       // A database that is down then costs no writes, and leaves no rotation open.
-      const row = await context.read((storage) => requireConnection(storage, role.connection));
-      await connections.read(context, { name: role.connection, row }, (database) =>
-        database.verify(boundedWait(context.signal)),
-      );
+      await connections.readNamed(context, role.connection, (database) => database.verify(boundedWait(context.signal)));
       await rotateStatic(context, role, { name, connections, warn: (text) => context.warn(text) });
       return undefined;
     },

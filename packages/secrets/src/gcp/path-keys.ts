@@ -69,18 +69,15 @@ export function renewKey({ storage }: RequestContext, lease: HeldLease): LeaseGr
 
 export async function revokeKey(context: RevokeContext, lease: HeldLease, connect: Connect): Promise<void> {
   const [key, work] = [lease.internal as LeasedKey, boundedWork(context)];
-  const deletions: boolean[] = [];
+  let isDeleted = false;
   await RETIRED.revoke(context.storage, lease, async (config) => {
-    deletions.push(
-      await connect(config, work)
-        .accounts.deleteKey(key, key.keyId ?? key.mark)
-        .orRepeated(),
-    );
-    return deletions.includes(true);
+    const { accounts } = connect(config, work);
+    isDeleted = await accounts.deleteKey(key, key.keyId ?? key.mark).orRepeated();
+    return isDeleted;
   });
   // The keys of a roleset's former account are deleted with it.
   const endsWithAccount = key.isRoleset && !isServed(context.storage, key);
-  if (deletions.includes(true) || endsWithAccount) return;
+  if (isDeleted || endsWithAccount) return;
   requireSettled(context, lease, key.keyId === undefined ? `key ${key.mark} of ${key.email}` : undefined);
 }
 

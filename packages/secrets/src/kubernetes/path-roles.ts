@@ -12,7 +12,7 @@ import {
   warningsOf,
 } from "@strongroom/logical";
 import { nameOf } from "../common/name-field.ts";
-import { isMalformed, makeUsername, parseUsernameTemplate } from "../common/username-template.ts";
+import { isMalformed, makeUsername, parseUsernameTemplate, sampleInput } from "../common/username-template.ts";
 import { checkObjectName, makeName } from "./names.ts";
 import { NO_RULES, parseRules } from "./policy-rules.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
@@ -130,7 +130,7 @@ function changedRole(before: Partial<RoleRow>, fields: RoleFields): RoleRow {
   };
 }
 
-function checkRole({ nowMs, entropy }: RequestContext, role: RoleRow): readonly string[] {
+function checkRole(context: RequestContext, role: RoleRow): readonly string[] {
   if (role.namespaces.length === 0 && role.selector.text === "") {
     throw refusedField(
       "the role allows no namespace: set allowed_kubernetes_namespaces or allowed_kubernetes_namespace_selector",
@@ -145,7 +145,7 @@ function checkRole({ nowMs, entropy }: RequestContext, role: RoleRow): readonly 
     throw refusedField("token_default_ttl cannot be greater than token_max_ttl");
   // A member of release 0.5.0 puts the name into a URL without a check.
   if (/[^\w-]/.test(role.serviceAccount)) checkObjectName(role.serviceAccount, { field: "service_account_name" });
-  const sample = { displayName: "token", roleName: "role", nowMs, entropy };
+  const sample = sampleInput(context);
   if (isMalformed(role.nameTemplate)) parseUsernameTemplate(role.nameTemplate);
   else if (role.nameTemplate !== "") makeUsername(role.nameTemplate, sample);
   return warningsOf("creds/", () => makeName(role, sample));

@@ -20,9 +20,9 @@ import { isDeleted } from "./find-version.ts";
 import { type KeyMetadata, newKeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import { deletionWarnings } from "./references/followers.ts";
-import { authorReply, customMetadataReply, versionTimes } from "./replies.ts";
+import { authorReply, customMetadataReply } from "./replies.ts";
 import { checkMaxVersions } from "./retention.ts";
-import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
+import { asFolder, PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
 import { authorOfVersion, decodeAuthors } from "./version-authors.ts";
 import { decodeDeletions } from "./version-deletions.ts";
 
@@ -96,13 +96,12 @@ function read(context: RequestContext, given: MetadataFields): LogicalResponse {
   for (const number of metadata.versions.versions()) {
     const version = metadata.versions.get(number);
     if (version === undefined) continue;
-    const { created_time = "", ...end } = versionTimes(version);
-    const created_by = authorReply(authorOfVersion(authors, number));
     versions.set(String(number), {
-      created_by,
-      created_time,
+      created_by: authorReply(authorOfVersion(authors, number)),
+      created_time: formatTimestamp(version.createdMs),
       deleted_by: authorReply(deleters.get(number)),
-      ...end,
+      deletion_time: version.deletedMs === 0 ? "" : formatTimestamp(version.deletedMs),
+      destroyed: version.destroyed,
     });
   }
   const { currentVersion } = metadata;
@@ -126,10 +125,9 @@ function read(context: RequestContext, given: MetadataFields): LogicalResponse {
 }
 
 async function list(context: RequestContext, request: LogicalRequest, given: MetadataFields): Promise<LogicalResponse> {
-  const path = given.get("path") ?? "";
   const after = given.get("after");
   const limit = given.get("limit") ?? 0;
-  const folder = path === "" || path.endsWith("/") ? path : `${path}/`;
+  const folder = asFolder(given.get("path"));
   const filters = given.get("exclude_deleted") === true;
   const page = { ...(after === undefined ? {} : { after }), ...(limit > 0 && !filters ? { limit } : {}) };
   const rows = KvRows.of(context);

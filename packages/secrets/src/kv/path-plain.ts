@@ -17,7 +17,7 @@ import {
 } from "@strongroom/logical";
 import { deletePlain, listPlain, readPlain, writePlain } from "./plain-rows.ts";
 import { recoverIf } from "./recovery.ts";
-import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
+import { asFolder, PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
 
 export const pathPlain: PathDefinition = definePath({
   pattern: "*path",
@@ -37,8 +37,7 @@ export const pathPlain: PathDefinition = definePath({
       summary: "List the secrets and folders below a path.",
       scans: true,
       handler: async ({ storage }, request, fields) => {
-        const path = fields.get("path") ?? "";
-        const prefix = path === "" || path.endsWith("/") ? path : `${path}/`;
+        const prefix = asFolder(fields.get("path"));
         const list = (folder: string): Promise<string[]> => listPlain(storage, prefix + folder);
         return listResponse(await (isScan(request) ? scanNames(list) : list("")));
       },

@@ -31,7 +31,7 @@ import { mandateIn, shownOwner } from "./ownership.ts";
 import { referenceOf } from "./references/reference-rows.ts";
 import { maySeeKeys, requireWebhookAccess, requireWrite, whyStopped } from "./rotation-access.ts";
 import { dueMsOf, ROTATIONS, type RotationRow, type Webhook } from "./rotation-row.ts";
-import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
+import { asFolder, PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
 
 const fields = {
   path: PATH_FIELD,
@@ -115,8 +115,7 @@ function read(context: RequestContext, given: Given): LogicalResponse {
 }
 
 async function list({ storage }: RequestContext, given: Given): Promise<LogicalResponse> {
-  const path = given.get("path") ?? "";
-  return listResponse(await storage.list(ROTATIONS.path(path === "" || path.endsWith("/") ? path : `${path}/`)));
+  return listResponse(await storage.list(ROTATIONS.path(asFolder(given.get("path")))));
 }
 
 async function write(context: RequestContext, given: Given): Promise<LogicalResponse> {

@@ -4,15 +4,6 @@ import type { KeyMetadata } from "./key-metadata.ts";
 import type { Author } from "./version-authors.ts";
 import type { VersionMetadata } from "./version-table.ts";
 
-/** `created_time`, `deletion_time` and `destroyed`, which every description of a version includes. */
-export function versionTimes(version: VersionMetadata): { readonly [key: string]: JsonValue } {
-  return {
-    created_time: formatTimestamp(version.createdMs),
-    deletion_time: version.deletedMs === 0 ? "" : formatTimestamp(version.deletedMs),
-    destroyed: version.destroyed,
-  };
-}
-
 /** The `metadata` of a version that was read or written. */
 export function versionReply(
   metadata: KeyMetadata,

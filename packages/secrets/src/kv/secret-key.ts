@@ -35,5 +35,10 @@ export function readableKey(fields: Parameters<typeof secretKey>[0]): string | u
   return path === "" || path.endsWith("/") ? undefined : secretKey(fields);
 }
 
+/** Returns the path as a folder: empty, or with a slash at the end. */
+export function asFolder(path = ""): string {
+  return path === "" || path.endsWith("/") ? path : `${path}/`;
+}
+
 /** The field captured by every endpoint of a secret. */
 export const PATH_FIELD = { type: "string", description: "The secret's path." } as const;

@@ -19,15 +19,16 @@ export interface StoredVersion {
   readonly json: Uint8Array | undefined;
 }
 
-/** A write to `data/<key>`, or a rotation, for which the policies have been checked. */
-interface NextVersion {
-  readonly kind: "next";
+/** An addition to a secret, for which the policies have been checked. */
+interface Addition {
   readonly key: string;
   /** The metadata before the write. */
   readonly metadata: KeyMetadata;
-  readonly json: Uint8Array;
   readonly how: WriteOperation;
 }
+
+/** A write to `data/<key>`, or a rotation. */
+type NextVersion = Addition & { readonly kind: "next"; readonly json: Uint8Array };
 
 /** A new secret with its settings and earlier versions, written through another endpoint. */
 interface History {
@@ -42,15 +43,8 @@ interface History {
   readonly shownAs?: string | undefined;
 }
 
-/** The versions that another server has added to a restored secret. The policies have been checked. */
-interface LaterVersions {
-  readonly kind: "later";
-  readonly key: string;
-  /** The metadata before the write. */
-  readonly metadata: KeyMetadata;
-  readonly versions: readonly StoredVersion[];
-  readonly how: WriteOperation;
-}
+/** The versions that another server has added to a restored secret. */
+type LaterVersions = Addition & { readonly kind: "later"; readonly versions: readonly StoredVersion[] };
 
 export interface Stored {
   readonly metadata: KeyMetadata;

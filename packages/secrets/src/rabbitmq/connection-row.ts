@@ -1,4 +1,4 @@
-/** The stored connection to a RabbitMQ server, and the lifetimes of its users. */
+/** The stored connection to a RabbitMQ server. */
 
 import { SingleRow } from "@strongroom/logical";
 import { RetiredSettings } from "../common/retired-settings.ts";
@@ -15,12 +15,6 @@ export interface ConnectionRow {
   readonly tlsCa: string;
 }
 
-/** `config/lease`. 0: the mount's. */
-export interface LeaseRow {
-  readonly ttlSeconds: number;
-  readonly maxTtlSeconds: number;
-}
-
 export const RETIRED: RetiredSettings<ConnectionRow> = new RetiredSettings({
   read: (storage) => CONNECTION.read(storage),
   serverOf: ({ uri }) => uri,
@@ -32,5 +26,3 @@ export const CONNECTION: SingleRow<ConnectionRow> = new SingleRow({
   cached: true,
   missing: "no RabbitMQ server is configured: write config/connection",
 });
-
-export const LEASE: SingleRow<LeaseRow> = new SingleRow({ path: "config/lease", format: 1, cached: true });

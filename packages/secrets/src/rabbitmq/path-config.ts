@@ -10,12 +10,12 @@ import {
   NEEDS_PREPARE,
   type PathDefinition,
   publicAddress,
-  type RequestContext,
   withWarnings,
 } from "@strongroom/logical";
 import { trimEnd } from "@strongroom/runtime";
-import { makeUsername } from "../common/username-template.ts";
-import { CONNECTION, type ConnectionRow, LEASE, RETIRED } from "./connection-row.ts";
+import { LEASE } from "../common/lease-row.ts";
+import { makeUsername, sampleInput } from "../common/username-template.ts";
+import { CONNECTION, type ConnectionRow, RETIRED } from "./connection-row.ts";
 import { checkUri } from "./management-api.ts";
 import { verifyServer } from "./users.ts";
 
@@ -78,7 +78,7 @@ export const pathConnection: PathDefinition = definePath({
       handler: (context) => {
         const row = context.prepared as ConnectionRow | undefined;
         if (row === undefined) return NEEDS_PREPARE;
-        checkTemplate(context, row);
+        if (row.usernameTemplate !== "") makeUsername(row.usernameTemplate, sampleInput(context));
         const warnings = addressWarnings(row.uri, checkUri);
         const response = RETIRED.replace(context, () => CONNECTION.write(context.storage, row));
         return withWarnings(response, warnings);
@@ -133,9 +133,4 @@ function rowOf(fields: Fields<typeof FIELDS>): ConnectionRow {
     usernameTemplate: fields.get("username_template"),
     tlsCa: fields.get("tls_ca"),
   };
-}
-
-function checkTemplate({ nowMs, entropy }: RequestContext, { usernameTemplate }: ConnectionRow): void {
-  if (usernameTemplate === "") return;
-  makeUsername(usernameTemplate, { displayName: "token", roleName: "role", nowMs, entropy });
 }

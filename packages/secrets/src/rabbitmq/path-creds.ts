@@ -5,7 +5,6 @@ import {
   type EffectContext,
   type EffectResult,
   type HeldLease,
-  type LeaseGrant,
   LogicalError,
   type LogicalRequest,
   type LogicalResponse,
@@ -14,9 +13,10 @@ import {
   type RequestContext,
   randomAlphanumeric,
 } from "@strongroom/logical";
+import { configuredGrant } from "../common/lease-row.ts";
 import { nameOf } from "../common/name-field.ts";
 import { makeUsername } from "../common/username-template.ts";
-import { CONNECTION, LEASE, RETIRED } from "./connection-row.ts";
+import { CONNECTION, RETIRED } from "./connection-row.ts";
 import { ROLES } from "./role-row.ts";
 import { createUser, deleteUser } from "./users.ts";
 
@@ -57,17 +57,8 @@ function create(context: RequestContext, request: LogicalRequest, name: string):
     await createUser(server, { username, password, role }, boundedWait(signal)).orRevoked();
     return { kind: "data", data: { username, password } };
   };
-  return { kind: "effect", lease: grantFor(storage, { username, ...RETIRED.markOf(context, server) }), run };
-}
-
-/** The lifetime is that of `config/lease` at the time of the creation or renewal. */
-function grantFor(storage: RequestContext["storage"], internal: HeldLease["internal"]): LeaseGrant {
-  const { ttlSeconds = 0, maxTtlSeconds = 0 } = LEASE.read(storage) ?? {};
-  return { ttlSeconds, maxTtlSeconds, renewable: true, internal };
-}
-
-export function renewGrant({ storage }: RequestContext, { internal }: HeldLease): LeaseGrant {
-  return grantFor(storage, internal);
+  const internal = { username, ...RETIRED.markOf(context, server) };
+  return { kind: "effect", lease: configuredGrant(context, { internal }), run };
 }
 
 export async function revokeUser({ storage, signal }: PrepareContext, lease: HeldLease): Promise<void> {

@@ -1,8 +1,8 @@
 /** Certificates of OpenSSH (its PROTOCOL.certkeys): a public key with names, times and options, signed by a CA. */
 import { type KeyObject, sign } from "node:crypto";
-import { concatBytes, type Entropy, utf8 } from "@strongroom/runtime";
+import { ByteWriter, concatBytes, type Entropy, utf8 } from "@strongroom/runtime";
 import { publicKeyOf, type SshPublicKey, textOf } from "./public-key.ts";
-import { mpint, string, u32, u64 } from "./wire.ts";
+import { mpint, string, u32 } from "./wire.ts";
 
 export interface Certificate {
   readonly kind: "host" | "user";
@@ -51,8 +51,7 @@ export function signCertificate(
     u32(KIND[kind]),
     string(keyId),
     string(concatBytes(principals.map(string))),
-    u64(BigInt(validAfter)),
-    u64(BigInt(validBefore)),
+    new ByteWriter(16).u64(validAfter).u64(validBefore).view(),
     string(optionBytes(certificate.criticalOptions)),
     string(optionBytes(certificate.extensions)),
     string(""),

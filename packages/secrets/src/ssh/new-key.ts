@@ -1,7 +1,7 @@
 /** New key pairs, generated outside of the transaction because RSA keys take long. */
-import { generateKeyPair, type KeyObject } from "node:crypto";
-import { promisify } from "node:util";
+import type { KeyObject } from "node:crypto";
 import { invalidField } from "@strongroom/logical";
+import { newKeyPair } from "../common/key-pair.ts";
 import type { KeyFamily } from "./public-key.ts";
 
 export interface KeySpec {
@@ -17,7 +17,7 @@ const FAMILIES: Readonly<Record<string, KeyFamily>> = {
   ed25519: "ed25519",
   "ssh-ed25519": "ed25519",
 };
-const CURVES: Readonly<Record<number, string>> = { 256: "prime256v1", 384: "secp384r1", 521: "secp521r1" };
+const CURVE_BITS = [256, 384, 521];
 const RSA_BITS = { min: 2048, default: 4096, max: 8192 } as const;
 const ED25519_BITS = 256;
 
@@ -32,7 +32,7 @@ export function keySpecOf(type: string, bits: number): KeySpec {
     case "ed25519":
       return { family, bits: ED25519_BITS };
     case "ecdsa":
-      if (bits !== 0 && CURVES[bits] === undefined) throw invalidField("key_bits of ec must be 256, 384 or 521");
+      if (bits !== 0 && !CURVE_BITS.includes(bits)) throw invalidField("key_bits of ec must be 256, 384 or 521");
       return { family, bits: bits || ED25519_BITS };
     case "rsa":
       if (bits !== 0 && (bits < RSA_BITS.min || bits > RSA_BITS.max)) {
@@ -43,12 +43,5 @@ export function keySpecOf(type: string, bits: number): KeySpec {
 }
 
 export async function generateKey({ family, bits }: KeySpec): Promise<KeyObject> {
-  switch (family) {
-    case "rsa":
-      return (await promisify(generateKeyPair)("rsa", { modulusLength: bits })).privateKey;
-    case "ecdsa":
-      return (await promisify(generateKeyPair)("ec", { namedCurve: CURVES[bits] ?? "" })).privateKey;
-    case "ed25519":
-      return (await promisify(generateKeyPair)("ed25519")).privateKey;
-  }
+  return (await newKeyPair(family === "ecdsa" ? "ec" : family, bits)).privateKey;
 }

@@ -24,22 +24,12 @@ const list = (description: string) => ({ ...text(description), size: "large", me
 const flag = (description: string) => ({ type: "bool", description, default: false }) as const;
 const templated = (field: string) => flag(`If true, ${field} can contain templates such as {{identity.entity.name}}.`);
 
-/** hvac sends these with every role, and does not expect a warning. */
 /** A read leaves out these, and the settings of the other type of role. */
 const UNREAD = { secret: false } as const;
+/** hvac sends these with every role, and does not expect a warning. */
 const OBSOLETE = { ...text("Vault has removed dynamic keys."), ...UNREAD, lacking: "no-effect" } as const;
 
-const FIELDS = {
-  role: ROLE,
-  key_type: {
-    ...text("ca for certificates, or otp for one-time passwords."),
-    meaning: "lower-case",
-    choices: ["ca", "otp"],
-  },
-  default_user: list("The user of a request that names none."),
-  default_user_template: templated("default_user"),
-  allowed_users: list("The users that may be requested, separated by commas; * for all."),
-  allowed_users_template: templated("allowed_users"),
+const CA_FIELDS = {
   allowed_domains: list("ca: the domains of hosts that may be requested, separated by commas; * for all."),
   allowed_domains_template: templated("allowed_domains"),
   allow_bare_domains: flag("ca: Allow hosts with exactly the names in allowed_domains."),
@@ -71,6 +61,20 @@ const FIELDS = {
     ...text("ca: For a CA with an rsa key: rsa-sha2-256, rsa-sha2-512 or ssh-rsa."),
     choices: [...SIGNERS],
   },
+} as const satisfies FieldSchemas;
+
+const FIELDS = {
+  role: ROLE,
+  key_type: {
+    ...text("ca for certificates, or otp for one-time passwords."),
+    meaning: "lower-case",
+    choices: ["ca", "otp"],
+  },
+  default_user: list("The user of a request that names none."),
+  default_user_template: templated("default_user"),
+  allowed_users: list("The users that may be requested, separated by commas; * for all."),
+  allowed_users_template: templated("allowed_users"),
+  ...CA_FIELDS,
   cidr_list: { ...list("otp: The networks of the hosts, separated by commas."), ...UNREAD },
   exclude_cidr_list: { ...list("otp: Networks that are left out."), ...UNREAD },
   port: { type: "int", description: "otp: The port of sshd, for information.", default: SSH_PORT },
@@ -100,32 +104,7 @@ export const pathRoles: PathDefinition = definePath({
       "max_ttl",
     ],
     conditions: [
-      {
-        when: "key_type",
-        is: ["ca"],
-        fields: [
-          "allowed_domains",
-          "allowed_domains_template",
-          "allow_bare_domains",
-          "allow_subdomains",
-          "allow_user_certificates",
-          "allow_host_certificates",
-          "allow_empty_principals",
-          "allow_user_key_ids",
-          "issuer_ref",
-          "key_id_format",
-          "ttl",
-          "max_ttl",
-          "not_before_duration",
-          "allowed_critical_options",
-          "allowed_extensions",
-          "default_critical_options",
-          "default_extensions",
-          "default_extensions_template",
-          "allowed_user_key_lengths",
-          "algorithm_signer",
-        ],
-      },
+      { when: "key_type", is: ["ca"], fields: Object.keys(CA_FIELDS) },
       { when: "key_type", is: ["otp"], fields: ["exclude_cidr_list", "cidr_list", "port"] },
     ],
   },

@@ -28,7 +28,11 @@ export function principalsOf(
       commaSeparated(list).length === 0 ? `set its ${field}` : `the templates of ${field} have no value for this token`;
     throw refused(`role is not configured to allow any principals: ${reason}`);
   }
-  const fits = kind === "user" ? userTest(allowed) : hostTest(role, allowed);
+  const names = new Domains(allowed);
+  const fits = (name: string): boolean =>
+    kind === "user"
+      ? names.has(name)
+      : (role.allow_bare_domains && names.has(name)) || (role.allow_subdomains && names.hasParentOf(name));
   const other = principals.find((name) => !fits(name));
   if (other !== undefined) throw refused(`${other} is not a valid value for valid_principals`);
   return principals;
@@ -52,15 +56,4 @@ function renderedList(context: RequestContext, list: string): readonly string[] 
 function defaultsOf(context: RequestContext, role: CaRole, kind: "host" | "user"): readonly string[] {
   if (kind === "host") return [];
   return role.default_user_template ? renderedList(context, role.default_user) : commaSeparated(role.default_user);
-}
-
-function hostTest(role: CaRole, allowed: readonly string[]): (name: string) => boolean {
-  const domains = new Domains(allowed);
-  return (name) =>
-    (role.allow_bare_domains && domains.has(name)) || (role.allow_subdomains && domains.hasParentOf(name));
-}
-
-function userTest(allowed: readonly string[]): (name: string) => boolean {
-  const users = new Set(allowed);
-  return (name) => users.has(name);
 }

@@ -61,11 +61,11 @@ function openSshKey(bytes: Uint8Array): KeyObject {
   const file = new WireReader(bytes);
   if (!equalBytes(file.raw(MAGIC.length), MAGIC)) throw new TypeError("an unknown format");
   if (file.text() !== "none") throw new TypeError("encrypted");
-  file.string();
-  file.string();
+  file.bytes();
+  file.bytes();
   if (file.u32() !== 1) throw new TypeError("several keys");
-  file.string();
-  const content = new WireReader(file.string());
+  file.bytes();
+  const content = new WireReader(file.bytes());
   content.raw(8);
   return createPrivateKey({ format: "jwk", key: jwkOf(content) });
 }
@@ -74,12 +74,12 @@ function jwkOf(content: WireReader): webcrypto.JsonWebKey {
   const base64url = (digits: Uint8Array): string => Buffer.from(digits).toString("base64url");
   const type = content.text();
   if (type === "ssh-ed25519") {
-    const x = base64url(content.string());
-    return { kty: "OKP", crv: "Ed25519", x, d: base64url(content.string().subarray(0, SEED_BYTES)) };
+    const x = base64url(content.bytes());
+    return { kty: "OKP", crv: "Ed25519", x, d: base64url(content.bytes().subarray(0, SEED_BYTES)) };
   }
   if (type === "ssh-rsa") return rsaJwk(content);
   const { crv, bytes } = CURVES[content.text()] ?? { crv: "", bytes: 0 };
-  const point = content.string();
+  const point = content.bytes();
   const scalar = Buffer.alloc(bytes);
   const digits = content.mpint();
   scalar.set(digits, bytes - digits.length);

@@ -1,7 +1,7 @@
 /** Public keys in OpenSSH's format: `ssh-ed25519 AAAA… comment` (RFC 4253 §6.6, RFC 5656 §3.1, RFC 8709 §4). */
 import type { KeyObject } from "node:crypto";
 import { LogicalError } from "@strongroom/logical";
-import { concatBytes, equalBytes } from "@strongroom/runtime";
+import { concatBytes, equalBytes, ShortInputError } from "@strongroom/runtime";
 import { mpint, string, WireError, WireReader } from "./wire.ts";
 
 export type KeyFamily = "ecdsa" | "ed25519" | "rsa";
@@ -55,10 +55,11 @@ export function parsePublicKey(text: string): SshPublicKey {
     if (reader.text() !== name) throw invalid("the name before the key is not that of its type");
     const fields = blob.subarray(blob.length - reader.remaining);
     const bits = bitsOf(reader, type);
-    if (type.hardware) reader.string();
+    if (type.hardware) reader.bytes();
     if (reader.remaining > 0) throw invalid("there are bytes after the key");
     return { type: name, family: type.family, bits, blob, fields };
   } catch (error) {
+    if (error instanceof ShortInputError) throw invalid("it ends too early");
     if (error instanceof WireError) throw invalid(error.message);
     throw error;
   }
@@ -140,7 +141,7 @@ function bitsOf(reader: WireReader, { family, bits = 0 }: KeyType): number {
     return length;
   }
   if (family === "ecdsa" && reader.text() !== `nistp${bits}`) throw invalid("its curve is not that of its type");
-  const length = reader.string().length;
+  const length = reader.bytes().length;
   const wanted = family === "ed25519" ? 32 : 1 + 2 * Math.ceil(bits / 8);
   if (length !== wanted) throw invalid("its length is not that of its type");
   return bits;

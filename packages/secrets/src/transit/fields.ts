@@ -32,8 +32,6 @@ export const PADDING_SCHEME = {
   description: "The padding of an RSA key: oaep (default), or pkcs1v15, which cannot detect a wrong ciphertext.",
 } as const;
 
-export const HASH_IN_PATH = { type: "string", description: "The name of the hash function." } as const;
-
 const MANAGED_KEY = noEffect("string", "Only keys of the type managed_key use it, which is refused.");
 
 export const MANAGED_KEY_FIELDS: Readonly<Record<"managed_key_id" | "managed_key_name", FieldSchema>> = {

@@ -21,6 +21,12 @@ export function withSegment(short: PathDefinition, { name, field, summary }: Seg
   };
 }
 
+/** Returns the route with the hash function in its path, which stands for the field `alias`. */
+export function withHashSegment(short: PathDefinition, alias: string): PathDefinition {
+  const field = { type: "string", description: "The name of the hash function.", aliases: [alias] } as const;
+  return withSegment(short, { name: "urlalgorithm", field });
+}
+
 /** Returns the segment of a request. The short route has none, whatever its body or query says. */
 export function segmentOf(fields: { get(name: string): unknown }, name: Segment["name"]): string | undefined {
   return fields.get(name) as string | undefined;

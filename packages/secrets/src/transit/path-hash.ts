@@ -8,9 +8,8 @@ import {
   type PathDefinition,
 } from "@strongroom/logical";
 import { fromBase64 } from "./base64.ts";
-import { HASH_IN_PATH } from "./fields.ts";
 import { digestOf, HASH_NAMES, requireHash } from "./hashes.ts";
-import { segmentOf, withSegment } from "./optional-segment.ts";
+import { segmentOf, withHashSegment } from "./optional-segment.ts";
 import { encodingOf } from "./path-random.ts";
 
 const FIELDS = {
@@ -40,10 +39,7 @@ export const pathHash: PathDefinition = definePath({
   description: "No key is involved, and nothing is stored.",
 });
 
-export const pathHashWith: PathDefinition = withSegment(pathHash, {
-  name: "urlalgorithm",
-  field: { ...HASH_IN_PATH, aliases: ["algorithm"] },
-});
+export const pathHashWith: PathDefinition = withHashSegment(pathHash, "algorithm");
 
 function hash(fields: Fields<typeof FIELDS>): LogicalResponse {
   const algorithm = segmentOf(fields, "urlalgorithm") ?? fields.get("algorithm");

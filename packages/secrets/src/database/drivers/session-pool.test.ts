@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
+import { NEW_CONNECTION, settingsOf } from "../connection-row.ts";
 import { SessionPool } from "./session-pool.ts";
 
 /** Sessions are numbers. */
@@ -26,7 +27,12 @@ function world(limits = {}) {
     open,
     dead,
     counts,
-    pool: new SessionPool(kind, { maxOpen: 2, maxIdle: 1, maxLifetimeSeconds: 0, ...limits }),
+    pool: new SessionPool(kind, {
+      maxOpenConnections: 2,
+      maxIdleConnections: 1,
+      maxConnectionLifetimeSeconds: 0,
+      ...limits,
+    }),
   };
 }
 
@@ -59,6 +65,13 @@ describe("SessionPool", () => {
     );
   });
 
+  it("has no limit if max_open_connections is negative, as in Vault", async () => {
+    const row = { ...NEW_CONNECTION, details: { max_open_connections: -1 } };
+    const { pool, counts } = world(settingsOf({ name: "db", row, mount: {} }));
+    await Promise.all(Array.from({ length: 9 }, () => pool.use(AbortSignal.timeout(4000), () => sleep(1))));
+    expect(counts.most).toBe(9);
+  });
+
   it("uses a session again, unless it failed or died", async () => {
     const { pool, dead } = world();
     const session = () => pool.use(never, async (number) => number);
@@ -70,7 +83,7 @@ describe("SessionPool", () => {
   });
 
   it("throws the reason of the signal while it waits for a place", async () => {
-    const { pool } = world({ maxOpen: 1 });
+    const { pool } = world({ maxOpenConnections: 1 });
     const abort = new AbortController();
     const long = pool.use(never, () => sleep(20));
     const waiting = pool.use(abort.signal, async () => undefined);
@@ -80,7 +93,7 @@ describe("SessionPool", () => {
   });
 
   it("closes idle sessions at the end of their lifetime", async () => {
-    const { pool, open } = world({ maxLifetimeSeconds: 0.05 });
+    const { pool, open } = world({ maxConnectionLifetimeSeconds: 0.05 });
     await pool.use(never, async () => undefined);
     expect(open.size).toBe(1);
     await vi.waitFor(() => expect(open.size).toBe(0), 10_000);

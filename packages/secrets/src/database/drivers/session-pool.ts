@@ -1,4 +1,5 @@
 /** Sessions with a server, for client libraries that cannot limit or abandon them by themselves. */
+import { Slots } from "@strongroom/runtime";
 import type { ConnectionSettings } from "../driver.ts";
 
 export interface SessionKind<S> {
@@ -12,12 +13,10 @@ export interface SessionKind<S> {
   destroy(session: S): void;
 }
 
-export interface SessionLimits {
-  readonly maxOpen: number;
-  readonly maxIdle: number;
-  /** 0: unlimited. */
-  readonly maxLifetimeSeconds: number;
-}
+type SessionLimits = Pick<
+  ConnectionSettings,
+  "maxOpenConnections" | "maxIdleConnections" | "maxConnectionLifetimeSeconds"
+>;
 
 interface Pooled<S> {
   readonly session: S;
@@ -29,26 +28,19 @@ const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 /** An unused session ends after this time, and with it the last one of a deleted connection. */
 const IDLE_MS = 60_000;
 
-export function limitsOf(settings: ConnectionSettings): SessionLimits {
-  return {
-    maxOpen: settings.maxOpenConnections,
-    maxIdle: settings.maxIdleConnections,
-    maxLifetimeSeconds: settings.maxConnectionLifetimeSeconds,
-  };
-}
-
 export class SessionPool<S> {
   readonly #kind: SessionKind<S>;
   readonly #limits: SessionLimits;
   /** Each with the signal that ends it if it is still idle then. */
   readonly #idle: Map<Pooled<S>, AbortSignal> = new Map();
-  readonly #queue: (() => void)[] = [];
-  #busy = 0;
+  readonly #slots: Slots;
+  #waiting = 0;
   #closed = false;
 
   constructor(kind: SessionKind<S>, limits: SessionLimits) {
     this.#kind = kind;
     this.#limits = limits;
+    this.#slots = new Slots(limits.maxOpenConnections);
   }
 
   /**
@@ -56,18 +48,16 @@ export class SessionPool<S> {
    * the signal is aborted. Throws the signal's reason, the errors of the client library, and those of `work`.
    */
   async use<T>(signal: AbortSignal, work: (session: S) => Promise<T>): Promise<T> {
-    signal.throwIfAborted();
-    if (this.#busy >= this.#limits.maxOpen) await this.#turn(signal);
-    else this.#busy += 1;
+    this.#waiting += 1;
+    const release = await this.#slots.take(signal).finally(() => this.#waiting--);
     try {
+      signal.throwIfAborted();
       const pooled = await this.#take(signal);
       const result = await this.#run(pooled.session, signal, work);
       this.#keep(pooled);
       return result;
     } finally {
-      const next = this.#queue.shift();
-      if (next === undefined) this.#busy -= 1;
-      else next();
+      release();
     }
   }
 
@@ -83,22 +73,6 @@ export class SessionPool<S> {
     this.#idle.clear();
   }
 
-  /** Resolves when another call hands on its place. */
-  #turn(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const next = (): void => {
-        signal.removeEventListener("abort", abort);
-        resolve();
-      };
-      const abort = (): void => {
-        this.#queue.splice(this.#queue.indexOf(next), 1);
-        reject(signal.reason);
-      };
-      signal.addEventListener("abort", abort, { once: true });
-      this.#queue.push(next);
-    });
-  }
-
   async #take(signal: AbortSignal): Promise<Pooled<S>> {
     for (const pooled of this.#idle.keys()) {
       this.#idle.delete(pooled);
@@ -107,7 +81,7 @@ export class SessionPool<S> {
       this.#kind.destroy(pooled.session);
     }
     const session = await this.#kind.open(signal);
-    const lifetimeMs = Math.min(MAX_TIMEOUT_MS, 1000 * this.#limits.maxLifetimeSeconds);
+    const lifetimeMs = Math.min(MAX_TIMEOUT_MS, 1000 * this.#limits.maxConnectionLifetimeSeconds);
     const pooled = { session, expiry: lifetimeMs > 0 ? AbortSignal.timeout(lifetimeMs) : undefined };
     pooled.expiry?.addEventListener("abort", () => {
       if (this.#idle.delete(pooled)) this.#kind.end(session);
@@ -132,7 +106,7 @@ export class SessionPool<S> {
   }
 
   #keep(pooled: Pooled<S>): void {
-    const wanted = this.#idle.size < Math.max(this.#limits.maxIdle, this.#queue.length);
+    const wanted = this.#idle.size < Math.max(this.#limits.maxIdleConnections, this.#waiting);
     const keeps = wanted && !this.#closed && pooled.expiry?.aborted !== true;
     if (!keeps) {
       this.#kind.end(pooled.session);

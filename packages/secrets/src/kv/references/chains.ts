@@ -1,7 +1,7 @@
 /** Refuses circles and long chains. It follows keys, so one key of a secret may be composed of its others. */
 import { type Pacer, refused, type StandingScope } from "@strongroom/logical";
 import { directFollowers, referenceAt } from "./followers.ts";
-import { idOf, type Place, type Source, sourcesOf } from "./reference-rows.ts";
+import { type FollowedKey, idOf, type Place, type Source, sourcesOf } from "./reference-rows.ts";
 
 export const MAX_DEPTH = 4;
 /** Each row that is read is a guard of the command. */
@@ -11,7 +11,7 @@ const MAX_EXAMINED = 5000;
  * Checks the keys of a reference that the transaction has stored. The rows that it reads are guarded, so two requests cannot
  * each add half of a circle. Throws `LogicalError`.
  */
-export async function checkChains(scope: StandingScope, name: string, keys: readonly string[]): Promise<void> {
+export async function checkChains(scope: StandingScope, name: string, keys: readonly FollowedKey[]): Promise<void> {
   const { pacer } = scope.storage;
   let examined = 0;
   const examine = (): void => {
@@ -36,7 +36,7 @@ export async function checkChains(scope: StandingScope, name: string, keys: read
     }
     return followers;
   });
-  for (const key of keys) {
+  for (const { key } of keys) {
     const own = { mountUuid: scope.mount.uuid, name, key };
     if ((await above(own)) + (await below(own)) <= MAX_DEPTH) continue;
     throw refused(`the key ${JSON.stringify(key)} would be in a chain of more than ${MAX_DEPTH} references`);

@@ -11,6 +11,7 @@ import {
 } from "@strongroom/logical";
 import { KvRows } from "../kv-rows.ts";
 import { FOLDERS } from "../links/link-rows.ts";
+import { asFolder } from "../secret-key.ts";
 import { compare } from "./compare.ts";
 import { recordFormer } from "./former-followers.ts";
 import {
@@ -69,7 +70,7 @@ export async function allFollowers(
 ): Promise<readonly Follower[]> {
   const { storage, mount } = scope;
   if (!hasReferences(storage)) return [];
-  const folder = name === "" || name.endsWith("/") ? name : `${name}/`;
+  const folder = asFolder(name);
   const below = await scanNames((inner) => storage.list(FOLLOWERS.path(folder + inner)));
   const names = [...(name === folder ? [] : [name]), ...below.map((each) => folder + each)].filter(covers);
   const waiting: Place[] = names.map((each) => ({ mountUuid: mount.uuid, name: each }));

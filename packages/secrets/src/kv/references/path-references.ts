@@ -27,7 +27,7 @@ import { KvRows } from "../kv-rows.ts";
 import { FOLDERS } from "../links/link-rows.ts";
 import { mandateIn, shownOwner } from "../ownership.ts";
 import { ROTATIONS } from "../rotation-row.ts";
-import { checkKey, PATH_FIELD, readableKey, secretKey } from "../secret-key.ts";
+import { asFolder, checkKey, PATH_FIELD, readableKey, secretKey } from "../secret-key.ts";
 import { checkChains } from "./chains.ts";
 import { compare } from "./compare.ts";
 import { follow } from "./follow.ts";
@@ -115,8 +115,7 @@ function read(context: Context, given: Given): LogicalResponse | Promise<Logical
 }
 
 async function list({ storage }: RequestContext, given: Given): Promise<LogicalResponse> {
-  const path = given.get("path") ?? "";
-  const folder = path === "" || path.endsWith("/") ? path : `${path}/`;
+  const folder = asFolder(given.get("path"));
   const follows = (name: string): boolean => name.endsWith("/") || referenceOf(storage, folder + name) !== undefined;
   const names = await storage.list(REFERENCES.path(folder));
   return listResponse(await flatMapPaced(storage.pacer, names, (name) => (follows(name) ? name : [])));
@@ -166,11 +165,7 @@ async function bind(context: Context, name: string, { named, kept }: ReturnType<
   const stopped = whyStopped(context, name, reference, mandateIn(context, reference.delegation));
   if (stopped !== undefined) throw refused(`this token cannot own the reference: ${stopped}`);
   await store(context, name, reference);
-  await checkChains(
-    context,
-    name,
-    named.map(({ key }) => key),
-  );
+  await checkChains(context, name, named);
   for (const path of sources) others.recordRead(path);
   const comparison = await compare(context, name, keys);
   if (comparison.isDeleted && (metadata?.currentVersion ?? 0) > 0) {

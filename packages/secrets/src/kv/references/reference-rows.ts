@@ -82,11 +82,10 @@ export function wakeReferences(storage: LogicalStorage, name: string): Ties {
   return { reference, isSource };
 }
 
-/** Returns false if the secret has no reference. Its values stay. */
-export function endReference(storage: LogicalStorage, name: string): boolean {
+/** The secret's values stay. */
+export function endReference(storage: LogicalStorage, name: string): void {
   const reference = referenceOf(storage, name);
   if (reference !== undefined) REFERENCES.write(storage, name, { ...reference, checkMs: 0, isEnded: true });
-  return reference !== undefined;
 }
 
 export function sourcesOf({ parts }: Pick<FollowedKey, "parts">): readonly Source[] {

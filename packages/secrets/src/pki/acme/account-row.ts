@@ -1,5 +1,5 @@
 /** Stored accounts, and their index by key. An account belongs to the directory that created it. */
-import { createHash, createPublicKey, type KeyObject } from "node:crypto";
+import { createPublicKey, hash, type KeyObject } from "node:crypto";
 import { JsonRow, type LogicalStorage, NamedRows } from "@strongroom/logical";
 import { endOfDay } from "./expiry.ts";
 import { isId } from "./ids.ts";
@@ -61,7 +61,5 @@ export function pemOf(key: KeyObject): string {
 }
 
 function indexPath(directory: string, key: KeyObject): string {
-  return `acme/keys/${createHash("sha256")
-    .update(directory + thumbprintOf(key))
-    .digest("hex")}`;
+  return `acme/keys/${hash("sha256", directory + thumbprintOf(key))}`;
 }

@@ -46,7 +46,7 @@ export type AcmeOutcome = AcmeReply | ((effect: EffectContext) => Promise<AcmeRe
  */
 export type AcmeHandler<Call = AcmeCall> = (call: Call) => AcmeOutcome | Promise<AcmeOutcome>;
 
-interface Endpoint {
+export interface Endpoint {
   /** Below a directory. */
   readonly pattern: string;
   readonly summary: string;

@@ -58,16 +58,13 @@ export async function issueCertificate(
   csrDer: Uint8Array,
 ): Promise<OrderedCertificate> {
   const { storage } = call.context;
-  const { der, serial, notAfterMs, chain } = await sign(call, identifiers, csrDer).catch((error: unknown) => {
+  const issued = await sign(call, identifiers, csrDer).catch((error: unknown) => {
     throw error instanceof LogicalError || error instanceof X509Error
       ? new AcmeProblem("badCSR", error.message)
       : error;
   });
-  writeOwnership(
-    storage,
-    { der, serial, notAfterMs },
-    { accountId: call.account.id, names: identifiers.map(({ value }) => value) },
-  );
+  const { der, serial, notAfterMs, chain } = issued;
+  writeOwnership(storage, issued, { accountId: call.account.id, names: identifiers.map(({ value }) => value) });
   keepAccount(storage, call.account, notAfterMs);
   const pems = [certificatePem(der), ...chain.map(({ pem }) => pem)];
   return { serial: withColons(serial), chain: pems.map((pem) => `${pem.trim()}\n`).join("") };

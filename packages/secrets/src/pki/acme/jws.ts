@@ -1,5 +1,5 @@
 /** Signed messages (RFC 8555 §6.2), and the keys of accounts. */
-import { createHash, createPublicKey, type KeyObject } from "node:crypto";
+import { createPublicKey, hash, type KeyObject } from "node:crypto";
 import { type JsonNode, parseJson } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import { AcmeProblem } from "./problem.ts";
@@ -68,9 +68,7 @@ export function parseJwk(jwk: JsonNode | undefined): KeyObject {
 /** RFC 7638. Node exports exactly the required members. */
 export function thumbprintOf(key: KeyObject): string {
   const jwk = key.export({ format: "jwk" });
-  return createHash("sha256")
-    .update(JSON.stringify(jwk, Object.keys(jwk).sort()))
-    .digest("base64url");
+  return hash("sha256", JSON.stringify(jwk, Object.keys(jwk).sort()), "base64url");
 }
 
 export function isSameKey(one: KeyObject, other: KeyObject): boolean {

@@ -1,9 +1,9 @@
 /** `new-account`, `account/:kid` and `key-change` (RFC 8555 §7.3). */
-import type { JsonNode, PathDefinition } from "@strongroom/logical";
+import type { JsonNode } from "@strongroom/logical";
 import { type Account, deleteAccount, findAccount, pemOf, writeAccount } from "./account-row.ts";
 import { type AccountCall, byAccount, checkUsable, type SignedCall, signed } from "./authentication.ts";
 import { redeemBinding } from "./binding-key.ts";
-import { type AcmeCall, type AcmeReply, defineEndpoint } from "./endpoint.ts";
+import type { AcmeCall, AcmeReply, Endpoint } from "./endpoint.ts";
 import { newId } from "./ids.ts";
 import { headerText, isSameKey, parseJwk, parseJws, verifyJws } from "./jws.ts";
 import { AcmeProblem } from "./problem.ts";
@@ -11,18 +11,10 @@ import { AcmeProblem } from "./problem.ts";
 const MAX_CONTACTS = 10;
 const MAILTO = /^mailto:[^\s\p{Cc}@,?]{1,64}@[^\s\p{Cc}@,?]{1,253}$/u;
 
-export const accountPaths: readonly PathDefinition[] = [
-  ...defineEndpoint({
-    pattern: "new-account",
-    summary: "Create an account, or find it by its key.",
-    post: signed(create),
-  }),
-  ...defineEndpoint({
-    pattern: "account/:kid",
-    summary: "Show, change or deactivate an account.",
-    post: byAccount(update),
-  }),
-  ...defineEndpoint({ pattern: "key-change", summary: "Replace the key of an account.", post: byAccount(changeKey) }),
+export const accountEndpoints: readonly Endpoint[] = [
+  { pattern: "new-account", summary: "Create an account, or find it by its key.", post: signed(create) },
+  { pattern: "account/:kid", summary: "Show, change or deactivate an account.", post: byAccount(update) },
+  { pattern: "key-change", summary: "Replace the key of an account.", post: byAccount(changeKey) },
 ];
 
 async function create(call: SignedCall): Promise<AcmeReply> {

@@ -1,7 +1,7 @@
 /** `authorization/:auth_id` and `challenge/:auth_id/:challenge_type` (RFC 8555 §7.5). */
-import { formatTimestamp, type PathDefinition } from "@strongroom/logical";
+import { formatTimestamp } from "@strongroom/logical";
 import { type AccountCall, byAccount } from "./authentication.ts";
-import { type AcmeOutcome, type AcmeReply, defineEndpoint } from "./endpoint.ts";
+import type { AcmeOutcome, AcmeReply, Endpoint } from "./endpoint.ts";
 import { withoutWildcard } from "./identifier.ts";
 import { thumbprintOf } from "./jws.ts";
 import {
@@ -15,17 +15,17 @@ import {
 import { AcmeProblem, notFound } from "./problem.ts";
 import { attemptValidation, enqueueValidation } from "./validation.ts";
 
-export const authorizationPaths: readonly PathDefinition[] = [
-  ...defineEndpoint({
+export const authorizationEndpoints: readonly Endpoint[] = [
+  {
     pattern: "authorization/:auth_id",
     summary: "Show or deactivate an authorization.",
     post: byAccount(showOrDeactivate),
-  }),
-  ...defineEndpoint({
+  },
+  {
     pattern: "challenge/:auth_id/:challenge_type",
     summary: "Show a challenge, or start its validation.",
     post: byAccount(answer),
-  }),
+  },
 ];
 
 function showOrDeactivate(call: AccountCall): AcmeReply {
@@ -70,11 +70,7 @@ function answer(call: AccountCall): AcmeOutcome {
     reply((await attemptValidation(effect, call.directory.config.settings, validation)) ?? begun);
 }
 
-function find({ context, account, capture }: AccountCall): {
-  order: Order;
-  index: number;
-  authorization: Authorization;
-} {
+function find({ context, account, capture }: AccountCall) {
   const [, orderId = "", digits] = /^(.+)\.(\d+)$/.exec(capture("auth_id")) ?? [];
   const index = Number(digits);
   const order = readOrder(context.storage, { accountId: account.id, orderId });

@@ -1,8 +1,8 @@
 /** `new-order`, `orders`, and `order/:order_id` with `finalize` and `cert` (RFC 8555 §7.4). */
-import { formatTimestamp, type PathDefinition } from "@strongroom/logical";
+import { formatTimestamp } from "@strongroom/logical";
 import { keepAccount } from "./account-row.ts";
 import { type AccountCall, byAccount } from "./authentication.ts";
-import { type AcmeOutcome, type AcmeReply, defineEndpoint } from "./endpoint.ts";
+import type { AcmeOutcome, AcmeReply, Endpoint } from "./endpoint.ts";
 import { scheduleDeletion } from "./expiry.ts";
 import { parseIdentifiers } from "./identifier.ts";
 import { newId, randomText } from "./ids.ts";
@@ -15,24 +15,12 @@ const LIFETIME_MS = 24 * 3_600_000;
 const RETENTION_MS = 24 * 3_600_000;
 const TOKEN_BYTES = 32;
 
-export const orderPaths: readonly PathDefinition[] = [
-  ...defineEndpoint({ pattern: "new-order", summary: "Order a certificate.", post: byAccount(create) }),
-  ...defineEndpoint({ pattern: "orders", summary: "List the orders of the account.", post: byAccount(list) }),
-  ...defineEndpoint({
-    pattern: "order/:order_id",
-    summary: "Show an order.",
-    post: byAccount((call) => orderReply(call, orderOf(call))),
-  }),
-  ...defineEndpoint({
-    pattern: "order/:order_id/finalize",
-    summary: "Submit the CSR of an order.",
-    post: byAccount(finalize),
-  }),
-  ...defineEndpoint({
-    pattern: "order/:order_id/cert",
-    summary: "Download the certificate of an order.",
-    post: byAccount(download),
-  }),
+export const orderEndpoints: readonly Endpoint[] = [
+  { pattern: "new-order", summary: "Order a certificate.", post: byAccount(create) },
+  { pattern: "orders", summary: "List the orders of the account.", post: byAccount(list) },
+  { pattern: "order/:order_id", summary: "Show an order.", post: byAccount((call) => orderReply(call, orderOf(call))) },
+  { pattern: "order/:order_id/finalize", summary: "Submit the CSR of an order.", post: byAccount(finalize) },
+  { pattern: "order/:order_id/cert", summary: "Download the certificate of an order.", post: byAccount(download) },
 ];
 
 function create(call: AccountCall): AcmeReply {

@@ -1,14 +1,14 @@
 /** `revoke-cert` (RFC 8555 §7.6). */
 
 import { X509Certificate } from "node:crypto";
-import { LogicalError, type PathDefinition } from "@strongroom/logical";
+import { LogicalError } from "@strongroom/logical";
 import { parseCertificate } from "@strongroom/x509";
 import { X509Error } from "@strongroom/x509/pem";
 import { readRevocation } from "../revocation/revocation-row.ts";
 import { revokeCertificate } from "../revocation/revoke.ts";
 import type { WriteContext } from "../settings.ts";
 import { type SignedCall, signed } from "./authentication.ts";
-import { type AcmeOutcome, type AcmeReply, defineEndpoint } from "./endpoint.ts";
+import type { AcmeOutcome, AcmeReply, Endpoint } from "./endpoint.ts";
 import { readOwnership } from "./issuance.ts";
 import { isSameKey } from "./jws.ts";
 import { type Order, ordersOf } from "./order-row.ts";
@@ -17,11 +17,11 @@ import { AcmeProblem } from "./problem.ts";
 /** Those of RFC 5280 §5.3.1 that a subscriber can have. The CRL does not record them. */
 const REASONS: readonly (number | undefined)[] = [0, 1, 3, 4, 5, 9];
 
-export const revokePaths: readonly PathDefinition[] = defineEndpoint({
+export const revokeEndpoint: Endpoint = {
   pattern: "revoke-cert",
   summary: "Revoke a certificate that ACME has issued.",
   post: signed(revoke),
-});
+};
 
 async function revoke({ context, payload, account, key }: SignedCall): Promise<AcmeOutcome> {
   const reason = payload?.at("reason");

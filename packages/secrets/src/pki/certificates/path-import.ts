@@ -1,8 +1,8 @@
 /** `certs/import`: stores a certificate that another server has issued with one of the mount's CAs, and its revocation. */
-import { definePath, invalid, type PathDefinition, type RequestContext } from "@strongroom/logical";
+import { definePath, invalid, type PathDefinition } from "@strongroom/logical";
 import { equalBytes } from "@strongroom/runtime";
 import { requireSerial } from "@strongroom/x509";
-import { allIssuers, ISSUER_REF, type Issuer, requireIssuer, writeIssuer } from "../issuers/issuer-row.ts";
+import { allIssuers, ISSUER_REF, markRevoked, requireIssuer } from "../issuers/issuer-row.ts";
 import { canonicalSerial } from "../revocation/path-revoke.ts";
 import { recordRevocation } from "../revocation/revocation-row.ts";
 import { identify } from "../revocation/revoke.ts";
@@ -55,7 +55,8 @@ export const pathImportCertificate: PathDefinition = definePath({
         }
         const der = certificateOfField(fields.get("certificate"));
         const issuer = allIssuers(storage).find((one) => equalBytes(one.der, der));
-        if (issuer !== undefined && revokedMs !== undefined) markRevoked(context, issuer, revokedMs);
+        if (issuer && issuer.revokedMs === undefined && revokedMs !== undefined)
+          markRevoked(storage, issuer, revokedMs);
         // The parent of such an issuer is elsewhere, and so is the CRL that lists it.
         if (issuer?.signedBy === "") return { kind: "empty" };
         const certificate = await identify(storage, der);
@@ -69,9 +70,3 @@ export const pathImportCertificate: PathDefinition = definePath({
   description:
     "An issuer of the mount must have signed it, and needs no key. A revocation is never undone, and keeps its first time.",
 });
-
-function markRevoked({ storage }: RequestContext, issuer: Issuer, revokedMs: number): void {
-  if (issuer.revokedMs !== undefined) return;
-  const usage = issuer.settings.usage.filter((name) => name !== "issuing-certificates");
-  writeIssuer(storage, { ...issuer, revokedMs, settings: { ...issuer.settings, usage } });
-}

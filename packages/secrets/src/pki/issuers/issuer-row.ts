@@ -104,6 +104,12 @@ export function writeIssuer(storage: LogicalStorage, issuer: IssuerRow | Issuer)
   ROW.write(storage, ISSUERS.rowPath(issuer.id), row);
 }
 
+/** Stores the issuer as revoked, which ends its issuing. */
+export function markRevoked(storage: LogicalStorage, issuer: Issuer, revokedMs: number): void {
+  const usage = issuer.settings.usage.filter((name) => name !== "issuing-certificates");
+  writeIssuer(storage, { ...issuer, revokedMs, settings: { ...issuer.settings, usage } });
+}
+
 export function isRoot({ authority, signedBy }: Issuer): boolean {
   return authority === signedBy;
 }

@@ -35,8 +35,15 @@ export const CRL_ROTATION: JobKind = {
   },
 };
 
-/** Publishes a CRL of `kind` for each authority; without `kind`, the CRLs that are due. */
-export async function rotateCrls(work: EngineTransactions, kind?: CrlKind): Promise<void> {
+/**
+ * Publishes a CRL of `kind` for each authority; without `kind`, the CRLs that are due. With `advances`, the numbers jump to the
+ * time in milliseconds, which outgrows the count of any other server that has signed with the same keys (RFC 5280 §5.2.3).
+ */
+export async function rotateCrls(
+  work: EngineTransactions,
+  kind?: CrlKind,
+  options?: { advances: true },
+): Promise<void> {
   const due = await work.read((storage) =>
     flatMapPaced(storage.pacer, allAuthorities(storage), (authority) => {
       const next = kind ?? dueKind(storage, authority, work.nowMs());
@@ -45,25 +52,9 @@ export async function rotateCrls(work: EngineTransactions, kind?: CrlKind): Prom
   );
   if (due.length === 0) return;
   await work.write(async (storage) => {
+    const advancedMs = options?.advances ? Math.floor(work.nowMs()) : undefined;
     for (const { authority, next, cut } of due) {
-      publish({ storage, nowMs: work.nowMs() }, authority, next, cut);
-      await storage.pacer.step();
-    }
-  });
-}
-
-/**
- * Publishes complete CRLs whose numbers exceed those that another server has signed with the same keys (RFC 5280 §5.2.3).
- * The numbers jump to the time in milliseconds, which grows faster than any server's count.
- */
-export async function advanceCrls(work: EngineTransactions): Promise<void> {
-  const cuts = await work.read((storage) =>
-    flatMapPaced(storage.pacer, allAuthorities(storage), (id) => [[id, logEnd(storage, id).cut] as const]),
-  );
-  await work.write(async (storage) => {
-    const nowMs = Math.floor(work.nowMs());
-    for (const [authority, cut] of cuts) {
-      publish({ storage, nowMs }, authority, "complete", cut, nowMs);
+      publish({ storage, nowMs: advancedMs ?? work.nowMs() }, authority, next, cut, advancedMs);
       await storage.pacer.step();
     }
   });

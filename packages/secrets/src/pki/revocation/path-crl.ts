@@ -8,7 +8,7 @@ import {
 } from "@strongroom/logical";
 import { certReply, download, MEDIA_TYPE, publicPath } from "../downloads.ts";
 import { findIssuer, ISSUER_REF, requireIssuer } from "../issuers/issuer-row.ts";
-import { advanceCrls, rotateCrls } from "./crl-rotation.ts";
+import { rotateCrls } from "./crl-rotation.ts";
 import type { CrlKind } from "./crl-state.ts";
 import type { SignedCrl, SignedCrls } from "./signed-crls.ts";
 
@@ -92,7 +92,7 @@ export const pathAdvanceCrls: PathDefinition = definePath({
       handler: () => ({
         kind: "effect",
         async run(work) {
-          await advanceCrls(work);
+          await rotateCrls(work, "complete", { advances: true });
           return { kind: "empty" };
         },
       }),

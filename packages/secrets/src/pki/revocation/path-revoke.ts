@@ -20,7 +20,7 @@ import {
 } from "@strongroom/x509";
 import { readCertificate } from "../certificates/certificate-row.ts";
 import { ISSUERS } from "../issuers/directory.ts";
-import { allIssuers, canSign, ISSUER_REF, requireIssuer, writeIssuer } from "../issuers/issuer-row.ts";
+import { allIssuers, canSign, ISSUER_REF, markRevoked, requireIssuer } from "../issuers/issuer-row.ts";
 import { issuerReply } from "../issuers/path-issuer.ts";
 import { certificateOfField, privateKeyOfField } from "../x509/parse.ts";
 import { republish } from "./crl-state.ts";
@@ -88,9 +88,8 @@ const pathRevokeIssuer = definePath({
       handler(context, _request, fields) {
         const { storage, nowMs } = context;
         const issuer = requireIssuer(storage, fields.get("issuer_ref"));
-        const { id, settings, signedBy, revokedMs = Math.floor(nowMs) } = issuer;
-        const usage = settings.usage.filter((name) => name !== "issuing-certificates");
-        writeIssuer(storage, { ...issuer, revokedMs, settings: { ...settings, usage } });
+        const { id, signedBy, revokedMs = Math.floor(nowMs) } = issuer;
+        markRevoked(storage, issuer, revokedMs);
         if (signedBy !== "") {
           recordRevocation(context, { ...issuer, authority: signedBy });
           republish(context, signedBy);

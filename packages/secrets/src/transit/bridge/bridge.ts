@@ -1,10 +1,10 @@
 /** Makes the keys that an import left out: their versions so far stay at the old server, and the next one is made here. */
-import { flatMapPaced, LogicalError, type LogicalStorage } from "@strongroom/logical";
+import { flatMapPaced, type LogicalStorage } from "@strongroom/logical";
 import { type BridgeHooks, type BridgeSync, type OldServerReply, unexpected } from "@strongroom/logical/bridge";
 import { present } from "@strongroom/runtime";
 import { createKeyAfter, readSettings } from "../keys/key-rows.ts";
 import { isUnaccepted, type KeySettings } from "../keys/key-settings.ts";
-import { type KeyType, keyTypeOf, supportsEncryption, supportsSigning } from "../keys/key-types.ts";
+import { KEY_TYPE_NAMES, keyTypeOf, supportsEncryption, supportsSigning } from "../keys/key-types.ts";
 import { NEW_KEY } from "../keys/new-key.ts";
 import { newMaterial, prepareRsaKey, versionId } from "../keys/new-material.ts";
 import { RESERVATIONS, type Reservation } from "../keys/reservation-row.ts";
@@ -90,17 +90,8 @@ function obstacleOf(reply: OldServerReply, key: KeySettings | undefined): string
   }
   if (data["auto_rotate_period"]) return "the old server rotates the key: set its auto_rotate_period to 0 there";
   if (data["soft_deleted"] === true) return GONE;
-  return encryptingType(data) === undefined ? CANNOT_BRIDGE : undefined;
-}
-
-function encryptingType(data: OldServerReply["data"]): KeyType | undefined {
-  try {
-    const type = keyTypeOf(String(data["type"]));
-    return supportsEncryption(type) ? type : undefined;
-  } catch (error) {
-    if (error instanceof LogicalError) return undefined;
-    throw error;
-  }
+  const type = String(data["type"]);
+  return KEY_TYPE_NAMES.includes(type) && supportsEncryption(keyTypeOf(type)) ? undefined : CANNOT_BRIDGE;
 }
 
 async function adopt(sync: BridgeSync, name: string, data: OldServerReply["data"]): Promise<void> {

@@ -13,10 +13,10 @@ import {
 import { fromBase64 } from "../base64.ts";
 import { answerItems, BATCH_INPUT, itemsOf } from "../batch.ts";
 import { comparableVersion } from "../encryption/encryption.ts";
-import { HASH_IN_PATH, KEY_VERSION, NAME, nameOf } from "../fields.ts";
+import { KEY_VERSION, NAME, nameOf } from "../fields.ts";
 import { HASH_NAMES } from "../hashes.ts";
 import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
-import { segmentOf, withSegment } from "../optional-segment.ts";
+import { segmentOf, withHashSegment } from "../optional-segment.ts";
 import { hmacHash, hmacText } from "./hmac.ts";
 
 const FIELDS = {
@@ -49,10 +49,7 @@ export const pathHmac: PathDefinition = definePath({
   description: "Each version of a key, whatever its type, has a key of its own for HMACs. verify checks them.",
 });
 
-export const pathHmacWith: PathDefinition = withSegment(pathHmac, {
-  name: "urlalgorithm",
-  field: { ...HASH_IN_PATH, aliases: ["algorithm"] },
-});
+export const pathHmacWith: PathDefinition = withHashSegment(pathHmac, "algorithm");
 
 function hmac(context: RequestContext, fields: Fields<typeof FIELDS>): LogicalResponse | Promise<LogicalResponse> {
   const { storage } = context;

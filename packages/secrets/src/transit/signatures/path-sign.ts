@@ -11,9 +11,9 @@ import {
 } from "@strongroom/logical";
 import { fromBase64 } from "../base64.ts";
 import { answerItems, BATCH_INPUT, itemsOf } from "../batch.ts";
-import { CONTEXT, HASH_IN_PATH, KEY_VERSION, NAME, nameOf } from "../fields.ts";
+import { CONTEXT, KEY_VERSION, NAME, nameOf } from "../fields.ts";
 import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
-import { withSegment } from "../optional-segment.ts";
+import { withHashSegment } from "../optional-segment.ts";
 import { SIGNATURE_FIELDS, Signing, signatureOptions } from "./signing.ts";
 
 const FIELDS = {
@@ -42,10 +42,7 @@ export const pathSign: PathDefinition = definePath({
   description: "Returns text that begins with vault:v and the key's version.",
 });
 
-export const pathSignWith: PathDefinition = withSegment(pathSign, {
-  name: "urlalgorithm",
-  field: { ...HASH_IN_PATH, aliases: ["hash_algorithm"] },
-});
+export const pathSignWith: PathDefinition = withHashSegment(pathSign, "hash_algorithm");
 
 async function sign(context: RequestContext, fields: Fields<typeof FIELDS>): Promise<LogicalResponse> {
   const { storage, entropy } = context;

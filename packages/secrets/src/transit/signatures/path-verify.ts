@@ -13,10 +13,10 @@ import {
 import { fromBase64 } from "../base64.ts";
 import { answerItems, BATCH_INPUT, type Items, itemsOf } from "../batch.ts";
 import type { NamedKey } from "../encryption/encryption.ts";
-import { CONTEXT, HASH_IN_PATH, NAME, nameOf } from "../fields.ts";
+import { CONTEXT, NAME, nameOf } from "../fields.ts";
 import { requireSettings } from "../keys/key-rows.ts";
 import { refuseSoftDeleted } from "../keys/rotation.ts";
-import { withSegment } from "../optional-segment.ts";
+import { withHashSegment } from "../optional-segment.ts";
 import { hmacHash, verifyHmac } from "./hmac.ts";
 import { hashNameOf, SIGNATURE_FIELDS, Signing, signatureOptions } from "./signing.ts";
 
@@ -47,10 +47,7 @@ export const pathVerify: PathDefinition = definePath({
   description: "The response says whether the signature or HMAC is valid. A text that cannot be one is an error.",
 });
 
-export const pathVerifyWith: PathDefinition = withSegment(pathVerify, {
-  name: "urlalgorithm",
-  field: { ...HASH_IN_PATH, aliases: ["hash_algorithm"] },
-});
+export const pathVerifyWith: PathDefinition = withHashSegment(pathVerify, "hash_algorithm");
 
 async function verify({ storage }: RequestContext, fields: Fields<typeof FIELDS>): Promise<LogicalResponse> {
   const name = nameOf(fields);

@@ -57,7 +57,7 @@ export function decodeBackup(text: string): RestoredKey {
   const active = new Members(policy.node("keys"));
   const versions: RestoredVersion[] = [];
   for (let version = lowest; version <= latestVersion; version++) {
-    const entry = active.has(String(version)) ? active.node(String(version)) : archive[version - first];
+    const entry = active.node(String(version)) ?? archive[version - first];
     versions.push(versionOf(type, version, new Members(entry), convergent));
   }
   const minDecryptionVersion = Math.max(1, policy.integer("min_decryption_version"));
@@ -127,7 +127,7 @@ function versionOf(type: KeyType, version: number, entry: Members, convergent: b
     throw invalid(`version ${version} holds no valid key`, cause);
   }
   const created = Date.parse(entry.text("time"));
-  const certificates = entry.has("certificate_chain") ? entry.list("certificate_chain") : [];
+  const certificates = entry.list("certificate_chain");
   const shown = {
     version,
     createdMs: Number.isFinite(created) && created > 0 ? created : entry.integer("creation_time") * 1000,

@@ -2,18 +2,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { LogicalError, refused, type Wait } from "@strongroom/logical";
 import { DatabaseError } from "../../database-error.ts";
-import type {
-  ConnectionSettings,
-  CreationStatements,
-  Credential,
-  Database,
-  DatabaseUser,
-  Login,
-  NewUser,
-} from "../../driver.ts";
+import type { ConnectionSettings, CreationStatements, Database, DatabaseUser, Login, NewUser } from "../../driver.ts";
 import { CQL } from "../../sql-regions.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";
-import { limitsOf, SessionPool } from "../session-pool.ts";
+import { SessionPool } from "../session-pool.ts";
 import {
   cassandraError,
   isLoginRefused,
@@ -24,8 +16,6 @@ import {
   isWrongPassword,
 } from "./errors.ts";
 import { type CassandraSession, type CassandraSessions, query } from "./sessions.ts";
-
-type User = DatabaseUser & { readonly credential?: Credential };
 
 interface Progress {
   /** Whether the server certainly has not changed anything. */
@@ -51,7 +41,7 @@ export class CassandraDatabase implements Database {
   constructor(settings: ConnectionSettings, sessions: CassandraSessions) {
     this.#name = settings.name;
     this.#sessions = sessions;
-    this.#pool = new SessionPool(sessions, limitsOf(settings));
+    this.#pool = new SessionPool(sessions, settings);
   }
 
   /** The pool has logged in or asked the server before it hands out a session. */
@@ -162,12 +152,11 @@ export class CassandraDatabase implements Database {
   }
 }
 
-function prepare(given: readonly string[], user: User, fallback: readonly string[]): readonly string[] {
-  const own = readStatements(given, CQL);
-  return (own.length > 0 ? own : fallback).map((statement) => fill(statement, user));
+function prepare(given: readonly string[], user: DatabaseUser, fallback: readonly string[]): readonly string[] {
+  return readStatements(given, CQL, ...fallback).map((statement) => fill(statement, user));
 }
 
-function fill(statement: string, user: User): string {
+function fill(statement: string, user: DatabaseUser): string {
   return fillStatement(statement, statementValues(user), CQL);
 }
 
@@ -193,7 +182,7 @@ async function runAll(
 }
 
 /** Runs all statements, also when the user is missing for some. */
-async function remove(session: CassandraSession, user: User, statements: readonly string[]): Promise<void> {
+async function remove(session: CassandraSession, user: DatabaseUser, statements: readonly string[]): Promise<void> {
   for (const statement of statements) {
     try {
       await query(session, statement);
@@ -205,7 +194,7 @@ async function remove(session: CassandraSession, user: User, statements: readonl
 }
 
 /** The server looks for the role before it checks the right to list it, so this needs no permission. */
-async function exists(session: CassandraSession, user: User): Promise<boolean> {
+async function exists(session: CassandraSession, user: DatabaseUser): Promise<boolean> {
   try {
     await query(session, fill(LIST_ROLES, user));
     return true;

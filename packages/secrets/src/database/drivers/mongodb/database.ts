@@ -5,7 +5,7 @@
 import type { Wait } from "@strongroom/logical";
 import type { Document } from "mongodb";
 import type { ConnectionSettings, CreationStatements, Database, DatabaseUser, Login, NewUser } from "../../driver.ts";
-import { limitsOf, SessionPool } from "../session-pool.ts";
+import { SessionPool } from "../session-pool.ts";
 import { ADMIN, type MongoTarget } from "./connection-url.ts";
 import { isMissingUser, isNotPrimary, isUnsupportedProbe, mongoError } from "./errors.ts";
 import { command, type MongoSession, type MongoSessions } from "./sessions.ts";
@@ -37,7 +37,7 @@ export class MongoDatabase implements Database {
     this.#settings = settings;
     this.#target = target;
     this.#sessions = sessions;
-    this.#pool = new SessionPool(sessions, limitsOf(settings));
+    this.#pool = new SessionPool(sessions, settings);
   }
 
   async verify(wait: Wait): Promise<void> {

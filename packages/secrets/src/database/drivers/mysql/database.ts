@@ -5,22 +5,12 @@
 import { createHash } from "node:crypto";
 import { invalid, LogicalError, type Wait } from "@strongroom/logical";
 import { DatabaseError } from "../../database-error.ts";
-import type {
-  ConnectionSettings,
-  CreationStatements,
-  Credential,
-  Database,
-  DatabaseUser,
-  Login,
-  NewUser,
-} from "../../driver.ts";
+import type { ConnectionSettings, CreationStatements, Database, DatabaseUser, Login, NewUser } from "../../driver.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";
-import { limitsOf, SessionPool } from "../session-pool.ts";
+import { SessionPool } from "../session-pool.ts";
 import { readConnectionUrl } from "./connection-url.ts";
 import { isReadOnly, isRefused, MysqlError, serverErrorOf } from "./errors.ts";
 import type { MysqlSession, MysqlSessions } from "./sessions.ts";
-
-type User = DatabaseUser & { readonly credential?: Credential };
 
 const NO_SELECT = "cannot find out whether the user still exists: grant the connection's user SELECT on mysql.user";
 const LOCK_SECONDS = 20;
@@ -35,7 +25,7 @@ export class MysqlDatabase implements Database {
   constructor(settings: ConnectionSettings, sessions: MysqlSessions) {
     this.#settings = settings;
     this.#sessions = sessions;
-    this.#pool = new SessionPool(sessions, limitsOf(settings));
+    this.#pool = new SessionPool(sessions, settings);
   }
 
   async verify(wait: Wait): Promise<void> {
@@ -66,9 +56,9 @@ export class MysqlDatabase implements Database {
   async createUser(user: NewUser, { creation, rollback }: CreationStatements, wait: Wait): Promise<void> {
     const progress = { unchanged: true };
     await this.#use(wait, progress, async (session) => {
-      const statements = prepare(session, user, creation, []);
+      const statements = prepare(session, user, creation);
       if (statements.length === 0) throw invalid("empty creation statements");
-      const undo = prepare(session, user, rollback, []);
+      const undo = prepare(session, user, rollback);
       await this.#locked(session, user, async () => {
         try {
           await runAll(session, statements, progress);
@@ -85,14 +75,14 @@ export class MysqlDatabase implements Database {
   }
 
   async renewUser(user: DatabaseUser, statements: readonly string[], wait: Wait): Promise<void> {
-    await this.#change(user, wait, async (session) => prepare(session, user, statements, []));
+    await this.#change(user, wait, async (session) => prepare(session, user, statements));
   }
 
   async changeCredential(user: NewUser, statements: readonly string[], wait: Wait): Promise<void> {
     const isOwn = user.username === readConnectionUrl(this.#settings).user;
     await this.#change(user, wait, async (session) => {
       const host = isOwn ? await ownHost(session) : "'%'";
-      return prepare(session, user, statements, [`ALTER USER '{{username}}'@${host} IDENTIFIED BY '{{password}}'`]);
+      return prepare(session, user, statements, `ALTER USER '{{username}}'@${host} IDENTIFIED BY '{{password}}'`);
     });
   }
 
@@ -102,7 +92,7 @@ export class MysqlDatabase implements Database {
       this.#locked(session, user, async () => {
         const accounts = await accountsOf(session, user);
         try {
-          await this.#remove(session, user, prepare(session, user, statements, []), accounts);
+          await this.#remove(session, user, prepare(session, user, statements), accounts);
         } catch (error) {
           for (const account of accounts ?? []) await session.query(`ALTER USER ${account} ACCOUNT LOCK`).catch(noRows);
           await endSessions(session, user);
@@ -120,7 +110,7 @@ export class MysqlDatabase implements Database {
   }
 
   async #change(
-    user: User,
+    user: DatabaseUser,
     wait: Wait,
     statementsFor: (session: MysqlSession) => Promise<readonly string[]>,
   ): Promise<void> {
@@ -148,7 +138,7 @@ export class MysqlDatabase implements Database {
   }
 
   /** The server frees the lock at the end of the session, so also when `work` throws. */
-  async #locked<T>(session: MysqlSession, user: User, work: () => Promise<T>): Promise<T> {
+  async #locked<T>(session: MysqlSession, user: DatabaseUser, work: () => Promise<T>): Promise<T> {
     const name = createHash("sha256").update(user.username).digest("hex").slice(0, 40);
     // Some clusters forbid these locks.
     const [[taken] = []] = await session.query(`SELECT GET_LOCK('strongroom/${name}', ${LOCK_SECONDS})`).catch(noRows);
@@ -161,7 +151,7 @@ export class MysqlDatabase implements Database {
   /** Runs all statements, also when the user is missing for some. Without statements it drops the user's accounts. */
   async #remove(
     session: MysqlSession,
-    user: User,
+    user: DatabaseUser,
     statements: readonly string[],
     accounts: readonly string[] | undefined,
   ): Promise<void> {
@@ -189,32 +179,20 @@ interface Progress {
   unchanged: boolean;
 }
 
-function prepare(
-  session: MysqlSession,
-  user: User,
-  given: readonly string[],
-  fallback: readonly string[],
-): readonly string[] {
-  const own = readStatements(given, session.dialect);
-  return (own.length > 0 ? own : fallback).map((statement) => withValues(session, user, statement));
+function prepare(session: MysqlSession, user: DatabaseUser, given: readonly string[], ...fallback: string[]): string[] {
+  return readStatements(given, session.dialect, ...fallback).map((statement) => withValues(session, user, statement));
 }
 
-function withValues({ dialect }: MysqlSession, user: User, statement: string): string {
+function withValues({ dialect }: MysqlSession, user: DatabaseUser, statement: string): string {
   return fillStatement(statement, statementValues(user), dialect);
 }
 
 /** Returns each `'name'@'host'` of the user, or undefined if the connection's user may not read them. */
-async function accountsOf(session: MysqlSession, user: User): Promise<readonly string[] | undefined> {
-  const quote = ([host]: readonly unknown[]): string =>
-    fillStatement(
-      "'{{name}}'@'{{host}}'",
-      new Map([...statementValues(user), ["host", String(host)]]),
-      session.dialect,
-    );
+async function accountsOf(session: MysqlSession, user: DatabaseUser): Promise<readonly string[] | undefined> {
+  const withHost = (host: unknown) => new Map([...statementValues(user), ["host", String(host)]]);
   try {
-    return (await session.query(withValues(session, user, "SELECT Host FROM mysql.user WHERE User = '{{name}}'"))).map(
-      quote,
-    );
+    const rows = await session.query(withValues(session, user, "SELECT Host FROM mysql.user WHERE User = '{{name}}'"));
+    return rows.map(([host]) => fillStatement("'{{name}}'@'{{host}}'", withHost(host), session.dialect));
   } catch (error) {
     if (serverErrorOf(error) === 0) throw error;
     return undefined;
@@ -247,7 +225,7 @@ async function runAll(session: MysqlSession, statements: readonly string[], prog
 }
 
 /** The server lets open sessions of a dropped user go on. Without the privilege to end them, they do. */
-async function endSessions(session: MysqlSession, user: User): Promise<void> {
+async function endSessions(session: MysqlSession, user: DatabaseUser): Promise<void> {
   const sessions = "SELECT ID FROM information_schema.PROCESSLIST WHERE BINARY USER = '{{name}}'";
   for (const [id] of await session.query(withValues(session, user, sessions)).catch(noRows)) {
     await session.query(`KILL ${Number(id)}`).catch(noRows);

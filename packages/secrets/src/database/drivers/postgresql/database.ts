@@ -11,7 +11,6 @@ import type {
   Change,
   ConnectionSettings,
   CreationStatements,
-  Credential,
   Database,
   DatabaseUser,
   Login,
@@ -19,19 +18,18 @@ import type {
 } from "../../driver.ts";
 import { POSTGRESQL } from "../../sql-regions.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";
-import { limitsOf, SessionPool } from "../session-pool.ts";
+import { SessionPool } from "../session-pool.ts";
 import { isConcurrent, isRolledBack, isStaleSession, PostgresqlError } from "./errors.ts";
 import { MAY_CONNECT, PRIVILEGES } from "./privileges.ts";
 import { DISOWN, DROP, END_SESSIONS, findRole, LOCKOUT, REVOKE_GRANTED, type Role } from "./removal.ts";
 import { scramVerifier } from "./scram.ts";
 import type { PostgresqlSessions } from "./sessions.ts";
 
-type User = DatabaseUser & { readonly credential?: Credential };
 /** The other statements of a transaction. */
 type Around = Record<"after" | "before", readonly string[]>;
 
-const RENEWAL = [`ALTER ROLE "{{name}}" VALID UNTIL '{{expiration}}'`];
-const ROTATION = [`ALTER ROLE "{{username}}" WITH PASSWORD '{{password}}'`];
+const RENEWAL = `ALTER ROLE "{{name}}" VALID UNTIL '{{expiration}}'`;
+const ROTATION = `ALTER ROLE "{{username}}" WITH PASSWORD '{{password}}'`;
 /** A role's own statements that match are meant to end the login. Others may keep the user for its next lease. */
 const ENDS_LOGIN = /\b(?:DROP\s+(?:ROLE|USER)|NOLOGIN)\b/i;
 
@@ -59,7 +57,7 @@ export class PostgresqlDatabase implements Database {
   constructor(settings: ConnectionSettings, sessions: PostgresqlSessions, entropy: Entropy) {
     this.#settings = settings;
     this.#sessions = sessions;
-    this.#pool = new SessionPool(sessions, limitsOf(settings));
+    this.#pool = new SessionPool(sessions, settings);
     this.#entropy = entropy;
   }
 
@@ -101,11 +99,11 @@ export class PostgresqlDatabase implements Database {
   }
 
   async renewUser(user: DatabaseUser, statements: readonly string[], wait: Wait): Promise<void> {
-    await this.#alter(user, orDefault(statements, RENEWAL), wait);
+    await this.#alter(user, readStatements(statements, POSTGRESQL, RENEWAL), wait);
   }
 
   async changeCredential(user: NewUser, statements: readonly string[], change: Change): Promise<void> {
-    await this.#alter(await this.#encoded(user), orDefault(statements, ROTATION), change);
+    await this.#alter(await this.#encoded(user), readStatements(statements, POSTGRESQL, ROTATION), change);
   }
 
   async dropUser(user: DatabaseUser, statements: readonly string[], wait: Wait): Promise<boolean> {
@@ -176,12 +174,12 @@ export class PostgresqlDatabase implements Database {
   }
 
   /** Runs all statements or none. */
-  #change(user: User, statements: readonly string[], wait: Change): Promise<void> {
+  #change(user: DatabaseUser, statements: readonly string[], wait: Change): Promise<void> {
     return this.#transaction(user, [LOCK, ...statements, "COMMIT"], wait);
   }
 
   /** As `#change`, but takes the lock only for grants: a role that is blocked must not hold up all others. */
-  #alter(user: User, statements: readonly string[], wait: Change): Promise<void> {
+  #alter(user: DatabaseUser, statements: readonly string[], wait: Change): Promise<void> {
     const grants = statements.some((statement) => /\b(?:GRANT|REVOKE)\b/i.test(statement));
     return grants ? this.#change(user, statements, wait) : this.#transaction(user, [...statements, "COMMIT"], wait);
   }
@@ -211,7 +209,7 @@ export class PostgresqlDatabase implements Database {
   }
 
   /** The last statement ends the transaction. */
-  async #transaction(user: User, statements: readonly string[], wait: Change): Promise<undefined> {
+  async #transaction(user: DatabaseUser, statements: readonly string[], wait: Change): Promise<undefined> {
     const values = statementValues(user);
     // In one message, so that a lock is held for no round trip. The line break ends a comment.
     const change = statements.map((statement) => fillStatement(statement, values, POSTGRESQL)).join("\n;\n");
@@ -256,9 +254,4 @@ export class PostgresqlDatabase implements Database {
     const value = await scramVerifier(user.credential.value, this.#entropy);
     return { ...user, credential: { ...user.credential, value } };
   }
-}
-
-function orDefault(given: readonly string[], fallback: readonly string[]): readonly string[] {
-  const statements = readStatements(given, POSTGRESQL);
-  return statements.length > 0 ? statements : fallback;
 }

@@ -15,7 +15,7 @@ import type {
   NewUser,
 } from "../../driver.ts";
 import { unpackTexts } from "../../statements.ts";
-import { limitsOf, SessionPool } from "../session-pool.ts";
+import { SessionPool } from "../session-pool.ts";
 import { type RedisSessions, replyCode } from "./sessions.ts";
 
 const DEFAULT_RULES = ["~*", "+@read"];
@@ -42,7 +42,7 @@ export class RedisDatabase implements Database {
     this.#name = settings.name;
     this.#username = settings.username;
     this.#sessions = sessions;
-    this.#pool = new SessionPool(sessions, limitsOf(settings));
+    this.#pool = new SessionPool(sessions, settings);
   }
 
   async verify(wait: Wait): Promise<void> {
