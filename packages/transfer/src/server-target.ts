@@ -10,18 +10,22 @@ import {
   type Version,
   type VersionedSecret,
 } from "./items.ts";
+import { type Body, put } from "./move/kind.ts";
 import type { PacedApi } from "./paced-api.ts";
 import { ServerSource } from "./server-source.ts";
 
 const DEFAULT_MAX_VERSIONS = 10;
 
 export class ServerTarget implements Target {
+  /** Reads what the target has. */
+  protected readonly server: ServerSource;
   readonly #api: PacedApi;
   readonly #batches: BatchWriter;
   /** False once a server has turned out to have no `restore/`, as Vault and OpenBao. */
   #restores: boolean;
 
   constructor(api: PacedApi, { restores = true }: { readonly restores?: boolean } = {}) {
+    this.server = new ServerSource(api);
     this.#api = api;
     this.#batches = new BatchWriter({ call: (request) => api.callOnce(request) });
     this.#restores = restores;
@@ -29,12 +33,12 @@ export class ServerTarget implements Target {
 
   async putSecret(mount: KvMount, secret: Secret, exists: boolean): Promise<readonly string[]> {
     if ("data" in secret) {
-      if (!exists) await this.#put(kvPath(mount, "data", secret.name), secret.data);
+      if (!exists) await put(this.#api, kvPath(mount, "data", secret.name), secret.data);
       return [];
     }
     if (!exists) return this.#create(mount, secret);
     const current = await this.continuable(mount, secret);
-    if (current === 0) await this.#put(kvPath(mount, "metadata", secret.name), settingsOf(secret));
+    if (current === 0) await put(this.#api, kvPath(mount, "metadata", secret.name), settingsOf(secret));
     return current === undefined ? [] : this.#continue(mount, secret, current);
   }
 
@@ -50,7 +54,7 @@ export class ServerTarget implements Target {
   /** Makes the secret `found` equal to `secret`. Its versions stay if the source continues them. */
   protected async replaceSecret(mount: KvMount, secret: Secret, found: Secret): Promise<readonly string[]> {
     if ("data" in secret || "data" in found) {
-      await this.#put(kvPath(mount, "data", secret.name), "data" in secret ? secret.data : {});
+      await put(this.#api, kvPath(mount, "data", secret.name), "data" in secret ? secret.data : {});
       return [];
     }
     const path = kvPath(mount, "metadata", secret.name);
@@ -66,12 +70,10 @@ export class ServerTarget implements Target {
         : canonicalJson(data ?? null) === canonicalJson(wanted);
     });
     if (continues) {
-      await this.#put(path, settingsOf(secret));
+      await put(this.#api, path, settingsOf(secret));
       const warnings = await this.#continue(mount, secret, lastVersion(found));
       // If a limit has changed meanwhile, the source has dropped other versions.
-      const copy = (await new ServerSource(this.#api).withoutVersions(mount, secret.name)) as
-        | VersionedSecret
-        | undefined;
+      const copy = (await this.server.withoutVersions(mount, secret.name)) as VersionedSecret | undefined;
       if (Object.keys(copy?.versions ?? {}).join() === Object.keys(secret.versions).join()) return warnings;
     }
     await this.#api.call({ method: "DELETE", path });
@@ -79,14 +81,14 @@ export class ServerTarget implements Target {
   }
 
   async finish(): Promise<Source> {
-    return new ServerSource(this.#api);
+    return this.server;
   }
 
   async #create(mount: KvMount, secret: VersionedSecret): Promise<readonly string[]> {
     const { name } = secret;
     const room = exceedsLimit(mount, secret) && { max_versions: Object.keys(secret.versions).length };
     const warnings = await this.#restore(kvPath(mount, "restore", name), { ...historyOf(secret), ...room }, []);
-    if (room || warnings === undefined) await this.#put(kvPath(mount, "metadata", name), settingsOf(secret));
+    if (room || warnings === undefined) await put(this.#api, kvPath(mount, "metadata", name), settingsOf(secret));
     if (warnings !== undefined) return warnings;
     await this.#writeVersions(mount, secret, 0);
     await this.#endVersions(mount, secret);
@@ -121,7 +123,8 @@ export class ServerTarget implements Target {
     const path = kvPath(mount, "data", secret.name);
     const last = lastVersion(secret);
     for (let number = current + 1; number <= last; number++) {
-      await this.#put(path, { data: restorable(secret.versions[number]).data ?? {}, options: { cas: number - 1 } });
+      const data = restorable(secret.versions[number]).data ?? {};
+      await put(this.#api, path, { data, options: { cas: number - 1 } });
     }
   }
 
@@ -129,22 +132,18 @@ export class ServerTarget implements Target {
   async #endVersions(mount: KvMount, secret: VersionedSecret): Promise<void> {
     const { name, versions } = secret;
     const gone = Object.entries(versions).flatMap(([number, one]) => (restorable(one).data ? [] : Number(number)));
-    if (gone.length > 0) await this.#put(kvPath(mount, "destroy", name), { versions: gone });
+    if (gone.length > 0) await put(this.#api, kvPath(mount, "destroy", name), { versions: gone });
     const deleted = deletedVersionsOf(secret);
-    if (deleted.length > 0) await this.#put(kvPath(mount, "delete", name), { versions: deleted });
+    if (deleted.length > 0) await put(this.#api, kvPath(mount, "delete", name), { versions: deleted });
   }
 
   /** The number of versions that were written before. Undefined if the secret is another one. */
   protected async continuable(mount: KvMount, secret: VersionedSecret): Promise<number | undefined> {
-    const found = (await new ServerSource(this.#api).secret(mount, secret.name)) as VersionedSecret | undefined;
+    const found = (await this.server.secret(mount, secret.name)) as VersionedSecret | undefined;
     const isEqual = Object.entries(found?.versions ?? {}).every(
       ([number, { data = {} }]) => canonicalJson(data) === canonicalJson(secret.versions[number]?.data ?? {}),
     );
     return isEqual ? (found ? lastVersion(found) : 0) : undefined;
-  }
-
-  async #put(path: string, body: object): Promise<void> {
-    await this.#api.call({ method: "PUT", path, body: JSON.stringify(body) });
   }
 }
 
@@ -160,7 +159,7 @@ function restorable({ deletedData, ...version }: Partial<Version> = {}): Partial
   return { ...version, ...(deletedData && { data: deletedData }) };
 }
 
-function settingsOf({ max_versions, cas_required, delete_version_after, custom_metadata }: VersionedSecret): object {
+function settingsOf({ max_versions, cas_required, delete_version_after, custom_metadata }: VersionedSecret): Body {
   return { max_versions, cas_required, delete_version_after, custom_metadata: custom_metadata ?? {} };
 }
 

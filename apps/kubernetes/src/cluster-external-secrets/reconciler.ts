@@ -36,8 +36,7 @@ export class ClusterExternalSecrets implements Job {
     this.#namespaces = present(catalog.namespaces, "all namespaces are watched");
     this.#informer = new Informer(term, CLUSTER_EXTERNAL_SECRETS);
     this.#queue = new WorkQueue({
-      random: term.random,
-      timers: term.timers,
+      ...term,
       // A key is `/NAME`, or `NAMESPACE/` for a namespace that is being deleted.
       work: (key) => (key.endsWith("/") ? this.#release(key.slice(0, -1)) : this.#reconcile(key)),
       onError: (key, error) => term.logger.debug("a ClusterExternalSecret will be tried again", { key, error }),

@@ -1,7 +1,7 @@
 /** The `status` of custom objects. */
 import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "@strongroom/runtime";
-import { statusOf } from "./errors.ts";
+import { ignoring } from "./errors.ts";
 import type { Informer } from "./informer.ts";
 import type { KubeApi } from "./kube-api.ts";
 import { type KubeObject, timestamp } from "./objects.ts";
@@ -47,10 +47,8 @@ export async function writeStatus<Item extends WithStatus>(
     metadata: { uid },
     status: { ...fields, conditions: [...conditions.filter((c) => c !== old), next] },
   };
-  try {
-    informer.remember(await api.patch<Item>(informer.resource, { name, namespace, subresource: "status" }, patch));
-  } catch (error) {
-    if (statusOf(error) !== 404) throw error;
-  }
+  const target = { name, namespace, subresource: "status" };
+  const written = await api.patch<Item>(informer.resource, target, patch).catch(ignoring(404));
+  if (written !== undefined) informer.remember(written);
   return !isSame;
 }

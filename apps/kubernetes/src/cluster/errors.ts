@@ -10,3 +10,10 @@ export class SetupError extends StrongroomError {
 export function statusOf(error: unknown): number | undefined {
   return error instanceof KubernetesError ? error.responseStatus : undefined;
 }
+
+/** Returns a handler for `catch` that turns these answers of the API server into undefined, and throws any other error again. */
+export function ignoring(...statuses: readonly number[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!statuses.includes(statusOf(error) ?? 0)) throw error;
+  };
+}

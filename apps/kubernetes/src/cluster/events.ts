@@ -1,8 +1,9 @@
 /** Records Kubernetes events in the background. They are advice for people, so one that cannot be sent is dropped. */
-import { asError, type Clock, type Logger } from "@strongroom/runtime";
+import { asError } from "@strongroom/runtime";
 import { MAX_MESSAGE_LENGTH } from "./conditions.ts";
 import type { KubeApi } from "./kube-api.ts";
-import { type KubeObject, type Resource, timestamp } from "./objects.ts";
+import { type KubeObject, resourceOf, timestamp } from "./objects.ts";
+import type { Program } from "./program.ts";
 
 export interface KubeEvent {
   readonly type: "Normal" | "Warning";
@@ -12,13 +13,11 @@ export interface KubeEvent {
   readonly message: string;
 }
 
-interface EventParts {
+interface EventParts extends Pick<Program, "clock" | "logger"> {
   readonly api: KubeApi;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
-const EVENTS: Resource = { apiVersion: "v1", kind: "Event", plural: "events" };
+const EVENTS = resourceOf("v1", "Event");
 const MAX_WAITING = 1000;
 
 export class EventRecorder {

@@ -1,14 +1,12 @@
 /** A copy of the objects of one kind, which a list and then a watch keep current. */
-import { asError, backoffMs, type Logger, type Random, sleep, type Timers } from "@strongroom/runtime";
+import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import { statusOf } from "./errors.ts";
 import type { KubeApi, Selection } from "./kube-api.ts";
 import { type KubeObject, keyOf, type Resource, versionOf } from "./objects.ts";
+import type { Program } from "./program.ts";
 
-export interface InformerParts {
+export interface InformerParts extends Pick<Program, "timers" | "random" | "logger"> {
   readonly api: KubeApi;
-  readonly timers: Timers;
-  readonly random: Random;
-  readonly logger: Logger;
   /** Is told whether an informer lacks its objects: it has yet to list them after a failure, or it is refused. */
   readonly onBlind?: (informer: object, isBlind: boolean) => void;
 }
@@ -190,7 +188,7 @@ export class Informer<Item extends KubeObject> {
 
 /** Drops the largest part of the metadata, and adds the kind, which the items of a list may lack. */
 function compact<Item extends KubeObject>(item: Item, { apiVersion, kind }: Resource): Item {
-  const { managedFields: _, ...metadata } = item.metadata as Item["metadata"] & { managedFields?: unknown };
+  const { managedFields: _, ...metadata } = item.metadata;
   return { ...item, apiVersion, kind, metadata };
 }
 

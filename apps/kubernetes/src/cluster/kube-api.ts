@@ -3,10 +3,10 @@ import type { IncomingMessage } from "node:http";
 import { type ApiCall, type ApiServer, apiFailure, apiRequest, KubernetesError } from "@strongroom/cloud/kubernetes";
 import { boundedWait, NetworkError, WAIT_LIMIT_MS } from "@strongroom/network";
 import { HttpClient, type HttpRequest, readResponse } from "@strongroom/network/http";
-import { ProviderApi, ProviderError, type ProviderRules } from "@strongroom/network/provider";
+import { ProviderApi, ProviderError, type ProviderRules, parseObject } from "@strongroom/network/provider";
 import { fromUtf8, proxyFor } from "@strongroom/runtime";
 import type { Access } from "./access.ts";
-import { SetupError, statusOf } from "./errors.ts";
+import { ignoring, SetupError } from "./errors.ts";
 import type { KubeObject, ObjectName, Resource } from "./objects.ts";
 
 export interface Selection {
@@ -70,7 +70,7 @@ export class KubeApi {
 
   /** Returns undefined if the object does not exist. */
   get<Item = KubeObject>(resource: Resource, target: Target): Promise<Item | undefined> {
-    return this.call<Item>({ method: "GET", path: pathOf(resource, target) }).catch(absent);
+    return this.call<Item>({ method: "GET", path: pathOf(resource, target) }).catch(ignoring(404));
   }
 
   /** `place` is a namespace, or the subresource of an object. */
@@ -95,7 +95,7 @@ export class KubeApi {
     { uid, resourceVersion, gracePeriodSeconds, ...target }: Target & Deletion,
   ): Promise<void> {
     const body = { preconditions: { uid, resourceVersion }, gracePeriodSeconds };
-    await this.call({ method: "DELETE", path: pathOf(resource, target), body }).catch(absent);
+    await this.call({ method: "DELETE", path: pathOf(resource, target), body }).catch(ignoring(404));
   }
 
   /** Returns all items of one consistent list. */
@@ -213,14 +213,5 @@ function parsed<Answer>(json: string): Answer {
 }
 
 function subjectOf(jwt: string): unknown {
-  try {
-    return parsed<{ sub?: unknown }>(Buffer.from(jwt.split(".")[1] ?? "", "base64url").toString()).sub;
-  } catch {
-    return undefined;
-  }
-}
-
-function absent(error: unknown): undefined {
-  if (statusOf(error) !== 404) throw error;
-  return undefined;
+  return parseObject(Buffer.from(jwt.split(".")[1] ?? "", "base64url"))["sub"];
 }

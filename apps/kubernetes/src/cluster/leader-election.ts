@@ -8,7 +8,7 @@
 import { asError, type RuntimeParts, sleep } from "@strongroom/runtime";
 import { statusOf } from "./errors.ts";
 import type { KubeApi } from "./kube-api.ts";
-import type { KubeObject, ObjectName, Resource } from "./objects.ts";
+import { type KubeObject, type ObjectName, resourceOf } from "./objects.ts";
 
 export interface ElectionOptions extends RuntimeParts {
   readonly api: KubeApi;
@@ -30,7 +30,7 @@ interface Lease extends KubeObject {
   };
 }
 
-const LEASES: Resource = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", plural: "leases" };
+const LEASES = resourceOf("coordination.k8s.io/v1", "Lease");
 const ROUNDS_PER_DURATION = 7;
 /** The leader stops writing this far into the Lease, which leaves time for the writes on their way. */
 const SAFE_FRACTION = 2 / 3;

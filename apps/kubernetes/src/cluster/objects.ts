@@ -23,6 +23,7 @@ export interface Metadata {
   readonly annotations?: TextMap;
   readonly finalizers?: readonly string[];
   readonly ownerReferences?: readonly OwnerReference[];
+  readonly managedFields?: readonly { readonly manager?: string; readonly fieldsV1?: { readonly "f:data"?: object } }[];
 }
 
 export interface KubeObject {
@@ -52,8 +53,16 @@ export interface ObjectName {
   readonly name: string;
 }
 
-export const SECRETS: Resource = { apiVersion: "v1", kind: "Secret", plural: "secrets" };
-export const PODS: Resource = { apiVersion: "v1", kind: "Pod", plural: "pods" };
+export const SECRETS: Resource = resourceOf("v1", "Secret");
+export const PODS: Resource = resourceOf("v1", "Pod");
+export const CONFIG_MAPS: Resource = resourceOf("v1", "ConfigMap");
+export const NAMESPACES: Resource = resourceOf("v1", "Namespace");
+export const SERVICE_ACCOUNTS: Resource = resourceOf("v1", "ServiceAccount");
+
+/** Describes a kind whose plural only adds an s. */
+export function resourceOf(apiVersion: string, kind: string): Resource {
+  return { apiVersion, kind, plural: `${kind.toLowerCase()}s` };
+}
 
 /** Returns `NAMESPACE/NAME`, by which informers and queues know an object. */
 export function keyOf({ namespace = "", name }: ObjectName): string {

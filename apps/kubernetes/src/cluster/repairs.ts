@@ -1,5 +1,5 @@
 /** Paces the repairs of objects that another writer keeps changing, so that the two do not fight without end. */
-import { backoffMs, type Random, type Timers } from "@strongroom/runtime";
+import { backoffMs, type Cancel, type Random, type Timers } from "@strongroom/runtime";
 import { SetupError } from "./errors.ts";
 
 /** A repair has to wait. `onDue` of `Repairs.admit` is called when it may run. */
@@ -8,7 +8,8 @@ class ConflictError extends SetupError {}
 interface Fight {
   repairs: number;
   isPaused: boolean;
-  onDue: (() => void) | undefined;
+  onDue?: () => void;
+  cancels: readonly Cancel[];
 }
 
 /** A single edit by hand, and one right after it, are undone at once. */
@@ -20,7 +21,6 @@ const PEACE_MS: number = 2 * PAUSE.maxMs;
 export class Repairs {
   readonly #parts: { readonly timers: Timers; readonly random: Random };
   readonly #fights = new Map<string, Fight>();
-  readonly #cancels = new Map<string, (() => void)[]>();
 
   constructor(parts: { readonly timers: Timers; readonly random: Random }) {
     this.#parts = parts;
@@ -37,7 +37,7 @@ export class Repairs {
   /** Counts a repair, and begins the pause after it. */
   count(key: string): void {
     const { timers } = this.#parts;
-    const fight = this.#fights.get(key) ?? { repairs: 0, isPaused: false, onDue: undefined };
+    const fight: Fight = this.#fights.get(key) ?? { repairs: 0, isPaused: false, cancels: [] };
     this.#forget(key);
     const failures = fight.repairs++ - FREE_REPAIRS;
     fight.isPaused = failures >= 0;
@@ -46,10 +46,10 @@ export class Repairs {
       fight.onDue?.();
     };
     this.#fights.set(key, fight);
-    this.#cancels.set(key, [
+    fight.cancels = [
       timers.after(PEACE_MS, () => this.#forget(key)),
       ...(fight.isPaused ? [timers.after(backoffMs(this.#parts, { ...PAUSE, failures }), resume)] : []),
-    ]);
+    ];
   }
 
   /** Cancels all timers. */
@@ -58,8 +58,7 @@ export class Repairs {
   }
 
   #forget(key: string): void {
-    for (const cancel of this.#cancels.get(key) ?? []) cancel();
-    this.#cancels.delete(key);
+    for (const cancel of this.#fights.get(key)?.cancels ?? []) cancel();
     this.#fights.delete(key);
   }
 }

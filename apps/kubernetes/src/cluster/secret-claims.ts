@@ -3,6 +3,7 @@
  * is no longer wanted can be removed, and the keys, labels and annotations of others stay.
  */
 import { isRecord, isTextList } from "@strongroom/cloud/kubernetes";
+import { parseObject } from "@strongroom/network/provider";
 import type { KubeObject, KubeSecret } from "./objects.ts";
 
 /** Marks the Secrets that the controller watches. */
@@ -24,12 +25,7 @@ export function writerOf({ kind, metadata }: Pick<KubeObject, "kind"> & { metada
 
 /** Returns the claims by their writers. An annotation that was damaged claims nothing. */
 export function claimsOf(secret: KubeSecret | undefined): Map<string, Claim> {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(secret?.metadata.annotations?.[CLAIMS_ANNOTATION] ?? "{}");
-  } catch {
-    return new Map();
-  }
+  const parsed = parseObject(Buffer.from(secret?.metadata.annotations?.[CLAIMS_ANNOTATION] ?? "{}"));
   const isClaim = (entry: [string, unknown]): entry is [string, Claim] => {
     const [, claim] = entry;
     return isRecord(claim) && [claim["data"], claim["labels"], claim["annotations"]].every(isTextList);

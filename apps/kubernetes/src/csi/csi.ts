@@ -44,7 +44,10 @@ export function runCsi(options: CsiOptions): Promise<void> {
     const { idleMs, overlapMs } = options;
     const parts = { ...program, metrics: csiMetrics(program.metrics), api, idleMs, overlapMs };
     const provider = new Provider(parts, options, key);
-    const close = await serve(path, CSIDriverProvider, provider.handlers());
+    const close = await serve(path, CSIDriverProvider, {
+      version: async () => ({ version: "v1alpha1", runtimeName: "strongroom", runtimeVersion: VERSION }),
+      mount: (request) => provider.mount(request),
+    });
     program.logger.info("listening", { endpoint: path });
     program.setReady(true);
     await aborted(program.stop);
@@ -67,19 +70,12 @@ class Provider {
     this.#versionKey = versionKey;
   }
 
-  handlers(): Handlers<typeof CSIDriverProvider> {
-    return {
-      version: async () => ({ version: "v1alpha1", runtimeName: "strongroom", runtimeVersion: VERSION }),
-      mount: (request) => this.#mount(request),
-    };
-  }
-
   /** The pods outlive this process, so nothing is revoked. */
   async close(): Promise<void> {
     await Promise.all([...this.#pods.values()].map((pod) => pod.close({ revoke: false })));
   }
 
-  async #mount({ attributes: json, targetPath, permission }: Parameters<Mount>[0]): ReturnType<Mount> {
+  async mount({ attributes: json, targetPath, permission }: Parameters<Mount>[0]): ReturnType<Mount> {
     const { metrics, logger } = this.#parts;
     let name: PodName | undefined;
     try {

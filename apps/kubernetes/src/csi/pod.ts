@@ -5,7 +5,7 @@ import { HttpClient } from "@strongroom/network/http";
 import type { Cancel, Logger } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
 import type { KubeApi } from "../cluster/kube-api.ts";
-import type { Resource } from "../cluster/objects.ts";
+import { SERVICE_ACCOUNTS } from "../cluster/objects.ts";
 import type { Program } from "../cluster/program.ts";
 import { connectionOf } from "../upstream/settings.ts";
 import type { VolumeFile } from "./contents.ts";
@@ -43,7 +43,6 @@ interface Target {
   lastPollMs: number;
 }
 
-const SERVICE_ACCOUNTS: Resource = { apiVersion: "v1", kind: "ServiceAccount", plural: "serviceaccounts" };
 const TOKEN_SECONDS = 600;
 /** How often a secret is read that no watch covers. */
 const REREAD_MS = 60_000;

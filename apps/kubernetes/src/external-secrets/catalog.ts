@@ -4,7 +4,7 @@ import { parseDurationMs } from "@strongroom/runtime";
 import { Pattern } from "@strongroom/template/regexp";
 import { SetupError } from "../cluster/errors.ts";
 import { Informer } from "../cluster/informer.ts";
-import { type KubeObject, keyOf } from "../cluster/objects.ts";
+import { type KubeObject, keyOf, NAMESPACES } from "../cluster/objects.ts";
 import { type Term, whyOutside } from "../cluster/reconciler.ts";
 import { conform, type Definition } from "../cluster/schema.ts";
 import { CLUSTER_SECRET_STORES, GENERATORS, PASSWORDS, SECRET_STORES } from "./definitions.ts";
@@ -34,7 +34,6 @@ export class NoAccessError extends SetupError {}
 const DEFAULT_CLASS = "default";
 const CHECK_MS = 60_000;
 const SOURCE_KINDS = [SECRET_STORES, CLUSTER_SECRET_STORES, GENERATORS, PASSWORDS].map(({ resource }) => resource.kind);
-const NAMESPACES = { apiVersion: "v1", kind: "Namespace", plural: "namespaces" };
 
 export class Catalog {
   /** The informers of the sources, by their kinds. */

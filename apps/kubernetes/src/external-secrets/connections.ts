@@ -11,10 +11,10 @@ import { FORCE_ANNOTATION } from "./plan.ts";
 const NOT_READ = (): Promise<string> => Promise.reject(new SetupError("a check reads no credential"));
 
 /** Throws `SetupError` for an address that is no URL. */
-export function originsOf(allowedAddresses: readonly string[]): string[] {
-  return allowedAddresses.map((address) => {
+export function originsOf(addresses: readonly string[], noun = "allowed address"): string[] {
+  return addresses.map((address) => {
     const url = parseHttpUrl(address);
-    if (url === undefined) throw new SetupError(`the allowed address "${address}" is not an http or https URL`);
+    if (url === undefined) throw new SetupError(`the ${noun} "${address}" is not an http or https URL`);
     return url.origin;
   });
 }

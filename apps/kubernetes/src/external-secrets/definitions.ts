@@ -1,5 +1,5 @@
 /** The kinds of external-secrets that the controller serves, with the fields that it supports. */
-import type { Resource } from "../cluster/objects.ts";
+import { resourceOf } from "../cluster/objects.ts";
 import {
   ANY_OBJECT,
   BOOLEAN,
@@ -283,11 +283,8 @@ const EXTERNAL_SECRET = object({
   ),
 });
 
-const resource = (kind: string): Resource => ({
-  apiVersion: "external-secrets.io/v1",
-  kind,
-  plural: `${kind.toLowerCase()}s`,
-});
+const API = "external-secrets.io/v1";
+const GENERATORS_API = "generators.external-secrets.io/v1alpha1";
 const OLDER = ["external-secrets.io/v1beta1"];
 const CATEGORIES = ["external-secrets"];
 const READY = {
@@ -296,7 +293,7 @@ const READY = {
 };
 
 export const EXTERNAL_SECRETS: Definition = {
-  resource: resource("ExternalSecret"),
+  resource: resourceOf(API, "ExternalSecret"),
   olderApiVersions: OLDER,
   scope: "Namespaced",
   shortNames: ["es"],
@@ -307,7 +304,7 @@ export const EXTERNAL_SECRETS: Definition = {
 };
 
 export const SECRET_STORES: Definition = {
-  resource: resource("SecretStore"),
+  resource: resourceOf(API, "SecretStore"),
   olderApiVersions: OLDER,
   scope: "Namespaced",
   shortNames: ["ss"],
@@ -319,14 +316,14 @@ export const SECRET_STORES: Definition = {
 
 export const CLUSTER_SECRET_STORES: Definition = {
   ...SECRET_STORES,
-  resource: resource("ClusterSecretStore"),
+  resource: resourceOf(API, "ClusterSecretStore"),
   scope: "Cluster",
   shortNames: ["css"],
   description: "A server and a login, for the ExternalSecrets of several namespaces.",
 };
 
 export const GENERATORS: Definition = {
-  resource: { ...resource("VaultDynamicSecret"), apiVersion: "generators.external-secrets.io/v1alpha1" },
+  resource: resourceOf(GENERATORS_API, "VaultDynamicSecret"),
   scope: "Namespaced",
   categories: [...CATEGORIES, "external-secrets-generators"],
   description: "A request that issues a leased credential or a certificate for an ExternalSecret.",
@@ -335,7 +332,7 @@ export const GENERATORS: Definition = {
 
 export const PASSWORDS: Definition = {
   ...GENERATORS,
-  resource: { ...GENERATORS.resource, kind: "Password", plural: "passwords" },
+  resource: resourceOf(GENERATORS_API, "Password"),
   description: "The rules for a random password, which the controller makes for an ExternalSecret.",
   spec: PASSWORD,
 };

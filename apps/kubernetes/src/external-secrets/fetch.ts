@@ -167,7 +167,7 @@ function withoutCountdown(members: Members): Members {
   return members?.has("last_vault_rotation") ? new Map([...members].filter(([name]) => name !== "ttl")) : members;
 }
 
-function memberAt(value: Value | Members, name: string): Members {
+export function memberAt(value: Value | Members, name: string): Members {
   const member: unknown = value instanceof Map ? value.get(name) : undefined;
   return member instanceof Map ? member : undefined;
 }

@@ -7,11 +7,6 @@ import type { KubeObject, KubeSecret, TextMap } from "../cluster/objects.ts";
 export const FINALIZER = "externalsecrets.external-secrets.io/externalsecret-cleanup";
 const HASH_ANNOTATION = "reconcile.external-secrets.io/data-hash";
 
-interface ManagedFields {
-  readonly manager?: string;
-  readonly fieldsV1?: { readonly "f:data"?: object };
-}
-
 /** Older releases set only the annotation. */
 export function isLeftBehind({ metadata: { labels, annotations } }: KubeSecret): boolean {
   return labels?.["reconcile.external-secrets.io/managed"] === "true" || annotations?.[HASH_ANNOTATION] !== undefined;
@@ -34,7 +29,7 @@ export function hasCurrentHash({ metadata, data = {} }: KubeSecret): boolean {
  * The manager of the fields is named after the ExternalSecret.
  */
 export function keysWrittenFor(owner: KubeObject, { metadata }: KubeSecret): string[] | undefined {
-  const { managedFields = [] } = metadata as { managedFields?: readonly ManagedFields[] };
+  const { managedFields = [] } = metadata;
   const own = managedFields.filter(
     ({ manager }) => manager === `externalsecrets.external-secrets.io/${owner.metadata.name}`,
   );

@@ -2,12 +2,10 @@
 import { textOf } from "@strongroom/template";
 import { SetupError } from "../cluster/errors.ts";
 import type { KubeApi } from "../cluster/kube-api.ts";
-import { type KubeSecret, memberOf, SECRETS } from "../cluster/objects.ts";
+import { CONFIG_MAPS, type KubeSecret, memberOf, SECRETS, SERVICE_ACCOUNTS } from "../cluster/objects.ts";
 import { STATE_LABEL } from "./saved-state.ts";
 import type { AccountReference, KeyReference } from "./specs.ts";
 
-const CONFIG_MAPS = { apiVersion: "v1", kind: "ConfigMap", plural: "configmaps" };
-const ACCOUNTS = { apiVersion: "v1", kind: "ServiceAccount", plural: "serviceaccounts" };
 /** The shortest lifetime that the API server grants. */
 const TOKEN_SECONDS = 600;
 
@@ -48,7 +46,8 @@ export class References {
     const { name, namespace, audiences = [] } = account;
     const target = { name, namespace: namespace || this.#namespace, subresource: "token" };
     const body = { spec: { audiences, expirationSeconds } };
-    return this.#foreign((await this.#api.create<{ status: { token: string } }>(ACCOUNTS, target, body)).status.token);
+    const { status } = await this.#api.create<{ status: { token: string } }>(SERVICE_ACCOUNTS, target, body);
+    return this.#foreign(status.token);
   }
 
   /** The controller's account can read every Secret, and the author of a store chooses the server. */

@@ -4,7 +4,7 @@
  */
 import { createHmac } from "node:crypto";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { statusOf } from "../cluster/errors.ts";
+import { ignoring } from "../cluster/errors.ts";
 import { Informer } from "../cluster/informer.ts";
 import { type KubeSecret, keyOf, SECRETS } from "../cluster/objects.ts";
 import type { Term } from "../cluster/reconciler.ts";
@@ -52,11 +52,8 @@ export class SavedState {
     const target = this.#target(id);
     const metadata = { ...target, labels: { [STATE_LABEL]: this.#name } };
     const body = { metadata, type: "strongroom.io/state", data: { state: gzipSync(state).toString("base64") } };
-    const saved = await api.replace<KubeSecret>(SECRETS, target, body).catch((error: unknown) => {
-      if (statusOf(error) !== 404) throw error;
-      return api.create<KubeSecret>(SECRETS, { namespace }, body);
-    });
-    this.#informer.remember(saved);
+    const replaced = await api.replace<KubeSecret>(SECRETS, target, body).catch(ignoring(404));
+    this.#informer.remember(replaced ?? (await api.create<KubeSecret>(SECRETS, { namespace }, body)));
   }
 
   remove(id: string): Promise<void> {

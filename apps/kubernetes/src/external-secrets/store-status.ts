@@ -22,13 +22,11 @@ export class StoreStatus {
   readonly #logins = new Map<string, Connection>();
 
   constructor(parts: StoreParts) {
-    const { timers, random, logger } = parts.term;
     this.#parts = parts;
     this.queue = new WorkQueue({
-      random,
-      timers,
+      ...parts.term,
       work: (id) => this.#reconcile(id),
-      onError: (store, error) => logger.debug("a store will be checked again", { store, error }),
+      onError: (store, error) => parts.term.logger.debug("a store will be checked again", { store, error }),
     });
   }
 

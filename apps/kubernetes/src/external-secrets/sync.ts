@@ -63,8 +63,7 @@ export class Sync {
     this.#parts = parts;
     this.informer = new Informer(term, { ...EXTERNAL_SECRETS, namespace: term.watchNamespace });
     this.queue = new WorkQueue({
-      random: term.random,
-      timers: term.timers,
+      ...term,
       work: (key) => this.#reconcile(key),
       onError: (key, error) => term.logger.debug("an ExternalSecret will be tried again", { key, error }),
     });

@@ -1,7 +1,7 @@
 /** Restarts the workloads that an ExternalSecret names, as `kubectl rollout restart` does. */
-import { SetupError, statusOf } from "../cluster/errors.ts";
+import { ignoring, SetupError } from "../cluster/errors.ts";
 import type { KubeApi } from "../cluster/kube-api.ts";
-import type { KubeObject, Resource } from "../cluster/objects.ts";
+import { type KubeObject, type Resource, resourceOf } from "../cluster/objects.ts";
 
 export interface Workload {
   readonly resource: Resource;
@@ -22,7 +22,7 @@ export function parseWorkloads(text: string): Workload[] {
     if (kind === undefined) {
       throw new SetupError(`${RESTART_ANNOTATION}: "${item}" is not KIND/NAME with one of ${KINDS.join(", ")}`);
     }
-    return { resource: { apiVersion: "apps/v1", kind, plural: `${kind.toLowerCase()}s` }, name };
+    return { resource: resourceOf("apps/v1", kind), name };
   });
 }
 
@@ -33,24 +33,14 @@ export async function restartWorkload(
   { namespace, time }: { readonly namespace: string | undefined; readonly time: string },
 ): Promise<boolean> {
   const template = { metadata: { annotations: { "strongroom.io/restarted-at": time } } };
-  try {
-    await api.patch(resource, { namespace, name }, { spec: { template } });
-    return true;
-  } catch (error) {
-    if (statusOf(error) === 404) return false;
-    throw error;
-  }
+  const patched = await api.patch(resource, { namespace, name }, { spec: { template } }).catch(ignoring(404));
+  return patched !== undefined;
 }
 
 /** True if the workload was created before `object`. False if it does not exist, or the account may not restart it. */
 export async function isOlderThan(api: KubeApi, { resource, name }: Workload, object: KubeObject): Promise<boolean> {
   const createdMs = ({ metadata }: KubeObject): number => Date.parse(metadata.creationTimestamp ?? "");
-  try {
-    // An empty patch returns the workload. Unlike a GET it needs no further permission.
-    const found = await api.patch(resource, { namespace: object.metadata.namespace, name }, {});
-    return createdMs(found) + SAME_TIME_MS < createdMs(object);
-  } catch (error) {
-    if (statusOf(error) === 403 || statusOf(error) === 404) return false;
-    throw error;
-  }
+  // An empty patch returns the workload. Unlike a GET it needs no further permission.
+  const found = await api.patch(resource, { namespace: object.metadata.namespace, name }, {}).catch(ignoring(403, 404));
+  return found !== undefined && createdMs(found) + SAME_TIME_MS < createdMs(object);
 }

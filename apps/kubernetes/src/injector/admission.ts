@@ -2,6 +2,7 @@
 import type { IncomingMessage, RequestListener } from "node:http";
 import { asError, type Logger, type Metrics } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
+import { readBody } from "../cluster/listener.ts";
 import { reviewCounter } from "./injector-metrics.ts";
 import { type InjectionSettings, patchFor } from "./mutation.ts";
 import type { Pod } from "./pod.ts";
@@ -72,14 +73,9 @@ export function admissionHandler({ settings, logger, metrics }: AdmissionParts):
 }
 
 async function readRequest(message: IncomingMessage): Promise<AdmissionRequest> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of message.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > REQUEST_BYTES_MAX) throw new SetupError("the request is too large");
-    chunks.push(chunk);
-  }
-  const { request } = JSON.parse(Buffer.concat(chunks).toString()) as { readonly request?: AdmissionRequest };
+  const text = await readBody(message, REQUEST_BYTES_MAX);
+  if (text === undefined) throw new SetupError("the request is too large");
+  const { request } = JSON.parse(text) as { readonly request?: AdmissionRequest };
   if (typeof request?.uid !== "string") throw new SetupError("the body is no AdmissionReview");
   return request;
 }

@@ -127,17 +127,15 @@ function readServer(annotations: Annotations, server: ServerDefaults) {
 function readCredentials(annotations: Annotations, type: string, accountToken: string | undefined): object {
   const { required = [], optional = [] } = LOGIN_TYPES[type]?.agentKeys ?? {};
   const annotationOf = (key: string): string => `auth-config-${key.replaceAll("_", "-")}`;
+  const spellingsOf = (key: string): string[] => [annotationOf(key), `auth-config-${key}`];
   const config = new Map<string, string | boolean | undefined>();
   for (const key of [...required, ...optional]) {
-    const [dashed, plain] = [annotationOf(key), `auth-config-${key}`].map((name) =>
+    const [dashed, plain] = spellingsOf(key).map((name) =>
       key.startsWith("remove_") ? annotations.boolean(name) : annotations.text(name),
     );
     config.set(key, (key === "role" ? annotations.text("role") : undefined) ?? dashed ?? plain);
   }
-  for (const key of ["access_key", "secret_key", "session_token"].flatMap((one) => [
-    annotationOf(one),
-    `auth-config-${one}`,
-  ])) {
+  for (const key of ["access_key", "secret_key", "session_token"].flatMap(spellingsOf)) {
     if (annotations.text(key) !== undefined)
       refuse(key, "is not supported: give the pod's service account a role in AWS");
   }

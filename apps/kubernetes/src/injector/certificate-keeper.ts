@@ -7,17 +7,14 @@
  */
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { coversHost, dateProblem } from "@strongroom/network/listener-tls";
-import type { Clock, Entropy, Logger } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
 import { createIdentity, type Identity } from "../cluster/identity.ts";
 import type { KubeApi } from "../cluster/kube-api.ts";
-import { type KubeObject, type KubeSecret, type ObjectName, type Resource, SECRETS } from "../cluster/objects.ts";
+import { type KubeObject, type KubeSecret, type ObjectName, resourceOf, SECRETS } from "../cluster/objects.ts";
+import type { Program } from "../cluster/program.ts";
 
-export interface KeeperParts {
+export interface KeeperParts extends Pick<Program, "clock" | "entropy" | "logger"> {
   readonly api: KubeApi;
-  readonly clock: Clock;
-  readonly entropy: Entropy;
-  readonly logger: Logger;
   /** The name of the MutatingWebhookConfiguration. */
   readonly webhook: string;
   readonly secret: ObjectName;
@@ -35,11 +32,7 @@ interface WebhookConfiguration extends KubeObject {
   readonly webhooks?: readonly { readonly clientConfig: ClientConfig }[];
 }
 
-const WEBHOOKS: Resource = {
-  apiVersion: "admissionregistration.k8s.io/v1",
-  kind: "MutatingWebhookConfiguration",
-  plural: "mutatingwebhookconfigurations",
-};
+const WEBHOOKS = resourceOf("admissionregistration.k8s.io/v1", "MutatingWebhookConfiguration");
 /** A new certificate is valid for API servers whose clock is behind by this much. */
 const BACKDATE_MS = 300_000;
 

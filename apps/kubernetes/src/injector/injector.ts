@@ -5,8 +5,8 @@ import { createServer } from "node:https";
 import { asError, sleep } from "@strongroom/runtime";
 import { type AccessOptions, findAccess } from "../cluster/access.ts";
 import { SetupError, statusOf } from "../cluster/errors.ts";
-import { parseListenAddress } from "../cluster/health-listener.ts";
 import { KubeApi } from "../cluster/kube-api.ts";
+import { listen } from "../cluster/listener.ts";
 import { type Program, type ProgramOptions, runProgram } from "../cluster/program.ts";
 import { admissionHandler } from "./admission.ts";
 import { passTrustOn } from "./agent-trust.ts";
@@ -41,9 +41,7 @@ export function runInjector(options: InjectorOptions): Promise<void> {
     const timeouts = { requestTimeout: REQUEST_TIMEOUT_MS, headersTimeout: REQUEST_TIMEOUT_MS };
     // The API server must be the one that closes an idle connection, or it may send a review into a closing one.
     const server = createServer({ ...timeouts, keepAliveTimeout: 120_000 }, admissionHandler({ ...program, settings }));
-    await once(server.listen(parseListenAddress(listenAddress)), "listening").catch((cause: unknown) => {
-      throw new SetupError(`cannot listen on ${listenAddress}: ${asError(cause).message}`, { cause });
-    });
+    await listen(server, listenAddress);
     const api = new KubeApi(access);
     const keeper = new CertificateKeeper({
       ...program,

@@ -1,5 +1,5 @@
 /** The kind PushSecret, and its spec as a type after the defaults have been added. */
-import type { TextMap } from "../cluster/objects.ts";
+import { resourceOf, type TextMap } from "../cluster/objects.ts";
 import { choice, type Definition, list, object, TEXT, TEXT_MAP } from "../cluster/schema.ts";
 import { LABEL_SELECTOR, TEMPLATE } from "../external-secrets/definitions.ts";
 import type { TemplateSpec } from "../external-secrets/specs.ts";
@@ -48,7 +48,7 @@ const ITEM = object(
 );
 
 export const PUSH_SECRETS: Definition = {
-  resource: { apiVersion: "external-secrets.io/v1alpha1", kind: "PushSecret", plural: "pushsecrets" },
+  resource: resourceOf("external-secrets.io/v1alpha1", "PushSecret"),
   scope: "Namespaced",
   shortNames: ["ps"],
   description: "Copies a Secret into Strongroom. The store must consent with the annotation strongroom.io/push-paths.",

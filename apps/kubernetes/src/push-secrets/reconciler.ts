@@ -64,8 +64,7 @@ export class PushSecrets implements Job {
     this.#shared = shared;
     this.#informer = new Informer(term, { ...PUSH_SECRETS, namespace: term.watchNamespace });
     this.#queue = new WorkQueue({
-      random: term.random,
-      timers: term.timers,
+      ...term,
       // A key with a space is `KIND NAMESPACE/NAME` of a store that is being deleted.
       work: (key) => (key.includes(" ") ? this.#release(key) : this.#reconcile(key).finally(() => this.#count())),
       onError: (key, error) => term.logger.debug("a PushSecret will be tried again", { key, error }),
@@ -167,14 +166,9 @@ export class PushSecrets implements Job {
     if (!served.isReady || served.done?.inputs !== inputs || nowMs >= served.done.atMs + intervalMs) {
       served.logins.clear();
       const hasChanged = await this.#pushAll(run, plan, { secret, values, isRepair: served.done?.inputs === inputs });
-      const unwanted = [...record].filter(([id]) => !places.some((place) => idOf(place) === id));
-      if (spec.deletionPolicy === "Delete")
-        await this.#withdrawAll(
-          run,
-          unwanted.map(([, pushed]) => pushed),
-          places,
-        );
-      for (const [id] of unwanted) record.delete(id);
+      const unwanted = [...record.values()].filter((pushed) => !places.some((place) => idOf(place) === idOf(pushed)));
+      if (spec.deletionPolicy === "Delete") await this.#withdrawAll(run, unwanted, places);
+      for (const pushed of unwanted) record.delete(idOf(pushed));
       served.done = { inputs, atMs: nowMs };
       served.isReady = true;
       const message = "the Secret is pushed";

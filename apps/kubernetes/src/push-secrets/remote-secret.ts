@@ -3,6 +3,7 @@ import { type Delivery, parseObject } from "@strongroom/delivery";
 import { fromUtf8 } from "@strongroom/runtime";
 import { parseJson, toJson, type Value } from "@strongroom/template";
 import { SetupError } from "../cluster/errors.ts";
+import { memberAt } from "../external-secrets/fetch.ts";
 import { messageOf, newBudget } from "../external-secrets/limits.ts";
 import { kvPath } from "../external-secrets/paths.ts";
 import type { Place } from "./plan.ts";
@@ -133,9 +134,4 @@ export class RemoteSecret {
 /** Compares two objects, whatever the order of their members. */
 export function isSame(a: Members | undefined, b: Members): boolean {
   return a !== undefined && toJson(new Map(a), newBudget()) === toJson(new Map(b), newBudget());
-}
-
-function memberAt(value: Value | Members | undefined, name: string): Members | undefined {
-  const member: unknown = value instanceof Map ? value.get(name) : undefined;
-  return member instanceof Map ? member : undefined;
 }

@@ -1,5 +1,5 @@
 /** Deletes pods and their data claims. */
-import { statusOf } from "../cluster/errors.ts";
+import { ignoring } from "../cluster/errors.ts";
 import { PODS } from "../cluster/objects.ts";
 import type { Release } from "./release.ts";
 import { CLAIMS, type LivePod } from "./workloads.ts";
@@ -50,8 +50,6 @@ export async function deletePod(
 ): Promise<void> {
   const isOverdue = parts.clock.wallMs() - Date.parse(deletionTimestamp ?? "") > OVERDUE_MS;
   if (deletionTimestamp !== undefined && !(mayForce && isOverdue)) return;
-  await api.delete(PODS, { namespace, name, uid, ...(isOverdue && { gracePeriodSeconds: 0 }) }).catch((error) => {
-    // Another pod has the name by now.
-    if (statusOf(error) !== 409) throw error;
-  });
+  // Another pod may have the name by now.
+  await api.delete(PODS, { namespace, name, uid, ...(isOverdue && { gracePeriodSeconds: 0 }) }).catch(ignoring(409));
 }

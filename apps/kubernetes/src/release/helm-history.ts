@@ -1,7 +1,7 @@
 /** The charts up to 0.5.0 rendered the CA. So Helm's revisions of them hold it, and a rollback would bring it back. */
 import { gunzipSync, gzipSync } from "node:zlib";
 import { certificatesOf } from "@strongroom/network/listener-tls";
-import { statusOf } from "../cluster/errors.ts";
+import { ignoring } from "../cluster/errors.ts";
 import { type KubeSecret, SECRETS } from "../cluster/objects.ts";
 import { RELEASE_LABEL } from "./authority.ts";
 import { encoded, type Release } from "./release.ts";
@@ -21,9 +21,7 @@ const UNSEEN =
 /** Plans to take the certificates out of each revision with a CA that `trust` lacks. A rollback then keeps the present ones. */
 export async function planCleaning(release: Release, trust: string): Promise<Cleaning> {
   const selection = { namespace: release.namespace, labelSelector: `name=${release.instance}` };
-  const all = await release.api.list<KubeSecret>(SECRETS, selection).catch((error: unknown) => {
-    if (statusOf(error) !== 403) throw error;
-  });
+  const all = await release.api.list<KubeSecret>(SECRETS, selection).catch(ignoring(403));
   if (all === undefined) return { steps: [], warning: UNSEEN };
   const revisions = all
     .filter(({ type }) => type === "helm.sh/release.v1")

@@ -1,6 +1,6 @@
 /** Asks the API server for the operator's permissions before a command changes a release, so that none is refused halfway. */
 import { SetupError } from "../cluster/errors.ts";
-import { PODS, type Resource, SECRETS } from "../cluster/objects.ts";
+import { PODS, type Resource, resourceOf, SECRETS } from "../cluster/objects.ts";
 import { BUDGETS, type Release } from "./release.ts";
 import { CLAIMS, STATEFUL_SETS } from "./workloads.ts";
 
@@ -13,11 +13,7 @@ interface Work {
 
 type Permission = readonly [verb: string, resource: Resource, name?: string | undefined, subresource?: string];
 
-const REVIEWS: Resource = {
-  apiVersion: "authorization.k8s.io/v1",
-  kind: "SelfSubjectAccessReview",
-  plural: "selfsubjectaccessreviews",
-};
+const REVIEWS = resourceOf("authorization.k8s.io/v1", "SelfSubjectAccessReview");
 
 /** Throws `SetupError` with all permissions that are missing. */
 export async function requirePermissions(

@@ -1,35 +1,31 @@
 /** The objects of one release of the Helm chart: its StatefulSet, pods, claims, configuration and join tokens. */
 import { NetworkError } from "@strongroom/network";
-import { asError, type Clock, type Entropy, sleep, type Timers } from "@strongroom/runtime";
+import { asError, sleep } from "@strongroom/runtime";
 import type { Access } from "../cluster/access.ts";
-import { SetupError, statusOf } from "../cluster/errors.ts";
+import { ignoring, SetupError, statusOf } from "../cluster/errors.ts";
 import { KubeApi } from "../cluster/kube-api.ts";
 import {
+  CONFIG_MAPS,
   type KubeObject,
   type KubeSecret,
   memberOf,
   type ObjectName,
   PODS,
   type Resource,
+  resourceOf,
   SECRETS,
   type TextMap,
 } from "../cluster/objects.ts";
+import type { Program } from "../cluster/program.ts";
 import { forwardPort, type Tunnel } from "./pod-streams.ts";
 import { CLAIMS, type Claim, type LivePod, type PodSpec, STATEFUL_SETS, type StatefulSet } from "./workloads.ts";
 
-export interface ReleaseParts {
+export interface ReleaseParts extends Pick<Program, "clock" | "timers" | "entropy"> {
   readonly access: Access;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly entropy: Entropy;
   /** The limit of each wait. */
   readonly timeoutMs: number;
   /** Gets the reason of a wait that lasts. */
   readonly onWait: (reason: string) => void;
-}
-
-interface Managed extends KubeObject {
-  readonly metadata: KubeObject["metadata"] & { readonly managedFields?: readonly { readonly manager: string }[] };
 }
 
 /** docs/formats/kubernetes.md describes them. */
@@ -43,12 +39,7 @@ export const ADDED_GATE = "added-by-recover";
 export const CLAIM_MARKS = { wasReady: "strongroom.io/was-ready", leaves: "strongroom.io/leaves" } as const;
 export const API_PORT = 8200;
 export const INSTANCE_LABEL = "app.kubernetes.io/instance";
-const CONFIG_MAPS: Resource = { apiVersion: "v1", kind: "ConfigMap", plural: "configmaps" };
-export const BUDGETS: Resource = {
-  apiVersion: "policy/v1",
-  kind: "PodDisruptionBudget",
-  plural: "poddisruptionbudgets",
-};
+export const BUDGETS: Resource = resourceOf("policy/v1", "PodDisruptionBudget");
 const MANAGER = "strongroom-operator";
 const ADVICE: Readonly<Record<number, string>> = {
   401: "\nThe kubeconfig's credentials are unknown or have expired. Log in to Kubernetes again, or choose another -context.",
@@ -215,12 +206,9 @@ export class Release {
     const patch = () => this.api.patch<KubeSecret>(SECRETS, this.named(name), { metadata, data: encoded(texts) });
     if ((await this.secret(name)) !== undefined) return patch();
     const data = encoded(Object.fromEntries(Object.entries(texts).filter(([, text]) => text !== null)));
-    return this.api
-      .create<KubeSecret>(SECRETS, { namespace: this.namespace }, { metadata: { ...metadata, name }, data })
-      .catch((error: unknown) => {
-        if (statusOf(error) !== 409) throw error;
-        return patch();
-      });
+    const body = { metadata: { ...metadata, name }, data };
+    const creation = this.api.create<KubeSecret>(SECRETS, { namespace: this.namespace }, body);
+    return (await creation.catch(ignoring(409))) ?? patch();
   }
 
   /** Sets the number of pods. The members must be ready for that, and the operator must commit the same number. */
@@ -249,17 +237,14 @@ export class Release {
 
   /** Patches an object of Helm's. The fields are left without an owner, or Helm's next server-side apply would conflict. */
   async change(resource: Resource, target: ObjectName, patch: object): Promise<void> {
-    let object: Managed | undefined = await this.api.patch<Managed>(resource, target, patch, MANAGER);
+    let object: KubeObject | undefined = await this.api.patch(resource, target, patch, MANAGER);
     while (object !== undefined) {
       const { managedFields: all = [], resourceVersion } = object.metadata;
       const managedFields = all.filter(({ manager }) => manager !== MANAGER);
       if (managedFields.length === all.length || managedFields.length === 0) return;
-      try {
-        return void (await this.api.patch(resource, target, { metadata: { managedFields, resourceVersion } }));
-      } catch (error) {
-        if (statusOf(error) !== 409) throw error;
-        object = await this.api.get<Managed>(resource, target);
-      }
+      const disowning = { metadata: { managedFields, resourceVersion } };
+      if ((await this.api.patch(resource, target, disowning).catch(ignoring(409))) !== undefined) return;
+      object = await this.api.get(resource, target);
     }
   }
 

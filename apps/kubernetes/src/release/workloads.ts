@@ -1,9 +1,9 @@
 /** The parts of pods, claims and StatefulSets that the operator's commands read. */
-import type { KubeObject, Resource } from "../cluster/objects.ts";
+import { type KubeObject, type Resource, resourceOf } from "../cluster/objects.ts";
 import type { Container, Volume } from "../injector/pod.ts";
 
-export const STATEFUL_SETS: Resource = { apiVersion: "apps/v1", kind: "StatefulSet", plural: "statefulsets" };
-export const CLAIMS: Resource = { apiVersion: "v1", kind: "PersistentVolumeClaim", plural: "persistentvolumeclaims" };
+export const STATEFUL_SETS: Resource = resourceOf("apps/v1", "StatefulSet");
+export const CLAIMS: Resource = resourceOf("v1", "PersistentVolumeClaim");
 
 export interface PodSpec {
   readonly containers: readonly PodContainer[];
@@ -12,7 +12,6 @@ export interface PodSpec {
     readonly secret?: { readonly secretName: string };
     readonly projected?: { readonly sources?: readonly { readonly secret?: { readonly name: string } }[] };
   })[];
-  readonly nodeName?: string;
   readonly [setting: string]: unknown;
 }
 

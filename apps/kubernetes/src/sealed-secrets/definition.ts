@@ -1,13 +1,8 @@
 /** The kind SealedSecret, and the scope that its values are sealed for. */
 import { isRecord } from "@strongroom/cloud/kubernetes";
-import type { WithStatus } from "../cluster/conditions.ts";
 import { SetupError } from "../cluster/errors.ts";
-import { type Metadata, memberOf, type Resource, type TextMap } from "../cluster/objects.ts";
+import { type Metadata, memberOf, type Resource, resourceOf, type TextMap } from "../cluster/objects.ts";
 import { ANY_OBJECT, BOOLEAN, conform, type Definition, list, object, TEXT, TEXT_MAP } from "../cluster/schema.ts";
-
-export interface SealedSecret extends WithStatus {
-  readonly spec?: unknown;
-}
 
 export interface Spec {
   readonly encryptedData?: TextMap;
@@ -27,11 +22,7 @@ export interface Scope {
   readonly description: string;
 }
 
-export const SEALED_SECRETS: Resource = {
-  apiVersion: "bitnami.com/v1alpha1",
-  kind: "SealedSecret",
-  plural: "sealedsecrets",
-};
+export const SEALED_SECRETS: Resource = resourceOf("bitnami.com/v1alpha1", "SealedSecret");
 
 const METADATA = { labels: TEXT_MAP, annotations: TEXT_MAP, finalizers: list(TEXT) };
 

@@ -2,14 +2,13 @@
  * The routes that kubeseal calls through the API server's proxy. Requests carry no identity, so no answer contains a
  * value, no template is rendered, and the work is bounded.
  */
-import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import { isRecord } from "@strongroom/cloud/kubernetes";
 import { parseObject } from "@strongroom/delivery";
 import { asError, Slots } from "@strongroom/runtime";
 import { parse } from "yaml";
 import { SetupError } from "../cluster/errors.ts";
-import { parseListenAddress } from "../cluster/health-listener.ts";
+import { listen, readBody } from "../cluster/listener.ts";
 import type { Metadata } from "../cluster/objects.ts";
 import type { Program } from "../cluster/program.ts";
 import { conform, object, TEXT, TEXT_MAP } from "../cluster/schema.ts";
@@ -58,9 +57,7 @@ export async function listenForKubeseal(address: string, program: Program, keys:
     });
   });
   server.maxConnections = MAX_CONNECTIONS;
-  await once(server.listen(parseListenAddress(address)), "listening").catch((cause: unknown) => {
-    throw new SetupError(`cannot listen on ${address}: ${asError(cause).message}`, { cause });
-  });
+  await listen(server, address);
   return () => server.close().closeAllConnections();
 }
 
@@ -110,7 +107,8 @@ class Routes {
     if (this.#bodies >= MAX_BODIES || this.#isInDebt()) return BUSY;
     this.#bodies++;
     try {
-      const text = await readBody(request);
+      if (Number(request.headers["content-length"]) > MAX_BODY_BYTES) return TOO_LARGE;
+      const text = await readBody(request, MAX_BODY_BYTES);
       if (text === undefined) return TOO_LARGE;
       // The cost of a request is known only afterwards, so one runs at a time.
       const run = async (): Promise<Answer> => (this.#isInDebt() ? BUSY : this.#unseal(text, action));
@@ -155,19 +153,6 @@ class Routes {
   #charge(work: number): void {
     this.#paidAtMs = Math.max(this.#paidAtMs, this.#program.clock.monotonicMs()) + (work / WORK.perSecond) * 1000;
   }
-}
-
-/** Returns undefined as soon as the body is known to be too large. */
-async function readBody(request: IncomingMessage): Promise<string | undefined> {
-  if (Number(request.headers["content-length"]) > MAX_BODY_BYTES) return undefined;
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > MAX_BODY_BYTES) return undefined;
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString();
 }
 
 function parsePosted(text: string): Posted | SetupError {

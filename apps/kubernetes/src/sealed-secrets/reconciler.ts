@@ -8,7 +8,8 @@ import { type KubeSecret, SECRETS } from "../cluster/objects.ts";
 import { aborted } from "../cluster/program.ts";
 import { type Term, whyOutside } from "../cluster/reconciler.ts";
 import { WorkQueue } from "../cluster/work-queue.ts";
-import { SEALED_SECRETS, type SealedSecret, scopeOf, specOf } from "./definition.ts";
+import type { Custom } from "../external-secrets/specs.ts";
+import { SEALED_SECRETS, scopeOf, specOf } from "./definition.ts";
 import { sealedSecretsGauge } from "./sealed-secrets-metrics.ts";
 import type { SealingKeys } from "./sealing-keys.ts";
 import { UnsealError, Unsealer } from "./unsealer.ts";
@@ -19,7 +20,7 @@ const SYNCED: Condition = { type: "Synced", status: "True", reason: "Unsealed", 
 export class SealedSecretReconciler {
   readonly #term: Term;
   readonly #keys: SealingKeys;
-  readonly #informer: Informer<SealedSecret>;
+  readonly #informer: Informer<Custom>;
   readonly #queue: WorkQueue;
   readonly #unsealers = new Map<string, Unsealer>();
   readonly #failing = new Set<string>();
@@ -29,8 +30,7 @@ export class SealedSecretReconciler {
     this.#keys = keys;
     this.#informer = new Informer(term, { resource: SEALED_SECRETS, namespace: term.watchNamespace });
     this.#queue = new WorkQueue({
-      random: term.random,
-      timers: term.timers,
+      ...term,
       work: (key) => this.#reconcile(key).finally(() => this.#count()),
       onError: (key, error) => term.logger.debug("a SealedSecret will be tried again", { object: key, error }),
     });
@@ -77,7 +77,7 @@ export class SealedSecretReconciler {
     await this.#report(object, SYNCED);
   }
 
-  async #write(key: string, object: SealedSecret, unsealer: Unsealer): Promise<void> {
+  async #write(key: string, object: Custom, unsealer: Unsealer): Promise<void> {
     const { api, secrets, events } = this.#term;
     const { name, namespace } = object.metadata;
     const spec = specOf(object);
@@ -90,13 +90,13 @@ export class SealedSecretReconciler {
   }
 
   /** True if an earlier process has written the Secret for this generation. An outage does not make that untrue. */
-  #isSynced(object: SealedSecret): boolean {
+  #isSynced(object: Custom): boolean {
     const { status, metadata } = object;
     const isTrue = status?.conditions?.some((one) => one.type === SYNCED.type && one.status === "True") === true;
     return isTrue && status?.["observedGeneration"] === metadata.generation && this.#term.secrets.of(object).length > 0;
   }
 
-  async #report(object: SealedSecret, condition: Condition): Promise<void> {
+  async #report(object: Custom, condition: Condition): Promise<void> {
     const { events, logger } = this.#term;
     const { name, namespace, generation } = object.metadata;
     const change = { condition, fields: { observedGeneration: generation } };
@@ -114,7 +114,7 @@ export class SealedSecretReconciler {
   }
 }
 
-function inputsOf(object: SealedSecret | undefined): string {
+function inputsOf(object: Custom | undefined): string {
   const { uid, generation, annotations, deletionTimestamp } = object?.metadata ?? {};
   return JSON.stringify([uid, generation, annotations, deletionTimestamp]);
 }

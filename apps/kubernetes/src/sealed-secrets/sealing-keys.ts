@@ -1,8 +1,9 @@
 /** The public halves of the sealing key's versions and of the imported keys. The private halves stay in transit. */
 import { createHash, createPublicKey } from "node:crypto";
 import { type Delivery, replyOf } from "@strongroom/delivery";
-import { asError, type Clock, type Logger } from "@strongroom/runtime";
+import { asError } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
+import type { Program } from "../cluster/program.ts";
 import { type KeyDescription, type KeyName, type KeyVersion, TransitKey } from "../upstream/transit-key.ts";
 import { IMPORTED_BITS, importedKeyName } from "./key-names.ts";
 
@@ -16,10 +17,8 @@ export interface SealingVersion extends KeyVersion {
 /** The first version seals. The others follow from new to old, and the imported ones come last. */
 export type Versions = readonly [SealingVersion, ...SealingVersion[]];
 
-interface KeyParts {
+interface KeyParts extends Pick<Program, "clock" | "logger"> {
   readonly delivery: Pick<Delivery, "call">;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 /** Callers within this time share one read, which bounds the requests that strangers can cause. */
@@ -61,7 +60,7 @@ export class SealingKeys {
 
   async #read(): Promise<Versions> {
     const [main, ...imported] = await Promise.all([this.#describeMain(), ...this.#imported.map(versionsIfAny)]);
-    const [newest, ...older] = main.type.startsWith("rsa-") ? versionsOf(this.#main, main) : [];
+    const [newest, ...older] = versionsOf(this.#main, main);
     if (newest === undefined) throw new SetupError(`the sealing key ${this.#main.path} must have the type rsa-4096`);
     this.#last = [newest, ...older, ...imported.flat()];
     return this.#last;
@@ -86,15 +85,15 @@ export class SealingKeys {
 /** A policy need not mention imported keys if there are none. */
 async function versionsIfAny(key: TransitKey): Promise<SealingVersion[]> {
   try {
-    const description = await key.describe();
-    return description.type.startsWith("rsa-") ? versionsOf(key, description) : [];
+    return versionsOf(key, await key.describe());
   } catch (error) {
     if ([403, 404].includes(replyOf(error)?.status ?? 0)) return [];
     throw error;
   }
 }
 
-function versionsOf(key: TransitKey, { versions }: KeyDescription): SealingVersion[] {
+function versionsOf(key: TransitKey, { type, versions }: KeyDescription): SealingVersion[] {
+  if (!type.startsWith("rsa-")) return [];
   return versions.map((version) => ({
     ...version,
     key,

@@ -1,7 +1,7 @@
 /** The Secret that a SealedSecret describes. */
 import { createHmac } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { asError, Budget } from "@strongroom/runtime";
+import { asError } from "@strongroom/runtime";
 import { bytesOf, parseTemplate, renderText, StringMap, textOf, type World } from "@strongroom/template";
 import type { WithStatus } from "../cluster/conditions.ts";
 import { SetupError } from "../cluster/errors.ts";
@@ -9,6 +9,7 @@ import { later } from "../cluster/later.ts";
 import { type KubeSecret, memberOf } from "../cluster/objects.ts";
 import type { WantedSecret } from "../cluster/owned-secrets.ts";
 import { ownerOf, writerOf } from "../cluster/secret-claims.ts";
+import { newBudget } from "../external-secrets/limits.ts";
 import { CONTROLLER_SPRIG } from "../templates/sprig-functions.ts";
 import { hasFlag, type Spec } from "./definition.ts";
 import type { Unsealed } from "./unsealer.ts";
@@ -27,7 +28,6 @@ type Data = Map<string, Uint8Array>;
  * and rendering it at each restart would change the Secret.
  */
 const RECEIPT_ANNOTATION = "strongroom.io/rendered";
-const LIMITS = { steps: 1_000_000, bytes: 32 * 1024 * 1024 };
 
 /** Throws `SetupError`. */
 export function wantedSecret(inputs: Inputs, world: World): WantedSecret {
@@ -70,7 +70,7 @@ type Sources = readonly (readonly [key: string, text: string])[];
 /** A template sees the values, and the unrendered text of the other templates. */
 function render(sources: Sources, { values }: Unsealed, world: World): Data {
   const data = new StringMap([...sources, ...[...values].map(([key, value]) => [key, textOf(value)] as const)]);
-  const budget = new Budget(LIMITS, (reason) => new SetupError(reason));
+  const budget = newBudget();
   const renderOne = ([name, text]: Sources[number]): [string, Uint8Array] => {
     try {
       const template = parseTemplate(text, { name, functions: CONTROLLER_SPRIG });

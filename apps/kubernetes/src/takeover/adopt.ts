@@ -85,11 +85,8 @@ function parseChoice(text: string): { readonly namespace: string; readonly name:
 }
 
 async function namesIn(api: KubeApi, namespace: string, labelSelector: string | undefined): Promise<string[]> {
-  const names: string[] = [];
-  for await (const { items } of api.pages(SECRETS, { namespace, labelSelector, metadataOnly: true })) {
-    names.push(...items.map(({ metadata }) => metadata.name));
-  }
-  return names;
+  const secrets = await api.list(SECRETS, { namespace, labelSelector, metadataOnly: true });
+  return secrets.map(({ metadata }) => metadata.name);
 }
 
 /** Finds the key by which the store reads the secret's path. Throws `SetupError` if it cannot reach that path. */

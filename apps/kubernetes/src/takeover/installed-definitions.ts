@@ -1,15 +1,11 @@
 /** The CustomResourceDefinitions that a cluster has, which may be those of other tools. */
-import { SetupError, statusOf } from "../cluster/errors.ts";
+import { ignoring, SetupError } from "../cluster/errors.ts";
 import type { KubeApi } from "../cluster/kube-api.ts";
-import type { Resource } from "../cluster/objects.ts";
+import { resourceOf } from "../cluster/objects.ts";
 import { customResourceDefinitions } from "../controller/definitions.ts";
 import { memberAt } from "./inventory.ts";
 
-const DEFINITIONS: Resource = {
-  apiVersion: "apiextensions.k8s.io/v1",
-  kind: "CustomResourceDefinition",
-  plural: "customresourcedefinitions",
-};
+const DEFINITIONS = resourceOf("apiextensions.k8s.io/v1", "CustomResourceDefinition");
 
 /**
  * Returns our definitions that the cluster lacks or has from us, and the names of those that it has from another tool.
@@ -39,11 +35,7 @@ export async function createDefinition(api: KubeApi, name: string): Promise<bool
 
 /** Older releases of external-secrets lack this policy. A client that may not read definitions assumes ours. */
 export async function allowsCreateOrMerge(api: KubeApi): Promise<boolean> {
-  const installed = await api
-    .get(DEFINITIONS, { name: "externalsecrets.external-secrets.io" })
-    .catch((error: unknown) => {
-      if (statusOf(error) !== 403) throw error;
-    });
+  const installed = await api.get(DEFINITIONS, { name: "externalsecrets.external-secrets.io" }).catch(ignoring(403));
   return schemasOf(installed).every((schema) => {
     const path = ["spec", "target", "creationPolicy"].flatMap((name) => ["properties", name]);
     const policies = memberAt(schema, ...path, "enum");

@@ -11,18 +11,14 @@ export interface Item extends KubeObject {
 }
 
 export class Inventory {
+  readonly isCluster: boolean;
   /** Says what could not be read, and why. */
   readonly gaps: string[] = [];
   readonly #byKind = new Map<string, Map<string, Item>>();
   readonly #complete = new Set<string>();
-  readonly #isCluster: boolean;
 
   constructor(origin: "cluster" | "manifests") {
-    this.#isCluster = origin === "cluster";
-  }
-
-  get isCluster(): boolean {
-    return this.#isCluster;
+    this.isCluster = origin === "cluster";
   }
 
   add(item: Item): void {

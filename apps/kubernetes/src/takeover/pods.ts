@@ -1,7 +1,7 @@
 /** Asks the injector what it would do with the next pod of each workload, and with each pod if it were created again. */
 import { isRecord } from "@strongroom/cloud/kubernetes";
 import { SetupError } from "../cluster/errors.ts";
-import type { Resource } from "../cluster/objects.ts";
+import { type Resource, resourceOf } from "../cluster/objects.ts";
 import { ANNOTATION_PREFIX } from "../injector/annotations.ts";
 import { type InjectionSettings, type PatchOperation, patchFor } from "../injector/mutation.ts";
 import type { Container, Pod } from "../injector/pod.ts";
@@ -16,7 +16,7 @@ export const POD_KINDS: readonly Resource[] = Object.entries({
   v1: ["Pod", "ReplicationController"],
   "apps/v1": ["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet"],
   "batch/v1": ["Job", "CronJob"],
-}).flatMap(([apiVersion, kinds]) => kinds.map((kind) => ({ apiVersion, kind, plural: `${kind.toLowerCase()}s` })));
+}).flatMap(([apiVersion, kinds]) => kinds.map((kind) => resourceOf(apiVersion, kind)));
 
 const STATUS = `${ANNOTATION_PREFIX}agent-inject-status`;
 const AGENT = /^vault-agent(?:-init)?$/;

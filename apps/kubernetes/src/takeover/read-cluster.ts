@@ -2,7 +2,7 @@
 import { asError } from "@strongroom/runtime";
 import { statusOf } from "../cluster/errors.ts";
 import type { KubeApi, Selection } from "../cluster/kube-api.ts";
-import { type Resource, SECRETS } from "../cluster/objects.ts";
+import { NAMESPACES, type Resource, SECRETS } from "../cluster/objects.ts";
 import { EXTERNAL_SECRETS_GROUPS, Inventory, type Item, isCustomKind } from "./inventory.ts";
 import { asksForAgent, POD_KINDS } from "./pods.ts";
 
@@ -22,7 +22,6 @@ interface Kinds {
   readonly resources: readonly { readonly name: string; readonly kind: string; readonly namespaced: boolean }[];
 }
 
-const NAMESPACES: Resource = { apiVersion: "v1", kind: "Namespace", plural: "namespaces" };
 const LOOKED_UP = [
   "ExternalSecret",
   "SealedSecret",

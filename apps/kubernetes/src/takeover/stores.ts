@@ -46,8 +46,6 @@ function misspelt({ spec }: Item): Verdict | undefined {
   const isNear = (name: string, ours: string): boolean =>
     letters(name) === letters(ours) || Array.from(ours).some((_, i) => name === ours.slice(0, i) + ours.slice(i + 1));
   const meant = OUR_PROVIDERS.find((ours) => !names.includes(ours) && names.some((name) => isNear(name, ours)));
-  return (
-    (meant && refused(new SetupError(`no controller knows the provider ${names.join(", ")}`), `Write ${meant}.`)) ||
-    undefined
-  );
+  if (meant === undefined) return undefined;
+  return refused(new SetupError(`no controller knows the provider ${names.join(", ")}`), `Write ${meant}.`);
 }

@@ -1,7 +1,7 @@
 /** The Strongroom that a check compares with. The operator's token goes there, and never to a server that a store names. */
 import type { Delivery } from "@strongroom/delivery";
 import { parseHttpUrl } from "@strongroom/network/http";
-import { SetupError } from "../cluster/errors.ts";
+import { originsOf } from "../external-secrets/connections.ts";
 import { UnreadError } from "./finding.ts";
 import { KvView } from "./kv-view.ts";
 
@@ -21,11 +21,7 @@ export class Upstream {
   /** Throws `SetupError`. */
   constructor({ connect, addresses }: UpstreamOptions) {
     this.#connect = connect;
-    this.#origins = addresses.map((address) => {
-      const origin = parseHttpUrl(address)?.origin;
-      if (origin === undefined) throw new SetupError(`the store address "${address}" is not an http or https URL`);
-      return origin;
-    });
+    this.#origins = originsOf(addresses, "store address");
   }
 
   /** Returns the view of a store's namespace. Throws `UnreadError` if the store names another server. */

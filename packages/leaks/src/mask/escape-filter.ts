@@ -3,7 +3,7 @@
  * escape of an occurrence, the text equals its needle. So the decoded byte either follows three bytes as in some needle, or it is
  * among the first four of one. An escape that may be part of another, or of base64, always counts.
  */
-import { RUN_MIN } from "../text/decoded-views.ts";
+import { RUN_MIN, tableOf } from "../text/decoded-views.ts";
 import { ESCAPINGS, type Escaping, SEQUENCE_MAX } from "../text/escapings.ts";
 import { wordsOf } from "./text-words.ts";
 import type { Span } from "./word-filter.ts";
@@ -13,11 +13,10 @@ const GRAM_BITS = 22;
 const SPREAD = 0x9e3779b1;
 /** The meanings of a marker other than `length << 8 | byte`. */
 const [UNKNOWN, LITERAL, NESTED] = [0, 1, 2];
-const MARKERS = ESCAPINGS.map(({ marker }) => marker);
 const QUOTE = 0x22;
-const IS_MARKER = tableOf((character) => MARKERS.includes(character));
-const IN_RUN = tableOf((character) => /[A-Za-z\d+/\r\n]/.test(character));
-const IN_ESCAPED_RUN = tableOf((character) => /[A-Za-z\d+/\r\n\\%&#;]/.test(character));
+const IS_MARKER = tableOf({ test: (character) => ESCAPINGS.some(({ marker }) => marker === character) });
+const IN_RUN = tableOf(/[A-Za-z\d+/\r\n]/);
+const IN_ESCAPED_RUN = tableOf(/[A-Za-z\d+/\r\n\\%&#;]/);
 /** For each escaping, the meanings that follow from the two characters after its marker. */
 const KNOWN = ESCAPINGS.map((escaping) => ({ escaping, meanings: new Uint16Array(2 ** 16) }));
 
@@ -139,8 +138,4 @@ function mayBeInRun(text: string, start: number, end: number): boolean {
 /** `length` is that of a beginning, and 0 for bytes from anywhere in a needle. */
 function slotOf(gram: number, length: number): number {
   return (Math.imul(gram, SPREAD) >>> (32 - GRAM_BITS)) ^ (length << 12);
-}
-
-function tableOf(has: (character: string) => boolean): Uint8Array {
-  return Uint8Array.from({ length: 256 }, (_, code) => Number(has(String.fromCharCode(code))));
 }

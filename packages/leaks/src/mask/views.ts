@@ -2,6 +2,7 @@
  * The decoded views of a stream's text, made with the scan's decoders. Unlike the scan's pieces, a view knows where each of
  * its bytes came from, and whether the next chunk may continue it.
  */
+import { bisect } from "../search/bisect.ts";
 import { afterFalseEscapes } from "../search/false-escapes.ts";
 import type { SortedNeedles } from "../search/sorted-needles.ts";
 import { base64Runs, contentIn, type Gunzip, isOpenRun, type Run, shortRunAtEnd } from "../text/decoded-views.ts";
@@ -158,13 +159,8 @@ function joined(parts: readonly Part[]): Part {
     return length - text.length;
   });
   const spanOf = (offset: number): Span => {
-    let [low, high] = [0, parts.length - 1];
-    while (low < high) {
-      const middle = (low + high + 1) >> 1;
-      if ((starts[middle] as number) <= offset) low = middle;
-      else high = middle - 1;
-    }
-    return (parts[low] as Part).spanOf(offset - (starts[low] as number));
+    const at = Math.max(0, bisect(starts, (start) => start <= offset) - 1);
+    return (parts[at] as Part).spanOf(offset - (starts[at] as number));
   };
   return { text: parts.map(({ text }) => text).join(""), spanOf };
 }

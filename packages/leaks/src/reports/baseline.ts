@@ -93,9 +93,7 @@ class Committed {
     const object = `${commit}:${portable}`;
     const key = `${checkout}\0${object}`;
     if (!this.#known.has(key)) {
-      const [found] = await valuesIn(this.#scan, new Repository(checkout), [{ object, path: portable }]).catch(
-        () => [],
-      );
+      const [found] = await valuesIn(this.#scan, new Repository(checkout), portable, [object]).catch(() => []);
       this.#known.set(key, found);
     }
     return this.#known.get(key);

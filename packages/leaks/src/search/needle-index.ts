@@ -18,6 +18,8 @@ interface Needle<T> {
   readonly label: T;
 }
 
+type OnFound<T> = (label: T, offset: number, length: number) => void;
+
 export class NeedleIndex<T> {
   readonly #window: number;
   /** After `window` shifts a character has left the hash. */
@@ -26,19 +28,22 @@ export class NeedleIndex<T> {
   readonly #filter: Int32Array;
   /** The lengths of the heads that begin with a hash. Many needles may begin alike, but they have few lengths. */
   readonly #lengths = new Map<number, number[]>();
-  readonly #byHash = new Map<number, Needle<T>[]>();
-  readonly #byHead = new Map<string, Needle<T>[]>();
+  readonly #byHash: ReadonlyMap<number, Needle<T>[]>;
+  readonly #byHead: ReadonlyMap<string, Needle<T>[]>;
 
   /** Each needle has at least `window` characters, of which each is one byte. */
   constructor(needles: readonly Needle<T>[], window: 3 | 8) {
     this.#window = window;
     this.#shift = Math.ceil(32 / window);
-    for (const needle of needles) this.#add(needle);
+    this.#byHash = Map.groupBy(needles, ({ text }) => this.#hashOf(text));
+    this.#byHead = Map.groupBy(needles, ({ text }) => text.slice(0, HEAD_MAX));
     // One word of the filter for every one or two hashes.
-    const wordBits = Math.min(22, Math.max(11, Math.floor(Math.log2(this.#lengths.size + 1))));
+    const wordBits = Math.min(22, Math.max(11, Math.floor(Math.log2(this.#byHash.size + 1))));
     this.#filterShift = 32 - wordBits;
     this.#filter = new Int32Array(2 ** wordBits);
-    for (const hash of this.#lengths.keys()) {
+    for (const [hash, alike] of this.#byHash) {
+      if (alike.length > FEW)
+        this.#lengths.set(hash, [...new Set(alike.map(({ text }) => Math.min(text.length, HEAD_MAX)))]);
       const spread = Math.imul(hash, SPREAD);
       const word = spread >>> this.#filterShift;
       this.#filter[word] = (this.#filter[word] as number) | (1 << spread) | (1 << (spread >>> 5));
@@ -46,7 +51,7 @@ export class NeedleIndex<T> {
   }
 
   /** Calls `found` for each occurrence of a needle. */
-  search(text: string, found: (label: T, offset: number, length: number) => void): void {
+  search(text: string, found: OnFound<T>): void {
     const [shift, filterShift, filter] = [this.#shift, this.#filterShift, this.#filter];
     // A loop over bytes is faster than one over strings, which have many representations.
     const bytes = Buffer.from(text, "latin1");
@@ -61,12 +66,7 @@ export class NeedleIndex<T> {
     }
   }
 
-  #compare(
-    text: string,
-    offset: number,
-    hash: number,
-    found: (label: T, offset: number, length: number) => void,
-  ): void {
+  #compare(text: string, offset: number, hash: number, found: OnFound<T>): void {
     const alike = this.#byHash.get(hash);
     if (offset < 0 || alike === undefined) return;
     if (alike.length <= FEW) {
@@ -82,18 +82,9 @@ export class NeedleIndex<T> {
     }
   }
 
-  #add(needle: Needle<T>): void {
+  #hashOf(text: string): number {
     let hash = 0;
-    for (let i = 0; i < this.#window; i++) hash = (hash << this.#shift) ^ (GEAR[needle.text.charCodeAt(i)] as number);
-    const alike = this.#byHash.get(hash);
-    if (alike === undefined) this.#byHash.set(hash, [needle]);
-    else alike.push(needle);
-    const head = needle.text.slice(0, HEAD_MAX);
-    const lengths = this.#lengths.get(hash);
-    if (lengths === undefined) this.#lengths.set(hash, [head.length]);
-    else if (!lengths.includes(head.length)) lengths.push(head.length);
-    const same = this.#byHead.get(head);
-    if (same === undefined) this.#byHead.set(head, [needle]);
-    else same.push(needle);
+    for (let i = 0; i < this.#window; i++) hash = (hash << this.#shift) ^ (GEAR[text.charCodeAt(i)] as number);
+    return hash;
   }
 }

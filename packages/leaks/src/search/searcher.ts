@@ -9,6 +9,7 @@ import { LOGIN_FORMS } from "../forms/login-forms.ts";
 import { OWN_FORMS } from "../forms/own-forms.ts";
 import { VENDOR_FORMS } from "../forms/vendor-forms.ts";
 import { boundedGunzip, DEPTH_MAX, decodedPieces, type Gunzip, type Piece } from "../text/decoded-views.ts";
+import { bisect } from "./bisect.ts";
 import { type Hit, STORED_RULE } from "./hit.ts";
 import { NeedleIndex } from "./needle-index.ts";
 import { withoutRepeats } from "./repeats.ts";
@@ -111,11 +112,5 @@ function kindOf({ rule, value }: Hit): string {
 
 /** `hits` are in the order of the text. */
 function hasBetween(hits: readonly Hit[], start: number, end: number): boolean {
-  let [low, high] = [0, hits.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((hits[middle] as Hit).offset < start) low = middle + 1;
-    else high = middle;
-  }
-  return (hits[low]?.offset ?? end) < end;
+  return (hits[bisect(hits, ({ offset }) => offset < start)]?.offset ?? end) < end;
 }

@@ -1,4 +1,5 @@
 /** Tells how far a text agrees with the beginning of some needle. In all texts here, each character is one byte. */
+import { bisect } from "./bisect.ts";
 
 export class SortedNeedles {
   readonly #sorted: readonly string[];
@@ -20,13 +21,7 @@ export class SortedNeedles {
 
   /** The needles that are most like a text lie on both sides of this index. */
   #after(text: string): number {
-    let [low, high] = [0, this.#sorted.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#sorted[middle] as string) <= text) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return bisect(this.#sorted, (needle) => needle <= text);
   }
 }
 

@@ -91,12 +91,9 @@ export class Repository {
     const output = this.#run(["cat-file", "--batch", "--buffer"], names);
     const reader = new ByteReader(output);
     try {
-      let index = 0;
-      for (
-        let line = await reader.until(LINE_FEED);
-        line !== undefined;
-        line = await reader.until(LINE_FEED), index++
-      ) {
+      for (let index = 0; ; index++) {
+        const line = await reader.until(LINE_FEED);
+        if (line === undefined) return;
         const bytes = Number(/^[\da-f]+ [a-z]+ (\d+)$/.exec(line)?.[1]);
         if (Number.isNaN(bytes)) {
           await visit(index, undefined);

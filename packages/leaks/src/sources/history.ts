@@ -9,7 +9,7 @@ import { ByteReader, type Chunks } from "./byte-reader.ts";
 import { formatOf, HEAD_BYTES, mayBeZip } from "./formats.ts";
 import type { Repository } from "./git.ts";
 import type { Scan } from "./scan.ts";
-import { addedBy } from "./staged.ts";
+import { addedBy, type Suspect } from "./staged.ts";
 import { isPlainText } from "./survey.ts";
 import { zipEndIn } from "./zip-entries.ts";
 
@@ -60,11 +60,8 @@ export interface History {
 export async function scanHistory(scan: Scan, history: History): Promise<void> {
   const { repository, prefix, abandoned, bases } = history;
   const { folder, largeFile } = repository;
-  const excluded = new Set(
-    [...new Set(history.versions.filter(({ isFile }) => isFile).map(({ path }) => path))].filter((path) =>
-      scan.excludes(path),
-    ),
-  );
+  const paths = new Set(history.versions.filter(({ isFile }) => isFile).map(({ path }) => path));
+  const excluded = new Set([...paths].filter((path) => scan.excludes(path)));
   const versions = history.versions.filter(({ path, isFile }) => !isFile || !excluded.has(path));
   if (history.versions.length === 0)
     scan.omit(folder, `${bases === undefined ? "it" : "the range"} has no commits`, true);
@@ -79,7 +76,7 @@ export async function scanHistory(scan: Scan, history: History): Promise<void> {
   }
   scan.scanned.commits += history.commits;
   const reported = new Set<string>();
-  const suspects: Suspect[] = [];
+  const suspects: (Version & Suspect)[] = [];
   let previous: { readonly path: string; readonly content: Buffer } | undefined;
   const findingsOf = async (
     place: Place,
@@ -106,21 +103,16 @@ export async function scanHistory(scan: Scan, history: History): Promise<void> {
       const found = await findingsOf(place, version, content.bytes, content.chunks);
       const keyOf = ({ portable, valueId }: Finding): string => `${isFile ? portable : commit}\0${valueId}`;
       const added = found.filter((finding) => !reported.has(keyOf(finding)));
-      if (added.length > 0) suspects.push({ version, found: added });
+      if (added.length > 0) suspects.push({ ...version, found: added });
       for (const finding of found) reported.add(keyOf(finding));
       scan.onProgress(versions.length);
     },
   );
-  for (const { version, found } of suspects) {
+  for (const suspect of suspects) {
     // A range has not added what a merge brings in from outside of it.
-    const added = bases && version.isFile ? await addedBy(scan, repository, { ...version, found }, bases) : found;
+    const added = bases && suspect.isFile ? await addedBy(scan, repository, suspect, bases) : suspect.found;
     for (const finding of added) scan.findings.push(finding);
   }
-}
-
-interface Suspect {
-  readonly version: Version;
-  readonly found: readonly Finding[];
 }
 
 /** Lists a history without reading any file, so it can run while the values are fetched. Throws `LeakScanError`. */

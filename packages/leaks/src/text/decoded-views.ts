@@ -185,6 +185,7 @@ function contentOf(base64: string): Run["content"] {
   return /^(?:\xff\xfe)?(?:[\t\n\r -~]\0)*$/.test(head) ? "utf-16" : undefined;
 }
 
-function tableOf(characters: RegExp): Uint8Array {
+/** Returns a table that has 1 for each byte that passes the test. */
+export function tableOf(characters: Pick<RegExp, "test">): Uint8Array {
   return Uint8Array.from({ length: 256 }, (_, code) => Number(characters.test(String.fromCharCode(code))));
 }

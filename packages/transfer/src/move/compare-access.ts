@@ -49,7 +49,7 @@ export async function compareAccess(
   accepted?: ReadonlyMap<string, string>,
 ): Promise<AccessReport> {
   const source = new AccessModel(run.from.items);
-  const target = new AccessModel(afterLogins(run, copier));
+  const target = new AccessModel(afterLogins(run, source, copier));
   const subjects = subjectsOf(source, run).filter(
     (one) => !accepted?.has(one.login?.path ?? "") && !run.from.unread.has(`${namespaceOf(one)}sys/policies/acl`),
   );
@@ -129,9 +129,8 @@ function grantedOn({ acl }: Access, path: string): readonly string[] {
 }
 
 /** The destination with what logins will add there: the members of external groups, and the metadata of aliases. */
-function afterLogins({ from, to }: Pick<ImportRun, "from" | "to">, copier: Copies): ReadonlyMap<string, Item> {
+function afterLogins({ to }: Pick<ImportRun, "to">, source: AccessModel, copier: Copies): ReadonlyMap<string, Item> {
   const items = new Map(to.items);
-  const source = new AccessModel(from.items);
   const add = (item: Item, more: Body): void => {
     const found = copier.found(item);
     if (found !== undefined) items.set(found.path, { ...found, body: { ...found.body, ...more } });

@@ -12,7 +12,7 @@ import { LoginEntities } from "./login-entities.ts";
 import { backendOfMount } from "./mount-kinds.ts";
 import { command, differences, emptied, isSet, normal, otherSettings } from "./settings.ts";
 import { AUTH_MOUNTS, ENTITY_ALIASES, MOUNTS, POLICY } from "./system-kinds.ts";
-import { mayRestrict, Writable } from "./writable.ts";
+import { Writable } from "./writable.ts";
 import { creationPath, fieldsApart, writeItem } from "./write-item.ts";
 
 /** `default`: there is nothing to copy. `withheld`: it could move, but would grant more than at the source. */
@@ -131,7 +131,8 @@ export class Copier {
     const wanted = await this.#wanted(item, found, { ...translated.body, ...options.override });
     const partial = translated.dropped.length > 0 || translated.missing.length > 0 || options.override !== undefined;
     const isDefault = isDefaultOf(item, item.body);
-    const restricting = [...wanted.lost, ...(item.lost ?? [])].filter((name) => mayRestrict(kind, name));
+    // An object does not arrive without a setting, unless that is declared to have no effect on access.
+    const restricting = [...wanted.lost, ...(item.lost ?? [])].filter((name) => !kind.harmless?.includes(name));
     const isUntouched = found !== undefined && this.isUntouched(found);
     const isEqual = found !== undefined && differences(found.body, wanted.body).length === 0;
     const areSecretsDue = found !== undefined && (await hidden.areDue(found, isUntouched));

@@ -16,7 +16,7 @@ import {
   stampOf,
   type Target,
 } from "../items.ts";
-import { ServerSource, secretWithoutVersions } from "../server-source.ts";
+import { type ServerSource, secretWithoutVersions } from "../server-source.ts";
 import { ServerTarget } from "../server-target.ts";
 import type { ImportRun } from "./import-run.ts";
 import type { ImportRecord } from "./record.ts";
@@ -48,7 +48,7 @@ export class RecordedTarget extends ServerTarget {
       unchangedAmong: (mount, names) => this.unchangedAmong(mount, names),
       putSecret: async (mount, secret, exists) => {
         const path = mount.path + secret.name;
-        const found = exists ? await new ServerSource(this.#run.target).secret(mount, secret.name) : undefined;
+        const found = exists ? await this.server.secret(mount, secret.name) : undefined;
         if (found === undefined || this.#mayReplace(path, found) || digestOf(found) === digestOf(secret)) return [];
         if ("data" in secret || (await this.continuable(mount, secret)) === undefined) kept.add(path);
         return [];
@@ -80,7 +80,7 @@ export class RecordedTarget extends ServerTarget {
   }
 
   override async putSecret(mount: KvMount, secret: Secret, exists: boolean): Promise<readonly string[]> {
-    const { record, snapshot, target } = this.#run;
+    const { record, snapshot } = this.#run;
     const path = mount.path + secret.name;
     const earlier = record.get(secretKey(path))?.digest;
     // The secret was deleted here, and the comparison lists it.
@@ -88,7 +88,7 @@ export class RecordedTarget extends ServerTarget {
     if (earlier === undefined || !exists) return super.putSecret(mount, secret, exists);
     // The digest does not tell deleted versions from destroyed ones, which only a snapshot can keep apart.
     if (snapshot === undefined && earlier === record.digest(path, digestOf(secret))) return [];
-    const found = await new ServerSource(target).secret(mount, secret.name);
+    const found = await this.server.secret(mount, secret.name);
     if (found !== undefined && this.#mayReplace(path, found)) return this.replaceSecret(mount, secret, found);
     // New versions continue only a history that is the same at both ends.
     return super.putSecret(mount, secret, exists);

@@ -7,11 +7,6 @@ import { isSet } from "./settings.ts";
 /** Fields that servers add to every response. */
 const COMPUTED = /^(?:name|id|type|namespace_id|namespace_path|creation_time|last_update_time)$/;
 
-/** True unless the field is declared to have no effect on access. An object does not arrive without a value of such a field. */
-export function mayRestrict({ harmless = [] }: Kind, field: string): boolean {
-  return !harmless.includes(field);
-}
-
 export class Writable {
   readonly #api: PacedApi;
   readonly #fields = new Map<Kind, Readonly<Record<string, Body>>>();

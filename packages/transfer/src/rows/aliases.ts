@@ -2,15 +2,13 @@
 import type { Item } from "../move/kind.ts";
 import { isSet } from "../move/settings.ts";
 import { digestOf, type Ledger, type Moved } from "./ledger.ts";
-import type { RowContext } from "./row-importer.ts";
-import { type TokenDecision, UNSELECTED } from "./token-decisions.ts";
-import type { TokenGuard } from "./token-guard.ts";
+import { type CredentialContext, type TokenDecision, UNSELECTED } from "./token-decisions.ts";
 
 /** Returns the reasons by the source's IDs of the entities that the destination has refused. */
 export async function copyAliases(
-  { copier }: RowContext,
+  { copier, tokenGuard: guard }: CredentialContext,
   ledger: Ledger,
-  { decisions, guard }: { readonly decisions: readonly TokenDecision[]; readonly guard: TokenGuard },
+  decisions: readonly TokenDecision[],
 ): Promise<ReadonlyMap<string | undefined, string>> {
   const unselected = decisions.filter(({ token, reason }) => reason === UNSELECTED && token.entityId !== "");
   for (const { entity } of unselected) if (entity !== undefined) ledger.keep(entity.path);

@@ -10,7 +10,6 @@ import { noteBatchTokens } from "./batch-tokens.ts";
 import { copyCubbyholes } from "./cubbyholes.ts";
 import { copyLeases, readLeases } from "./leases.ts";
 import { Ledger } from "./ledger.ts";
-import { readTokens } from "./old-tokens.ts";
 import type { RowContext, RowImporter } from "./row-importer.ts";
 import { copySecretIds } from "./secret-ids.ts";
 import type { Tally } from "./tally.ts";
@@ -37,8 +36,9 @@ export const CREDENTIALS: RowImporter = {
 };
 
 /** `tally` gets what the destination could not end. */
-async function copyAll(context: RowContext, tally: Tally): Promise<void> {
-  const [mounts, guard, nowMs] = [new MountFinder(context), new TokenGuard(context), nodeClock.wallMs()];
+async function copyAll(rows: RowContext, tally: Tally): Promise<void> {
+  const [mounts, tokenGuard] = [new MountFinder(rows), new TokenGuard(rows)];
+  const context = { ...rows, mounts, tokenGuard, nowMs: nodeClock.wallMs() };
   const [secretIds, aliases, tokens, values, leased] = await Promise.all([
     Ledger.read(context, "secret-ids"),
     Ledger.read(context, "aliases"),
@@ -46,19 +46,19 @@ async function copyAll(context: RowContext, tally: Tally): Promise<void> {
     Ledger.read(context, "cubbyholes"),
     Ledger.read(context, "leases"),
   ]);
-  await copySecretIds(context, secretIds, { mounts, nowMs });
+  await copySecretIds(context, secretIds);
   await secretIds.endRest(tally, "secret IDs");
 
-  const byId = await decideTokens(readTokens(context), { context, guard, mounts, nowMs });
+  const byId = await decideTokens(context);
   const decisions = [...byId.values()];
-  const refusals = await copyAliases(context, aliases, { decisions, guard });
-  await copyTokens(context, tokens, { decisions, refusals });
+  const refusals = await copyAliases(context, aliases, decisions);
+  await copyTokens(context, tokens, decisions, refusals);
   await copyCubbyholes(context, values, decisions);
   await values.endRest(tally, "values of cubbyholes");
 
-  const leases = readLeases(context, leased, mounts);
+  const leases = readLeases(context, leased);
   await leased.endRest(tally, "leases");
-  await copyLeases(context, leased, { leases, decisions: byId, nowMs });
+  await copyLeases(context, leased, leases, byId);
 
   // What goes with a token counts as revoked here, and would never come again. So a token goes after all that it has.
   const depths = new Map(decisions.map(({ token, depth }) => [token.name, depth]));

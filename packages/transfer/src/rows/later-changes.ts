@@ -7,6 +7,7 @@ import { nodeClock } from "@strongroom/runtime/node";
 import type { PacedApi } from "../paced-api.ts";
 import { tryRow } from "../snapshot/errors.ts";
 import type { RowChange } from "../snapshot/folder.ts";
+import type { RowStore } from "../snapshot/row-store.ts";
 import type { Snapshot, SnapshotMount } from "../snapshot/snapshot.ts";
 import { newArchive, type SnapshotSaver } from "../snapshot/source-snapshot.ts";
 import type { StoredJson } from "../snapshot/stored-json.ts";
@@ -39,7 +40,7 @@ export async function laterChanges(
   const store = (await newArchive({ download, progress }))?.store;
   if (store === undefined) return undefined;
   try {
-    const expiry = new Expiry(snapshot.mounts, (mount, folder) => mount.rows.folder(folder).changesIn(store));
+    const expiry = new Expiry(snapshot.mounts, store);
     const counts = new Map<string, number>();
     for (const mount of mounts) {
       const count = (): void => void counts.set(mount.path, 1 + (counts.get(mount.path) ?? 0));
@@ -61,16 +62,13 @@ class Expiry {
   readonly #expiredTokens = new Set<string>();
   readonly #parents = new Map<string, string>();
 
-  constructor(
-    mounts: readonly SnapshotMount[],
-    changesOf: (mount: SnapshotMount, folder: string) => Iterable<RowChange>,
-  ) {
+  constructor(mounts: readonly SnapshotMount[], later: RowStore) {
     for (const mount of mounts.filter(({ type }) => type === "system")) {
-      for (const { row } of changesOf(mount, "expire/id/")) {
+      for (const { row } of mount.rows.folder("expire/id/").changesIn(later)) {
         const isExpiredToken = tryRow(() => row.json().has("auth") && this.#hasExpired(row.json()));
         if (isExpiredToken) tryRow(() => this.#expiredTokens.add(row.json().text("client_token")));
       }
-      for (const { row } of changesOf(mount, "token/id/"))
+      for (const { row } of mount.rows.folder("token/id/").changesIn(later))
         tryRow(() => this.#parents.set(row.json().text("id"), row.json().text("parent")));
     }
   }

@@ -7,8 +7,7 @@ import type { SnapshotMount } from "../snapshot/snapshot.ts";
 import type { StoredJson } from "../snapshot/stored-json.ts";
 import { count, digestOf, type Ledger, type Moved } from "./ledger.ts";
 import { leaseTimes } from "./old-tokens.ts";
-import type { RowContext } from "./row-importer.ts";
-import type { MountFinder, TokenDecision } from "./token-decisions.ts";
+import type { CredentialContext, TokenDecision } from "./token-decisions.ts";
 
 const WHAT = "leases";
 const ENDED = "ended leases to revoke";
@@ -27,7 +26,7 @@ interface OldLease {
  * Finds the leases whose credentials are still out, and has the ledger keep them. Call `endRest` before `copyLeases`, since
  * a new lease may be for an account whose earlier one has ended.
  */
-export function readLeases(context: RowContext, ledger: Ledger, mounts: MountFinder): readonly OldLease[] {
+export function readLeases(context: CredentialContext, ledger: Ledger): readonly OldLease[] {
   const found: OldLease[] = [];
   /** A check-in leaves the lease, so only the newest one of an account is its loan. */
   const loans = new Map<string, { readonly lease: OldLease; readonly issueMs: number }>();
@@ -39,8 +38,8 @@ export function readLeases(context: RowContext, ledger: Ledger, mounts: MountFin
     for (const row of rows.all()) {
       // A token's own lease ends with the hash of the token, and has moved with it.
       if (row.path.startsWith("auth/") || /\/h[0-9a-f]{64}(?:\.\w{1,8})?$/.test(row.path)) continue;
-      const [id, name, mount] = [row.path, namespace.path + row.path, mounts.of(namespace, row.path)];
-      const state = mount && mounts.stateOf(mount);
+      const [id, name, mount] = [row.path, namespace.path + row.path, context.mounts.of(namespace, row.path)];
+      const state = mount && context.mounts.stateOf(mount);
       if (mount === undefined) context.tally(system).left(WHAT, "the source has disabled their mount");
       else if (state !== "arrived") {
         ledger.keep(name);
@@ -54,12 +53,10 @@ export function readLeases(context: RowContext, ledger: Ledger, mounts: MountFin
           if (dataOf(mount, entry) === undefined) spent(lease);
           else if (account === "") found.push(lease);
           else {
-            const loan = { lease, issueMs };
-            const [newest = loan, older] = [loan, loans.get(mount.path + account) ?? []]
-              .flat()
-              .sort((a, b) => b.issueMs - a.issueMs);
-            loans.set(mount.path + account, newest);
-            if (older !== undefined) spent(older.lease);
+            const other = loans.get(mount.path + account);
+            const isNewest = other === undefined || issueMs >= other.issueMs;
+            if (isNewest) loans.set(mount.path + account, { lease, issueMs });
+            if (other !== undefined) spent(isNewest ? other.lease : lease);
           }
         } catch (error) {
           if (!(error instanceof RowError)) throw error;
@@ -76,13 +73,10 @@ export function readLeases(context: RowContext, ledger: Ledger, mounts: MountFin
 
 /** `decisions` are those of the tokens, by their IDs. */
 export async function copyLeases(
-  context: RowContext,
+  context: CredentialContext,
   ledger: Ledger,
-  {
-    leases,
-    decisions,
-    nowMs,
-  }: { leases: readonly OldLease[]; decisions: ReadonlyMap<string, TokenDecision>; nowMs: number },
+  leases: readonly OldLease[],
+  decisions: ReadonlyMap<string, TokenDecision>,
 ): Promise<void> {
   let parents: ReadonlyMap<string, TokenDecision> | undefined;
   const itemOf = ({ name, id, mount, read }: OldLease) => {
@@ -107,7 +101,7 @@ export async function copyLeases(
       digest: digestOf(mount.entry.body["uuid"], body),
       body: () => body,
     };
-    return { ...moved, mount, hasEnded: body.expire_time <= nowMs };
+    return { ...moved, mount, hasEnded: body.expire_time <= context.nowMs };
   };
   function* items(): Generator<ReturnType<typeof itemOf>> {
     for (const lease of leases) yield itemOf(lease);

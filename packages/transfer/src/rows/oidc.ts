@@ -1,11 +1,12 @@
 /** The keys that sign identity tokens, and the IDs and secrets of the applications that log people in. */
 import { nodeClock } from "@strongroom/runtime/node";
+import type { ImportRun } from "../move/import-run.ts";
 import { type Body, put, sourceOf } from "../move/kind.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { SnapshotMount } from "../snapshot/snapshot.ts";
 import type { StoredJson } from "../snapshot/stored-json.ts";
 import { itemsIn, joinedItems, NOT_IN_SNAPSHOT } from "./joins.ts";
-import { eachMount, type Joiner, type RowContext, type RowImporter } from "./row-importer.ts";
+import { eachMount, type Joiner, type RowImporter } from "./row-importer.ts";
 
 const [KEYS, CLIENTS] = ["OIDC keys", "OIDC applications"];
 
@@ -67,10 +68,8 @@ export const OIDC_ROWS: RowImporter = {
     }
     const keys = joinedItems(context, mount, { what: KEYS, kindPath: "oidc/key/" });
     if (plans || keys.length === 0) return tally.copied(KEYS, keys.length);
-    const [there, here] = [
-      await publishedBy(run.source, mount, context),
-      await publishedBy(run.target, mount, context),
-    ];
+    const there = await publishedBy(run.source, mount, run);
+    const here = await publishedBy(run.target, mount, run);
     for (const { name, path } of keys) {
       const key = namedKey(mount, name);
       const current = key?.object("signing_key").text("kid") ?? "";
@@ -94,11 +93,7 @@ function namedKey({ rows }: SnapshotMount, name: string): StoredJson | undefined
 }
 
 /** Returns the public keys that verifiers get from a server, by their IDs. */
-async function publishedBy(
-  api: PacedApi,
-  mount: SnapshotMount,
-  { run }: RowContext,
-): Promise<ReadonlyMap<string, string>> {
+async function publishedBy(api: PacedApi, mount: SnapshotMount, run: ImportRun): Promise<ReadonlyMap<string, string>> {
   const published = new Map<string, string>();
   for (const path of [`${mount.path}oidc`, ...itemsIn(run, mount, "oidc/provider/").map((provider) => provider.path)]) {
     const keys = (await api.call({ method: "GET", path: `${path}/.well-known/keys` }, [404])).json?.["keys"];

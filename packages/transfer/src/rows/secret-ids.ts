@@ -5,7 +5,7 @@ import type { Folder, Row } from "../snapshot/folder.ts";
 import type { SnapshotMount } from "../snapshot/snapshot.ts";
 import { count, digestOf, type Ledger, type Moved } from "./ledger.ts";
 import type { RowContext } from "./row-importer.ts";
-import type { MountFinder } from "./token-decisions.ts";
+import type { CredentialContext } from "./token-decisions.ts";
 import { whyNotHere } from "./token-guard.ts";
 
 const WHAT = "secret IDs";
@@ -19,25 +19,16 @@ interface OldRole {
   readonly rows: Folder;
 }
 
-export async function copySecretIds(
-  context: RowContext,
-  ledger: Ledger,
-  { mounts, nowMs }: { readonly mounts: MountFinder; readonly nowMs: number },
-): Promise<void> {
+export async function copySecretIds(context: CredentialContext, ledger: Ledger): Promise<void> {
   for (const mount of context.snapshot.mounts.filter(({ type }) => type === "auth/approle")) {
-    if (mounts.stateOf(mount) === "unselected") ledger.keepBelow(mount.path);
-    else await context.tally(mount).attempt(WHAT, mount.path, () => copyMount(context, ledger, { mount, nowMs }));
+    if (context.mounts.stateOf(mount) === "unselected") ledger.keepBelow(mount.path);
+    else await context.tally(mount).attempt(WHAT, mount.path, () => copyMount(context, ledger, mount));
   }
 }
 
-async function copyMount(
-  context: RowContext,
-  ledger: Ledger,
-  { mount, nowMs }: { readonly mount: SnapshotMount; readonly nowMs: number },
-): Promise<void> {
-  const { run } = context;
+async function copyMount(context: CredentialContext, ledger: Ledger, mount: SnapshotMount): Promise<void> {
+  const { run, nowMs } = context;
   const tally = context.tally(mount);
-  const whole = new Set<string>();
   const allowed: OldRole[] = [];
   let unclaimed = FOLDERS.reduce((sum, folder) => sum + mount.rows.folder(folder).count(), 0);
   for (const row of mount.rows.folder("role/").all()) {
@@ -48,10 +39,7 @@ async function copyMount(
     unclaimed -= secretIds;
     if (item === undefined) tally.left(WHAT, "the source has deleted their role since the snapshot", secretIds);
     else if (objection !== undefined) for (let at = 0; at < secretIds; at++) tally.gap(WHAT, role.path, objection);
-    else {
-      allowed.push(role);
-      whole.add(role.path);
-    }
+    else allowed.push(role);
   }
   for (; unclaimed > 0; unclaimed--)
     tally.gap(WHAT, `${mount.path}secret-ids`, "they belong to no role of the snapshot");
@@ -65,6 +53,7 @@ async function copyMount(
       }
     }
   }
+  const whole = new Set(allowed.map(({ path }) => path));
   await ledger.put(items(), ({ role }, outcome) => {
     count(tally, WHAT, role, outcome);
     if (typeof outcome !== "string") whole.delete(role);

@@ -3,7 +3,7 @@ import type { Item } from "../move/kind.ts";
 import type { SnapshotMount, SnapshotNamespace } from "../snapshot/snapshot.ts";
 import { mountItems } from "./arrivals.ts";
 import type { Outcome } from "./ledger.ts";
-import type { OldToken } from "./old-tokens.ts";
+import { type OldToken, readTokens } from "./old-tokens.ts";
 import type { RowContext } from "./row-importer.ts";
 import type { TokenGuard } from "./token-guard.ts";
 
@@ -53,18 +53,16 @@ export class MountFinder {
   }
 }
 
-interface DecisionInputs {
-  readonly context: RowContext;
-  readonly guard: TokenGuard;
+/** What the importers of secret IDs, tokens and leases share. */
+export interface CredentialContext extends RowContext {
+  readonly tokenGuard: TokenGuard;
   readonly mounts: MountFinder;
   readonly nowMs: number;
 }
 
 /** Returns the decisions by the IDs of the tokens. Vault treats a token whose parent has no row as an orphan. */
-export async function decideTokens(
-  tokens: ReadonlyMap<string, OldToken>,
-  inputs: DecisionInputs,
-): Promise<ReadonlyMap<string, TokenDecision>> {
+export async function decideTokens(context: CredentialContext): Promise<ReadonlyMap<string, TokenDecision>> {
+  const tokens = readTokens(context);
   const decisions = new Map<string, TokenDecision>();
   for (const first of tokens.keys()) {
     const line = new Map<string, OldToken>();
@@ -75,7 +73,7 @@ export async function decideTokens(
       id = token.parentId;
     }
     for (const [id, token] of [...line].reverse())
-      decisions.set(id, await decideToken(token, decisions.get(token.parentId), inputs));
+      decisions.set(id, await decideToken(token, decisions.get(token.parentId), context));
   }
   return decisions;
 }
@@ -83,12 +81,12 @@ export async function decideTokens(
 async function decideToken(
   token: OldToken,
   above: TokenDecision | undefined,
-  { context, guard, mounts, nowMs }: DecisionInputs,
+  { run, rootTokens, tokenGuard, mounts, nowMs }: CredentialContext,
 ): Promise<TokenDecision> {
   const issuer = mounts.of(token.store.namespace, token.path);
   const mount = issuer ?? token.store;
   const endMs = Math.min(token.endMs, above?.endMs ?? Number.POSITIVE_INFINITY);
-  const entity = token.entityId === "" || endMs <= nowMs ? undefined : guard.entityOf(token);
+  const entity = token.entityId === "" || endMs <= nowMs ? undefined : tokenGuard.entityOf(token);
   const decision = (verdict: TokenDecision["verdict"], reason = ""): TokenDecision => ({
     token,
     mount,
@@ -105,16 +103,14 @@ async function decideToken(
   const state = mounts.stateOf(mount);
   if (state === "unselected") return decision("stays", UNSELECTED);
   if (token.entityId !== "" && entity === undefined) {
-    const isUnread = [...context.run.from.unread.keys()].some((path) =>
-      path.startsWith(`${mount.namespace.path}identity/`),
-    );
+    const isUnread = [...run.from.unread.keys()].some((path) => path.startsWith(`${mount.namespace.path}identity/`));
     return isUnread
       ? decision("withheld", "their entity could not be read")
       : decision("dead", "the source has deleted their entity");
   }
-  if (token.kind === "root" && !context.rootTokens)
+  if (token.kind === "root" && !rootTokens)
     return decision("stays", "they are root tokens, which move only with -root-tokens");
   if (state === "failed") return decision("withheld", "their auth method did not arrive");
-  const objection = await guard.objection(token, mount, entity);
+  const objection = await tokenGuard.objection(token, mount, entity);
   return objection === undefined ? decision("moves") : decision("withheld", objection);
 }

@@ -9,10 +9,8 @@ import { type TokenDecision, UNSELECTED } from "./token-decisions.ts";
 export async function copyTokens(
   context: RowContext,
   ledger: Ledger,
-  {
-    decisions,
-    refusals,
-  }: { readonly decisions: readonly TokenDecision[]; readonly refusals: ReadonlyMap<string | undefined, string> },
+  decisions: readonly TokenDecision[],
+  refusals: ReadonlyMap<string | undefined, string>,
 ): Promise<void> {
   const moving = decisions.filter(({ verdict }) => verdict === "moves");
   for (const decision of decisions) {

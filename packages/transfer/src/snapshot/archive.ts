@@ -44,7 +44,7 @@ export async function readArchive(
   bytes: AsyncIterable<Uint8Array>,
   { store = new RowStore(), progress }: Options = {},
 ): Promise<Archive> {
-  const file = new Input(buffersOf(bytes));
+  const file = new Input(bytes);
   try {
     const magic = await file.peek(2);
     if (magic.length < 2) throw cutError();
@@ -141,10 +141,6 @@ async function readRows(input: Pick<Input, "peek" | "take">, size: number, store
     store.add(row.bytes(1), row.bytes(2));
   }
   store.flush();
-}
-
-async function* buffersOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void> {
-  for await (const { buffer, byteOffset, length } of chunks) yield Buffer.from(buffer, byteOffset, length);
 }
 
 async function* gunzipped(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {

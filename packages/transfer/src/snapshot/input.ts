@@ -2,17 +2,17 @@
 import { SnapshotError } from "./errors.ts";
 
 export class Input {
-  readonly #chunks: AsyncIterator<Buffer>;
+  readonly #chunks: AsyncIterator<Uint8Array>;
   #rest: Buffer = Buffer.alloc(0);
 
-  constructor(chunks: AsyncIterable<Buffer>) {
+  constructor(chunks: AsyncIterable<Uint8Array>) {
     this.#chunks = chunks[Symbol.asyncIterator]();
   }
 
   /** Returns the next bytes without taking them. They are fewer than `count` only at the end of the stream. */
   async peek(count: number): Promise<Buffer> {
     if (this.#rest.length < count) {
-      const parts = [this.#rest];
+      const parts: Uint8Array[] = [this.#rest];
       for (let length = this.#rest.length; length < count; ) {
         const next = await this.#chunks.next();
         if (next.done === true) break;
@@ -34,9 +34,7 @@ export class Input {
 
   /** Yields all that is left. */
   async *rest(): AsyncGenerator<Buffer, void> {
-    for (let bytes = await this.peek(1); bytes.length > 0; bytes = await this.peek(1)) {
-      yield await this.take(this.#rest.length);
-    }
+    while ((await this.peek(1)).length > 0) yield await this.take(this.#rest.length);
   }
 
   async close(): Promise<void> {

@@ -1,16 +1,11 @@
 /** An opened snapshot of Vault's or OpenBao's Raft storage (docs/formats/vault-snapshot.md). */
+import type { Archive } from "./archive.ts";
 import type { Folder } from "./folder.ts";
 import type { StoredJson } from "./stored-json.ts";
 
-export interface Snapshot {
+export interface Snapshot extends Pick<Archive, "index" | "savedMs" | "nodes"> {
   /** The ID of the cluster, as `sys/seal-status` shows it. */
   readonly clusterId: string;
-  /** The index of the last Raft entry that it contains. */
-  readonly index: number;
-  /** When the source saved it, by the source's clock. */
-  readonly savedMs: number;
-  /** The cluster addresses of the source's nodes, as `host:port`. */
-  readonly nodes: readonly string[];
   /** All rows, by their whole paths, such as `core/index-header-hmac-key`. */
   readonly root: Folder;
   /** The namespace that is imported, and those below it. A parent comes before its children. */

@@ -1,8 +1,7 @@
 /** Reads the JSON that Go has written. An absent or null member has the zero value of its type. */
 import { exactSource, parseExactly } from "@strongroom/runtime";
+import type { Body } from "../move/kind.ts";
 import { RowError } from "./errors.ts";
-
-type Body = Readonly<Record<string, unknown>>;
 
 /** Each method throws `RowError` if its member has another type. */
 export class StoredJson {

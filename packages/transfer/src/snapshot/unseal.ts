@@ -12,7 +12,7 @@ const SEAL_CONFIG = "core/seal-config";
 
 /** Also checks the sealed sums, which alone show that no row was removed or exchanged. Throws `SnapshotError`. */
 export async function unseal({ store, sums, sealedSums }: Archive, sources: SealSources): Promise<Keyring> {
-  const seal = await sealOf({ config: store.get(SEAL_CONFIG), namespace: "" }, sources);
+  const seal = await sealOf(store.get(SEAL_CONFIG), "", sources);
   try {
     const keyring = await keyringOf({ store, prefix: "" }, seal);
     const stated = await seal.open(new Message(sealedSums));
@@ -32,7 +32,7 @@ export async function unsealNamespace(
 ): Promise<Keyring> {
   const { store, prefix, namespace, parent } = place;
   const config = new Folder(store, parent, prefix).get(SEAL_CONFIG)?.bytes();
-  const seal = await sealOf({ config, namespace }, sources);
+  const seal = await sealOf(config, namespace, sources);
   try {
     const keyring = await keyringOf(place, seal);
     if (keyring === undefined) throw new SnapshotError(seal.wrongKey);
@@ -48,10 +48,7 @@ interface Place extends Pick<Archive, "store"> {
 }
 
 /** Each kind of seal is loaded when a snapshot has it. */
-async function sealOf(
-  { config, namespace }: { config: Buffer | undefined; namespace: string },
-  sources: SealSources,
-): Promise<Seal> {
+async function sealOf(config: Buffer | undefined, namespace: string, sources: SealSources): Promise<Seal> {
   if (config === undefined) throw alteredError("it lacks the settings of its seal");
   const settings = StoredJson.parse(config.toString());
   const type = settings.text("type") || "shamir";
