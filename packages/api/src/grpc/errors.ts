@@ -20,10 +20,6 @@ export class GrpcRefusal extends StrongroomError {
     super(message);
     this.code = code;
   }
-
-  get grpcStatus(): status {
-    return GRPC_REFUSALS[this.code];
-  }
 }
 
 /** The reason of a call's abort signal. One error serves all calls, because grpc-js cancels each call at its end. */

@@ -59,10 +59,7 @@ interface WatchedCall {
 
 class MessageWatch {
   readonly #parts: MessageLimitParts;
-  readonly #call: ServerInterceptingCallInterface;
-  readonly #method: string;
-  readonly #metadata: Metadata;
-  readonly #maxDurationMs: number;
+  readonly #watched: WatchedCall;
   readonly #stream: ServerHttp2Stream;
   readonly #hold: BodyHold;
   #received = 0;
@@ -73,20 +70,17 @@ class MessageWatch {
   #cancelWatch: Cancel | undefined;
   #cancelClose: Cancel | undefined;
 
-  constructor(parts: MessageLimitParts, { call, method, metadata, maxDurationMs }: WatchedCall) {
+  constructor(parts: MessageLimitParts, watched: WatchedCall) {
     this.#parts = parts;
-    this.#call = call;
-    this.#method = method;
-    this.#metadata = metadata;
-    this.#maxDurationMs = maxDurationMs;
+    this.#watched = watched;
     // A private member of grpc-js, which has no public way to see a message before it is complete.
-    this.#stream = (call as unknown as { readonly stream: ServerHttp2Stream }).stream;
-    this.#hold = parts.bodies.hold(uncheckedTokenOf(metadata));
+    this.#stream = (watched.call as unknown as { readonly stream: ServerHttp2Stream }).stream;
+    this.#hold = parts.bodies.hold(uncheckedTokenOf(watched.metadata));
   }
 
   start(): void {
     this.#stream.on("data", (chunk: Buffer) =>
-      this.#method === BATCH_METHOD ? this.#addOfBatch(chunk) : this.#add(chunk),
+      this.#watched.method === BATCH_METHOD ? this.#addOfBatch(chunk) : this.#add(chunk),
     );
     this.#stream.once("close", () => {
       this.#cancelWatch?.();
@@ -97,7 +91,7 @@ class MessageWatch {
 
   /** Ends a stream of requests after the longest time of a request, because its bytes count until it ends. */
   limitDuration(): void {
-    const cancel = this.#parts.timers.after(this.#maxDurationMs, () => this.#stream.destroy());
+    const cancel = this.#parts.timers.after(this.#watched.maxDurationMs, () => this.#stream.destroy());
     this.#stream.once("close", cancel);
   }
 
@@ -158,10 +152,10 @@ class MessageWatch {
     this.#checked = true;
     this.#stream.pause();
     const { core, clock } = this.#parts;
-    const { remoteAddress = "" } = this.#call.getConnectionInfo();
-    const deadlineMs = clock.monotonicMs() + this.#maxDurationMs;
+    const { remoteAddress = "" } = this.#watched.call.getConnectionInfo();
+    const deadlineMs = clock.monotonicMs() + this.#watched.maxDurationMs;
     const check = async (): Promise<void> => {
-      const { tenant } = await core.checkToken({ token: tokenOf(this.#metadata), remoteAddress, deadlineMs });
+      const { tenant } = await core.checkToken({ token: tokenOf(this.#watched.metadata), remoteAddress, deadlineMs });
       this.#hold.chargeTo(tenant);
     };
     check().then(
@@ -183,11 +177,12 @@ class MessageWatch {
   async #refuse(thrown: unknown): Promise<void> {
     this.#refused = true;
     const { core, entropy, logger, timers } = this.#parts;
-    const { remoteAddress = "", remotePort = 0 } = this.#call.getConnectionInfo();
+    const { remoteAddress = "", remotePort = 0 } = this.#watched.call.getConnectionInfo();
     const id = randomUuid(entropy);
-    const incoming = { id, operation: "", path: this.#method, namespace: "", remoteAddress, remotePort } as const;
+    const { method: path } = this.#watched;
+    const incoming = { id, operation: "", path, namespace: "", remoteAddress, remotePort } as const;
     const error = asError(await core.refused(incoming, thrown));
-    this.#call.sendStatus(refusalStatus(error, id, logger));
+    this.#watched.call.sendStatus(refusalStatus(error, id, logger));
     // A reset would overtake the response.
     this.#cancelClose = timers.after(LINGER_MS, () => this.#stream.close(constants.NGHTTP2_NO_ERROR));
   }

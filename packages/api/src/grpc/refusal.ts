@@ -2,7 +2,7 @@
 import { Metadata, status } from "@grpc/grpc-js";
 import type { Logger } from "@strongroom/runtime";
 import { wireStatus } from "../status.ts";
-import { GrpcRefusal } from "./errors.ts";
+import { GRPC_REFUSALS, GrpcRefusal } from "./errors.ts";
 
 /** Trailing metadata with the error's stable code. */
 export const CODE_METADATA = "strongroom-code";
@@ -20,7 +20,7 @@ export interface RefusalStatus {
 export function refusalStatus(error: Error, id: string, logger: Logger): RefusalStatus {
   const { code, subcode, grpc, text } =
     error instanceof GrpcRefusal
-      ? { code: error.code, subcode: undefined, grpc: error.grpcStatus, text: error.message }
+      ? { code: error.code, subcode: undefined, grpc: GRPC_REFUSALS[error.code], text: error.message }
       : wireStatus(error);
   if (grpc === status.INTERNAL || grpc === status.DATA_LOSS) {
     logger.error("a call failed", { request: id, code, error });

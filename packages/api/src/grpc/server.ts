@@ -5,9 +5,6 @@
 import { createServer, type Server as NetServer, type Socket } from "node:net";
 import { createServer as createTlsServer, type TLSSocket } from "node:tls";
 import { Server, ServerCredentials, type ServerOptions } from "@grpc/grpc-js";
-import type { Core } from "@strongroom/core";
-import type { Logger, Metrics, Timers } from "@strongroom/runtime";
-import type { BodyMemory } from "../body-memory.ts";
 import { ForwardedFor } from "../forwarded-for.ts";
 import { HandshakeQueue } from "../handshake-queue.ts";
 import { GRPC_REQUEST_BYTES, GRPC_RESPONSE_BYTES } from "../http/limits.ts";
@@ -17,19 +14,13 @@ import { ProxyProtocol } from "../proxy-protocol.ts";
 import { responseCounter } from "../response-metrics.ts";
 import { clientCertificates, type HttpTlsOptions, secureContext, tlsReplacer } from "../tls-options.ts";
 import { CoreCaller, type CoreCallerParts } from "./core-caller.ts";
-import { Dispatcher } from "./dispatcher.ts";
+import { Dispatcher, type DispatcherParts } from "./dispatcher.ts";
 import { limitMessages } from "./message-limits.ts";
 import { addServices } from "./services.ts";
 
 export type GrpcServerOptions = ListenerOptions;
 
-export interface GrpcServerParts extends CoreCallerParts {
-  readonly core: CoreCallerParts["core"] & Pick<Core, "checkToken" | "giveWay">;
-  readonly bodies: BodyMemory;
-  readonly timers: Timers;
-  readonly logger: Logger;
-  readonly metrics?: Metrics;
-}
+export type GrpcServerParts = CoreCallerParts & DispatcherParts;
 
 export type GrpcServer = ListeningServer;
 
@@ -57,16 +48,14 @@ export async function startGrpcServer(options: GrpcServerOptions, parts: GrpcSer
   const maxRequestDurationMs = options.maxRequestDurationMs ?? 90_000;
   const grpc = new Server({ ...SERVER_OPTIONS, interceptors: [limitMessages(parts, maxRequestDurationMs)] });
   const peers = new PeerCertificates();
-  const core = new CoreCaller(
-    parts,
-    maxRequestDurationMs,
-    peers,
-    options.forwardedFor && new ForwardedFor(options.forwardedFor),
-  );
+  const forwardedFor = options.forwardedFor && new ForwardedFor(options.forwardedFor);
+  const core = new CoreCaller(parts, maxRequestDurationMs, peers, forwardedFor);
   const dispatcher = new Dispatcher(grpc, core, parts, responseCounter("grpc", parts.metrics));
   addServices(dispatcher, core, parts);
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure());
-  const server = createListener(options, (socket) => injector.injectConnection(socket));
+  const accept = (socket: Socket): void => injector.injectConnection(socket);
+  const server = options.tls === undefined ? createServer({ noDelay: true }, accept) : tlsListener(options.tls, accept);
+  server.maxConnections = options.maxConnections ?? 10_000;
   peers.attach(server);
   const setTls = tlsReplacer(server, options.tls, { minVersion: "TLSv1.3", peers, clock: parts.clock });
   if (options.tls !== undefined) new HandshakeQueue(parts.clock, parts.timers).attach(server);
@@ -87,13 +76,6 @@ export async function startGrpcServer(options: GrpcServerOptions, parts: GrpcSer
       grpc.forceShutdown();
     },
   };
-}
-
-function createListener(options: GrpcServerOptions, accept: (socket: Socket) => void): NetServer {
-  const listener =
-    options.tls === undefined ? createServer({ noDelay: true }, accept) : tlsListener(options.tls, accept);
-  listener.maxConnections = options.maxConnections ?? 10_000;
-  return listener;
 }
 
 function tlsListener(tls: HttpTlsOptions, accept: (socket: TLSSocket) => void): NetServer {

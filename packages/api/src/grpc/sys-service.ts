@@ -1,13 +1,7 @@
 /** `SysService`: endpoints without a token, which work on sealed nodes as well. */
 import type { CoreResult } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
-import {
-  type CeremonySchema,
-  type MessageInitShape,
-  type SealStateSchema,
-  type SysService,
-  timestampFromMs,
-} from "@strongroom/proto";
+import type { CeremonySchema, MessageInitShape, SealStateSchema, SysService } from "@strongroom/proto";
 import { assert, utf8 } from "@strongroom/runtime";
 import { type CeremonyViewsParts, ceremonyViews } from "../ceremony-views.ts";
 import type { Call, CoreCaller } from "./core-caller.ts";
@@ -21,6 +15,7 @@ import {
   objectMember,
   optionalText,
   textMember,
+  timeMember,
 } from "./members.ts";
 
 /** Longer than any key share; longer input is refused without parsing. */
@@ -128,14 +123,11 @@ function ceremonyOf(body: Members): MessageInitShape<typeof CeremonySchema> {
     nonce: textMember(body, "nonce"),
     required: numberMember(body, "required"),
     progress: numberMember(body, "progress"),
-    custodians: listMember(body, "custodians").map((custodian) => {
-      const givenAt = textMember(custodian, "given_at");
-      return {
-        share: numberMember(custodian, "share"),
-        label: textMember(custodian, "label"),
-        ...(givenAt === "" ? undefined : { givenAt: timestampFromMs(Date.parse(givenAt)) }),
-      };
-    }),
+    custodians: listMember(body, "custodians").map((custodian) => ({
+      share: numberMember(custodian, "share"),
+      label: textMember(custodian, "label"),
+      ...(textMember(custodian, "given_at") !== "" && { givenAt: timeMember(custodian, "given_at") }),
+    })),
     wrongShares: numberMember(body, "wrong_shares"),
     settings: {
       secretShares: Number(shares ?? 0),

@@ -54,27 +54,21 @@ export async function readBody(request: IncomingMessage, reading: BodyReading): 
 }
 
 function streamBody(request: IncomingMessage, reading: BodyReading): Promise<Uint8Array> {
-  return new Promise((resolve, reject) => {
-    const reader = new BodyReader(request, reading, { resolve, reject });
-    request.on("data", (chunk: Buffer) => reader.add(chunk));
-    request.on("end", () => reader.end());
-    request.on("close", () => {
-      // This event follows every request, so the error is created only if the request is incomplete.
-      if (!request.complete) reader.fail(closedEarly());
-    });
-    request.on("error", (cause) => reader.fail(new ClientGoneError("the request could not be read", { cause })));
+  const reader = new BodyReader(request, reading);
+  request.on("data", (chunk: Buffer) => reader.add(chunk));
+  request.on("end", () => reader.end());
+  request.on("close", () => {
+    // This event follows every request, so the error is created only if the request is incomplete.
+    if (!request.complete) reader.fail(closedEarly());
   });
-}
-
-interface Outcome {
-  readonly resolve: (body: Uint8Array) => void;
-  readonly reject: (error: Error) => void;
+  request.on("error", (cause) => reader.fail(new ClientGoneError("the request could not be read", { cause })));
+  return reader.outcome.promise;
 }
 
 class BodyReader {
+  readonly outcome = Promise.withResolvers<Uint8Array>();
   readonly #request: IncomingMessage;
   readonly #reading: BodyReading;
-  readonly #outcome: Outcome;
   /** Begins with the received part of the body; the rest is free space. */
   #bytes: Uint8Array = NO_BYTES;
   #length = 0;
@@ -87,10 +81,9 @@ class BodyReader {
   #done = false;
   #cancelWatch: Cancel | undefined;
 
-  constructor(request: IncomingMessage, reading: BodyReading, outcome: Outcome) {
+  constructor(request: IncomingMessage, reading: BodyReading) {
     this.#request = request;
     this.#reading = reading;
-    this.#outcome = outcome;
   }
 
   add(chunk: Buffer): void {
@@ -122,7 +115,7 @@ class BodyReader {
     this.#finish();
     const whole =
       this.#own?.resizable === true ? new Uint8Array(this.#own.transferToFixedLength(this.#length)) : this.#bytes;
-    this.#outcome.resolve(whole.subarray(0, this.#length));
+    this.outcome.resolve(whole.subarray(0, this.#length));
   }
 
   /** Data that still arrives is discarded by the close after the response. */
@@ -132,7 +125,7 @@ class BodyReader {
     this.#request.pause();
     this.#free();
     this.#bytes = NO_BYTES;
-    this.#outcome.reject(error);
+    this.outcome.reject(error);
   }
 
   /** Grows the buffer to the declared length or, without one, to the maximum that is known to be allowed. */

@@ -12,6 +12,7 @@ import { asError, Cohort, type Entropy, latin1, type Metrics, type RuntimeParts 
 import type { BodyHold, BodyMemory } from "../body-memory.ts";
 import { clientAddress } from "../client-address.ts";
 import type { ForwardedFor } from "../forwarded-for.ts";
+import type { ListenerOptions } from "../listener.ts";
 import { deliver } from "../live-delivery.ts";
 import type { PeerCertificates } from "../peer-certificates.ts";
 import { type CountResponse, responseCounter } from "../response-metrics.ts";
@@ -35,24 +36,25 @@ import { codeHeaders, errorReply, type Reply, resultReply } from "./response-bod
 import { addRecoverParameters, uploadOf } from "./snapshot-requests.ts";
 import type { Upgrades } from "./upgrades.ts";
 
-export interface HandlerOptions {
-  readonly maxRequestBytes: number;
-  readonly maxRequestDurationMs: number;
+export interface ServedOptions {
   /**
    * Serves only requests whose `Host` is this machine, so that a web page whose name resolves to loopback is refused.
    */
-  readonly loopbackHostsOnly: boolean;
+  readonly loopbackHostsOnly?: boolean;
   /** Serves `sys/metrics` without a token. */
-  readonly openMetrics: boolean;
+  readonly openMetrics?: boolean;
   /** The ceremonies that clients may start and cancel without a token. */
-  readonly openCeremonies: CoreRequest["openCeremonies"];
-  /** Undefined if the console is off. */
-  readonly console: ConsoleSource | undefined;
+  readonly openCeremonies?: CoreRequest["openCeremonies"];
+  /** The files of the web console; undefined if it is off. */
+  readonly console?: ConsoleSource | undefined;
+}
+
+interface HandlerOptions extends ServedOptions, Pick<ListenerOptions, "tls"> {
+  readonly maxRequestBytes: number;
+  readonly maxRequestDurationMs: number;
   /** Undefined if the client is the peer of the connection. */
   readonly forwardedFor: ForwardedFor | undefined;
   readonly peers: PeerCertificates;
-  /** Sends the header with each response over TLS. */
-  readonly strictTransportSecurity: boolean;
   /** How long an idle connection stays open at least; 0: without a limit. Clients get it in a header. */
   readonly keepAliveTimeoutMs: number;
 }
@@ -365,7 +367,7 @@ export class HttpHandler {
     const headers = ["Cache-Control", reply.cacheControl ?? "no-store"];
     if (reply.contentType !== undefined) headers.push("Content-Type", reply.contentType);
     if (reply.body !== undefined) headers.push("Content-Length", String(reply.body.length));
-    if (this.#options.strictTransportSecurity) headers.push("Strict-Transport-Security", STRICT_TRANSPORT_SECURITY);
+    if (this.#options.tls !== undefined) headers.push("Strict-Transport-Security", STRICT_TRANSPORT_SECURITY);
     if (namespace !== undefined) headers.push("X-Vault-Namespace", namespace);
     if (reply.headers !== undefined) headers.push(...[...reply.headers].flat());
     if (reply.status >= 400) headers.push(REQUEST_ID_HEADER, id, ...codeHeaders(reply).flat());

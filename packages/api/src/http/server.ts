@@ -17,7 +17,7 @@ import { ProxyProtocol } from "../proxy-protocol.ts";
 import { clientCertificates, secureContext, tlsReplacer } from "../tls-options.ts";
 import { CloseQueue } from "./close-queue.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
-import { type HandlerOptions, type HandlerParts, HttpHandler, REQUEST_ID_HEADER } from "./handler.ts";
+import { type HandlerParts, HttpHandler, REQUEST_ID_HEADER, type ServedOptions } from "./handler.ts";
 import { DEFAULT_REQUEST_BYTES, HEADER_BYTES, HEADER_COUNT } from "./limits.ts";
 import { settleObjectLayouts } from "./object-layouts.ts";
 import { afterEarlierResponses } from "./pipelining.ts";
@@ -26,7 +26,7 @@ import { errorReply } from "./response-body.ts";
 import { isUploading } from "./snapshot-requests.ts";
 import type { Upgrades } from "./upgrades.ts";
 
-export interface HttpServerOptions extends ListenerOptions {
+export interface HttpServerOptions extends ListenerOptions, ServedOptions {
   readonly maxRequestBytes?: number;
   readonly headersTimeoutMs?: number;
   /** Time from a request's first byte to its last. */
@@ -35,11 +35,6 @@ export interface HttpServerOptions extends ListenerOptions {
   readonly keepAliveTimeoutMs?: number;
   /** Limit for each client address on this listener. */
   readonly maxConnectionsPerAddress?: number;
-  readonly loopbackHostsOnly?: boolean;
-  readonly openMetrics?: boolean;
-  readonly openCeremonies?: HandlerOptions["openCeremonies"];
-  /** The files of the web console; undefined if it is off. */
-  readonly console?: HandlerOptions["console"];
 }
 
 export interface HttpServerParts extends HandlerParts {
@@ -61,7 +56,9 @@ export async function startHttpServer(options: HttpServerOptions, parts: HttpSer
   const forwardedFor = options.forwardedFor && new ForwardedFor(options.forwardedFor);
   const { keepAliveTimeoutMs = 300_000 } = options;
   const peers = new PeerCertificates();
-  const handler = new HttpHandler({ ...handlerOptions(options), keepAliveTimeoutMs, forwardedFor, peers }, parts);
+  const { maxRequestBytes = DEFAULT_REQUEST_BYTES, maxRequestDurationMs = 90_000 } = options;
+  const limits = { keepAliveTimeoutMs, maxRequestBytes, maxRequestDurationMs };
+  const handler = new HttpHandler({ ...options, ...limits, forwardedFor, peers }, parts);
   const { upgrades } = parts;
   const server = createNodeServer(options, upgrades);
   const limit = new ConnectionLimit(options.maxConnectionsPerAddress ?? 1024);
@@ -131,20 +128,6 @@ export async function startHttpServer(options: HttpServerOptions, parts: HttpSer
       upgrades?.close();
       await listener.ended(graceMs);
     },
-  };
-}
-
-function handlerOptions(
-  options: HttpServerOptions,
-): Omit<HandlerOptions, "forwardedFor" | "peers" | "keepAliveTimeoutMs"> {
-  return {
-    maxRequestBytes: options.maxRequestBytes ?? DEFAULT_REQUEST_BYTES,
-    maxRequestDurationMs: options.maxRequestDurationMs ?? 90_000,
-    loopbackHostsOnly: options.loopbackHostsOnly ?? false,
-    openMetrics: options.openMetrics ?? false,
-    openCeremonies: options.openCeremonies,
-    console: options.console,
-    strictTransportSecurity: options.tls !== undefined,
   };
 }
 

@@ -79,16 +79,11 @@ function unlockRole({ storage }: RequestContext, identifier: string): void {
 }
 
 /** Throws `LogicalError` if the role no longer exists, or if another role has its name now. */
-function renewLogin(context: RequestContext, login: HeldLogin): TokenGrant {
-  const name = login.internal["name"] as string;
+function renewLogin(context: RequestContext, { displayName, metadata, internal }: HeldLogin): TokenGrant {
+  const name = internal["name"] as string;
   const role = ROLES.read(context.storage, name);
-  if (role === undefined || role.number !== login.internal["number"]) {
+  if (role === undefined || role.number !== internal["number"]) {
     throw refused(`role ${name} does not exist during renewal`);
   }
-  return grantOf(role.token, {
-    displayName: login.displayName,
-    aliasName: role.roleId,
-    metadata: login.metadata,
-    internal: login.internal,
-  });
+  return grantOf(role.token, { displayName, aliasName: role.roleId, metadata, internal });
 }

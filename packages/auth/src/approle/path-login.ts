@@ -68,7 +68,7 @@ function login(context: RequestContext, request: LogicalRequest, roleId: string,
   }
   const { name, role } = found;
   if (!admits(role.secretIdBoundCidrs, request)) throw outside();
-  if (!role.bindSecretId) return grant(request, { name, role, roleId, secret: undefined });
+  if (!role.bindSecretId) return grant(request, name, role);
   if (secretId === "") throw invalid("missing secret_id");
   const { hash, row } = locateSecretId(context.storage, role, secretId);
   const lockout = mayBeGuess(secretId, role, row) ? new Lockout(context, name, true) : undefined;
@@ -86,7 +86,7 @@ function login(context: RequestContext, request: LogicalRequest, roleId: string,
   takeUse(context, role, hash, secret);
   if (secret.numUses === 1) context.recordEnd?.({ kind: "secret_id", name: secret.accessor, of: name });
   lockout?.succeeded(context.storage);
-  return grant(request, { name, role, roleId, secret });
+  return grant(request, name, role, secret);
 }
 
 /** A generated secret ID cannot be guessed, so the lockout neither refuses a valid one nor counts one that has ended. */
@@ -109,20 +109,11 @@ function takeUse({ storage, nowMs }: RequestContext, role: RoleRow, hash: string
     rewriteSecretId(storage, role, hash, { ...secret, numUses: secret.numUses - 1, lastUpdatedMs: Math.floor(nowMs) });
 }
 
-function grant(
-  { remoteAddress }: LogicalRequest,
-  who: {
-    readonly name: string;
-    readonly role: RoleRow;
-    readonly roleId: string;
-    readonly secret: SecretIdRow | undefined;
-  },
-): LogicalResponse {
-  const { name, role, roleId, secret } = who;
+function grant({ remoteAddress }: LogicalRequest, name: string, role: RoleRow, secret?: SecretIdRow): LogicalResponse {
   const metadata = new Map([...Object.entries(secret?.metadata ?? {}), ["role_name", name]]);
   const granted = grantOf(role.token, {
     displayName: "",
-    aliasName: roleId,
+    aliasName: role.roleId,
     // Without the metadata of the secret id: the role's other tokens share the alias.
     aliasMetadata: new Map([["role_name", name]]),
     metadata,

@@ -46,15 +46,9 @@ export const pathConfigIdentity: PathDefinition = definePath({
         const before = readIdentity(storage);
         IDENTITY.write(storage, {
           iam_alias: aliasAmong(IAM_ALIASES, fields.get("iam_alias") ?? before.iam_alias),
-          iam_metadata: metadataOf({
-            given: fields.get("iam_metadata") ?? before.iam_metadata,
-            optional: IAM_METADATA,
-          }),
+          iam_metadata: metadataOf("iam", fields.get("iam_metadata") ?? before.iam_metadata),
           ec2_alias: aliasAmong(EC2_ALIASES, fields.get("ec2_alias") ?? before.ec2_alias),
-          ec2_metadata: metadataOf({
-            given: fields.get("ec2_metadata") ?? before.ec2_metadata,
-            optional: EC2_METADATA,
-          }),
+          ec2_metadata: metadataOf("ec2", fields.get("ec2_metadata") ?? before.ec2_metadata),
         });
         return { kind: "empty" };
       },
@@ -71,9 +65,9 @@ function aliasAmong<T extends string>(known: readonly T[], given: string): T {
   return alias;
 }
 
-function metadataOf({ given, optional }: Record<"given" | "optional", readonly string[]>): readonly string[] {
+function metadataOf(login: "ec2" | "iam", given: readonly string[]): readonly string[] {
   if (given.length === 1 && given[0] === "default") return DEFAULT_METADATA;
-  const known = [...DEFAULT_METADATA, ...optional];
+  const known = [...DEFAULT_METADATA, ...(login === "iam" ? IAM_METADATA : EC2_METADATA)];
   if (given.every((name) => known.includes(name))) return given;
   throw invalidField(`the metadata contains an unavailable field, please select from ${known.join(", ")}`);
 }

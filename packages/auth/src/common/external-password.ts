@@ -8,13 +8,15 @@ import {
   LogicalError,
   type LogicalResponse,
   type MovedLogin,
+  type PrepareContext,
   type RequestContext,
   refused,
   type TokenGrant,
   type VaultLogin,
 } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
-import { type Lockout, lockedNames, unlock, unlockUnconfirmed } from "./lockout.ts";
+import { normalUsername } from "./external-names.ts";
+import { Lockout, lockedNames, unlock } from "./lockout.ts";
 import { passwordOf } from "./password-field.ts";
 import { hasPolicies } from "./token-settings.ts";
 
@@ -29,13 +31,18 @@ export const LOCKOUT_HOOKS: Pick<Backend, "lockedNames" | "unlock"> = {
   lockedNames,
   unlock: (context, name) => {
     unlock(context.storage, name);
-    unlockUnconfirmed(context, name.toLowerCase());
+    lockoutOf(context, name).succeeded(context.storage);
   },
 };
 
-/** Returns a password as text. Throws `LogicalError` for a missing or invalid one. */
-export function passwordText(field: JsonNode | undefined): string {
-  return fromUtf8(passwordOf(field));
+/** Returns the name and the password of a login. Throws `LogicalError` if one is missing or invalid. */
+export function credentialsOf(username: string | undefined, password: JsonNode | undefined): Credentials {
+  return { username: normalUsername(username), password: fromUtf8(passwordOf(password)) };
+}
+
+/** Returns the lockout of a user at a system that does not say whether the user exists. */
+export function lockoutOf(context: PrepareContext | RequestContext, username: string): Lockout {
+  return new Lockout(context, username.toLowerCase(), "unconfirmed");
 }
 
 /** The result of `verify`; not before `MIN_REFUSAL_MS` if it has no user. */

@@ -33,18 +33,16 @@ const UNCONFIRMED = "lockout/unconfirmed/";
 
 const ROW = new JsonRow<Failures | { readonly names: readonly Failures[] }>("a row of failed logins", { version: 1 });
 
+type Context = Pick<RequestContext, "nowMs" | "mount"> & { readonly storage: Pick<LogicalStorage, "decoded"> };
+
 export class Lockout {
-  readonly #context: Pick<RequestContext, "nowMs" | "mount"> & { readonly storage: Pick<LogicalStorage, "decoded"> };
+  readonly #context: Context;
   readonly #path: string;
   readonly #name: string;
   readonly #settings: Required<UserLockout>;
 
   /** `exists`: whether there is such a user or role. */
-  constructor(
-    context: Pick<RequestContext, "nowMs" | "mount"> & { readonly storage: Pick<LogicalStorage, "decoded"> },
-    name: string,
-    exists: boolean | "unconfirmed",
-  ) {
+  constructor(context: Context, name: string, exists: boolean | "unconfirmed") {
     this.#context = context;
     this.#name = name;
     if (exists === "unconfirmed") this.#path = unconfirmedPath(context, name);
@@ -123,10 +121,6 @@ export async function lockedNames(
 
 export function unlock(storage: LogicalStorage, name: string): void {
   storage.delete(knownPath(name.toLowerCase()));
-}
-
-export function unlockUnconfirmed(context: RequestContext, name: string): void {
-  new Lockout(context, name, "unconfirmed").succeeded(context.storage);
 }
 
 function readFailures(storage: Pick<LogicalStorage, "decoded">, path: string): readonly Failures[] {

@@ -20,7 +20,7 @@ import {
   refused,
   type TokenGrant,
 } from "@strongroom/logical";
-import { movedRoleLogin, roleHooks } from "./login-roles.ts";
+import { movedRoleLogin, type RoleHooks, roleHooks } from "./login-roles.ts";
 import { nameOf } from "./names.ts";
 import { grantOf, hasPolicies, loginSettings, type TokenSettings } from "./token-settings.ts";
 
@@ -60,10 +60,7 @@ interface WorkloadMethod<Config, Role extends object, Subject, S extends FieldSc
   movedSubject?(metadata: ReadonlyMap<string, string>): Subject | undefined;
 }
 
-type LoginHooks = Pick<
-  Backend,
-  "loginRole" | "loginRoles" | "movedLogin" | "prepareRenewal" | "renewLogin" | "roleOfLogin" | "rolesOfLogin"
->;
+type LoginHooks = RoleHooks & Pick<Backend, "movedLogin" | "prepareRenewal" | "renewLogin" | "roleOfLogin">;
 
 /** Returns the path `login`, and the hooks of the backend that belong to it. */
 export function workloadLogin<

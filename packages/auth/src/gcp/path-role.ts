@@ -178,9 +178,7 @@ function problemOf(role: GcpRole): string | undefined {
     if (accounts.length === 0)
       return "IAM role type must have at least one service account: set bound_service_accounts";
     if (role.max_jwt_exp > 3600) return "max_jwt_exp cannot be more than an hour";
-    const hasGceBound = [bound_zones, bound_regions, bound_instance_groups, bound_labels].some(
-      ({ length }) => length > 0,
-    );
+    const hasGceBound = [bound_zones, bound_regions, bound_instance_groups, bound_labels].flat().length > 0;
     return hasGceBound ? `only a role of type gce can have ${Object.keys(GCE_FIELDS).join(", ")}` : undefined;
   }
   if (bound_instance_groups.length > 0 && bound_zones.length + bound_regions.length === 0)

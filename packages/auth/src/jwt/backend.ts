@@ -1,5 +1,6 @@
 /** The JWT auth method, also mounted as `oidc`: logins with a signed token, or in a browser at an OIDC provider. */
 
+import { PerMount } from "@strongroom/cloud/providers";
 import {
   type Backend,
   type BackendFactory,
@@ -15,7 +16,7 @@ import { grantOf, type TokenSettings } from "../common/token-settings.ts";
 import { aliasCaseOf } from "./alias-case.ts";
 import { pathCelLogin } from "./cel/path-login.ts";
 import { CEL_ROLES, pathCelRole } from "./cel/path-role.ts";
-import { CONFIG } from "./config-row.ts";
+import { CONFIG, type JwtConfig } from "./config-row.ts";
 import { createStateKey } from "./oidc/login-state.ts";
 import { OUTCOME_EXPIRY } from "./oidc/outcome-row.ts";
 import { pathAuthUrl } from "./oidc/path-auth-url.ts";
@@ -24,7 +25,7 @@ import { pathPoll } from "./oidc/path-poll.ts";
 import { pathConfig } from "./path-config.ts";
 import { pathLogin } from "./path-login.ts";
 import { pathRole } from "./path-role.ts";
-import { ProviderCache } from "./provider.ts";
+import { Provider } from "./provider.ts";
 import { ROLES } from "./role-row.ts";
 
 export const jwtFactory: BackendFactory = { type: "jwt", category: "auth", create };
@@ -55,7 +56,7 @@ const ROLE_HOOKS: RoleHooks = {
 };
 
 function create({ type }: { readonly type: string }): Backend {
-  const providers = new ProviderCache();
+  const providers = new PerMount((config: JwtConfig, mount) => new Provider(config, { mount }));
   return defineBackend({
     type,
     title: type === "oidc" ? "OpenID Connect" : "JSON Web Tokens",

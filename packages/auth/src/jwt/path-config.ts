@@ -69,17 +69,9 @@ export function pathConfig(providers: ProviderCache): PathDefinition {
           if (config === undefined) return { kind: "not-found" };
           const { oidc_client_secret: _secret, ...shown } = config;
           const warnings = prepared as readonly string[];
-          return withWarnings(
-            {
-              kind: "data",
-              data: {
-                aliases_ignore_case: aliasCaseOf(storage) === "ignored",
-                ...shown,
-                status: warnings.length === 0 ? "valid" : "invalid",
-              },
-            },
-            warnings,
-          );
+          const status = warnings.length === 0 ? "valid" : "invalid";
+          const data = { aliases_ignore_case: aliasCaseOf(storage) === "ignored", ...shown, status };
+          return withWarnings({ kind: "data", data }, warnings);
         },
       },
       update: writeOperation("Replace the configuration.", (_storage, fields) =>

@@ -1,6 +1,6 @@
 /** The issuer of a mount's tokens: verifies signatures with its keys, and follows their rotation. */
 
-import { isDeepStrictEqual } from "node:util";
+import type { PerMount } from "@strongroom/cloud/providers";
 import { parsePublicKeys } from "../common/public-keys.ts";
 import { type Claims, JWT_ALGORITHMS, verifiedClaims } from "../common/signed-jwt.ts";
 import { CachedDocument } from "./cached-document.ts";
@@ -93,20 +93,4 @@ export class Provider {
 }
 
 /** Keeps the provider of one mount until its configuration changes. */
-export class ProviderCache {
-  #provider: Provider | undefined;
-  #mayUseNodeCredentials: boolean | undefined;
-
-  of(config: JwtConfig, mount: Pod["mount"]): Provider {
-    // A mount can move to another namespace.
-    if (this.#mayUseNodeCredentials !== mount.mayUseNodeCredentials) this.clear();
-    this.#mayUseNodeCredentials = mount.mayUseNodeCredentials;
-    if (this.#provider === undefined || !isDeepStrictEqual(this.#provider.config, config))
-      this.#provider = new Provider(config, { mount });
-    return this.#provider;
-  }
-
-  clear(): void {
-    this.#provider = undefined;
-  }
-}
+export type ProviderCache = PerMount<JwtConfig, Provider>;

@@ -1,7 +1,7 @@
 /** Turns verified claims into the grant of a role: constraints, alias, metadata, groups and policies. */
 import { checkMatchCost, matchesGlob, refused, type TokenGrant } from "@strongroom/logical";
 import type { Claims } from "../common/signed-jwt.ts";
-import { boundCidrs, grantOf } from "../common/token-settings.ts";
+import { grantOf, loginSettings } from "../common/token-settings.ts";
 import { claimAt, claimText, findClaim } from "./claim-value.ts";
 import { GROUP_SEPARATORS, type JwtConfig } from "./config-row.ts";
 import { renderPolicies } from "./policy-templates.ts";
@@ -25,12 +25,8 @@ export function roleGrant(claims: Claims, { config, roleName, role, remoteAddres
   const user = claimText(role.user_claim_json_pointer ? findClaim(claims, userClaim) : claimAt(claims, [userClaim]));
   if (user === undefined || user === "") throw refused(`claim "${userClaim}" not found in token`);
   const metadata = new Map([...mappedClaims(claims, role), ["role", roleName]]);
-  const settings = {
-    ...token,
-    policies: role.token_policies_template_claims ? renderPolicies(token.policies, claims) : token.policies,
-    boundCidrs: boundCidrs(token, remoteAddress, token.boundCidrs),
-  };
-  return grantOf(settings, {
+  const policies = role.token_policies_template_claims ? renderPolicies(token.policies, claims) : token.policies;
+  return grantOf(loginSettings({ ...token, policies }, [], remoteAddress), {
     displayName: user,
     aliasName: user,
     aliasMetadata: metadata,

@@ -8,10 +8,7 @@ export const pathConfig: PathDefinition = definePath({
   object: { noun: "settings", grantsLogins: true },
   fields: KERBEROS_FIELDS,
   operations: {
-    read: CONFIG.readOperation("Show the settings, without the keytab.", (settings) => {
-      const { keytab: _keytab, ...data } = settings;
-      return data;
-    }),
+    read: CONFIG.readOperation("Show the settings, without the keytab.", ({ keytab: _keytab, ...shown }) => shown),
     update: {
       summary: "Change the settings; omitted ones are kept.",
       handler: ({ storage }, _request, fields) => {

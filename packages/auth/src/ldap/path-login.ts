@@ -16,13 +16,13 @@ import {
   type TokenGrant,
 } from "@strongroom/logical";
 import { isStale } from "../common/config-row.ts";
-import { canonicalUsername, groupAliasesOf, normalUsername } from "../common/external-names.ts";
+import { canonicalUsername, groupAliasesOf } from "../common/external-names.ts";
 import {
   type Credentials,
   concludeLogin,
   concludeRenewal,
+  credentialsOf,
   delayRefusal,
-  passwordText,
 } from "../common/external-password.ts";
 import { Lockout } from "../common/lockout.ts";
 import { readMappings } from "../common/mappings.ts";
@@ -55,10 +55,7 @@ export const pathLogin: PathDefinition = definePath({
     update: {
       summary: "Log in.",
       prepare: (context, _request, fields) =>
-        prepareLogin(context, {
-          username: normalUsername(fields.get("username")),
-          password: passwordText(fields.get("password")),
-        }),
+        prepareLogin(context, credentialsOf(fields.get("username"), fields.get("password"))),
       handler: logIn,
     },
   },

@@ -9,15 +9,15 @@ import {
   type TokenGrant,
 } from "@strongroom/logical";
 import { isStale } from "../common/config-row.ts";
-import { canonicalUsername, groupAliasesOf, normalUsername } from "../common/external-names.ts";
+import { canonicalUsername, groupAliasesOf } from "../common/external-names.ts";
 import {
   type Credentials,
   concludeLogin,
   concludeRenewal,
+  credentialsOf,
+  lockoutOf,
   movedPasswordLogin,
-  passwordText,
 } from "../common/external-password.ts";
-import { Lockout } from "../common/lockout.ts";
 import { readMappings } from "../common/mappings.ts";
 import { PASSWORD_FIELD } from "../common/password-field.ts";
 import { grantOf, loginSettings } from "../common/token-settings.ts";
@@ -51,15 +51,11 @@ export function pathLogin(okta: Okta): PathDefinition {
       update: {
         summary: "Log in.",
         prepare: (context, _request, fields) => {
-          const username = normalUsername(fields.get("username"));
-          const password = passwordText(fields.get("password"));
-          lockoutOf(context, username).check();
-          const [totp = "", provider = "", nonce = ""] = [
-            fields.get("totp"),
-            fields.get("provider"),
-            fields.get("nonce"),
-          ];
-          return verify(okta, context, { username, password }, { totp, provider, nonce });
+          const credentials = credentialsOf(fields.get("username"), fields.get("password"));
+          lockoutOf(context, credentials.username).check();
+          const text = (name: keyof SecondFactor): string => fields.get(name) ?? "";
+          const factor = { totp: text("totp"), provider: text("provider"), nonce: text("nonce") };
+          return verify(okta, context, credentials, factor);
         },
         handler: (context, { remoteAddress }) => {
           if (isStale(CONFIG, context)) return NEEDS_PREPARE;
@@ -111,10 +107,6 @@ async function verify(
 ): Promise<Prepared> {
   const config = CONFIG.require(storage);
   return { config, credentials, ...(await okta.verify({ config, signal }, credentials, factor)) };
-}
-
-function lockoutOf(context: PrepareContext | RequestContext, username: string): Lockout {
-  return new Lockout(context, username.toLowerCase(), "unconfirmed");
 }
 
 function grantFor({ storage, prepared }: RequestContext, remoteAddress?: string): TokenGrant | undefined {

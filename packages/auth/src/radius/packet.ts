@@ -3,6 +3,7 @@ import { createHash, createHmac, timingSafeEqual } from "node:crypto";
 import { LogicalError } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import type { Credentials } from "../common/external-password.ts";
+import type { RadiusSettings } from "./rows.ts";
 
 export const MAX_ATTRIBUTE_BYTES = 253;
 const MAX_PASSWORD_BYTES = 128;
@@ -21,12 +22,7 @@ const TYPE = {
   messageAuthenticator: 80,
 } as const;
 
-export interface PacketSettings {
-  readonly secret: string;
-  readonly nas_port: number;
-  readonly nas_identifier: string;
-  readonly require_message_authenticator: boolean;
-}
+type PacketSettings = Pick<RadiusSettings, "secret" | "nas_port" | "nas_identifier" | "require_message_authenticator">;
 
 export interface Reply {
   /** False for a challenge too, which a login cannot answer (RFC 2865 §4.4). */

@@ -12,15 +12,15 @@ import {
   type TokenGrant,
 } from "@strongroom/logical";
 import { isStale } from "../common/config-row.ts";
-import { canonicalUsername, normalUsername } from "../common/external-names.ts";
+import { canonicalUsername } from "../common/external-names.ts";
 import {
   type Credentials,
   concludeLogin,
   concludeRenewal,
+  credentialsOf,
   delayRefusal,
-  passwordText,
+  lockoutOf,
 } from "../common/external-password.ts";
-import { Lockout } from "../common/lockout.ts";
 import { readMappings } from "../common/mappings.ts";
 import { PASSWORD_FIELD } from "../common/password-field.ts";
 import { grantOf, loginSettings } from "../common/token-settings.ts";
@@ -44,10 +44,9 @@ export const loginPaths: readonly PathDefinition[] = ["login", "login/*username"
       update: {
         summary: "Log in.",
         prepare: (context, _request, fields) => {
-          const username = normalUsername(fields.get("username"));
-          const password = passwordText(fields.get("password"));
-          lockoutOf(context, username).check();
-          return delayRefusal(() => verify(context, { username, password }));
+          const credentials = credentialsOf(fields.get("username"), fields.get("password"));
+          lockoutOf(context, credentials.username).check();
+          return delayRefusal(() => verify(context, credentials));
         },
         handler: logIn,
       },
@@ -78,11 +77,6 @@ function logIn(context: RequestContext, { remoteAddress }: LogicalRequest): Logi
     granted: grant && { kind: "auth", grant },
     refusal: "access denied by the authentication server",
   });
-}
-
-/** The server does not say whether a user exists. */
-function lockoutOf(context: PrepareContext | RequestContext, username: string): Lockout {
-  return new Lockout(context, username.toLowerCase(), "unconfirmed");
 }
 
 function grantFor({ storage, prepared }: RequestContext, remoteAddress?: string): TokenGrant | undefined {

@@ -3,13 +3,13 @@
  * key to all of them. There is one unsealing at a time and every valid share counts towards it. A client can withdraw
  * only the shares that came from it, so no client can displace another's.
  */
-import { type Cancel, copyBytes, equalBytes, type SecretBytes } from "@strongroom/runtime";
+import { Alarm, equalBytes, type SecretBytes } from "@strongroom/runtime";
 import type { SealFilter } from "../key-services/key-services.ts";
 import type { OpenedShares } from "../open-seal.ts";
 import { SealMigration } from "../seal-migration.ts";
 import { decodeSealRecord, type SealRecord } from "../seal-record.ts";
 import type { CeremonyJournal, JournalEntry } from "./ceremony-journal.ts";
-import { type Ceremony, CeremonyMembers } from "./ceremony-members.ts";
+import { beginCeremony, begunReply, CeremonyMembers, type ShareCeremony } from "./ceremony-members.ts";
 import {
   type CeremonyCounts,
   type CeremonyReply,
@@ -20,13 +20,9 @@ import {
   type SubmittedShare,
 } from "./ceremony-messages.ts";
 import type { CeremonyParts } from "./ceremony-parts.ts";
-import { createEphemeralKey } from "./sealed-message.ts";
-import { CEREMONY_TTL_MS, UnsealCeremony } from "./unseal-ceremony.ts";
+import type { UnsealCeremony } from "./unseal-ceremony.ts";
 
-interface OpenCeremony extends Ceremony {
-  readonly ceremony: UnsealCeremony;
-  /** The seal record at the start of the ceremony. A rekey changes it and ends the ceremony. */
-  readonly recordBytes: Uint8Array;
+interface OpenCeremony extends ShareCeremony {
   /** The client that each share came from, by the share's index. */
   readonly clients: Map<number, string>;
   /** Indices of the shares whose custodians approved that the seal is replaced. */
@@ -42,14 +38,15 @@ export class CeremonyCollector {
   readonly #members: CeremonyMembers;
   readonly #migration: SealMigration;
   readonly #journal: CeremonyJournal;
+  readonly #expiry: Alarm;
   #current: OpenCeremony | undefined;
-  #expiry: Cancel = () => {};
 
   constructor(parts: CeremonyParts, journal: CeremonyJournal) {
     this.#parts = parts;
     this.#members = new CeremonyMembers(parts);
     this.#migration = new SealMigration(parts, this.#members);
     this.#journal = journal;
+    this.#expiry = new Alarm(parts, () => this.#live());
   }
 
   /** Works like `SealMigration.renew`. */
@@ -59,14 +56,12 @@ export class CeremonyCollector {
 
   begin(): CeremonyReply {
     const current = this.#open();
-    if (current === undefined) return refused("not-initialized");
-    const { ceremony, key } = current;
-    return { type: "begun", nonce: ceremony.nonce, barrierId: ceremony.record.barrierId, publicKey: key.publicKey };
+    return current === undefined ? refused("not-initialized") : begunReply(current);
   }
 
   counts(): CeremonyReply {
     const current = this.#live();
-    if (current !== undefined) return { type: "counts", counts: countsOf(current.ceremony) };
+    if (current !== undefined) return { type: "counts", counts: countsOf(current.approval) };
     const bytes = this.#parts.sealRecord();
     if (bytes === undefined) return refused("not-initialized");
     const { threshold, shares } = decodeSealRecord(bytes);
@@ -96,7 +91,7 @@ export class CeremonyCollector {
     const current = this.#live();
     if (current !== undefined && current.completion === undefined) {
       const withdrawn = [...current.clients].filter(([, from]) => from === client).map(([index]) => index);
-      current.ceremony.withdraw(withdrawn);
+      current.approval.withdraw(withdrawn);
       for (const index of withdrawn) {
         current.clients.delete(index);
         current.migrating.delete(index);
@@ -117,9 +112,9 @@ export class CeremonyCollector {
 
   /** Wipes the collected shares. Idempotent. */
   close(): void {
-    this.#expiry();
+    this.#expiry.set(undefined);
     this.#current?.entry?.end("interrupted");
-    this.#current?.ceremony.close();
+    this.#current?.approval.close();
     this.#current = undefined;
   }
 
@@ -129,8 +124,8 @@ export class CeremonyCollector {
   }
 
   async #take(current: OpenCeremony, { share, client, migrate }: SubmittedShare): Promise<CeremonyReply> {
-    const { ceremony } = current;
-    const result = ceremony.offer(share, this.#parts.clock.monotonicMs());
+    const { approval } = current;
+    const result = approval.offer(share, this.#parts.clock.monotonicMs());
     switch (result.type) {
       case "invalid-share":
       case "wrong-share":
@@ -140,7 +135,7 @@ export class CeremonyCollector {
         return refused("no-such-ceremony");
       case "duplicate":
         if (migrate) current.migrating.add(result.index);
-        return { type: "taken", counts: countsOf(ceremony), index: result.index, duplicate: true };
+        return { type: "taken", counts: countsOf(approval), index: result.index, duplicate: true };
       case "surplus": {
         const reply = (await current.completion) ?? refused("no-such-ceremony");
         return reply.type === "complete" ? { ...reply, index: result.index } : reply;
@@ -148,9 +143,9 @@ export class CeremonyCollector {
       case "accepted":
         current.clients.set(result.index, client);
         if (migrate) current.migrating.add(result.index);
-        current.entry ??= this.#openEntry(ceremony);
+        current.entry ??= this.#journal.open("unseal", { ceremony: approval, labels: this.#parts.custodianLabels() });
         current.entry.given(result.index);
-        this.#expireAt(ceremony.expiresAtMs);
+        this.#expiry.set(approval.expiresAtMs);
         if (result.ready) {
           current.completion = this.#complete(current, result.index);
           return current.completion;
@@ -164,13 +159,8 @@ export class CeremonyCollector {
           current.entry.end("complete", { opened: [], failed: [] });
           this.#closeIfCurrent(current);
         }
-        return { type: "taken", counts: countsOf(ceremony), index: result.index, duplicate: false };
+        return { type: "taken", counts: countsOf(approval), index: result.index, duplicate: false };
     }
-  }
-
-  #openEntry({ nonce, record }: UnsealCeremony): JournalEntry {
-    const { threshold: required, shares } = record;
-    return this.#journal.open("unseal", { nonce, required, shares, labels: this.#parts.custodianLabels() });
   }
 
   async #complete(current: OpenCeremony, index: number): Promise<CeremonyReply> {
@@ -182,12 +172,12 @@ export class CeremonyCollector {
   }
 
   async #unseal(current: OpenCeremony, index: number): Promise<CeremonyReply> {
-    const { ceremony, migrating, recordBytes } = current;
-    const counts = countsOf(ceremony);
-    const isMigration = migrating.size === ceremony.record.threshold;
+    const { approval, migrating, recordBytes } = current;
+    const counts = countsOf(approval);
+    const isMigration = migrating.size === approval.record.threshold;
     let keys: OpenedShares | undefined;
     try {
-      keys = await ceremony.complete(this.#parts.keyWrap);
+      keys = await approval.complete(this.#parts.keyWrap);
       const unsealed = await this.#openSealed(current, keys.rootKey);
       if (!("opened" in unsealed)) return unsealed;
       const complete = { type: "complete", counts, index, ...unsealed } as const;
@@ -210,7 +200,7 @@ export class CeremonyCollector {
     current: OpenCeremony,
     keyOfShares: SecretBytes | undefined,
   ): Promise<{ readonly opened: number[]; readonly failed: number[] } | Extract<CeremonyReply, { type: "refused" }>> {
-    const rootKey = keyOfShares ?? (await this.#rootKeyOf(current.ceremony.record));
+    const rootKey = keyOfShares ?? (await this.#rootKeyOf(current.approval.record));
     try {
       let refusal = await this.#openOwn(rootKey);
       if (refusal === "unseal-failed") return refused(refusal);
@@ -261,7 +251,7 @@ export class CeremonyCollector {
 
   #closeIfCurrent(current: OpenCeremony): void {
     if (this.#current === current) this.close();
-    else current.ceremony.close();
+    else current.approval.close();
   }
 
   /** The open ceremony, unless it has expired or the seal has changed since. */
@@ -270,10 +260,10 @@ export class CeremonyCollector {
     if (current === undefined) return undefined;
     const record = this.#parts.sealRecord();
     const stale = record === undefined || !equalBytes(record, current.recordBytes);
-    if (!stale && !current.ceremony.isClosed(this.#parts.clock.monotonicMs())) return current;
+    if (!stale && !current.approval.isClosed(this.#parts.clock.monotonicMs())) return current;
     if (current.completion !== undefined) {
       // The last share has closed the ceremony, and `#complete` records how it ends.
-      this.#expiry();
+      this.#expiry.set(undefined);
       this.#current = undefined;
       return undefined;
     }
@@ -286,35 +276,11 @@ export class CeremonyCollector {
   #open(): OpenCeremony | undefined {
     const live = this.#live();
     if (live !== undefined) return live;
-    const bytes = this.#parts.sealRecord();
-    if (bytes === undefined) return undefined;
-    const recordBytes = copyBytes(bytes);
-    const { entropy, clock } = this.#parts;
-    const ceremony = UnsealCeremony.begin({
-      record: decodeSealRecord(recordBytes),
-      entropy,
-      nowMs: clock.monotonicMs(),
-    });
-    this.#current = {
-      ceremony,
-      nonce: ceremony.nonce,
-      barrierId: ceremony.record.barrierId,
-      key: createEphemeralKey(entropy),
-      recordBytes,
-      holders: new Map(),
-      clients: new Map(),
-      migrating: new Set(),
-      entry: undefined,
-      completion: undefined,
-    };
-    this.#expireAt(ceremony.expiresAtMs);
+    const begun = beginCeremony(this.#parts);
+    if (begun === undefined) return undefined;
+    this.#current = { ...begun, clients: new Map(), migrating: new Set(), entry: undefined, completion: undefined };
+    this.#expiry.set(begun.approval.expiresAtMs);
     return this.#current;
-  }
-
-  #expireAt(atMs: number): void {
-    this.#expiry();
-    const delayMs = Math.min(CEREMONY_TTL_MS, Math.max(0, atMs - this.#parts.clock.monotonicMs()));
-    this.#expiry = this.#parts.timers.after(delayMs, () => this.#live());
   }
 }
 

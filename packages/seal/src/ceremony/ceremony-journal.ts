@@ -12,6 +12,7 @@ import {
   isFinal,
   progressOf,
 } from "./ceremony-view.ts";
+import type { UnsealCeremony } from "./unseal-ceremony.ts";
 
 /** Ended ceremonies that are kept for those who watch them. */
 const ENDED_MAX = 8;
@@ -43,9 +44,7 @@ export type CeremonySelector = { readonly id: string } | { readonly kind: Ceremo
 
 /** Shares of a seal, and the labels of their custodians by index. */
 export interface PhaseCustodians {
-  readonly nonce: Uint8Array;
-  readonly required: number;
-  readonly shares: number;
+  readonly ceremony: UnsealCeremony;
   readonly labels: readonly string[];
 }
 
@@ -174,12 +173,8 @@ export class JournalEntry {
   }
 }
 
-function phaseOf({
-  nonce,
-  required,
-  shares,
-  labels,
-}: PhaseCustodians): Pick<CeremonyView, "nonce" | "required" | "custodians"> {
+function phaseOf({ ceremony, labels }: PhaseCustodians): Pick<CeremonyView, "nonce" | "required" | "custodians"> {
+  const { shares, threshold: required } = ceremony.record;
   const custodians = Array.from({ length: shares }, (_, i) => ({ share: i + 1, label: labels[i] ?? "", givenMs: 0 }));
-  return { nonce: toUuid(nonce), required, custodians };
+  return { nonce: toUuid(ceremony.nonce), required, custodians };
 }

@@ -3,7 +3,9 @@
  * to it. Each id has one holder; a second process of the same node gets nothing.
  */
 
+import { copyBytes } from "@strongroom/runtime";
 import { SealedMessageError, SecondHolderError } from "../errors.ts";
+import { decodeSealRecord } from "../seal-record.ts";
 import {
   type CeremonyReply,
   type CeremonyRequest,
@@ -22,7 +24,8 @@ import {
   sameHolder,
   shareContext,
 } from "./member-proof.ts";
-import { type EphemeralKey, openSealed, sealTo } from "./sealed-message.ts";
+import { createEphemeralKey, type EphemeralKey, openSealed, sealTo } from "./sealed-message.ts";
+import { UnsealCeremony } from "./unseal-ceremony.ts";
 
 /** The ceremony that members are admitted to. */
 export interface Ceremony {
@@ -32,6 +35,30 @@ export interface Ceremony {
   readonly key: EphemeralKey;
   /** The process that represents a node, by node id. */
   readonly holders: Map<number, MemberProof>;
+}
+
+/** A ceremony that collects shares of the present seal. */
+export interface ShareCeremony extends Ceremony {
+  readonly approval: UnsealCeremony;
+  /** The seal record at the start of the ceremony. A change of it ends the ceremony. */
+  readonly recordBytes: Uint8Array;
+}
+
+/** Returns undefined before init. */
+export function beginCeremony(parts: CeremonyParts): ShareCeremony | undefined {
+  const { entropy, clock } = parts;
+  const row = parts.sealRecord();
+  if (row === undefined) return undefined;
+  const recordBytes = copyBytes(row);
+  const record = decodeSealRecord(recordBytes);
+  const approval = UnsealCeremony.begin({ record, entropy, nowMs: clock.monotonicMs() });
+  const key = createEphemeralKey(entropy);
+  return { nonce: approval.nonce, barrierId: record.barrierId, key, holders: new Map(), approval, recordBytes };
+}
+
+/** Returns the reply with the key that a member encrypts a share to. */
+export function begunReply({ nonce, barrierId, key }: Ceremony): CeremonyReply {
+  return { type: "begun", nonce, barrierId, publicKey: key.publicKey };
 }
 
 export class CeremonyMembers {
@@ -145,18 +172,12 @@ export class CeremonyMembers {
    */
   async unableToOpen(ceremony: Ceremony, record: Uint8Array): Promise<readonly string[]> {
     const asked = this.others().map(async (member) => {
-      if (!(await this.#isRunning(ceremony, member))) return undefined;
+      const running = await this.askForProof(ceremony, member).catch(() => undefined);
+      if (running === undefined) return undefined;
       const reply = await this.#call(member.nodeId, { type: "try-seal", record }).catch(() => undefined);
       return reply?.type === "done" ? undefined : member.name;
     });
     return (await Promise.all(asked)).filter((name) => name !== undefined);
-  }
-
-  #isRunning(ceremony: Ceremony, member: CeremonyMember): Promise<boolean> {
-    return this.askForProof(ceremony, member).then(
-      () => true,
-      () => false,
-    );
   }
 
   #secondHolder(nodeId: number): Refusal {

@@ -33,6 +33,7 @@ const KIND = {
   "migration-share": 23,
   "try-seal": 24,
 } as const;
+const TYPES = Object.keys(KIND) as (keyof typeof KIND)[];
 /** A `rekey-begin` with PGP keys or labels, which older members do not know. */
 const REKEY_BEGIN_WITH = 22;
 /** In the order of their codes. */
@@ -100,65 +101,54 @@ export function decodeRequest(bytes: Uint8Array): CeremonyRequest {
 }
 
 function readRequest(kind: number, reader: ByteReader): CeremonyRequest {
-  switch (kind) {
-    case KIND.begin:
-      return { type: "begin" };
-    case KIND.share:
-      return { type: "share", ...readShare(reader) };
-    case KIND["client-share"]:
-      return { type: "client-share", ...readShare(reader), client: readText(reader, TEXT_BYTES_MAX) };
-    case KIND["migration-share"]:
-      return { type: "migration-share", ...readShare(reader), client: readText(reader, TEXT_BYTES_MAX) };
-    case KIND["try-seal"]:
-      return { type: "try-seal", record: copy(reader) };
-    case KIND.status:
-      return { type: "status" };
-    case KIND.withdraw:
-      return { type: "withdraw", client: readText(reader, TEXT_BYTES_MAX) };
-    case KIND.cancel:
+  const type = kind === REKEY_BEGIN_WITH ? "rekey-begin" : TYPES.find((each) => KIND[each] === kind);
+  switch (type) {
+    case "begin":
+    case "status":
+    case "rekey-status":
+    case "rekey-cancel":
+    case "rekey-restart-verification":
+    case "rekey-key":
+    case "root-cancel":
+    case "root-key":
+    case "running":
+      return { type };
+    case "share":
+    case "root-share":
+      return { type, ...readShare(reader) };
+    case "client-share":
+    case "migration-share":
+      return { type, ...readShare(reader), client: readText(reader, TEXT_BYTES_MAX) };
+    case "try-seal":
+      return { type, record: copy(reader) };
+    case "withdraw":
+      return { type, client: readText(reader, TEXT_BYTES_MAX) };
+    case "cancel":
       // The format has room for signatures of custodians, which authorize nothing.
       reader.u8();
       for (let signatures = reader.u8(); signatures > 0; signatures--) reader.bytes();
-      return { type: "cancel" };
-    case KIND.prove:
-      return { type: "prove", nonce: copy(reader), barrierId: copy(reader) };
-    case KIND.deliver:
-      return { type: "deliver", nonce: copy(reader), sealedRootKey: copy(reader) };
-    case KIND.stage:
-      return { type: "stage", nonce: copy(reader), sealedRootKey: copy(reader) };
-    case KIND["rekey-begin"]:
-      return { type: "rekey-begin", ...readSeal(reader), backup: false, pgpKeys: [], labels: [] };
-    case REKEY_BEGIN_WITH:
+      return { type };
+    case "prove":
+      return { type, nonce: copy(reader), barrierId: copy(reader) };
+    case "deliver":
+    case "stage":
+      return { type, nonce: copy(reader), sealedRootKey: copy(reader) };
+    case "rekey-begin":
+      if (kind !== REKEY_BEGIN_WITH) return { type, ...readSeal(reader), backup: false, pgpKeys: [], labels: [] };
       return {
-        type: "rekey-begin",
+        type,
         ...readSeal(reader),
         backup: reader.u8() === 1,
         pgpKeys: Array.from({ length: reader.u8() }, () => readPgpKey(reader)),
         labels: Array.from({ length: reader.u8() }, () => readText(reader, TEXT_BYTES_MAX)),
       };
-    case KIND["rekey-status"]:
-      return { type: "rekey-status" };
-    case KIND["rekey-cancel"]:
-      return { type: "rekey-cancel" };
-    case KIND["rekey-restart-verification"]:
-      return { type: "rekey-restart-verification" };
-    case KIND["rekey-key"]:
-      return { type: "rekey-key" };
-    case KIND["rekey-share"]:
-      return { type: "rekey-share", phase: oneOf(PHASES, reader.u8()), ...readShare(reader) };
-    case KIND["root-begin"]:
-      return { type: "root-begin", encoding: readEncoding(reader) };
-    case KIND["root-cancel"]:
-      return { type: "root-cancel" };
-    case KIND["root-key"]:
-      return { type: "root-key" };
-    case KIND["root-share"]:
-      return { type: "root-share", ...readShare(reader) };
-    case KIND.look:
-      return { type: "look", selector: readSelector(reader), after: reader.u32(), waitMs: reader.u32() };
-    case KIND.running:
-      return { type: "running" };
-    default:
+    case "rekey-share":
+      return { type, phase: oneOf(PHASES, reader.u8()), ...readShare(reader) };
+    case "root-begin":
+      return { type, encoding: readEncoding(reader) };
+    case "look":
+      return { type, selector: readSelector(reader), after: reader.u32(), waitMs: reader.u32() };
+    case undefined:
       throw new SealedMessageError();
   }
 }

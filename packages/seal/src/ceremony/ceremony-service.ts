@@ -230,16 +230,12 @@ export class CeremonyService implements OperationsHost {
     const rootToken = phase === "generate-root";
     const begun = this.#accepted(await this.#ask(collector, { type: rootToken ? "root-key" : "rekey-key" }));
     if (begun.type !== "begun") throw new SealedMessageError();
-    const { barrierId, publicKey } = begun;
-    const bound = { barrierId, nonce: begun.nonce, nodeId: this.#parts.nodeId };
-    const proof = this.#attendant.prove(begun.nonce, barrierId);
-    const context = shareContext(bound);
-    const sealedShare = sealTo({ recipientPublicKey: publicKey, context, plaintext: share }, this.#parts.entropy);
-    const given = { nonce, proof, sealedShare };
+    const given = { ...this.#encryptShare(begun, share), nonce };
     const request = rootToken ? ({ type: "root-share", ...given } as const) : { type: "rekey-share", phase, ...given };
     const reply = this.#accepted(await this.#ask(collector, request as GivenShareRequest));
     if (reply.type !== "rekey-taken" || reply.sealedShares.length === 0) return { reply, shares: [] };
-    const opened = this.#attendant.open(begun.nonce, newSharesContext(bound), reply.sealedShares);
+    const context = newSharesContext({ ...begun, nodeId: this.#parts.nodeId });
+    const opened = this.#attendant.open(begun.nonce, context, reply.sealedShares);
     return { reply, shares: splitShares(opened, reply.status.shares) };
   }
 
@@ -252,16 +248,19 @@ export class CeremonyService implements OperationsHost {
   async #forwardShare(collector: number, { share, client, migrate }: SubmittedShare): Promise<CeremonyReply> {
     const begun = await this.#ask(collector, { type: "begin" });
     if (begun.type !== "begun") return begun;
-    const { nonce, barrierId, publicKey } = begun;
-    const proof = this.#attendant.prove(nonce, barrierId);
-    const context = shareContext({ barrierId, nonce, nodeId: this.#parts.nodeId });
-    const sealedShare = sealTo({ recipientPublicKey: publicKey, context, plaintext: share }, this.#parts.entropy);
-    const message = { nonce, proof, sealedShare };
+    const message = this.#encryptShare(begun, share);
     if (migrate) return this.#ask(collector, { type: "migration-share", ...message, client });
     const reply = await this.#ask(collector, { type: "client-share", ...message, client });
     // A collector of an older version knows only shares without a client.
     if (reply.type !== "refused" || reply.reason !== "malformed") return reply;
     return this.#ask(collector, { type: "share", ...message });
+  }
+
+  #encryptShare({ nonce, barrierId, publicKey }: Extract<CeremonyReply, { type: "begun" }>, share: Uint8Array) {
+    const proof = this.#attendant.prove(nonce, barrierId);
+    const context = shareContext({ barrierId, nonce, nodeId: this.#parts.nodeId });
+    const sealedShare = sealTo({ recipientPublicKey: publicKey, context, plaintext: share }, this.#parts.entropy);
+    return { nonce, proof, sealedShare };
   }
 
   /** The name of a client in the cluster. Loopback addresses belong to a different machine on each node. */

@@ -4,9 +4,10 @@
  * of one id in one ceremony come from two processes.
  */
 import { createPublicKey, verify } from "node:crypto";
-import { type ByteReader, type ByteWriter, copyBytes, equalBytes } from "@strongroom/runtime";
+import { type ByteReader, type ByteWriter, equalBytes } from "@strongroom/runtime";
 import { encodeFields, u64Bytes } from "../fields.ts";
 import { PUBLIC_KEY_BYTES } from "../raw-keys.ts";
+import { copy } from "./message-codec.ts";
 
 export interface MemberProof {
   readonly nodeId: number;
@@ -26,12 +27,9 @@ export interface CeremonyMember {
 }
 
 /** The content of a proof without its signature. */
-export interface ProofStatement {
+export interface ProofStatement extends Omit<MemberProof, "signature"> {
   readonly barrierId: Uint8Array;
   readonly nonce: Uint8Array;
-  readonly nodeId: number;
-  readonly bootCounter: number;
-  readonly publicKey: Uint8Array;
 }
 
 /** A node in one ceremony. */
@@ -93,10 +91,5 @@ export function writeProof(writer: ByteWriter, { nodeId, bootCounter, publicKey,
 
 /** Reads a member's proof. Throws `ShortInputError` if the input ends early. */
 export function readProof(reader: ByteReader): MemberProof {
-  return {
-    nodeId: reader.u64(),
-    bootCounter: reader.u64(),
-    publicKey: copyBytes(reader.bytes()),
-    signature: copyBytes(reader.bytes()),
-  };
+  return { nodeId: reader.u64(), bootCounter: reader.u64(), publicKey: copy(reader), signature: copy(reader) };
 }

@@ -5,12 +5,12 @@
  *
  * If this node dies before the commit, only the rekey is lost; afterwards nothing is.
  */
-import { assert, type Cancel, concatBytes, copyBytes, equalBytes, SecretBytes } from "@strongroom/runtime";
+import { Alarm, assert, concatBytes, equalBytes, SecretBytes } from "@strongroom/runtime";
 import { createSeal, type NewSeal } from "../create-seal.ts";
 import { encryptShares } from "../pgp.ts";
 import { decodeSealRecord } from "../seal-record.ts";
 import type { CeremonyJournal, JournalEntry } from "./ceremony-journal.ts";
-import { type Ceremony, CeremonyMembers } from "./ceremony-members.ts";
+import { beginCeremony, begunReply, CeremonyMembers, type ShareCeremony } from "./ceremony-members.ts";
 import {
   type CeremonyReply,
   type GivenShare,
@@ -23,8 +23,8 @@ import {
 } from "./ceremony-messages.ts";
 import type { CeremonyParts, KeyBackup } from "./ceremony-parts.ts";
 import { newSharesContext } from "./member-proof.ts";
-import { createEphemeralKey, sealTo } from "./sealed-message.ts";
-import { CEREMONY_TTL_MS, UnsealCeremony } from "./unseal-ceremony.ts";
+import { sealTo } from "./sealed-message.ts";
+import { UnsealCeremony } from "./unseal-ceremony.ts";
 
 const ROOT_KEY_BYTES = 32;
 const NOTHING: Uint8Array = new Uint8Array(0);
@@ -52,12 +52,9 @@ interface NextSeal {
   readonly backup: KeyBackup | undefined;
 }
 
-interface OpenRekey extends Ceremony {
+interface OpenRekey extends ShareCeremony {
   readonly options: RekeyOptions;
-  readonly approval: UnsealCeremony;
   readonly entry: JournalEntry;
-  /** The seal that is to be replaced. */
-  readonly recordBytes: Uint8Array;
   next: NextSeal | undefined;
   /** A step is running, and no further share is accepted. */
   busy: boolean;
@@ -78,37 +75,30 @@ export class RekeyCollector {
   readonly #parts: CeremonyParts;
   readonly #members: CeremonyMembers;
   readonly #journal: CeremonyJournal;
+  readonly #expiry: Alarm;
   #current: OpenRekey | undefined;
-  #expiry: Cancel = () => {};
 
   constructor(parts: CeremonyParts, journal: CeremonyJournal) {
     this.#parts = parts;
     this.#members = new CeremonyMembers(parts);
     this.#journal = journal;
+    this.#expiry = new Alarm(parts, () => this.#live());
   }
 
   begin(options: RekeyOptions): CeremonyReply {
-    const { entropy, clock } = this.#parts;
     if (this.#live() !== undefined) return refused("rekey-under-way");
     if (!this.#parts.isOpen()) return refused("sealed");
-    const current = this.#parts.sealRecord();
-    if (current === undefined) return refused("not-initialized");
-    const recordBytes = copyBytes(current);
-    const record = decodeSealRecord(recordBytes);
-    const approval = UnsealCeremony.begin({ record, entropy, nowMs: clock.monotonicMs() });
-    const { nonce } = approval;
-    const key = createEphemeralKey(entropy);
-    const { barrierId } = record;
+    const begun = beginCeremony(this.#parts);
+    if (begun === undefined) return refused("not-initialized");
     const { shares, threshold, verify, backup, pgpKeys } = options;
     const pgpFingerprints = pgpKeys.map(({ fingerprint }) => fingerprint);
     const entry = this.#journal.open(
       "rekey",
-      { nonce, required: record.threshold, shares: record.shares, labels: this.#parts.custodianLabels() },
+      { ceremony: begun.approval, labels: this.#parts.custodianLabels() },
       { shares, threshold, verify, ...(pgpKeys.length === 0 ? undefined : { backup, pgpFingerprints }) },
     );
-    const rest = { barrierId, holders: new Map(), next: undefined, busy: false };
-    this.#current = { nonce, options, approval, entry, key, recordBytes, ...rest };
-    this.#expireAt(approval.expiresAtMs);
+    this.#current = { ...begun, options, entry, next: undefined, busy: false };
+    this.#expiry.set(begun.approval.expiresAtMs);
     this.#parts.logger.info("a rekey was started", { shares, threshold, verify });
     return { type: "rekey", status: this.#statusOf(this.#current) };
   }
@@ -138,8 +128,8 @@ export class RekeyCollector {
       current.next.verification.close();
       const verification = UnsealCeremony.begin({ record, entropy, nowMs: clock.monotonicMs() });
       current.next = { ...current.next, verification };
-      this.#showVerification(current, verification);
-      this.#expireAt(verification.expiresAtMs);
+      current.entry.verifying({ ceremony: verification, labels: current.options.labels });
+      this.#expiry.set(verification.expiresAtMs);
       logger.info("the verification of a rekey was restarted");
     }
     return { type: "rekey", status: this.#statusOf(current) };
@@ -147,9 +137,7 @@ export class RekeyCollector {
 
   shareKey(): CeremonyReply {
     const current = this.#live();
-    if (current === undefined) return refused("no-such-ceremony");
-    const { nonce, barrierId, key } = current;
-    return { type: "begun", nonce, barrierId, publicKey: key.publicKey };
+    return current === undefined ? refused("no-such-ceremony") : begunReply(current);
   }
 
   /** Takes a share that was given to this node. `nonce` identifies the phase, as in the status. */
@@ -176,12 +164,10 @@ export class RekeyCollector {
 
   /** Wipes collected and created shares and keys. Idempotent. */
   close(): void {
-    this.#expiry();
+    this.#expiry.set(undefined);
     const current = this.#current;
     this.#current = undefined;
-    if (current === undefined || current.busy) return;
-    current.entry.end("interrupted");
-    wipe(current);
+    if (current !== undefined && !current.busy) wipe(current);
   }
 
   async #take(current: OpenRekey, phase: RekeyPhase, share: Uint8Array): Promise<RekeyStep> {
@@ -201,7 +187,7 @@ export class RekeyCollector {
       case "duplicate":
         return this.#taken(current, "collecting");
       case "accepted":
-        this.#expireAt(collecting.expiresAtMs);
+        this.#expiry.set(collecting.expiresAtMs);
         current.entry.given(result.index);
         if (!result.ready) return this.#taken(current, "collecting");
         return phase === "approve" ? this.#make(current) : this.#verified(current);
@@ -224,10 +210,10 @@ export class RekeyCollector {
       const made = await this.#encryptShares(current, shares);
       current.next = { rootKey: new SecretBytes(rootKey), record, verification, backup: backupOf(current, made) };
       if (!current.options.verify) return await this.#commit(current, made);
+      if (this.#current === current) this.#expiry.set(verification.expiresAtMs);
+      current.entry.verifying({ ceremony: verification, labels: current.options.labels });
       this.#settle(current);
-      this.#expireAt(verification.expiresAtMs);
-      this.#showVerification(current, verification);
-      return { type: "taken", status: this.#statusOf(current), outcome: "made", ...made };
+      return this.#taken(current, "made", made);
     } catch (error) {
       this.#fail(current, error);
       return refused("unseal-failed");
@@ -266,10 +252,6 @@ export class RekeyCollector {
     }
   }
 
-  #showVerification({ entry, options }: OpenRekey, { nonce, record }: UnsealCeremony): void {
-    entry.verifying({ nonce, required: record.threshold, shares: record.shares, labels: options.labels });
-  }
-
   /** Verifies that the new shares open the new root key. */
   async #verified(current: OpenRekey): Promise<RekeyStep> {
     current.busy = true;
@@ -299,7 +281,7 @@ export class RekeyCollector {
       const outcome = await this.#parts.commitRekey(change);
       this.#parts.logger.info("the cluster was rekeyed", { shares, threshold, outcome, notReached: failed.join(" ") });
       current.entry.end("complete", { failed });
-      return { type: "taken", status: this.#statusOf(current), outcome, ...made };
+      return this.#taken(current, outcome, made);
     } catch (error) {
       for (const share of made.shares) share.wipe();
       current.entry.end("failed");
@@ -326,8 +308,8 @@ export class RekeyCollector {
     if (this.#current !== current) wipe(current);
   }
 
-  #taken(current: OpenRekey, outcome: RekeyOutcome): RekeyStep {
-    return { type: "taken", status: this.#statusOf(current), outcome, ...NO_SHARES };
+  #taken(current: OpenRekey, outcome: RekeyOutcome, made = NO_SHARES): RekeyStep {
+    return { type: "taken", status: this.#statusOf(current), outcome, ...made };
   }
 
   #statusOf({ nonce, options, approval, next }: OpenRekey): RekeyStatus {
@@ -366,12 +348,6 @@ export class RekeyCollector {
     this.close();
     return undefined;
   }
-
-  #expireAt(atMs: number): void {
-    this.#expiry();
-    const delayMs = Math.min(CEREMONY_TTL_MS, Math.max(0, atMs - this.#parts.clock.monotonicMs()));
-    this.#expiry = this.#parts.timers.after(delayMs, () => void this.#live());
-  }
 }
 
 function backupOf({ nonce, options }: OpenRekey, { pgpShares }: MadeShares): KeyBackup | undefined {
@@ -384,7 +360,8 @@ function nonceOf(current: OpenRekey, phase: RekeyPhase): Uint8Array {
   return phase === "approve" ? current.nonce : (current.next?.verification.nonce ?? NOTHING);
 }
 
-function wipe({ approval, next }: OpenRekey): void {
+function wipe({ approval, entry, next }: OpenRekey): void {
+  entry.end("interrupted");
   approval.close();
   next?.verification.close();
   next?.rootKey.wipe();

@@ -200,6 +200,19 @@ describe("rekey", () => {
     expect((await cluster.node(1).service.operations.rekeyStatus()).nonce).toHaveLength(0);
   });
 
+  it("is not shown as running if another node took the lead while the new shares were made", async () => {
+    const cluster = await openCluster();
+    const { service } = cluster.node(1);
+    const { nonce } = await begin(service, NEW_SEAL, true);
+    for (const index of [0, 1]) await give(cluster, 1, "approve", cluster.share(index));
+    const last = service.operations.giveRekeyShare("approve", nonce, cluster.share(2));
+    cluster.leader = 2;
+    service.collectorChanged();
+    await last;
+    cluster.leader = 1;
+    expect(await service.operations.running()).toEqual([]);
+  });
+
   it("reports a new seal that the cluster did not commit, and returns no useless share", async () => {
     const cluster = await openCluster();
     const { record } = cluster;

@@ -2,21 +2,15 @@
  * The collector's side of generating a root token: enough shares of the present seal approve it, then this node creates
  * the token and encodes it for the one who started the ceremony. The custodians see only the encoded token.
  */
-import { type Cancel, copyBytes, equalBytes, type SecretBytes, trimEnd } from "@strongroom/runtime";
+import { Alarm, equalBytes, type SecretBytes, trimEnd } from "@strongroom/runtime";
 import { encryptToPgpKey } from "../pgp.ts";
-import { decodeSealRecord } from "../seal-record.ts";
 import type { CeremonyJournal, JournalEntry } from "./ceremony-journal.ts";
-import { type Ceremony, CeremonyMembers } from "./ceremony-members.ts";
+import { beginCeremony, begunReply, CeremonyMembers, type ShareCeremony } from "./ceremony-members.ts";
 import { type CeremonyReply, type GivenShare, refused, type TokenEncoding } from "./ceremony-messages.ts";
 import type { CeremonyParts } from "./ceremony-parts.ts";
-import { createEphemeralKey } from "./sealed-message.ts";
-import { CEREMONY_TTL_MS, UnsealCeremony } from "./unseal-ceremony.ts";
 
-interface RootGeneration extends Ceremony {
+interface RootGeneration extends ShareCeremony {
   readonly encoding: TokenEncoding;
-  readonly approval: UnsealCeremony;
-  /** The seal whose shares approve it. */
-  readonly recordBytes: Uint8Array;
   readonly entry: JournalEntry;
 }
 
@@ -24,33 +18,27 @@ export class RootTokenCollector {
   readonly #parts: CeremonyParts;
   readonly #members: CeremonyMembers;
   readonly #journal: CeremonyJournal;
+  readonly #expiry: Alarm;
   #current: RootGeneration | undefined;
-  #expiry: Cancel = () => {};
 
   constructor(parts: CeremonyParts, journal: CeremonyJournal) {
     this.#parts = parts;
     this.#members = new CeremonyMembers(parts);
     this.#journal = journal;
+    this.#expiry = new Alarm(parts, () => this.#live());
   }
 
   begin(encoding: TokenEncoding): CeremonyReply {
-    const { entropy, clock, logger } = this.#parts;
     if (this.#live() !== undefined) return refused("root-generation-under-way");
     if (!this.#parts.isOpen()) return refused("sealed");
-    const row = this.#parts.sealRecord();
-    if (row === undefined) return refused("not-initialized");
-    const recordBytes = copyBytes(row);
-    const record = decodeSealRecord(recordBytes);
-    const approval = UnsealCeremony.begin({ record, entropy, nowMs: clock.monotonicMs() });
-    const { nonce } = approval;
-    const { barrierId, shares, threshold: required } = record;
+    const begun = beginCeremony(this.#parts);
+    if (begun === undefined) return refused("not-initialized");
     const settings = encoding.type === "pgp" ? { pgpFingerprints: [encoding.key.fingerprint] } : {};
     const labels = this.#parts.custodianLabels();
-    const entry = this.#journal.open("generate-root", { nonce, required, shares, labels }, settings);
-    const key = createEphemeralKey(entropy);
-    this.#current = { nonce, barrierId, holders: new Map(), key, encoding, approval, recordBytes, entry };
-    this.#expireAt(approval.expiresAtMs);
-    logger.info("the generation of a root token was started");
+    const entry = this.#journal.open("generate-root", { ceremony: begun.approval, labels }, settings);
+    this.#current = { ...begun, encoding, entry };
+    this.#expiry.set(begun.approval.expiresAtMs);
+    this.#parts.logger.info("the generation of a root token was started");
     return { type: "views", views: [entry.view] };
   }
 
@@ -65,9 +53,7 @@ export class RootTokenCollector {
 
   shareKey(): CeremonyReply {
     const current = this.#live();
-    if (current === undefined) return refused("no-such-ceremony");
-    const { nonce, barrierId, key } = current;
-    return { type: "begun", nonce, barrierId, publicKey: key.publicKey };
+    return current === undefined ? refused("no-such-ceremony") : begunReply(current);
   }
 
   /** Takes a share that was given to this node. */
@@ -86,7 +72,7 @@ export class RootTokenCollector {
 
   /** Wipes the shares and the one-time password. Idempotent. */
   close(): void {
-    this.#expiry();
+    this.#expiry.set(undefined);
     const current = this.#current;
     this.#current = undefined;
     if (current === undefined) return;
@@ -109,7 +95,7 @@ export class RootTokenCollector {
       case "duplicate":
         break;
       case "accepted":
-        this.#expireAt(approval.expiresAtMs);
+        this.#expiry.set(approval.expiresAtMs);
         entry.given(result.index);
         if (result.ready) return this.#complete(current);
         break;
@@ -121,7 +107,7 @@ export class RootTokenCollector {
     const { approval, entry, encoding } = current;
     const { keyWrap, logger } = this.#parts;
     // From here on another generation can start.
-    this.#expiry();
+    this.#expiry.set(undefined);
     this.#current = undefined;
     let token: SecretBytes | undefined;
     try {
@@ -150,12 +136,6 @@ export class RootTokenCollector {
     current.entry.end(stale ? "interrupted" : "expired");
     this.close();
     return undefined;
-  }
-
-  #expireAt(atMs: number): void {
-    this.#expiry();
-    const delayMs = Math.min(CEREMONY_TTL_MS, Math.max(0, atMs - this.#parts.clock.monotonicMs()));
-    this.#expiry = this.#parts.timers.after(delayMs, () => void this.#live());
   }
 }
 

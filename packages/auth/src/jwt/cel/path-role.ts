@@ -1,7 +1,6 @@
 /** `cel/role/:name`: roles whose program, in the Common Expression Language, decides on a login. */
 import {
   definePath,
-  type Fields,
   type LogicalResponse,
   type LogicalStorage,
   NamedRows,
@@ -9,7 +8,7 @@ import {
   type SettingsOf,
   updatedSettings,
 } from "@strongroom/logical";
-import { nameOf } from "../../common/names.ts";
+import { roleName } from "../../common/names.ts";
 import { VALIDITY_FIELDS, type Validity } from "../registered-claims.ts";
 
 const PROGRAM_FIELDS = {
@@ -63,10 +62,6 @@ export const pathCelRole: PathDefinition = definePath({
   synopsis: "Manage a CEL role.",
   description: "The program sees claims and now. It returns a pb.Auth to grant the login, else a string or false.",
 });
-
-function roleName(fields: Fields<typeof FIELDS>): string {
-  return nameOf(fields.get("name"), "role name");
-}
 
 async function write(storage: LogicalStorage, name: string, role: CelRole): Promise<LogicalResponse> {
   // Imported on first use, because the evaluator is large.

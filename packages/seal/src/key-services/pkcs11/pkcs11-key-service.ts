@@ -3,7 +3,7 @@ import type { ChildProcess } from "node:child_process";
 import { asError, copyBytes } from "@strongroom/runtime";
 import { KeyServiceError } from "../../errors.ts";
 import type { EncryptedBytes, KeyService, KeyServiceParts } from "../key-service.ts";
-import { keyIdOf, type Pkcs11Reply, type Pkcs11Request } from "./pkcs11-messages.ts";
+import type { Pkcs11Reply, Pkcs11Request } from "./pkcs11-messages.ts";
 import { readSettings } from "./pkcs11-settings.ts";
 
 type Question = Pkcs11Request extends infer R ? (R extends unknown ? Omit<R, "id" | "settings"> : never) : never;
@@ -47,7 +47,7 @@ export class Pkcs11KeyService implements KeyService {
     const [label, id] = [settings.text("key_label"), settings.text("key_id")?.toLowerCase().replace(/^0x/, "")];
     if (label === undefined && id === undefined)
       throw new KeyServiceError("misconfigured", "key_label or key_id must be set");
-    return keyIdOf({ label, id });
+    return [...(id === undefined ? [] : [`id=${id}`]), ...(label === undefined ? [] : [`label=${label}`])].join(",");
   }
 
   async #ask(question: Question, signal: AbortSignal): Promise<Uint8Array> {

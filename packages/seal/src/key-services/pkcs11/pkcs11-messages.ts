@@ -20,7 +20,7 @@ export type Pkcs11Mechanism = keyof typeof PKCS11_MECHANISMS;
 export const OAEP_HASHES = ["sha1", "sha224", "sha256", "sha384", "sha512"] as const;
 export type OaepHash = (typeof OAEP_HASHES)[number];
 
-/** `keyId` is what `keyIdOf` returns. */
+/** `keyId` is `id=HEX`, `label=TEXT`, or both with a comma between them. */
 export type Pkcs11Request = { readonly id: number; readonly settings: Pkcs11Settings } & (
   | { readonly type: "encrypt"; readonly keyId: string; readonly plaintext: Uint8Array }
   | ({ readonly type: "decrypt" } & EncryptedBytes)
@@ -30,14 +30,3 @@ export type Pkcs11Reply = { readonly id: number } & (
   | { readonly type: "done"; readonly result: Uint8Array }
   | { readonly type: "failed"; readonly problem: KeyServiceProblem; readonly message: string }
 );
-
-/** Identifies a key by its label or, in hexadecimal, its id. */
-export function keyIdOf({
-  label,
-  id,
-}: {
-  readonly label?: string | undefined;
-  readonly id?: string | undefined;
-}): string {
-  return [...(id === undefined ? [] : [`id=${id}`]), ...(label === undefined ? [] : [`label=${label}`])].join(",");
-}
