@@ -128,7 +128,7 @@ func (c *cache) apply(event Event) {
 	delete(c.entries, event.Path)
 }
 
-func (c *cache) disconnect() {
+func (c *cache) disconnect(*Error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.connected = false

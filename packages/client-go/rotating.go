@@ -79,7 +79,7 @@ func (d *Database) RotatingStatic(ctx context.Context, role string, overlap time
 		})
 	}
 	first := true // A rotation may lie between the first read and the start of the watch.
-	go watch{c: d.c, mount: d.mount, path: role, onDisconnect: func() { first = true }}.follow(r.keeper.life, func(e Event) {
+	go watch{c: d.c, mount: d.mount, path: role, onDisconnect: func(*Error) { first = true }}.follow(r.keeper.life, func(e Event) {
 		if first || e.Type != EventBookmark {
 			first = false
 			rotated.fire()

@@ -48,7 +48,7 @@ func Values() WatchOption { return func(w *watch) { w.values = true } }
 // a resync: read the secrets after it. The watch continues on other nodes and with new tokens. An error is its last
 // element, and means that the cluster refused it, the context ended, or the client was closed.
 func (kv *KV) Watch(ctx context.Context, path string, options ...WatchOption) iter.Seq2[Event, error] {
-	w := watch{c: kv.c, mount: kv.mount, path: path}
+	w := watch{c: kv.c, mount: kv.mount, path: path, onDisconnect: func(*Error) {}}
 	for _, option := range options {
 		option(&w)
 	}
@@ -63,7 +63,7 @@ type watch struct {
 	c                  *Client
 	mount, path, after string
 	values             bool
-	onDisconnect       func() // Optional.
+	onDisconnect       func(*Error)
 }
 
 // run returns nil when yield has returned false.
@@ -71,12 +71,7 @@ func (w watch) run(ctx context.Context, yield func(Event) bool) error {
 	open := func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[pb.WatchResponse], error) {
 		return pb.NewWatchServiceClient(conn).Watch(ctx, &pb.WatchRequest{Mount: w.mount, Path: w.path, After: w.after, Values: w.values})
 	}
-	onDisconnect := func(*Error) {
-		if w.onDisconnect != nil {
-			w.onDisconnect()
-		}
-	}
-	return stream[pb.WatchResponse]{w.c, w.mount, open, onDisconnect}.run(ctx, func(response *pb.WatchResponse) bool {
+	return stream[pb.WatchResponse]{w.c, w.mount, open, w.onDisconnect}.run(ctx, func(response *pb.WatchResponse) bool {
 		w.after = response.Revision
 		event := eventOf(response)
 		if path := w.mount + "/data/" + event.Path; w.values && event.Type == EventDelete {

@@ -1,6 +1,24 @@
-import { StrongroomError } from "@strongroom/runtime";
+import { asError, StrongroomError } from "@strongroom/runtime";
 
 /** Something on the agent's machine failed: a file, a command or a listener. */
 export class AgentError extends StrongroomError {
   readonly code = "agent";
+}
+
+/** Returns the result of `work`. If that throws, throws an `AgentError` whose message begins with `problem`. */
+export function orFail<T>(problem: string, work: () => T): T {
+  try {
+    return work();
+  } catch (cause) {
+    throw new AgentError(`${problem}: ${asError(cause).message}`, { cause });
+  }
+}
+
+/** Returns the result of `work`, or undefined if it throws. */
+export function attempt<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch {
+    return undefined;
+  }
 }

@@ -2,14 +2,7 @@
 import type { Delivery, Reader } from "@strongroom/delivery";
 import { asError } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
-import type { OutputFile } from "./host/output-file.ts";
-import type { TemplateSettings } from "./templates/types.ts";
-
-export interface RenderedOnce {
-  readonly bytes: Uint8Array;
-  /** The files of `writeToFile`. They have not been written. */
-  readonly files: readonly OutputFile[];
-}
+import type { Rendered, TemplateSettings } from "./templates/types.ts";
 
 interface RenderOnceParts {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -22,7 +15,7 @@ export async function renderOnce(
   delivery: Delivery,
   { source, ...settings }: Omit<TemplateSettings, "source"> & { readonly source: Uint8Array },
   { env, explain }: RenderOnceParts,
-): Promise<RenderedOnce> {
+): Promise<Rendered> {
   const { textOf } = await import("@strongroom/template");
   const { compileTemplate, renderTemplate } = await import("./templates/index.ts");
   const template = compileTemplate({ ...settings, source: textOf(source) });
@@ -37,7 +30,7 @@ export async function renderOnce(
     certificate: (path, ...rest) => reader.certificate(path, ...rest).catch(failure(path)),
   });
   return new Promise((deliver, failed) => {
-    delivery.subscribe<RenderedOnce>({
+    delivery.subscribe<Rendered>({
       render: (reader) =>
         renderTemplate(template, { reader: explaining(reader), env, clock: nodeClock, entropy: nodeEntropy }),
       deliver,

@@ -19,7 +19,6 @@ export interface AgentOptions extends ConfigContext {
 
 /** Vault's injector sets the second. */
 const CONFIG_VARIABLES = ["STRONGROOM_AGENT_CONFIG", "VAULT_CONFIG"];
-const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGQUIT"] as const;
 
 /** Returns the exit code after a signal, or when the work is done. Throws if the configuration or the log file cannot be used. */
 export async function runAgent(options: AgentOptions): Promise<number> {
@@ -61,18 +60,15 @@ export async function runAgent(options: AgentOptions): Promise<number> {
     logger.info("replacing all certificates and leased credentials");
     agent.reissue();
   };
-  for (const signal of STOP_SIGNALS) process.on(signal, stop);
-  process.on("SIGHUP", reload);
-  process.on("SIGUSR2", reissue);
+  const handlers = Object.entries({ SIGINT: stop, SIGTERM: stop, SIGQUIT: stop, SIGHUP: reload, SIGUSR2: reissue });
+  for (const [signal, handler] of handlers) process.on(signal, handler);
   try {
     return await agent.run();
   } catch (error) {
     logger.error(asError(error).message);
     return 1;
   } finally {
-    for (const signal of STOP_SIGNALS) process.off(signal, stop);
-    process.off("SIGHUP", reload);
-    process.off("SIGUSR2", reissue);
+    for (const [signal, handler] of handlers) process.off(signal, handler);
     file?.close();
   }
 }

@@ -1,7 +1,7 @@
 /** The client's session over HTTP, for `@strongroom/delivery`. This entry point loads neither gRPC nor protobuf. */
 export { CallError, ClientOptionsError, PermissionDeniedError, ResponseError } from "./errors.ts";
 export { Causes } from "./session/causes.ts";
-export { type Context, TIMER_MS_MAX, waitFor } from "./session/context.ts";
+export { type Context, waitFor } from "./session/context.ts";
 export { HttpSession } from "./session/http-session.ts";
 export { type Grant, Keeper, type Lifetime } from "./session/keeper.ts";
 export { auth, type SecretSource } from "./session/login-methods.ts";
@@ -15,5 +15,5 @@ export type { HttpParts } from "./transport/http-channel.ts";
 export { errorOfReply, replyOf } from "./transport/http-failure.ts";
 export { parseObject, refusalOf } from "./transport/http-refusal.ts";
 export type { HttpConnection, OpenReply, RawReply, RawRequest } from "./transport/http-types.ts";
-export { linkedController, onAbort } from "./transport/signals.ts";
+export { aborted, linkedController, onAbort, TIMER_MS_MAX } from "./transport/signals.ts";
 export type { CallOptions, ConsumerName, JsonObject, LoginMethod, LoginTools } from "./types.ts";

@@ -2,7 +2,7 @@
  * The leases and tokens of a delivery, from their issue to their end. A lease is revoked one overlap after its last
  * holder has released it. A replaced token is revoked after its last lease.
  */
-import { isRetryable, linkedController } from "@strongroom/client/http";
+import { aborted, isRetryable, linkedController } from "@strongroom/client/http";
 import { asError, backoffMs, Slots, sleep } from "@strongroom/runtime";
 import { type Lease, tokenLease } from "./leases.ts";
 import type { Surroundings } from "./surroundings.ts";
@@ -55,8 +55,7 @@ export class Credentials {
     const lease = tokenLease(this.#around, { token, namespace, ttlSeconds: 0, renewable: false }, "auth/token");
     const kept = { lease, isRetired: false };
     this.#tokens.set(token, kept);
-    const current = linkedController(stopped, session.tokenReplaced).signal;
-    await new Promise((resolve) => current.addEventListener("abort", resolve));
+    await aborted(linkedController(stopped, session.tokenReplaced).signal);
     // Requests that were sent with the token have ended after this time.
     await sleep(context.timers, Math.max(overlapMs, context.deadlineMs), stopped);
     if (stopped.aborted) return;

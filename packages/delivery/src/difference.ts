@@ -9,13 +9,7 @@ export type Versions = ReadonlyMap<Source, Version | undefined>;
 /** A version of a KV secret, as the cluster's routes take it. */
 export type KvVersion = { readonly path: string; readonly version: number; readonly time: string };
 
-interface DifferenceParts {
-  readonly held: Versions;
-  readonly rendered: Versions;
-  readonly isStart: boolean;
-  readonly isNarrowed: boolean;
-  readonly narrow: (endMs: number) => void;
-}
+type DifferenceParts = Pick<Difference, "rendered" | "isStart" | "isNarrowed" | "narrow"> & { readonly held: Versions };
 
 /** Times are monotonic. */
 export class Difference {

@@ -41,17 +41,13 @@ export async function followStream({ session, context, outage }: Surroundings, s
       if (signal.aborted) break;
       onDisconnect(error);
       const wait = linkedController(signal, session.tokenReplaced);
+      let pauseMs = REFUSED_MS;
       if (session.isAuthenticated) {
         context.recovered?.(stream);
         await stream.onRefusal();
-        await sleep(
-          context.timers,
-          backoffMs(context, { failures: refusals++, minMs: REFUSED_MS, maxMs: REFUSED_MS_MAX }),
-          wait.signal,
-        );
-      } else {
-        await sleep(context.timers, REFUSED_MS, wait.signal);
+        pauseMs = backoffMs(context, { failures: refusals++, minMs: REFUSED_MS, maxMs: REFUSED_MS_MAX });
       }
+      await sleep(context.timers, pauseMs, wait.signal);
       wait.abort();
     }
   }

@@ -1,5 +1,5 @@
 /** Keeps the credential or certificate of one request: restores it, renews it, and issues the next one in time. */
-import { type Grant, Keeper, linkedController, onAbort, ResponseError } from "@strongroom/client/http";
+import { aborted, type Grant, Keeper, linkedController, onAbort, ResponseError } from "@strongroom/client/http";
 import { asError, type Cancel } from "@strongroom/runtime";
 import { certificateIn, datesOf, newValidity, remainingValidity, type Validity, validityLeft } from "./certificates.ts";
 import type { Credential, Credentials } from "./credentials.ts";
@@ -190,7 +190,7 @@ export class Issuer {
     if (first !== undefined) return this.#grant(first, startMs);
     // A certificate that came from a target has no response, and a consumer may need one.
     if (!around.follows && this.#current?.secret !== undefined) {
-      if (!signal.aborted) await new Promise((resolve) => signal.addEventListener("abort", resolve));
+      await aborted(signal);
       signal.throwIfAborted();
     }
     try {

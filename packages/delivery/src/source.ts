@@ -2,8 +2,7 @@
  * The newest response to one request, shared by all consumers that want it. A plain secret is read again when its watch
  * reports a change, or by a slow poll while no watch covers it. A credential is kept by an `Issuer`.
  */
-import type { ConsumerName } from "@strongroom/client/http";
-import { isRetryable, TIMER_MS_MAX } from "@strongroom/client/http";
+import { type ConsumerName, isRetryable, TIMER_MS_MAX } from "@strongroom/client/http";
 import { asError, backoffMs, type Cancel, present, type Slots } from "@strongroom/runtime";
 import { type Issued, Issuer, type IssuerParts, issuedIn, restore, type Version } from "./issuer.ts";
 import type { MountWatch } from "./mount-watch.ts";

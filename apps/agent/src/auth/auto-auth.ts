@@ -39,7 +39,7 @@ export class AutoAuth {
   /** Starts to log in, if the configuration has a method. Throws `AgentError` or `ClientOptionsError`. */
   constructor(config: AgentConfig, parts: AutoAuthParts) {
     const { autoAuth, templateSettings, exitAfterAuth } = config;
-    const { clock, timers, random, entropy, saved, proxy } = parts;
+    const { saved, proxy } = parts;
     const login = autoAuth && loginMethodOf(autoAuth, parts.environment);
     const ttlSeconds = autoAuth?.method.wrapTtlSeconds;
     const isShared = (autoAuth?.sinks.length ?? 0) > 0 || config.tokenUse !== "never";
@@ -69,13 +69,7 @@ export class AutoAuth {
         onDiscoveryProblem: (error) => parts.logger.warn("the agent cannot use all members", { error }),
         onActivity: (activity) => this.#note(activity),
       },
-      {
-        clock,
-        timers,
-        random,
-        entropy,
-        http: parts.http ?? (() => new HttpClient({ proxyFor: proxy && (() => proxy) })),
-      },
+      { ...parts, http: parts.http ?? (() => new HttpClient({ proxyFor: proxy && (() => proxy) })) },
     );
     if (autoAuth && login && ttlSeconds !== undefined) void this.#logInWrapped(login, autoAuth.method, ttlSeconds);
   }
@@ -189,17 +183,6 @@ function connectionOf({ cluster, autoAuth }: AgentConfig, { clock }: Parts): Htt
     clientCert: own?.clientCert ?? cluster.clientCert,
     clientKey: own?.clientKey ?? cluster.clientKey,
   };
-  const tls = followTls({ ...cluster, ...files }, clock);
-  const { addresses, namespace, serverName, skipVerify } = cluster;
-  const followed = (part: "ca" | "cert" | "key"): (() => string) | undefined =>
-    tls()[part] === undefined ? undefined : () => tls()[part] ?? "";
-  return {
-    addresses,
-    namespace,
-    serverName,
-    skipVerify,
-    caCert: followed("ca"),
-    clientCert: followed("cert"),
-    clientKey: followed("key"),
-  };
+  const { addresses, namespace } = cluster;
+  return { addresses, namespace, tls: followTls({ ...cluster, ...files }, clock) };
 }

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { type LoginMethod, loginOf } from "@strongroom/delivery";
 import type { ClusterConfig } from "../config/agent-config.ts";
 import type { AutoAuthConfig, Environment, MethodConfig } from "../config/auto-auth-config.ts";
-import { AgentError } from "../errors.ts";
+import { AgentError, attempt } from "../errors.ts";
 
 /**
  * A restarted agent may have used and removed its only secret ID or JWT. The first login then takes the token that the
@@ -47,9 +47,5 @@ export function credentialChanges({ credentials }: MethodConfig, cluster: Cluste
 }
 
 function textIn(path: string): string | undefined {
-  try {
-    return readFileSync(path, "utf8").trim() || undefined;
-  } catch {
-    return undefined;
-  }
+  return attempt(() => readFileSync(path, "utf8").trim()) || undefined;
 }

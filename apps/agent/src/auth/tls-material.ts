@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type ClientTls, followAuthorities, followKeyPair } from "@strongroom/network/tls";
-import { asError, type Clock } from "@strongroom/runtime";
+import type { Clock } from "@strongroom/runtime";
 import type { ClusterConfig } from "../config/agent-config.ts";
-import { AgentError } from "../errors.ts";
+import { AgentError, orFail } from "../errors.ts";
 
 const MAX_AGE_MS = 1000;
 
@@ -22,15 +22,13 @@ export function followTls(cluster: ClusterConfig, clock: Clock): () => ClientTls
 function followFiles(cluster: ClusterConfig, clock: Clock): () => ClientTls {
   const { caCert, caPath, clientCert: cert, clientKey: key, serverName, skipVerify } = cluster;
   if ((cert === undefined) !== (key === undefined)) throw new AgentError("a client certificate needs its key");
-  try {
+  return orFail("cannot read the TLS files for the cluster", () => {
     const ca = authoritiesOf(cluster);
     // An empty text would select the system's authorities.
     if (ca()?.trim() === "") throw new Error(`${caCert ?? caPath} holds no certificate`);
     const keyPair = cert && key ? followKeyPair({ cert, key }, read, clock) : undefined;
     return () => ({ ca: ca(), ...keyPair?.(), serverName, insecure: skipVerify });
-  } catch (cause) {
-    throw new AgentError(`cannot read the TLS files for the cluster: ${asError(cause).message}`, { cause });
-  }
+  });
 }
 
 function authoritiesOf({ caCert, caCertBytes, caPath }: ClusterConfig): () => string | undefined {

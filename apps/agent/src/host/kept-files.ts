@@ -7,7 +7,7 @@ import { lstatSync, type Stats } from "node:fs";
 import { resolve } from "node:path";
 import { parseObject } from "@strongroom/delivery";
 import { asError, concatBytes, type Logger } from "@strongroom/runtime";
-import { AgentError } from "../errors.ts";
+import { AgentError, attempt } from "../errors.ts";
 import { distinctOutputs, MODE_BITS, type OutputFile, readOutput, writeOutputs } from "./output-file.ts";
 import type { SavedText } from "./persistent-cache.ts";
 
@@ -158,12 +158,8 @@ function look({ path, appended }: OutputFile): string {
 
 /** Undefined unless the path is a regular file. */
 function statsOf(path: string): Stats | undefined {
-  try {
-    const stats = lstatSync(path);
-    return stats.isFile() ? stats : undefined;
-  } catch {
-    return undefined;
-  }
+  const stats = attempt(() => lstatSync(path));
+  return stats?.isFile() ? stats : undefined;
 }
 
 export function digestOf(bytes: Uint8Array | string): string {

@@ -1,9 +1,9 @@
 /** The file of `log_file`, rotated by size and age. */
 import { closeSync, fstatSync, openSync, readdirSync, renameSync, rmSync, statSync, writeSync } from "node:fs";
 import { join, parse } from "node:path";
-import { asError, type Clock } from "@strongroom/runtime";
+import type { Clock } from "@strongroom/runtime";
 import type { LogFileConfig } from "../config/agent-config.ts";
-import { AgentError } from "../errors.ts";
+import { orFail } from "../errors.ts";
 
 export class LogFile {
   readonly #config: LogFileConfig;
@@ -18,11 +18,7 @@ export class LogFile {
     this.#config = config;
     this.#clock = clock;
     this.#name = { dir: dir || ".", name, ext: ext || ".log" };
-    try {
-      this.#open = this.#openFile();
-    } catch (cause) {
-      throw new AgentError(`cannot open the log file: ${asError(cause).message}`, { cause });
-    }
+    this.#open = orFail("cannot open the log file", () => this.#openFile());
   }
 
   write(line: string): void {

@@ -16,7 +16,7 @@ import {
 import { dirname, resolve } from "node:path";
 import { asError } from "@strongroom/runtime";
 import { replaceFile, type StagedFile, stageFile } from "@strongroom/runtime/files";
-import { AgentError } from "../errors.ts";
+import { AgentError, attempt } from "../errors.ts";
 import { idOf } from "./owners.ts";
 
 /** A mode, user or group that is not given stays that of the existing file. */
@@ -100,11 +100,7 @@ export function readOutput(path: string): Buffer | undefined {
 }
 
 function openOutput(path: string): number | undefined {
-  try {
-    return openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK));
 }
 
 function explained<T>({ path }: OutputFile, step: () => T): T {

@@ -1,7 +1,7 @@
 /** Finds the ids of users and groups. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { AgentError } from "../errors.ts";
+import { AgentError, attempt } from "../errors.ts";
 
 const LOOKUP_TIMEOUT_MS = 5000;
 
@@ -20,12 +20,7 @@ export function idOf(database: "passwd" | "group", name: string | undefined): nu
 }
 
 function findId(name: string, table: () => string): number | undefined {
-  try {
-    const row = table()
-      .split("\n")
-      .find((line) => line.startsWith(`${name}:`));
-    return row === undefined ? undefined : Number(row.split(":")[2]);
-  } catch {
-    return undefined;
-  }
+  const rows = attempt(table)?.split("\n");
+  const row = rows?.find((line) => line.startsWith(`${name}:`));
+  return row === undefined ? undefined : Number(row.split(":")[2]);
 }

@@ -6,7 +6,7 @@ import { type CacheKey, decryptCache, encryptCache } from "@strongroom/delivery/
 import { asError, type Entropy, type Logger } from "@strongroom/runtime";
 import { replaceFile } from "@strongroom/runtime/files";
 import type { PersistConfig } from "../config/proxy-config.ts";
-import { AgentError } from "../errors.ts";
+import { AgentError, orFail } from "../errors.ts";
 
 /** The parts of the agent that save their state, each as one text. */
 export type CachePart = "delivery" | "files" | "proxy" | "reactions" | "variables";
@@ -34,13 +34,11 @@ export class PersistentCache {
     this.#config = config;
     this.#path = join(config.directory, FILE_NAME);
     this.#entropy = entropy;
-    try {
+    this.#key = orFail(`cannot use the cache in ${config.directory}`, () => {
       mkdirSync(config.directory, { recursive: true, mode: 0o700 });
       if (!config.keyRotates && !existsSync(config.keyFile) && !existsSync(this.#path)) this.#createKey();
-      this.#key = this.#readKey();
-    } catch (cause) {
-      throw new AgentError(`cannot use the cache in ${config.directory}: ${asError(cause).message}`, { cause });
-    }
+      return this.#readKey();
+    });
     try {
       if (existsSync(this.#path)) this.#parts = this.#decrypt(readFileSync(this.#path));
     } catch (cause) {
@@ -84,12 +82,8 @@ export class PersistentCache {
   }
 
   #write(key: Buffer): void {
-    const sealed = encryptCache(this.#parts, cacheKey(key), this.#entropy);
-    try {
-      replaceFile(this.#path, Buffer.concat([HEADER, sealed]), 0o600, { flush: true });
-    } catch (cause) {
-      throw new AgentError(`cannot write the cache ${this.#path}: ${asError(cause).message}`, { cause });
-    }
+    const file = Buffer.concat([HEADER, encryptCache(this.#parts, cacheKey(key), this.#entropy)]);
+    orFail(`cannot write the cache ${this.#path}`, () => replaceFile(this.#path, file, 0o600, { flush: true }));
   }
 
   #decrypt(file: Buffer): Partial<Record<CachePart, string>> {

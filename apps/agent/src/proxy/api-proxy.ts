@@ -1,5 +1,5 @@
 /** Passes a client's requests to the cluster, with the auto-auth token where the configuration asks for it. */
-import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
 import type { OpenReply } from "@strongroom/client/http";
@@ -10,7 +10,7 @@ import type { ListenerConfig } from "../config/proxy-config.ts";
 import type { Parts } from "../parts.ts";
 import { type ApiCall, keyOf } from "./api-call.ts";
 import type { LeaseCache } from "./lease-cache.ts";
-import { bodyOf, endToEndHeaders, Refusal, type Reply, type Stream, sendReply } from "./messages.ts";
+import { bodyOf, endToEndHeaders, headOf, Refusal, type Reply, type Stream, sendReply } from "./messages.ts";
 import { describesToken, headersWithoutToken, refuseSealedCopy, withoutToken } from "./own-token.ts";
 import type { Upstream } from "./upstream.ts";
 import { refuseWebPage } from "./web-pages.ts";
@@ -225,11 +225,6 @@ async function answerOf(reply: OpenReply, call: Call): Promise<(Reply & { body: 
     throw new Refusal(502, "the proxy cannot read a compressed response");
   }
   return { status, headers, body };
-}
-
-function headOf(status: number, headers: Readonly<IncomingHttpHeaders>): string {
-  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${String(value)}\r\n`);
-  return `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ""}\r\n${lines.join("")}\r\n`;
 }
 
 /** Resolves dot segments, so that the proxy judges the same path as the cluster. Throws `Refusal`. */

@@ -32,7 +32,8 @@ interface Entry {
   isCapped: boolean;
 }
 
-export type Criterion = "all" | "request_path" | "lease" | "token" | "token_accessor";
+export const CRITERIA = ["all", "request_path", "lease", "token", "token_accessor"] as const;
+type Criterion = (typeof CRITERIA)[number];
 
 interface CacheParts extends Parts {
   readonly upstream: Pick<Upstream, "open">;

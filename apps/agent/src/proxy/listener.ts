@@ -1,7 +1,7 @@
 /** One `listener` block: a TCP port or a Unix socket, with or without TLS. */
 import { once } from "node:events";
 import { chmodSync, chownSync, lstatSync, readFileSync, rmSync } from "node:fs";
-import { createServer, type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from "node:http";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createTlsServer, Server as TlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import type { SecureContextOptions } from "node:tls";
@@ -12,7 +12,7 @@ import type { ListenerConfig, ListenerTls, SocketFile } from "../config/proxy-co
 import { AgentError } from "../errors.ts";
 import { idOf } from "../host/owners.ts";
 import type { Parts } from "../parts.ts";
-import { jsonReply, Refusal, type Reply, sendReply } from "./messages.ts";
+import { headOf, jsonReply, Refusal, type Reply, sendReply } from "./messages.ts";
 
 /** Both methods may throw: the listener turns the error into a response. */
 export interface Handler {
@@ -67,10 +67,8 @@ export class Listener {
       this.#shimOf(socket).detach(head);
       handler.upgrade(request, socket, config).catch((error: unknown) => {
         const { status, body } = this.#replyTo(error);
-        socket.end(
-          `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\ncontent-type: application/json\r\nconnection: close\r\n\r\n${String(body)}`,
-          () => socket.destroy(),
-        );
+        const start = headOf(status, { "content-type": "application/json", connection: "close" });
+        socket.end(start + String(body), () => socket.destroy());
       });
     });
   }

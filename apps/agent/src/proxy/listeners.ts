@@ -6,7 +6,7 @@ import type { SavedText } from "../host/persistent-cache.ts";
 import type { Parts } from "../parts.ts";
 import { ApiProxy, type Login } from "./api-proxy.ts";
 import { LeaseCache } from "./lease-cache.ts";
-import { Listener } from "./listener.ts";
+import { type Handler, Listener } from "./listener.ts";
 import { type Controls, Router } from "./router.ts";
 import { Upstream } from "./upstream.ts";
 
@@ -30,17 +30,11 @@ export class Listeners {
     // A certificate of the login method is not among these files, so no client can log in with it through the proxy.
     this.#upstream = new Upstream(config.cluster, followTls(config.cluster, parts.clock), parts);
     const router = this.#router.promise;
-    this.#listeners = config.listeners.map(
-      (listener) =>
-        new Listener(
-          listener,
-          {
-            serve: async (...args) => (await router).serve(...args),
-            upgrade: async (...args) => (await router).upgrade(...args),
-          },
-          parts,
-        ),
-    );
+    const handler: Handler = {
+      serve: async (...args) => (await router).serve(...args),
+      upgrade: async (...args) => (await router).upgrade(...args),
+    };
+    this.#listeners = config.listeners.map((listener) => new Listener(listener, handler, parts));
   }
 
   get cachedLeases(): number {

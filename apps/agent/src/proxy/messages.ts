@@ -1,5 +1,5 @@
 /** Reads and writes the HTTP messages that pass through the proxy. */
-import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
+import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import type { OpenReply } from "@strongroom/client/http";
 import { StrongroomError } from "@strongroom/runtime";
 
@@ -81,4 +81,9 @@ export function jsonReply(status: number, body: unknown): Reply {
 export function sendReply(response: ServerResponse, { status, headers, body }: Reply): void {
   const length = status === 204 ? {} : { "content-length": Buffer.byteLength(body) };
   response.writeHead(status, { ...headers, ...length }).end(body);
+}
+
+export function headOf(status: number, headers: Readonly<IncomingHttpHeaders>): string {
+  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${String(value)}\r\n`);
+  return `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ""}\r\n${lines.join("")}\r\n`;
 }

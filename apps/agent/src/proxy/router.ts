@@ -7,7 +7,7 @@ import type { ListenerConfig } from "../config/proxy-config.ts";
 import type { Health } from "../health.ts";
 import { textIn } from "./api-call.ts";
 import type { ApiProxy } from "./api-proxy.ts";
-import type { Criterion, LeaseCache } from "./lease-cache.ts";
+import { CRITERIA, type LeaseCache } from "./lease-cache.ts";
 import type { Handler } from "./listener.ts";
 import { jsonReply, Refusal, type Reply, readBody, sendReply } from "./messages.ts";
 
@@ -26,7 +26,6 @@ interface RouterParts {
 }
 
 const OWN_ROUTE = /^\/(?:agent|proxy)\/v1\/([^?]*)(?:\?(.*))?$/;
-const CRITERIA: readonly Criterion[] = ["all", "request_path", "lease", "token", "token_accessor"];
 const EMPTY: Reply = { status: 200, headers: {}, body: "" };
 
 export class Router implements Handler {

@@ -70,7 +70,6 @@ export class FileTarget extends Target<Rendered> {
     return {
       files,
       dueMs: this.#dueMs(digest),
-      reacts: reaction !== undefined,
       isOwed: () => this.isOwed,
       beforeChange: (changed) => this.#owe(changed),
       react: async () => {

@@ -109,7 +109,6 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
     return {
       files: files.map((file) => ({ ...file, createsDirectories: true })),
       isOwed: () => starts,
-      reacts: starts,
       isLast: true,
       react: async () => {
         this.#save(variables);

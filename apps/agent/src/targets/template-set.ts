@@ -4,7 +4,7 @@ import type { Reader } from "@strongroom/delivery";
 import { asError, present } from "@strongroom/runtime";
 import { TemplateError, textOf } from "@strongroom/template";
 import type { TemplateConfig, TemplateSource } from "../config/template-config.ts";
-import { AgentError } from "../errors.ts";
+import { AgentError, orFail } from "../errors.ts";
 import type { Parts } from "../parts.ts";
 import { type AgentTemplate, compileTemplate, type Rendered, renderTemplate } from "../templates/index.ts";
 
@@ -71,10 +71,8 @@ export class TemplateSet {
 
 function compile(config: TemplateSource | TemplateConfig): AgentTemplate {
   const { text, name } = config;
-  try {
+  return orFail(`the template for ${name} cannot be used`, () => {
     const source = "file" in text ? textOf(readFileSync(text.file)) : text.contents;
     return compileTemplate({ ...config, source, name: "file" in text ? text.file : name });
-  } catch (cause) {
-    throw new AgentError(`the template for ${name} cannot be used: ${asError(cause).message}`, { cause });
-  }
+  });
 }

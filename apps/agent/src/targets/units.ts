@@ -26,8 +26,6 @@ export interface Plan {
   readonly files: readonly OutputFile[];
   /** The monotonic time before which the files must not change. */
   readonly dueMs?: number | undefined;
-  /** True if a command, a signal or a start follows a change. */
-  readonly reacts: boolean;
   /** True if the reaction comes after those of the other members. */
   readonly isLast?: boolean;
   /** True if the reaction is due even if no file changes. */
@@ -45,8 +43,6 @@ export interface Change {
   readonly isFirst: boolean;
   /** True if no member has a new secret or new contents: only a command is owed, after a failure or a restored file. */
   readonly isRepair: boolean;
-  /** True if a command, a signal or a restart follows. */
-  readonly reacts: boolean;
   /** Aborts if a newer value arrives, or the agent stops, before the change is applied. */
   readonly signal: AbortSignal;
   /** The time for which the credentials that the application holds stay valid. */
@@ -205,7 +201,6 @@ export class Units {
       names: unit.map(({ member }) => member.name),
       isFirst: unit.every(({ member }) => !this.#written.has(member)),
       isRepair: unit.every(isRepeated),
-      reacts: unit.some(({ plan }) => plan.reacts),
       signal,
       validForMs: () => Math.min(...unit.map(({ member }) => member.validForMs)),
       differences: unit.map(({ difference }) => difference),

@@ -2,6 +2,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { Certificate, JsonObject } from "@strongroom/delivery";
 import { usablePem } from "@strongroom/x509/pem";
+import { attempt } from "../errors.ts";
 import { readInput } from "./host-functions.ts";
 import { certificatesIn, keysIn } from "./pem-blocks.ts";
 
@@ -30,14 +31,6 @@ export async function findCertificate(
   const caChain = chainOf(leaf, all).map(String);
   if (needsIssuer && caChain.length === 0) return undefined;
   return { certificate: String(leaf), privateKey, issuingCa: caChain[0], caChain };
-}
-
-function attempt<T>(work: () => T): T | undefined {
-  try {
-    return work();
-  } catch {
-    return undefined;
-  }
 }
 
 /** Tells whether the certificate has exactly the names of the request, so that a changed template gets a new one. */

@@ -3,8 +3,9 @@ import { constants, lstat, open, realpath } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import { concatBytes } from "@strongroom/runtime";
 import { bytesOf, type Call, FunctionError, type Functions, fn, textOf, variadic } from "@strongroom/template";
+import type { OutputFile } from "../host/output-file.ts";
 import { stampOf } from "./input-watch.ts";
-import type { RenderedFile, Rendering } from "./types.ts";
+import type { Rendering } from "./types.ts";
 
 const MAX_FILE_BYTES = 16 * 1024 * 1024;
 const FILE_STEPS = 100;
@@ -82,7 +83,7 @@ function variableOf({ env }: Rendering, name: string): string | undefined {
 }
 
 /** Returns the whole content of each file. Text that already ends a file is not appended again. */
-export function completeFiles({ files }: Rendering): Promise<RenderedFile[]> {
+export function completeFiles({ files }: Rendering): Promise<OutputFile[]> {
   return Promise.all(
     Array.from(files.values(), async ({ appends, ...file }) => {
       if (!appends) return file;

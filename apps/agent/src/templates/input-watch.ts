@@ -1,17 +1,14 @@
 /** Notices changes of the files that a template reads. It polls, because mounted volumes are replaced through links. */
 import { statSync } from "node:fs";
 import type { Cancel, Timers } from "@strongroom/runtime";
+import { attempt } from "../errors.ts";
 
 const POLL_MS = 2000;
 
 /** Returns a text that changes whenever the file does. */
 export function stampOf(path: string): string {
-  try {
-    const { ino, size, ctimeMs } = statSync(path);
-    return `${ino} ${size} ${ctimeMs}`;
-  } catch {
-    return "";
-  }
+  const stats = attempt(() => statSync(path));
+  return stats === undefined ? "" : `${stats.ino} ${stats.size} ${stats.ctimeMs}`;
 }
 
 export class InputWatch {

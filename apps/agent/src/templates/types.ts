@@ -1,5 +1,6 @@
 import type { Certificate, JsonObject, Reader } from "@strongroom/delivery";
 import type { Template, World } from "@strongroom/template";
+import type { OutputFile } from "../host/output-file.ts";
 
 export interface TemplateSettings {
   readonly source: string;
@@ -41,25 +42,14 @@ export interface Rendering extends World, Pick<RenderParts, "env"> {
   readonly reader: Pick<Reader, "secret" | "list">;
   readonly certificate: (request: CertificateRequest) => Promise<Certificate>;
   /** What `writeToFile` has asked for, by absolute path. With `appends`, the bytes follow the file's present content. */
-  readonly files: Map<string, RenderedFile & { readonly appends: boolean }>;
+  readonly files: Map<string, OutputFile & { readonly appends: boolean }>;
   readonly inputs: Map<string, string>;
 }
 
 export interface Rendered {
   readonly bytes: Uint8Array;
-  readonly files: readonly RenderedFile[];
+  /** The files of `writeToFile`, each with its whole new content. They have not been written. */
+  readonly files: readonly OutputFile[];
   /** The files that `file` has read, each with its `stampOf`. */
   readonly inputs: ReadonlyMap<string, string>;
-}
-
-/** The whole new content of a file. */
-export interface RenderedFile {
-  readonly path: string;
-  readonly bytes: Uint8Array;
-  /** The part of `bytes` that the template has appended to a file. */
-  readonly appended?: Uint8Array | undefined;
-  readonly mode: number;
-  /** A name or a number. */
-  readonly user?: string | undefined;
-  readonly group?: string | undefined;
 }

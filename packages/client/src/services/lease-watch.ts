@@ -6,7 +6,7 @@ import { resume } from "../session/resume.ts";
 import type { Session } from "../session/session.ts";
 import type { StreamLimits } from "../transport/failover.ts";
 import { isInvalidToken, isRetryable } from "../transport/failure.ts";
-import { linkedController } from "../transport/signals.ts";
+import { aborted, linkedController } from "../transport/signals.ts";
 
 interface Notice {
   readonly type: string;
@@ -56,7 +56,7 @@ export class LeaseWatch {
       const term = linkedController(stopped, session.tokenReplaced);
       const pauseMs = session.token?.startsWith(BATCH_PREFIX) ? await this.#poll() : await this.#stream(term.signal);
       if (pauseMs !== undefined) await sleep(session.context.backgroundTimers, pauseMs, term.signal);
-      else if (!term.signal.aborted) await new Promise((resolve) => term.signal.addEventListener("abort", resolve));
+      else await aborted(term.signal);
       term.abort();
     }
   }

@@ -120,8 +120,8 @@ export class Logical {
       wrapTtlSeconds: uint32(options.wrapTtlSeconds, "wrapTtlSeconds"),
       ...(options.body && { body: jsonBytes(options.body) }),
     };
-    // Some system paths, such as sys/init and sys/step-down, ignore idempotency keys.
-    const atMostOnce = path.startsWith("sys/") && options.requestId === undefined;
+    // Some system paths, such as sys/init and sys/step-down, ignore idempotency keys. A namespace may precede them.
+    const atMostOnce = /(?:^|\/)sys\//i.test(path) && options.requestId === undefined;
     const { status, contentType, headers, body } =
       operation === "read" || operation === "list"
         ? await session.call(execute, request, options)

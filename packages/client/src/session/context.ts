@@ -23,8 +23,6 @@ export interface Context {
   readonly recovered?: (task: object) => void;
 }
 
-export { TIMER_MS_MAX };
-
 /** Waits for work that other callers may share. A deadline or signal ends this wait, not the work. */
 export async function waitFor<T>(
   { timers }: Context,

@@ -15,8 +15,9 @@ export function grpcTokenCalls(caller: Caller): TokenCalls {
     },
     async lookUp(token, options) {
       const { info, expireTime } = await caller.call(lookupSelf, {}, { write: false, token }, options);
-      const { ttlSeconds, renewable } = present(info, "the response describes the token");
-      return { renewable, ttlSeconds: expireTime === undefined ? Number.POSITIVE_INFINITY : Number(ttlSeconds) };
+      const { ttlSeconds, renewable, numUses } = present(info, "the response describes the token");
+      const seconds = expireTime === undefined ? Number.POSITIVE_INFINITY : Number(ttlSeconds);
+      return { renewable, ttlSeconds: seconds, hasLimitedUses: numUses !== 0n };
     },
     async renew(token, options) {
       const { info } = await caller.call(renewSelf, {}, { write: false, token }, options);

@@ -1,9 +1,9 @@
 /** Keeps a credential with a limited lifetime, a token or a lease: renews it, and replaces it before it expires. */
 import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import { isRetryable } from "../transport/failure.ts";
-import { linkedController, onAbort, throwIfAborted } from "../transport/signals.ts";
+import { aborted, linkedController, onAbort, TIMER_MS_MAX, throwIfAborted } from "../transport/signals.ts";
 import type { CallOptions } from "../types.ts";
-import { type Context, TIMER_MS_MAX } from "./context.ts";
+import type { Context } from "./context.ts";
 
 export interface Lifetime {
   /** Infinity for a credential that never expires. */
@@ -97,7 +97,7 @@ export class Keeper {
     onAbort(renewing, () => this.#context.recovered?.(grant));
     const due = Promise.race([
       this.#renewUntilDue(grant, startMs - (grant.ageSeconds ?? 0) * 1000, renewing),
-      new Promise((resolve) => onAbort(current, () => resolve(undefined))),
+      aborted(current),
     ]);
     try {
       await grant.adopt();

@@ -2,8 +2,9 @@
 import { backoffMs, type Cancel } from "@strongroom/runtime";
 import { CallError } from "../errors.ts";
 import { isInvalidToken } from "../transport/failure.ts";
+import { TIMER_MS_MAX } from "../transport/signals.ts";
 import type { CallOptions, ConsumerName, JsonObject } from "../types.ts";
-import { TIMER_MS_MAX, waitFor } from "./context.ts";
+import { waitFor } from "./context.ts";
 import type { TokenSession } from "./token-session.ts";
 
 /** One secret as `sys/consumer-reports` takes it. */

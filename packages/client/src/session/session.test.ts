@@ -3,7 +3,9 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { StrongroomClient } from "../client.ts";
 import { AbortedError, type CallError, OutcomeUnknownError, UnavailableError } from "../errors.ts";
 import { Refusal, startFakeNode } from "../testing/fake-node.ts";
+import type { Caller } from "../transport/caller.ts";
 import type { ConnectOptions } from "../types.ts";
+import { grpcTokenCalls } from "./grpc-token-calls.ts";
 import { auth } from "./login-methods.ts";
 
 const ok = () => undefined;
@@ -50,6 +52,11 @@ describe("a client with a login method", () => {
     expect(node.tokens).toEqual(["t1", "t1", "t1", "t2", "t2", "t1"]);
   });
 
+  it.each([0n, 3n])("learns whether the uses of a given token are counted (%s)", async (numUses) => {
+    const caller = { call: async () => ({ info: { numUses } }) } as unknown as Caller;
+    expect(await grpcTokenCalls(caller).lookUp("t", {})).toMatchObject({ hasLimitedUses: numUses > 0n });
+  });
+
   it("stops waiting for a credential at its deadline or signal", async () => {
     const hanging = auth.token(() => new Promise(() => undefined));
     await expect(start({ auth: hanging, deadlineMs: 20 })).rejects.toThrow(UnavailableError);
@@ -70,11 +77,11 @@ describe("a client with a login method", () => {
 });
 
 describe("a write to any path", () => {
-  it("is repeated after a lost attempt, unless the server may ignore its idempotency key", async () => {
+  it.each(["sys/step-down", "team/sys/rotate"])("is repeated after a lost attempt, but not to %s", async (path) => {
     const { node, client } = await start();
     node.script = [lost, ok, lost, ok];
     await client.logical.write("transit/keys/a/rotate");
-    await expect(client.logical.write("sys/step-down")).rejects.toThrow(OutcomeUnknownError);
+    await expect(client.logical.write(path)).rejects.toThrow(OutcomeUnknownError);
     expect(node.tokens).toHaveLength(3);
   });
 });

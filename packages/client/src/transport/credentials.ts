@@ -2,7 +2,7 @@
 
 import { isIP } from "node:net";
 import { checkServerIdentity } from "node:tls";
-import { type ChannelCredentials, type ClientOptions, credentials } from "@grpc/grpc-js";
+import { type ChannelCredentials, type ClientOptions, credentials, status } from "@grpc/grpc-js";
 import { handshake, type KeyPair, pinnedCertificate, secureContextOf } from "@strongroom/network/tls";
 import { asError, type Timers } from "@strongroom/runtime";
 import { type CallError, ClientOptionsError, UnavailableError } from "../errors.ts";
@@ -12,7 +12,6 @@ import { onAbort, throwIfAborted } from "./signals.ts";
 
 /** Used as the server name if an IP address is dialled: RFC 6066 §3 does not allow addresses. */
 const NO_SERVER_NAME = "node.strongroom.internal";
-const GRPC_UNAVAILABLE = 14;
 
 export interface ChannelSecurity {
   readonly credentials: ChannelCredentials;
@@ -114,7 +113,7 @@ function unreachable(address: TargetAddress, cause: Error): CallError {
   return new UnavailableError(`${formatAddress(address)} cannot be reached: ${cause.message}`, {
     code: "unavailable",
     address: formatAddress(address),
-    grpcStatus: GRPC_UNAVAILABLE,
+    grpcStatus: status.UNAVAILABLE,
     cause,
   });
 }

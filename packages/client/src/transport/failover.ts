@@ -90,7 +90,7 @@ export class Failover<Channel extends Endpoint> {
     const nodes = (): readonly Member<Channel>[] => (kind.staysWithGiven ? members.given : members.usable);
     const endMs = clock.monotonicMs() + deadlineMs;
     const shareMs = Math.max(TRY_MS_MIN, deadlineMs * TRY_SHARE);
-    const tries = new Tries(kind);
+    const tries = new Tries(kind, clock);
     members.hasCalled = true;
     for (;;) {
       if (this.#closed) throw new ClientOptionsError("this client is closed");
@@ -124,8 +124,8 @@ export class Failover<Channel extends Endpoint> {
         if (failure.kind !== "final") members.leave(node);
         const next = nodes().map((each) => each.channel);
         const maxTries = retry.maxTries + (triesEachLearned ? next.length - members.given.length : 0);
-        const rounds = tries.failed(failure, { nowMs: clock.monotonicMs(), next, maxTries });
-        const askedMs = tries.notBeforeMs(next[0] as Channel) - clock.monotonicMs();
+        const rounds = tries.failed(failure, next, maxTries);
+        const askedMs = tries.askedMs(next[0] as Channel);
         if (askedMs > retryAfterMsMax) throw tries.verdict(failure);
         const backoff = { failures: rounds - 1, minMs: retry.firstDelayMs, maxMs: retry.maxDelayMs };
         const pauseMs = Math.max(0, askedMs) + (Number.isInteger(rounds) ? backoffMs(this.#parts, backoff) : 0);
@@ -215,6 +215,7 @@ function silence({ address }: Endpoint): UnavailableError {
 /** What the attempts of a call have shown so far. */
 class Tries {
   readonly #kind: CallKind;
+  readonly #clock: Clock;
   /** The monotonic times that nodes have named with `Retry-After`, by address. */
   readonly #notBeforeMs = new Map<string, number>();
   readonly #sealed = new Set<string>();
@@ -222,25 +223,20 @@ class Tries {
   #uncertain: Failure | undefined;
   #untrusted: Failure | undefined;
 
-  constructor(kind: CallKind) {
+  constructor(kind: CallKind, clock: Clock) {
     this.#kind = kind;
+    this.#clock = clock;
   }
 
-  notBeforeMs({ address }: Endpoint): number {
-    return this.#notBeforeMs.get(address) ?? Number.NEGATIVE_INFINITY;
+  /** The rest of the time that the node has asked the client to wait. Negative if there is none. */
+  askedMs({ address }: Endpoint): number {
+    return (this.#notBeforeMs.get(address) ?? Number.NEGATIVE_INFINITY) - this.#clock.monotonicMs();
   }
 
   /** Returns how often the nodes in `next` have been tried, as a fraction. Throws if there should be no further attempt. */
-  failed(
-    failure: Failure,
-    {
-      nowMs,
-      next,
-      maxTries,
-    }: { readonly nowMs: number; readonly next: readonly Endpoint[]; readonly maxTries: number },
-  ): number {
+  failed(failure: Failure, next: readonly Endpoint[], maxTries: number): number {
     const { address, retryAfterMs } = failure.error;
-    if (retryAfterMs !== undefined) this.#notBeforeMs.set(address, nowMs + retryAfterMs);
+    if (retryAfterMs !== undefined) this.#notBeforeMs.set(address, this.#clock.monotonicMs() + retryAfterMs);
     this.#count += 1;
     if (isUntrusted(failure.error)) this.#untrusted = failure;
     if (failure.kind === "final") throw this.verdict(failure);

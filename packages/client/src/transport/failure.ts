@@ -46,6 +46,20 @@ const RETRIED: Readonly<Record<string, Failure["kind"]>> = {
   outcome_unknown: "uncertain",
 };
 
+/** The codes that have a more specific class than `CallError`. */
+const CLASSES = new Map<string, typeof CallError>([
+  ["permission_denied", PermissionDeniedError],
+  ["missing_token", PermissionDeniedError],
+  ["check_and_set_mismatch", CheckAndSetError],
+  ["check_and_set_required", CheckAndSetError],
+  ["sealed", SealedError],
+  ["not_committed", NotCommittedError],
+  ["outcome_unknown", OutcomeUnknownError],
+  ["unavailable", UnavailableError],
+  ["leadership_lost", UnavailableError],
+  ["closing", UnavailableError],
+]);
+
 export function readFailure(thrown: Error, address: string): Failure {
   if (!isTryError(thrown)) {
     const error = new CallError(`the call could not be sent: ${thrown.message}`, {
@@ -66,7 +80,8 @@ export function readFailure(thrown: Error, address: string): Failure {
 
 /** The failure that a server reported with its code. */
 export function refusal(message: string, failure: CallFailure): Failure {
-  return { error: errorOf(message, failure), kind: RETRIED[failure.code] ?? "final" };
+  const ErrorClass = CLASSES.get(failure.code) ?? CallError;
+  return { error: new ErrorClass(message, failure), kind: RETRIED[failure.code] ?? "final" };
 }
 
 /** True if the token is unknown, expired or revoked. A server before 0.4.0 tells that only by its text. */
@@ -121,29 +136,6 @@ function unspoken(thrown: TryError, address: string): Failure {
     return { error: unavailable(`the connection to ${address} broke: ${details}`), kind };
   }
   return { error: new CallError(details, { code: "refused", address, grpcStatus, cause: thrown }), kind: "final" };
-}
-
-function errorOf(message: string, failure: CallFailure): CallError {
-  switch (failure.code) {
-    case "permission_denied":
-    case "missing_token":
-      return new PermissionDeniedError(message, failure);
-    case "check_and_set_mismatch":
-    case "check_and_set_required":
-      return new CheckAndSetError(message, failure);
-    case "sealed":
-      return new SealedError(message, failure);
-    case "not_committed":
-      return new NotCommittedError(message, failure);
-    case "outcome_unknown":
-      return new OutcomeUnknownError(message, failure);
-    case "unavailable":
-    case "leadership_lost":
-    case "closing":
-      return new UnavailableError(message, failure);
-    default:
-      return new CallError(message, failure);
-  }
 }
 
 function isTryError(error: Error): error is TryError {

@@ -58,6 +58,8 @@ export interface OpenOptions extends CallOptions {
   readonly onFailure?: (error: CallError) => void;
 }
 
+type ExchangeOptions = OpenOptions & { readonly awaitsUnseal?: true };
+
 /** These routes describe the node, so their 503 is the answer. */
 const NODE_STATE = /^\/v1\/sys\/(?:health|seal-status|unseal|init|leader)\b/;
 const READS: ReadonlySet<string> = new Set(["GET", "HEAD", "LIST", "SCAN", "OPTIONS"]);
@@ -179,7 +181,7 @@ export class HttpCaller {
 
   async #exchange(
     request: RawRequest,
-    options: OpenOptions & { readonly awaitsUnseal?: true },
+    options: ExchangeOptions,
     send: (channel: HttpChannel, request: RawRequest, tryMs: number) => Promise<OpenReply>,
   ): Promise<OpenReply> {
     const write = !READS.has(request.method);
@@ -191,7 +193,7 @@ export class HttpCaller {
       const sendHere = (sent: RawRequest): Promise<OpenReply> => send(channel, sent, tryMs);
       const reply = await (keyed === undefined ? sendHere(request) : keyed.attempt(sendHere));
       if ("message" in reply || reply.status < 400) return reply;
-      throw new ReplyError(reply, kindOf(reply, { ...options, write, target: request.target }));
+      throw new ReplyError(reply, kindOf(reply, request, options));
     };
     let last: Failure | undefined;
     const onFailure = (failure: Failure): void => {
@@ -262,22 +264,15 @@ function notRepeated(cause: CallError): UnavailableError {
 }
 
 /** Returns what a response means for the next attempt, where that differs from its meaning for `call`. */
-function kindOf(
-  reply: RawReply,
-  {
-    insists,
-    isPaced,
-    awaitsUnseal,
-    write,
-    target,
-  }: OpenOptions & { awaitsUnseal?: true; write: boolean; target: string },
-): Failure["kind"] | undefined {
+function kindOf(reply: RawReply, request: RawRequest, options: ExchangeOptions): Failure["kind"] | undefined {
+  const { method, target } = request;
+  const { insists, isPaced, awaitsUnseal } = options;
   const { status } = reply;
   if (target.startsWith("/v1/sys/health")) return "final";
   if (status === 429 && isPaced) return "final";
   // Only a person lifts a lock.
   if (insists && status === 503 && refusalOf(reply).code === "namespace_locked") return "final";
-  if (insists && (status === 412 || (status === 500 && !write))) return "clean";
+  if (insists && (status === 412 || (status === 500 && READS.has(method)))) return "clean";
   if (!insists && (status === 429 || NODE_STATE.test(target))) return "final";
   return awaitsUnseal && status === 503 && refusalOf(reply).code === "sealed" ? "clean" : undefined;
 }

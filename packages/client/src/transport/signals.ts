@@ -14,6 +14,11 @@ export function onAbort(signal: AbortSignal | undefined, action: () => void): Ca
   return () => signal?.removeEventListener("abort", action);
 }
 
+/** Resolves when `signal` aborts, or at once if it has. */
+export function aborted(signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => onAbort(signal, () => resolve()));
+}
+
 /** A controller that also aborts with any of `parents`. Abort it after use, to detach it from them. */
 export function linkedController(...parents: readonly (AbortSignal | undefined)[]): AbortController {
   const controller = new AbortController();

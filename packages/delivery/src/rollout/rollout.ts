@@ -1,12 +1,12 @@
 /** Lets the instances of a group restart or reload in turn (docs/guides/clients/rollouts.md). */
-import { CallError, type JsonObject, linkedController, onAbort } from "@strongroom/client/http";
+import { aborted, CallError, type JsonObject, linkedController } from "@strongroom/client/http";
 import { asError, sleep } from "@strongroom/runtime";
 import type { Delivery } from "../delivery.ts";
 import type { Difference, KvVersion } from "../difference.ts";
 import type { DeliveryParts } from "../types.ts";
 import { awaitHealth } from "./health.ts";
-import type { GroupSettings, HealthProbe, RolloutSettings } from "./settings.ts";
-import { Start } from "./start.ts";
+import type { GroupSettings, RolloutSettings } from "./settings.ts";
+import { Start, type StartParts } from "./start.ts";
 import { type Answer, insist, isUnknownPath, Turn, type TurnParts } from "./turn.ts";
 
 export interface RolloutChange {
@@ -30,11 +30,8 @@ interface RolloutEvent {
   readonly message: string;
 }
 
-interface RolloutParts extends Omit<DeliveryParts, "http"> {
+interface RolloutParts extends Omit<DeliveryParts, "http">, Pick<StartParts, "probe" | "hasStarted"> {
   readonly delivery: Pick<Delivery, "call" | "consumerName">;
-  readonly probe: HealthProbe;
-  /** True once the application has got its first values. */
-  readonly hasStarted: () => boolean;
   /** True for a process that delivers once and exits. It takes no turn, and so must not be taken for a restarted instance. */
   readonly exits?: boolean;
   /** An event is not repeated until another one has occurred. */
@@ -290,10 +287,6 @@ export class Rollout {
     if (message !== this.#lastMessage) this.#parts.onEvent({ level, message });
     this.#lastMessage = message;
   }
-}
-
-function aborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => onAbort(signal, () => resolve()));
 }
 
 /** The KV versions before a change and after it. */
