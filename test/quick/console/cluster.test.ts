@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { actions, commands, confirm, facts, fill, notices, press, rows, sees, shows } from "./page.ts";
 import { Site } from "./site.ts";
 
@@ -70,6 +70,30 @@ describe("the page of the cluster", () => {
     if (command === "remove-peer") await fill({ [`Type ${node} to confirm`]: node });
     await confirm(verb);
     expect(site.node.cluster.calls.at(-1)).toBe(call);
+  });
+
+  it("no longer reports a state once the conditions cannot be read", async () => {
+    const { cluster } = site.node;
+    const { summary } = cluster;
+    cluster.summary = { ...summary, members: summary.members.slice(0, 1) };
+    onTestFinished(() => void Object.assign(cluster, { summary }));
+    await site.open("cluster");
+    await shows(() => facts()["State"], expect.stringMatching(/Healthy|Degraded|Failing/));
+    const { fetch } = globalThis;
+    const network = vi.spyOn(globalThis, "fetch");
+    onTestFinished(() => network.mockRestore());
+    network.mockImplementation((url, options) =>
+      url === "/v1/sys/conditions" ? Promise.reject(new Error("offline")) : fetch(url, options),
+    );
+    await shows(() => facts()["State"], "Unknown");
+  });
+
+  it("says what the search for expiring items has left out", async () => {
+    const { process } = site.node.dependencies;
+    process.listenerCertificates = async () => [{ member: "node-3", certificates: undefined }];
+    onTestFinished(() => void delete process.listenerCertificates);
+    await site.open("cluster");
+    await sees("The member node-3 has not reported its certificates.");
   });
 
   it("offers a token that may only look no action", async () => {

@@ -4,14 +4,12 @@ import { useLoad } from "./queries.ts";
 import { read, request } from "./request.ts";
 
 export interface SealStatus {
-  readonly type: string;
   readonly initialized: boolean;
   readonly sealed: boolean;
   readonly t: number;
   readonly n: number;
   readonly progress: number;
   readonly recovery_seal: boolean;
-  readonly strongroom_version: string;
   readonly cluster_name?: string;
 }
 

@@ -1,8 +1,7 @@
 /** The entities and groups of the namespace, under the names by which users know them. */
 import type { UseQueryResult } from "@tanstack/react-query";
 import { encodePath, type Query } from "./paths.ts";
-import { type Listing, useLoad } from "./queries.ts";
-import { type Envelope, orMissing, request } from "./request.ts";
+import { listingOf, useLoad } from "./queries.ts";
 import { useRules } from "./rules.ts";
 
 export interface Person {
@@ -55,7 +54,7 @@ const GROUPS_A_PAGE = 10_000;
 /** Searches people on the server. The query stays without data if the token may not list them. */
 export function useFoundPeople(
   text: string,
-  { limit = PEOPLE_A_PAGE, enabled = true }: { readonly limit?: number; readonly enabled?: boolean } = {},
+  { limit = PEOPLE_A_PAGE, enabled = true } = {},
 ): UseQueryResult<Found<Person>> {
   return useLoad(["people", text.trim(), limit], (signal) => findPeople(text, limit, signal), {
     enabled: useRules().may(PEOPLE_LIST, "list") && enabled,
@@ -106,11 +105,7 @@ function personOf([id, { name, logins = [], disabled = false }]: readonly [strin
 }
 
 /** Lists all groups by name. The query stays without data if the token may not list them. */
-export function useGroups({
-  enabled = true,
-}: {
-  readonly enabled?: boolean;
-} = {}): UseQueryResult<readonly ListedGroup[]> {
+export function useGroups({ enabled = true } = {}): UseQueryResult<readonly ListedGroup[]> {
   const load = async (signal: AbortSignal): Promise<readonly ListedGroup[]> => {
     const groups: ListedGroup[] = [];
     for (let isFull = true; isFull; ) {
@@ -161,9 +156,7 @@ async function described<Info>(
   query: Query,
   signal?: AbortSignal,
 ): Promise<{ entries: (readonly [string, Info])[]; total: number | undefined }> {
-  const call = { operation: "list", path, query, signal } as const;
-  const response = await orMissing(request<Envelope<Listing<Info> & { total?: number }>>(call));
-  const { keys = [], key_info: info = {}, total } = response?.data ?? {};
+  const { keys, key_info: info = {}, total } = await listingOf<Info>(path, { query, signal });
   return { entries: keys.flatMap((id) => (info[id] === undefined ? [] : [[id, info[id]] as const])), total };
 }
 

@@ -58,12 +58,14 @@ export function useRead<T>(path: string, options: LoadOptions & Partial<Call> = 
 export interface Listing<Info> {
   readonly keys: readonly string[];
   readonly key_info?: Readonly<Record<string, Info>>;
+  /** The number of all matches of a search. */
+  readonly total?: number;
 }
 
 /** Lists a path. An empty folder has no keys. */
 export async function listingOf<Info = unknown>(path: string, options: Partial<Call>): Promise<Listing<Info>> {
   const response = await orMissing(request<Envelope<Listing<Info>>>({ operation: "list", path, ...options }));
-  return response?.data ?? { keys: [] };
+  return { keys: [], ...response?.data };
 }
 
 export function useList<Info = unknown>(

@@ -1,4 +1,4 @@
-import { LoaderCircle, type LucideIcon } from "lucide-react";
+import { Eye, EyeOff, LoaderCircle, type LucideIcon } from "lucide-react";
 import type { ComponentProps, ReactNode } from "react";
 
 interface ButtonProps extends ComponentProps<"button"> {
@@ -25,4 +25,16 @@ export function Button({ look, icon: Icon, busy = false, label, children, ...res
       {children}
     </button>
   );
+}
+
+/** The main button of a form. */
+export function SubmitButton(props: ButtonProps): ReactNode {
+  return <Button type="submit" look="primary" {...props} />;
+}
+
+/** Shows or hides the masked text that `name` names. */
+export function RevealButton(props: { name: string; shown: boolean; onChange: (shown: boolean) => void }): ReactNode {
+  const { name, shown, onChange } = props;
+  const label = `${shown ? "Hide" : "Show"} ${name}`;
+  return <Button look="quiet" icon={shown ? EyeOff : Eye} label={label} onClick={() => onChange(!shown)} />;
 }

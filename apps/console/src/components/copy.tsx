@@ -1,9 +1,9 @@
 /** Text that the user takes away: values and commands. */
-import { Check, Copy, Eye, EyeOff, Terminal } from "lucide-react";
+import { Check, Copy, Terminal } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { commandLine } from "../api/command-line.ts";
 import { useNamespace } from "../api/location.ts";
-import { Button } from "./button.tsx";
+import { Button, RevealButton } from "./button.tsx";
 import { Visible } from "./invisible.tsx";
 
 const CONFIRMATION_MS = 2000;
@@ -44,14 +44,7 @@ export function Value({ name, text, masked = false }: ValueProps): ReactNode {
   return (
     <div className="value">
       <code className="grow">{masked && !isRevealed ? "••••••••••••" : <Visible text={text} />}</code>
-      {masked && (
-        <Button
-          look="quiet"
-          icon={isRevealed ? EyeOff : Eye}
-          label={`${isRevealed ? "Hide" : "Show"} ${name}`}
-          onClick={() => setRevealed(!isRevealed)}
-        />
-      )}
+      {masked && <RevealButton name={name} shown={isRevealed} onChange={setRevealed} />}
       <CopyButton text={text} name={name} />
     </div>
   );

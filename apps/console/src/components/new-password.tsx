@@ -1,6 +1,5 @@
-import { Eye, EyeOff } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { Button } from "./button.tsx";
+import { RevealButton } from "./button.tsx";
 import { Field, VERBATIM } from "./form.tsx";
 import "./text-input.css";
 
@@ -29,12 +28,7 @@ export function NewPassword({ label, username, onChange, ...input }: NewPassword
             required
             onChange={({ target }) => onChange(target.value)}
           />
-          <Button
-            look="quiet"
-            icon={isShown ? EyeOff : Eye}
-            label={isShown ? "Hide it" : "Show it"}
-            onClick={() => setShown(!isShown)}
-          />
+          <RevealButton name="it" shown={isShown} onChange={setShown} />
           <input hidden readOnly autoComplete="username" value={username} />
         </div>
       )}

@@ -13,8 +13,9 @@ type SearchTableProps<Row> = ComponentProps<typeof Table<Row>> & {
 const SHORT = 5;
 
 /** A table with a search of its own, since the browser's search misses the rows that are not rendered yet. */
-export function SearchTable<Row>({ rows, textOf, onSearch, ...table }: SearchTableProps<Row>): ReactNode {
+export function SearchTable<Row>({ rows, empty, textOf, onSearch, ...table }: SearchTableProps<Row>): ReactNode {
   const [filter, setFilter] = useState("");
+  if (rows.length === 0 && empty) return <Table {...table} rows={rows} empty={empty} />;
   const matches = matcher(filter);
   const found = filter === "" ? rows : rows.filter((row) => matches(textOf(row)));
   const search = (text: string): void => {

@@ -4,6 +4,8 @@ import { Button } from "./button.tsx";
 interface TableProps<Row> {
   readonly label: string;
   readonly rows: readonly Row[];
+  /** Takes the place of a table without rows. */
+  readonly empty?: ReactNode;
   /** Without it a row's key is its position. */
   readonly keyOf?: (row: Row, index: number) => string;
   /** Renders the cell under each heading. The heading `Actions` is for screen readers only. */
@@ -14,8 +16,10 @@ interface TableProps<Row> {
 }
 
 /** A table that shows a long list in steps. */
-export function Table<Row>({ label, rows, keyOf, columns, rowsAtOnce = 200, wraps }: TableProps<Row>): ReactNode {
+export function Table<Row>(props: TableProps<Row>): ReactNode {
+  const { label, rows, empty, keyOf, columns, rowsAtOnce = 200, wraps } = props;
   const [shown, setShown] = useState(rowsAtOnce);
+  if (rows.length === 0 && empty) return typeof empty === "string" ? <p className="padded muted">{empty}</p> : empty;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll a wide table.
     <section className={wraps ? "table wraps" : "table"} aria-label={label} tabIndex={0}>

@@ -1,8 +1,7 @@
 /** An input for text that keeps every character, and points out those that cannot be seen. */
-import { Eye, EyeOff } from "lucide-react";
 import { type ClipboardEvent, type ComponentProps, type ReactNode, useEffect, useState } from "react";
 import { withBreaksOf, withoutInvisible } from "../api/invisible.ts";
-import { Button } from "./button.tsx";
+import { RevealButton } from "./button.tsx";
 import { InvisibleNote } from "./invisible.tsx";
 import "./text-input.css";
 
@@ -65,14 +64,7 @@ export function TextInput(props: TextInputProps & { readonly subject: string }):
             onChange={({ target }) => onChange(target.value)}
           />
         )}
-        {masked && (
-          <Button
-            look="quiet"
-            icon={isShown ? EyeOff : Eye}
-            label={`${isShown ? "Hide" : "Show"} ${subject}`}
-            onClick={() => setShown(!isShown)}
-          />
-        )}
+        {masked && <RevealButton name={subject} shown={isShown} onChange={setShown} />}
       </div>
       <InvisibleNote
         text={hasPaused ? value : value.replace(/ $/, "")}

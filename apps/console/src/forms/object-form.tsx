@@ -5,7 +5,7 @@ import type { Json, JsonObject } from "../api/json.ts";
 import { queries, useAction, useLoad } from "../api/queries.ts";
 import { type Envelope, hasStatus, orMissing, read, request } from "../api/request.ts";
 import { useRules } from "../api/rules.ts";
-import { Button } from "../components/button.tsx";
+import { Button, SubmitButton } from "../components/button.tsx";
 import { Command } from "../components/copy.tsx";
 import { Form } from "../components/form.tsx";
 import { Card } from "../components/layout.tsx";
@@ -135,9 +135,7 @@ function Editor({
             )}
             <div className="row end">
               {isEdited && <Button onClick={() => change({})}>Discard</Button>}
-              <Button type="submit" look="primary" busy={save.isPending}>
-                Save
-              </Button>
+              <SubmitButton busy={save.isPending}>Save</SubmitButton>
             </div>
           </div>
         </Form>

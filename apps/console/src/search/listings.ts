@@ -1,5 +1,4 @@
-import type { Listing } from "../api/queries.ts";
-import { type Envelope, orMissing, request } from "../api/request.ts";
+import { listingOf } from "../api/queries.ts";
 
 /** Each list is a record in the audit trail. */
 const MOST_REQUESTS = 300;
@@ -18,9 +17,7 @@ export class Listings {
   async keys(path: string, operation: "list" | "scan" = "list"): Promise<readonly string[]> {
     try {
       if (this.#left-- <= 0) throw new RangeError("too many lists");
-      return (
-        (await orMissing(request<Envelope<Listing<never>>>({ operation, path, signal: this.#signal })))?.data.keys ?? []
-      );
+      return (await listingOf(path, { operation, signal: this.#signal })).keys ?? [];
     } catch {
       this.isComplete = false;
       return [];

@@ -1,6 +1,6 @@
 /** Chooses what the window shows, by the state of the node, the login and the address. */
 import { Lock, Sparkles, Unplug } from "lucide-react";
-import { type ReactNode, Suspense, useEffect, useRef } from "react";
+import { type ReactNode, useEffect, useRef } from "react";
 import { Link, Redirect, useLocation } from "wouter";
 import { useNamespace } from "../api/location.ts";
 import { type SealStatus, useSealStatus } from "../api/node.ts";
@@ -79,9 +79,7 @@ export function App(): ReactNode {
         <main id="main" className="stack" tabIndex={-1} ref={main}>
           <Banners isDisconnected={status.isError && status.data !== undefined} />
           {!hasSidebar && name !== "invitation" && <Conditions isAnonymous except={CEREMONY_KINDS} />}
-          <CrashGuard key={key}>
-            <Suspense fallback={<Loading />}>{content()}</Suspense>
-          </CrashGuard>
+          <CrashGuard key={key}>{content()}</CrashGuard>
         </main>
       </div>
     </ApprovalOffer>

@@ -18,3 +18,7 @@ export function useHolders(
 ): UseQueryResult<Envelope<{ holders: Holder[]; verdict?: Verdict }>> {
   return useLoad(["who-can", body], (signal) => request({ operation: "update", path: WHO_CAN, body, signal }));
 }
+
+export function nothingFound({ answer }: Verdict = { answer: "yes" }): string {
+  return answer === "yes" ? "No policy grants this" : "No holder was found, but there may be some";
+}

@@ -56,30 +56,27 @@ export function Namespaces(): ReactNode {
     <>
       <Card flush title={`Namespaces in ${here || "root"}`} actions={create}>
         <Loaded query={useList<{ id: string; locked?: boolean; tainted?: boolean }>("sys/namespaces")}>
-          {({ keys, key_info: facts }) =>
-            keys.length === 0 ? (
-              <Empty icon={Layers} title="There are none yet" />
-            ) : (
-              <Table
-                label="Namespaces"
-                rows={keys.map((key) => ({ ...facts?.[key], child: key.replace(/\/$/, "") }))}
-                keyOf={({ child }) => child}
-                columns={{
-                  Name: ({ child }) => (
-                    <Link href={`/${queryString({ namespace: here ? `${here}/${child}` : child })}`}>{child}</Link>
+          {({ keys, key_info: facts }) => (
+            <Table
+              label="Namespaces"
+              rows={keys.map((key) => ({ ...facts?.[key], child: key.replace(/\/$/, "") }))}
+              empty={<Empty icon={Layers} title="There are none yet" />}
+              keyOf={({ child }) => child}
+              columns={{
+                Name: ({ child }) => (
+                  <Link href={`/${queryString({ namespace: here ? `${here}/${child}` : child })}`}>{child}</Link>
+                ),
+                ID: ({ id }) => <code className="muted">{id}</code>,
+                State: ({ locked, tainted }) =>
+                  tainted || locked ? (
+                    <Badge tone="warn">{tainted ? "being deleted" : "locked"}</Badge>
+                  ) : (
+                    <Badge tone="good">active</Badge>
                   ),
-                  ID: ({ id }) => <code className="muted">{id}</code>,
-                  State: ({ locked, tainted }) =>
-                    tainted || locked ? (
-                      <Badge tone="warn">{tainted ? "being deleted" : "locked"}</Badge>
-                    ) : (
-                      <Badge tone="good">active</Badge>
-                    ),
-                  Actions: ({ child }) => may(`${PATH}new`, "delete") && deletion(child),
-                }}
-              />
-            )
-          }
+                Actions: ({ child }) => may(`${PATH}new`, "delete") && deletion(child),
+              }}
+            />
+          )}
         </Loaded>
       </Card>
       <Command words={["namespace", "list"]} />

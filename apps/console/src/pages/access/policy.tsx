@@ -18,6 +18,7 @@ import { Moment } from "../../components/time.tsx";
 import { useDraft } from "../../session/drafts.ts";
 import { Effects, TextChanges } from "./policy-effects.tsx";
 import { PolicyHistory, usePolicyHistory } from "./policy-history.tsx";
+import { Warnings } from "./who-can.tsx";
 
 const CodeEditor = lazy(() => import("../../components/code-editor.tsx"), <Loading />);
 
@@ -109,7 +110,7 @@ function PolicyEditor({ name, policy, mayWrite }: PolicyEditorProps): ReactNode 
   const [draft, setDraft] = useDraft<Draft>(path);
   const [isReviewing, setReviewing] = useState(false);
   const { base, text } = draft ?? { base: stored, text: stored ?? EXAMPLE };
-  const { problem, warnings = [] } = useValidation(name, text) ?? {};
+  const { problem, warnings } = useValidation(name, text) ?? {};
   const line = Number(useParameter("line"));
   const readUnchanged = async (): Promise<StoredPolicy | null> => {
     const current = await orMissing(read<StoredPolicy>(path));
@@ -154,11 +155,7 @@ function PolicyEditor({ name, policy, mayWrite }: PolicyEditorProps): ReactNode 
           Line {problem.line}: {problem.message}
         </Notice>
       )}
-      {warnings.map((warning) => (
-        <Notice key={warning} tone="warn">
-          {warning}
-        </Notice>
-      ))}
+      <Warnings warnings={warnings} />
       {mayWrite && (
         <div className="row end">
           {draft && <Button onClick={() => setDraft(undefined)}>Discard</Button>}

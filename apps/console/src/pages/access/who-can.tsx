@@ -9,7 +9,7 @@ import { SearchTable } from "../../components/search-table.tsx";
 import { useSecretName } from "../../components/secret-name.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
 import { HolderName, holderName } from "./holder-name.tsx";
-import { useHolders } from "./holders.ts";
+import { nothingFound, useHolders } from "./holders.ts";
 import { type Question, QuestionForm } from "./question.tsx";
 import { Revocation } from "./revocation.tsx";
 
@@ -87,14 +87,9 @@ export function Holders({ path, operation, title }: Question & { readonly title?
       <Warnings warnings={query.data?.warnings} />
       <Card flush {...(title && { title })}>
         <Loaded query={query}>
-          {({ data: { holders, verdict = { answer: "yes" } } }) =>
+          {({ data: { holders, verdict } }) =>
             holders.length === 0 ? (
-              <Empty
-                icon={Users}
-                title={
-                  verdict.answer === "yes" ? "No policy grants this" : "No holder was found, but there may be some"
-                }
-              />
+              <Empty icon={Users} title={nothingFound(verdict)} />
             ) : (
               <SearchTable
                 label="Holders"

@@ -6,7 +6,7 @@ import type { Json } from "../../api/json.ts";
 import { goTo } from "../../api/location.ts";
 import { useAction } from "../../api/queries.ts";
 import { type Call, request } from "../../api/request.ts";
-import { Button } from "../../components/button.tsx";
+import { Button, SubmitButton } from "../../components/button.tsx";
 import { Dialog, Opener } from "../../components/dialog.tsx";
 import { Form, TextField } from "../../components/form.tsx";
 import { OneTimeResult } from "../../components/one-time-result.tsx";
@@ -57,9 +57,7 @@ function AskDialog({ call, onClose }: { readonly call: Call; readonly onClose: (
         {asking.error && <Notice tone="bad">{asking.error.message}</Notice>}
         <div className="row end">
           <Button onClick={onClose}>Cancel</Button>
-          <Button type="submit" look="primary" busy={asking.isPending}>
-            Ask
-          </Button>
+          <SubmitButton busy={asking.isPending}>Ask</SubmitButton>
         </div>
       </Form>
     </Dialog>

@@ -5,7 +5,7 @@ import { goTo, useNamespace } from "../../api/location.ts";
 import { queryString } from "../../api/paths.ts";
 import { queries } from "../../api/queries.ts";
 import { useRules } from "../../api/rules.ts";
-import { Button } from "../../components/button.tsx";
+import { SubmitButton } from "../../components/button.tsx";
 import { Checkbox, Form, SelectField, TextField } from "../../components/form.tsx";
 import { Page, Tabs } from "../../components/layout.tsx";
 import { Loading } from "../../components/states.tsx";
@@ -100,9 +100,7 @@ function FilterForm(props: { initial: Filter; isSearch: boolean; onSubmit: (filt
           checked={Boolean(filter.errors)}
           onChange={(on) => input("errors").onChange(on ? "true" : "")}
         />
-        <Button type="submit" look="primary">
-          {isSearch ? "Search" : "Apply"}
-        </Button>
+        <SubmitButton>{isSearch ? "Search" : "Apply"}</SubmitButton>
       </div>
     </Form>
   );

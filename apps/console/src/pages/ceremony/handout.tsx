@@ -3,7 +3,7 @@ import { Download } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { useSealStatus } from "../../api/node.ts";
 import { useLoad } from "../../api/queries.ts";
-import { Button } from "../../components/button.tsx";
+import { Button, SubmitButton } from "../../components/button.tsx";
 import { Value } from "../../components/copy.tsx";
 import { download } from "../../components/download.tsx";
 import { Checkbox, Form } from "../../components/form.tsx";
@@ -77,9 +77,7 @@ export function Handout({
               onChange={setSaved}
             />
           </div>
-          <Button type="submit" look="primary" disabled={!isSaved}>
-            Continue
-          </Button>
+          <SubmitButton disabled={!isSaved}>Continue</SubmitButton>
         </div>
       </Form>
     </Page>

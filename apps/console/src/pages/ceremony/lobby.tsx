@@ -48,7 +48,7 @@ export function Lobby({ status }: { readonly status: SealStatus }): ReactNode {
         </Notice>
       )}
       {!status.sealed && session !== undefined && <Running />}
-      <div className="choices">
+      <div className="ceremony-choices">
         {CHOICES.filter(([page]) => !status.sealed || page === "unseal").map(([page, Icon, title, detail]) => (
           <Link key={page} href={`/ceremony/${page}`} className="card tile">
             <span className="emblem info">

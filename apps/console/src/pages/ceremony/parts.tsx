@@ -33,7 +33,7 @@ interface TallyProps {
 
 export function Tally({ given, required, what }: TallyProps): ReactNode {
   return (
-    <div className={given >= required ? "tally good" : "tally info"}>
+    <div className={given >= required ? "ceremony-tally good" : "ceremony-tally info"}>
       <p role="status">
         <strong>
           {given} of {required}
@@ -72,7 +72,7 @@ export function Nodes({ members }: { readonly members: readonly Member[] }): Rea
   if (members.length === 0) return null;
   return (
     <Card title="Nodes">
-      <ul className="nodes" aria-label="Nodes" aria-live="polite">
+      <ul className="ceremony-nodes" aria-label="Nodes" aria-live="polite">
         {members.toSorted(byName).map(({ name, online, sealed }) => {
           const [Icon, tone, text] = !online ? OFFLINE : sealed === false ? OPEN : SEALED;
           return (

@@ -1,7 +1,7 @@
 import { type ReactNode, useRef, useState } from "react";
 import { useAction } from "../../api/queries.ts";
 import { hasCode, hasStatus } from "../../api/request.ts";
-import { Button } from "../../components/button.tsx";
+import { SubmitButton } from "../../components/button.tsx";
 import { Checkbox, Form, TextField } from "../../components/form.tsx";
 import { Failure, Notice } from "../../components/states.tsx";
 import { parseShare } from "./share.ts";
@@ -58,9 +58,7 @@ export function ShareForm(props: ShareFormProps): ReactNode {
         <Failure error={error} />
       )}
       {hasStatus(error, 0, 500, 502, 503, 504) && <Notice tone="warn">{ifUnanswered}</Notice>}
-      <Button type="submit" look="primary" busy={action.isPending}>
-        {verb}
-      </Button>
+      <SubmitButton busy={action.isPending}>{verb}</SubmitButton>
     </Form>
   );
 }

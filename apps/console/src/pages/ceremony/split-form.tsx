@@ -1,7 +1,7 @@
 /** The form that decides how the key is split, for an initialization and for a rekey. */
 import { type ReactNode, useState } from "react";
 import { useAction } from "../../api/queries.ts";
-import { Button } from "../../components/button.tsx";
+import { SubmitButton } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { Checkbox, Field, Form, TextField } from "../../components/form.tsx";
 import { Card } from "../../components/layout.tsx";
@@ -50,7 +50,7 @@ export function SplitForm({ verb, initial, command, flag, run }: SplitFormProps)
   return (
     <Form className="stack narrow" onSubmit={() => action.mutate()}>
       <Card title="Shares">
-        <div className="pairs">
+        <div className="ceremony-pairs">
           <TextField
             label="Number of shares"
             type="number"
@@ -77,7 +77,7 @@ export function SplitForm({ verb, initial, command, flag, run }: SplitFormProps)
           A custodian is the person who keeps a share. Names are optional. They show who has taken part in a ceremony,
           and are stored unencrypted.
         </p>
-        <div className="pairs">
+        <div className="ceremony-pairs">
           {places.map((place) => (
             <div key={place} className="stack tight">
               <TextField
@@ -105,9 +105,7 @@ export function SplitForm({ verb, initial, command, flag, run }: SplitFormProps)
       <Command words={[...command, ...flags]} />
       <Failure error={action.error} />
       <div className="row end">
-        <Button type="submit" look="primary" busy={action.isPending}>
-          {verb}
-        </Button>
+        <SubmitButton busy={action.isPending}>{verb}</SubmitButton>
       </div>
     </Form>
   );

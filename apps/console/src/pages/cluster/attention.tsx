@@ -3,27 +3,21 @@
 import type { ExpiringItem } from "@strongroom/sharing/responses";
 import { CalendarCheck, DatabaseBackup } from "lucide-react";
 import type { ReactNode } from "react";
-import { useList, useRead } from "../../api/queries.ts";
+import { useList, useLoad, useRead } from "../../api/queries.ts";
+import { type Envelope, request } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { CopyButton } from "../../components/copy.tsx";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
 import { MayLink } from "../../components/may-link.tsx";
 import { SecretName } from "../../components/secret-name.tsx";
-import { Empty, Loaded } from "../../components/states.tsx";
+import { Empty, Loaded, Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import { Ago } from "../../components/time.tsx";
+import type { ScheduleStatus } from "../setup/backups.tsx";
 import { sizeText } from "./size.ts";
 
 const AUTO = "sys/storage/raft/snapshot-auto";
 const SLOWLY = { everyMs: 60_000 };
-
-interface BackupStatus {
-  readonly consecutive_errors: number;
-  readonly last_snapshot_error: string;
-  readonly last_success_start: string;
-  readonly last_success_bytes: number;
-  readonly next_snapshot_start: string;
-}
 
 export function Backups(): ReactNode {
   const isAllowed = useRules().may(`${AUTO}/config/`, "sudo");
@@ -51,7 +45,7 @@ export function Backups(): ReactNode {
 
 function Backup({ name }: { readonly name: string }): ReactNode {
   return (
-    <Loaded query={useRead<BackupStatus>(`${AUTO}/status/${name}`, SLOWLY)}>
+    <Loaded query={useRead<ScheduleStatus>(`${AUTO}/status/${name}`, SLOWLY)}>
       {({ consecutive_errors: errors, last_success_start: last, ...status }) => (
         <Facts
           facts={{
@@ -78,27 +72,29 @@ function Backup({ name }: { readonly name: string }): ReactNode {
 }
 
 export function Expiring(): ReactNode {
+  const load = (signal: AbortSignal) =>
+    request<Envelope<{ items: readonly ExpiringItem[] }>>({ operation: "read", path: "sys/expiring", signal });
+  const query = useLoad(["expiring"], load, SLOWLY);
+  const gaps = query.data?.warnings?.join(" ");
   return (
     <Card flush title="Expiring and due, within 30 days">
-      <Loaded query={useRead<{ items: readonly ExpiringItem[] }>("sys/expiring", SLOWLY)}>
-        {({ items }) =>
-          items.length === 0 ? (
-            <Empty icon={CalendarCheck} tone="good" title="Nothing that your token can see" />
-          ) : (
-            <Table
-              label="Expiring items"
-              rowsAtOnce={5}
-              rows={items}
-              columns={{
-                Item: (item) => <ItemName item={item} />,
-                Kind: ({ kind }) => (
-                  <Badge tone={kind.startsWith("failed") ? "bad" : "neutral"}>{kind.replaceAll("_", " ")}</Badge>
-                ),
-                When: ({ time }) => (time ? <Ago time={time} /> : <span className="muted">no date</span>),
-              }}
-            />
-          )
-        }
+      {gaps && <Notice tone="warn">{gaps}</Notice>}
+      <Loaded query={query}>
+        {({ data: { items } }) => (
+          <Table
+            label="Expiring items"
+            rowsAtOnce={5}
+            rows={items}
+            empty={<Empty icon={CalendarCheck} tone={gaps ? "warn" : "good"} title="Nothing that your token can see" />}
+            columns={{
+              Item: (item) => <ItemName item={item} />,
+              Kind: ({ kind }) => (
+                <Badge tone={kind.startsWith("failed") ? "bad" : "neutral"}>{kind.replaceAll("_", " ")}</Badge>
+              ),
+              When: ({ time }) => (time ? <Ago time={time} /> : <span className="muted">no date</span>),
+            }}
+          />
+        )}
       </Loaded>
     </Card>
   );

@@ -67,7 +67,8 @@ export default function ClusterPage(): ReactNode {
 function Summary({ overview, hasLeader }: { readonly overview: Overview; readonly hasLeader: boolean }): ReactNode {
   const { nodes, failure_tolerance: tolerance, term } = overview;
   const voters = nodes.filter(({ voter }) => voter).length;
-  const { data } = useConditions({ isLive: true });
+  const conditions = useConditions({ isLive: true });
+  const data = conditions.isError ? undefined : conditions.data;
   const detail = servingText(nodes) + reservationOf(data);
   const state = data && stateOf(data);
   const [health, tone]: [string, Tone] = !hasLeader

@@ -40,32 +40,29 @@ export function Authorities({
     <>
       <Card flush>
         <Loaded query={useList<Info>(listPath)}>
-          {({ keys, key_info: infos = {} }) =>
-            keys.length === 0 ? (
-              <Empty icon={FileBadge} title="There are none yet" />
-            ) : (
-              <SearchTable
-                label={areIssuers ? "Issuers" : "Keys"}
-                rows={Object.entries(infos).map(rowOf)}
-                keyOf={({ id }) => id}
-                textOf={({ name, id }) => `${name} ${id}`}
-                columns={{
-                  Name: ({ ref, name }) => (
-                    <MayLink path={prefix + ref} needs="read" href={href + encodePath(ref)}>
-                      {name}
-                    </MayLink>
-                  ),
-                  Actions: ({ id, name, is_default: isDefault, revoked }) => (
-                    <>
-                      {isDefault && <Badge tone="info">default</Badge>}
-                      {revoked && <Badge tone="bad">revoked</Badge>}
-                      {areIssuers && <DownloadCertificate path={`${prefix}${id}/json`} name={name} />}
-                    </>
-                  ),
-                }}
-              />
-            )
-          }
+          {({ key_info: infos = {} }) => (
+            <SearchTable
+              label={areIssuers ? "Issuers" : "Keys"}
+              rows={Object.entries(infos).map(rowOf)}
+              empty={<Empty icon={FileBadge} title="There are none yet" />}
+              keyOf={({ id }) => id}
+              textOf={({ name, id }) => `${name} ${id}`}
+              columns={{
+                Name: ({ ref, name }) => (
+                  <MayLink path={prefix + ref} needs="read" href={href + encodePath(ref)}>
+                    {name}
+                  </MayLink>
+                ),
+                Actions: ({ id, name, is_default: isDefault, revoked }) => (
+                  <>
+                    {isDefault && <Badge tone="info">default</Badge>}
+                    {revoked && <Badge tone="bad">revoked</Badge>}
+                    {areIssuers && <DownloadCertificate path={`${prefix}${id}/json`} name={name} />}
+                  </>
+                ),
+              }}
+            />
+          )}
         </Loaded>
       </Card>
       <Command words={["list", "-format=json", listPath]} />

@@ -3,8 +3,8 @@ import { useInfiniteQuery } from "@tanstack/react-query";
 import { Download, FileBadge } from "lucide-react";
 import type { ReactNode } from "react";
 import { useNamespace } from "../../api/location.ts";
-import { type Listing, useAction, useList } from "../../api/queries.ts";
-import { type Envelope, orMissing, read, request, write } from "../../api/request.ts";
+import { type Listing, listingOf, useAction, useList } from "../../api/queries.ts";
+import { read, write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
@@ -78,7 +78,6 @@ export function Certificates({ mountPath }: { readonly mountPath: string }): Rea
       {rows.length > 0 && (
         <Card flush>
           <SearchTable
-            wraps
             label="Certificates"
             rows={rows}
             keyOf={({ serial }) => serial}
@@ -117,10 +116,7 @@ function usePages(path: string) {
     // A revocation changes nothing in this list, which is costly to read.
     staleTime: "static",
     initialPageParam: "",
-    queryFn: async ({ pageParam: after, signal }) => {
-      const call = { operation: "list", path, query: { after, limit: PAGE }, signal } as const;
-      return (await orMissing(request<Envelope<Listing<Details>>>(call)))?.data ?? { keys: [] };
-    },
+    queryFn: ({ pageParam: after, signal }) => listingOf<Details>(path, { query: { after, limit: PAGE }, signal }),
     getNextPageParam: ({ keys }) => (keys.length < PAGE ? undefined : keys.at(-1)),
     select: newestFirst,
   });

@@ -5,7 +5,7 @@ import { isObject, type Json, type JsonObject, textOf } from "../../api/json.ts"
 import { useParameter } from "../../api/location.ts";
 import type { Query } from "../../api/paths.ts";
 import { type Envelope, request } from "../../api/request.ts";
-import { Button } from "../../components/button.tsx";
+import { SubmitButton } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { ActionDialog } from "../../components/dialog.tsx";
 import { Checkbox, Form } from "../../components/form.tsx";
@@ -88,9 +88,7 @@ export function Operation({ mountPath, endpoint, operation, task }: OperationPro
         <Command words={command} />
         <Failure error={isConfirming ? null : run.error} />
         <div className="row end">
-          <Button type="submit" look="primary" busy={run.isPending}>
-            {task?.title ?? "Run"}
-          </Button>
+          <SubmitButton busy={run.isPending}>{task?.title ?? "Run"}</SubmitButton>
         </div>
       </Form>
       {isConfirming && (

@@ -72,22 +72,21 @@ export function Readers({ path }: { readonly path: string }): ReactNode {
       <Gaps gaps={gaps} />
       <Card flush title="Readers" actions={<PeriodSelect since={since} onChange={setSince} />}>
         <Loaded query={query}>
-          {({ readers }) =>
-            readers.length === 0 ? (
-              <Empty
-                icon={SearchX}
-                title={gaps.length > 0 ? "No reader in the records that were searched" : "No reader in this period"}
-              />
-            ) : (
-              <SearchTable
-                label="Readers"
-                rows={readers}
-                keyOf={({ client, last }) => `${client} ${last.client}`}
-                textOf={({ names, tokens, addresses }) => [...names, ...tokens, ...addresses].join(" ")}
-                columns={columns}
-              />
-            )
-          }
+          {({ readers }) => (
+            <SearchTable
+              label="Readers"
+              rows={readers}
+              empty={
+                <Empty
+                  icon={SearchX}
+                  title={gaps.length > 0 ? "No reader in the records that were searched" : "No reader in this period"}
+                />
+              }
+              keyOf={({ client, last }) => `${client} ${last.client}`}
+              textOf={({ names, tokens, addresses }) => [...names, ...tokens, ...addresses].join(" ")}
+              columns={columns}
+            />
+          )}
         </Loaded>
       </Card>
       <Command words={["audit", "search", `-path=${path}`, "-operation=read", ...(since ? [`-since=${since}`] : [])]} />

@@ -5,7 +5,7 @@ import { Link } from "wouter";
 import { goTo } from "../../api/location.ts";
 import { useLoad } from "../../api/queries.ts";
 import { write } from "../../api/request.ts";
-import { Button } from "../../components/button.tsx";
+import { SubmitButton } from "../../components/button.tsx";
 import { Value } from "../../components/copy.tsx";
 import { Form, TextField } from "../../components/form.tsx";
 import { Page } from "../../components/layout.tsx";
@@ -112,9 +112,7 @@ function Acceptance({ offer, accept }: AcceptanceProps): ReactNode {
         </div>
       ))}
       <Failure error={run.error} />
-      <Button type="submit" look="primary" busy={run.isPending}>
-        Set password and log in
-      </Button>
+      <SubmitButton busy={run.isPending}>Set password and log in</SubmitButton>
     </Form>
   );
 }

@@ -3,7 +3,7 @@ import { type ReactNode, useState } from "react";
 import { BASE, goTo, inNamespace, useNamespace, useParameter } from "../../api/location.ts";
 import { useMounts } from "../../api/node.ts";
 import { hasStatus } from "../../api/request.ts";
-import { Button } from "../../components/button.tsx";
+import { SubmitButton } from "../../components/button.tsx";
 import { Form, Segments, TextField } from "../../components/form.tsx";
 import { Failure } from "../../components/states.tsx";
 import { hasDrafts } from "../../session/drafts.ts";
@@ -74,9 +74,7 @@ export function Credentials({ accept, onWrapping }: CredentialsProps): ReactNode
         </div>
       </details>
       <Failure error={login.error} />
-      <Button type="submit" look="primary" busy={login.isPending}>
-        {method === "oidc" ? "Continue to your provider" : "Log in"}
-      </Button>
+      <SubmitButton busy={login.isPending}>{method === "oidc" ? "Continue to your provider" : "Log in"}</SubmitButton>
     </Form>
   );
 }

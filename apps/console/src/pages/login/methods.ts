@@ -1,7 +1,7 @@
 /** The requests of each way to log in. */
 
 import { BASE, currentNamespace } from "../../api/location.ts";
-import { hasStatus, request, write } from "../../api/request.ts";
+import { orElse, request, write } from "../../api/request.ts";
 import type { Login } from "../../session/lifetime.ts";
 
 interface SecondFactor {
@@ -19,6 +19,7 @@ export interface MfaRequirement {
 /** A token, or the second factors that the login still needs. */
 export interface Auth extends Login {
   readonly client_token: string;
+  readonly policies: readonly string[] | null;
   readonly mfa_requirement?: MfaRequirement | null;
 }
 
@@ -45,12 +46,9 @@ const OIDC_KEY = "strongroom-oidc-login";
 
 /** Returns undefined for any other token. A wrapping token is spent by any request that it authenticates, but not by this. */
 export async function wrappingOf(token: string): Promise<Wrapping | undefined> {
-  try {
-    return { ...(await write<Omit<Wrapping, "token">>("sys/wrapping/lookup", { token }, ANONYMOUS)), token };
-  } catch (error) {
-    if (hasStatus(error, 400, 403, 404)) return undefined;
-    throw error;
-  }
+  const lookup = write<Omit<Wrapping, "token">>("sys/wrapping/lookup", { token }, ANONYMOUS);
+  const origin = await orElse(lookup, [400, 403, 404], undefined);
+  return origin && { ...origin, token };
 }
 
 export function logInWithPassword(login: { mount: string; username: string; password: string }): Promise<Auth> {
@@ -102,6 +100,6 @@ export async function finishOidc(
   return (await request<{ auth: Auth }>({ operation: "read", token: "", ...call })).auth;
 }
 
-async function authOf(path: string, body: object): Promise<Auth> {
+export async function authOf(path: string, body: object): Promise<Auth> {
   return (await request<{ auth: Auth }>({ operation: "update", path, body, token: "" })).auth;
 }

@@ -1,6 +1,6 @@
 import { useMutation } from "@tanstack/react-query";
 import { Fragment, type ReactNode, useState } from "react";
-import { Button } from "../../components/button.tsx";
+import { Button, SubmitButton } from "../../components/button.tsx";
 import { Form, SelectField, TextField } from "../../components/form.tsx";
 import { Failure, Notice } from "../../components/states.tsx";
 import { type Auth, giveSecondFactors, type MfaRequirement } from "./methods.ts";
@@ -63,9 +63,7 @@ export function SecondFactors({ requirement, accept, onCancel }: SecondFactorsPr
         );
       })}
       <Failure error={validation.error} />
-      <Button type="submit" look="primary" busy={validation.isPending}>
-        Continue
-      </Button>
+      <SubmitButton busy={validation.isPending}>Continue</SubmitButton>
       <Button onClick={onCancel}>Start again</Button>
     </Form>
   );

@@ -73,21 +73,18 @@ export function Aliases(props: AliasesProps): ReactNode {
   };
   return (
     <Card flush title={words.title} actions={add}>
-      {aliases.length === 0 ? (
-        <p className="padded muted">{words.none}</p>
-      ) : (
-        <Table
-          label={words.title}
-          rows={aliases}
-          keyOf={(alias) => alias.id}
-          columns={{
-            Name: nameOf,
-            "Login method": ({ mount_accessor: accessor, mount_path: path }) =>
-              path === "" ? <Badge tone="warn">disabled</Badge> : <LoginMountLink accessor={accessor} path={path} />,
-            Actions: removal,
-          }}
-        />
-      )}
+      <Table
+        label={words.title}
+        rows={aliases}
+        empty={words.none}
+        keyOf={(alias) => alias.id}
+        columns={{
+          Name: nameOf,
+          "Login method": ({ mount_accessor: accessor, mount_path: path }) =>
+            path === "" ? <Badge tone="warn">disabled</Badge> : <LoginMountLink accessor={accessor} path={path} />,
+          Actions: removal,
+        }}
+      />
     </Card>
   );
 }

@@ -7,7 +7,7 @@ import { Card } from "../../components/layout.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { useSecretName } from "../../components/secret-name.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
-import { useHolders } from "../access/holders.ts";
+import { nothingFound, useHolders } from "../access/holders.ts";
 import { GrantingRules, Warnings } from "../access/who-can.tsx";
 
 const OPERATIONS = ["read", "list", "create", "update", "patch", "delete"];
@@ -41,35 +41,30 @@ export function EffectiveAccess({ id }: { readonly id: string }): ReactNode {
         }
       >
         <Loaded query={query}>
-          {({ data: { holders } }) =>
-            holders.length === 0 ? (
-              <Empty icon={ShieldOff} title="No policy grants this" />
-            ) : (
-              <SearchTable
-                label="Paths"
-                rows={reachesOf(holders)}
-                textOf={({ path, rules }) =>
-                  [path, secretName(path), ...rules.flatMap(({ policy, from }) => [policy, from])].join(" ")
-                }
-                columns={{
-                  Path: ({ path, except }) => (
-                    <>
-                      <code>{secretName(path)}</code>
-                      {except.length > 0 && (
-                        <div className="muted small">except {except.map(secretName).join(", ")}</div>
-                      )}
-                    </>
-                  ),
-                  "Granted by": (reach) => (
-                    <GrantingRules {...reach} rules={reach.rules.map((rule) => ({ ...rule, path: "" }))} />
-                  ),
-                  Through: ({ through }) => (
-                    <span className="muted">{through.has(ALWAYS) ? ALWAYS : [...through].join(", ")}</span>
-                  ),
-                }}
-              />
-            )
-          }
+          {({ data: { holders, verdict } }) => (
+            <SearchTable
+              label="Paths"
+              rows={reachesOf(holders)}
+              empty={holders.length === 0 && <Empty icon={ShieldOff} title={nothingFound(verdict)} />}
+              textOf={({ path, rules }) =>
+                [path, secretName(path), ...rules.flatMap(({ policy, from }) => [policy, from])].join(" ")
+              }
+              columns={{
+                Path: ({ path, except }) => (
+                  <>
+                    <code>{secretName(path)}</code>
+                    {except.length > 0 && <div className="muted small">except {except.map(secretName).join(", ")}</div>}
+                  </>
+                ),
+                "Granted by": (reach) => (
+                  <GrantingRules {...reach} rules={reach.rules.map((rule) => ({ ...rule, path: "" }))} />
+                ),
+                Through: ({ through }) => (
+                  <span className="muted">{through.has(ALWAYS) ? ALWAYS : [...through].join(", ")}</span>
+                ),
+              }}
+            />
+          )}
         </Loaded>
       </Card>
       <Command words={["policy", "who-can", `-client=${id}`, operation, "*"]} />

@@ -82,29 +82,26 @@ function Members({ group }: { readonly group: Group }): ReactNode {
   );
   return (
     <Card flush title="Members" actions={add}>
-      {members.length === 0 ? (
-        <p className="padded muted">The group has no members.</p>
-      ) : (
-        <SearchTable
-          label="Members"
-          rows={members}
-          keyOf={({ id }) => id}
-          textOf={({ name, logins }) => [name, ...logins].join(" ")}
-          columns={{
-            Person: ({ id }) => (
-              <>
-                <PersonLink id={id} />
-                {ends[id] && (
-                  <div className="muted small">
-                    until <Moment time={ends[id]} />
-                  </div>
-                )}
-              </>
-            ),
-            Actions: ({ id, name }) => <RemoveMember group={group} personId={id} name={name} />,
-          }}
-        />
-      )}
+      <SearchTable
+        label="Members"
+        rows={members}
+        empty="The group has no members."
+        keyOf={({ id }) => id}
+        textOf={({ name, logins }) => [name, ...logins].join(" ")}
+        columns={{
+          Person: ({ id }) => (
+            <>
+              <PersonLink id={id} />
+              {ends[id] && (
+                <div className="muted small">
+                  until <Moment time={ends[id]} />
+                </div>
+              )}
+            </>
+          ),
+          Actions: ({ id, name }) => <RemoveMember group={group} personId={id} name={name} />,
+        }}
+      />
     </Card>
   );
 }

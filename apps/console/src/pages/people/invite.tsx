@@ -5,7 +5,7 @@ import { type ReactNode, useState } from "react";
 import { useMounts } from "../../api/node.ts";
 import { useAction } from "../../api/queries.ts";
 import { ApiError, type Envelope, request } from "../../api/request.ts";
-import { Button } from "../../components/button.tsx";
+import { Button, SubmitButton } from "../../components/button.tsx";
 import { Command, CopyButton } from "../../components/copy.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Field, Form, SelectField, TextField } from "../../components/form.tsx";
@@ -64,9 +64,7 @@ export function InviteDialog({ onInvited, onClose, ...given }: InviteProps): Rea
         <Failure error={action.error} />
         <div className="row end">
           <Button onClick={onClose}>Cancel</Button>
-          <Button type="submit" look="primary" busy={action.isPending}>
-            Invite
-          </Button>
+          <SubmitButton busy={action.isPending}>Invite</SubmitButton>
         </div>
       </Form>
     </Dialog>

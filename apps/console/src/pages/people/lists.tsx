@@ -20,7 +20,8 @@ import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { ActionDialog, Opener } from "../../components/dialog.tsx";
-import { Form, Segments, TextField, VERBATIM } from "../../components/form.tsx";
+import { FilterInput } from "../../components/filter-input.tsx";
+import { Form, Segments, TextField } from "../../components/form.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { matcher, NameList } from "../../components/name-list.tsx";
 import { ReferencePicker } from "../../components/references.tsx";
@@ -178,14 +179,7 @@ function Directory<T extends { readonly id: string; readonly name: string }>(pro
     <Card flush>
       <div className="row padded">
         <Form className="grow" onSubmit={() => setEntered(true)}>
-          <input
-            {...VERBATIM}
-            type="search"
-            aria-label={`Search ${label.toLowerCase()}`}
-            placeholder={`Search ${label.toLowerCase()}`}
-            value={filter}
-            onChange={({ target }) => onFilter(target.value)}
-          />
+          <FilterInput label={`Search ${label.toLowerCase()}`} value={filter} onChange={onFilter} />
         </Form>
         <span role="status" className="muted small">
           {found && countOf(found, filter.trim() === "" ? "in all" : "found")}

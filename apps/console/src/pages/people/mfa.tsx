@@ -51,24 +51,21 @@ export function Mfa(): ReactNode {
       {mayList && (
         <Card flush title="Enforcements" actions={add}>
           <Loaded query={query}>
-            {() =>
-              enforcements.length === 0 ? (
-                <p className="padded muted">This namespace has no enforcement of its own.</p>
-              ) : (
-                <SearchTable
-                  textOf={({ name }) => name}
-                  label="Enforcements"
-                  rows={enforcements}
-                  keyOf={({ name }) => name}
-                  columns={{
-                    Name: ({ name }) => name,
-                    "Applies to": (each) => <Subjects {...each} />,
-                    Needs: (each) => each.mfa_method_ids.map(nameOf).join(" or "),
-                    Actions: (each) => <Actions enforcement={each} />,
-                  }}
-                />
-              )
-            }
+            {() => (
+              <SearchTable
+                textOf={({ name }) => name}
+                label="Enforcements"
+                rows={enforcements}
+                empty="This namespace has no enforcement of its own."
+                keyOf={({ name }) => name}
+                columns={{
+                  Name: ({ name }) => name,
+                  "Applies to": (each) => <Subjects {...each} />,
+                  Needs: (each) => each.mfa_method_ids.map(nameOf).join(" or "),
+                  Actions: (each) => <Actions enforcement={each} />,
+                }}
+              />
+            )}
           </Loaded>
         </Card>
       )}

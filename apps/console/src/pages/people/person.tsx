@@ -141,35 +141,32 @@ function Groups({ entity }: Pick<PersonProps, "entity">): ReactNode {
   return (
     <Card flush title="Groups" actions={add}>
       <Failure error={error} />
-      {rows.length === 0 ? (
-        <p className="padded muted">This person is in no group.</p>
-      ) : (
-        <SearchTable
-          label="Groups"
-          rows={rows}
-          keyOf={({ id }) => id}
-          textOf={({ group }) => [group?.name, group?.alias.name, ...(group?.policies ?? [])].join(" ")}
-          columns={{
-            Group: ({ id, group, isDirect }) => {
-              const end = group?.temporary_members?.[entity.id];
-              return (
-                <>
-                  <GroupLink id={id} name={group?.name} /> {!isDirect && <Badge>nested</Badge>}
-                  {isDirect && group?.type === "external" && <Badge>directory</Badge>}
-                  {end && (
-                    <div className="muted small">
-                      until <Moment time={end} />
-                    </div>
-                  )}
-                </>
-              );
-            },
-            Policies: ({ group }) => <References kind="policy" values={group?.policies ?? []} />,
-            Actions: ({ group, isDirect }) =>
-              group && isDirect && <RemoveMember group={group} personId={entity.id} name={group.name} />,
-          }}
-        />
-      )}
+      <SearchTable
+        label="Groups"
+        rows={rows}
+        empty="This person is in no group."
+        keyOf={({ id }) => id}
+        textOf={({ group }) => [group?.name, group?.alias.name, ...(group?.policies ?? [])].join(" ")}
+        columns={{
+          Group: ({ id, group, isDirect }) => {
+            const end = group?.temporary_members?.[entity.id];
+            return (
+              <>
+                <GroupLink id={id} name={group?.name} /> {!isDirect && <Badge>nested</Badge>}
+                {isDirect && group?.type === "external" && <Badge>directory</Badge>}
+                {end && (
+                  <div className="muted small">
+                    until <Moment time={end} />
+                  </div>
+                )}
+              </>
+            );
+          },
+          Policies: ({ group }) => <References kind="policy" values={group?.policies ?? []} />,
+          Actions: ({ group, isDirect }) =>
+            group && isDirect && <RemoveMember group={group} personId={entity.id} name={group.name} />,
+        }}
+      />
     </Card>
   );
 }

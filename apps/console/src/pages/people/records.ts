@@ -11,7 +11,6 @@ export interface Alias {
   /** Empty if the auth method is disabled. */
   readonly mount_path: string;
   readonly mount_type: string;
-  readonly creation_time: string;
   readonly metadata: Readonly<Record<string, string>> | null;
 }
 

@@ -1,15 +1,16 @@
 /** Edits a secret as fields or as JSON. */
-import { lazy, type ReactNode, Suspense, useState } from "react";
+import { type ReactNode, useState } from "react";
 import { type JsonObject, textOf } from "../../api/json.ts";
-import { Button } from "../../components/button.tsx";
+import { Button, SubmitButton } from "../../components/button.tsx";
 import { Form, Segments } from "../../components/form.tsx";
+import { lazy } from "../../components/lazy.tsx";
 import { Failure, Loading, Notice } from "../../components/states.tsx";
 import { FieldRows, withBlank } from "./field-rows.tsx";
 import { dataOf, dataOfJson, fieldsOf, type SecretField } from "./fields.ts";
 import { Review } from "./review.tsx";
 import type { Entry, Snapshot } from "./store.ts";
 
-const CodeEditor = lazy(() => import("../../components/code-editor.tsx"));
+const CodeEditor = lazy(() => import("../../components/code-editor.tsx"), <Loading />);
 
 export interface Draft {
   /** The state of the secret that the edit began with. */
@@ -63,9 +64,7 @@ export function Editor({ entry, draft, onChange, children }: EditorProps): React
         />
       </div>
       {typeof content === "string" ? (
-        <Suspense fallback={<Loading />}>
-          <CodeEditor label="The secret as JSON" value={content} onChange={setContent} />
-        </Suspense>
+        <CodeEditor label="The secret as JSON" value={content} onChange={setContent} />
       ) : (
         <FieldRows
           fields={content}
@@ -78,9 +77,7 @@ export function Editor({ entry, draft, onChange, children }: EditorProps): React
       <Failure error={error} />
       <div className="row end">
         <Button onClick={() => onChange(undefined)}>Discard</Button>
-        <Button type="submit" look="primary">
-          Review changes
-        </Button>
+        <SubmitButton>Review changes</SubmitButton>
       </div>
       {reviewed !== undefined && (
         <Review

@@ -1,9 +1,9 @@
 /** The keys of a secret as rows of inputs. */
 
-import { Eye, EyeOff, Plus, X } from "lucide-react";
+import { Plus, X } from "lucide-react";
 import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState } from "react";
 import { withBreaksOf } from "../../api/invisible.ts";
-import { Button } from "../../components/button.tsx";
+import { Button, RevealButton } from "../../components/button.tsx";
 import { VERBATIM } from "../../components/form.tsx";
 import { InvisibleNote } from "../../components/invisible.tsx";
 import type { SecretField } from "./fields.ts";
@@ -126,12 +126,7 @@ function FieldRow({ field, number, focused, isPatch, list, onChange }: FieldRowP
           {isPatch && <option>Remove</option>}
         </select>
         <div className="nowrap">
-          <Button
-            look="quiet"
-            icon={isRevealed ? EyeOff : Eye}
-            label={`${isRevealed ? "Hide" : "Show"} ${name}`}
-            onClick={() => setRevealed(!isRevealed)}
-          />
+          <RevealButton name={name} shown={isRevealed} onChange={setRevealed} />
           <Button
             look="quiet"
             icon={X}

@@ -5,7 +5,7 @@ import type { JsonObject } from "../../api/json.ts";
 import { goTo } from "../../api/location.ts";
 import { useAction } from "../../api/queries.ts";
 import { useRules } from "../../api/rules.ts";
-import { Button } from "../../components/button.tsx";
+import { Button, SubmitButton } from "../../components/button.tsx";
 import { Checkbox, Form, Segments, TextField } from "../../components/form.tsx";
 import { Page } from "../../components/layout.tsx";
 import { Failure, Notice } from "../../components/states.tsx";
@@ -102,9 +102,9 @@ export function Import({ entry }: { readonly entry: Entry }): ReactNode {
         <Failure error={prepare.error} />
         <div className="row end">
           <Button onClick={() => leaveTo(entry)}>Discard</Button>
-          <Button type="submit" look="primary" busy={prepare.isPending} disabled={data === undefined}>
+          <SubmitButton busy={prepare.isPending} disabled={data === undefined}>
             Review changes
-          </Button>
+          </SubmitButton>
         </div>
       </Form>
       {edit && (

@@ -47,31 +47,30 @@ export function References({ entry }: { readonly entry: Entry }): ReactNode {
             title="Keys that follow other secrets"
             actions={mayChange && may("data", "update", "patch") && <FollowButton key={keys.length} entry={entry} />}
           >
-            {keys.length === 0 ? (
-              <Empty icon={Link2} title="No key follows another secret">
-                A key that follows gets each new value of its source as a new version.
-              </Empty>
-            ) : (
-              <Table
-                label="References"
-                rows={keys}
-                keyOf={({ key }) => key}
-                columns={{
-                  Key: ({ key }) => (
-                    <code>
-                      <Visible text={key} />
-                    </code>
-                  ),
-                  Follows: ({ follows }) => <Sources text={follows} />,
-                  State: ({ state, problem }) => (
-                    <>
-                      <Badge tone={state === "current" ? "good" : "warn"}>{state}</Badge> {problem}
-                    </>
-                  ),
-                  Actions: ({ key }) => mayChange && stop(key),
-                }}
-              />
-            )}
+            <Table
+              label="References"
+              rows={keys}
+              empty={
+                <Empty icon={Link2} title="No key follows another secret">
+                  A key that follows gets each new value of its source as a new version.
+                </Empty>
+              }
+              keyOf={({ key }) => key}
+              columns={{
+                Key: ({ key }) => (
+                  <code>
+                    <Visible text={key} />
+                  </code>
+                ),
+                Follows: ({ follows }) => <Sources text={follows} />,
+                State: ({ state, problem }) => (
+                  <>
+                    <Badge tone={state === "current" ? "good" : "warn"}>{state}</Badge> {problem}
+                  </>
+                ),
+                Actions: ({ key }) => mayChange && stop(key),
+              }}
+            />
             {owner && <p className="padded divided muted small">The references work with the access of {owner}.</p>}
           </Card>
           <Card flush title="Secrets that follow this one">

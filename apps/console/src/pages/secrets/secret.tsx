@@ -6,6 +6,7 @@ import { useParameter } from "../../api/location.ts";
 import { useRules } from "../../api/rules.ts";
 import { InvisibleNote } from "../../components/invisible.tsx";
 import { Page, Tabs } from "../../components/layout.tsx";
+import { mayReview } from "../access/holders.ts";
 import { Holders } from "../access/who-can.tsx";
 import { maySearchTrail } from "../audit/trail.ts";
 import { incidentHref } from "../incident/links.tsx";
@@ -43,12 +44,7 @@ export function Secret({ entry }: { readonly entry: Entry }): ReactNode {
       content: <Consumers entry={entry} />,
     },
     { name: "readers", text: "Who read this", isUsable: maySearch, content: <Readers path={data} /> },
-    {
-      name: "access",
-      text: "Who can",
-      isUsable: ["sudo", "update"].every((capability) => may("sys/policies/who-can", capability)),
-      content: <Holders path={data} operation="read" />,
-    },
+    { name: "access", text: "Who can", isUsable: mayReview(rules), content: <Holders path={data} operation="read" /> },
   ].filter(({ isUsable }) => isUsable);
   const href = (name = ""): string => hrefOf(entry.path) + (name && `?view=${name}`);
   // A link from a colleague may name a tab that this token lacks.

@@ -5,8 +5,7 @@ import { type Mount, useMounts } from "../../api/node.ts";
 import { useLoad } from "../../api/queries.ts";
 import { GatedError, hasStatus } from "../../api/request.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
-import { Button } from "../../components/button.tsx";
-import { ActionDialog } from "../../components/dialog.tsx";
+import { ActionDialog, Opener } from "../../components/dialog.tsx";
 import { Checkbox, Segments, SelectField, TextField } from "../../components/form.tsx";
 import { Loaded, Notice } from "../../components/states.tsx";
 import { report } from "./report.tsx";
@@ -19,7 +18,6 @@ const SHARES = { "": "Do not move", take: "Move anyway, and take them along", le
 
 /** Offers to copy or move a secret or a folder, if the token can do that. */
 export function TransferButton({ source }: { readonly source: Entry }): ReactNode {
-  const [isOpen, setOpen] = useState(false);
   const rules = useRules();
   const stores = useMounts().data?.stores ?? [];
   const mounts = stores.filter(
@@ -28,12 +26,9 @@ export function TransferButton({ source }: { readonly source: Entry }): ReactNod
   const kinds = kindsFor(source, rules);
   if (kinds.length === 0 || mounts.length === 0) return null;
   return (
-    <>
-      <Button icon={CopyPlus} onClick={() => setOpen(true)}>
-        {kinds.length > 1 ? "Copy or move" : kinds[0] === "copy" ? "Copy to" : "Move to"}
-      </Button>
-      {isOpen && <TransferDialog source={source} kinds={kinds} mounts={mounts} onClose={() => setOpen(false)} />}
-    </>
+    <Opener icon={CopyPlus} text={kinds.length > 1 ? "Copy or move" : kinds[0] === "copy" ? "Copy to" : "Move to"}>
+      {(onClose) => <TransferDialog source={source} kinds={kinds} mounts={mounts} onClose={onClose} />}
+    </Opener>
   );
 }
 

@@ -1,12 +1,12 @@
 /** The values of a secret's version, and the actions on the newest one. */
-import { Eye, EyeOff, Pencil, Trash2 } from "lucide-react";
+import { EyeOff, Pencil, Trash2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link, Redirect } from "wouter";
 import { textOf } from "../../api/json.ts";
 import { useParameter } from "../../api/location.ts";
 import { useLoad } from "../../api/queries.ts";
 import { useRules } from "../../api/rules.ts";
-import { Button } from "../../components/button.tsx";
+import { Button, RevealButton } from "../../components/button.tsx";
 import { Command, CopyButton, Value } from "../../components/copy.tsx";
 import { ActionDialog } from "../../components/dialog.tsx";
 import { Visible } from "../../components/invisible.tsx";
@@ -105,14 +105,7 @@ export function Values({ entry }: { readonly entry: Entry }): ReactNode {
       <section className="card pairs">
         <header className="row">
           <Summary snapshot={snapshot} />
-          {snapshot.state === "present" && (
-            <Button
-              look="quiet"
-              icon={showsAll ? EyeOff : Eye}
-              label={showsAll ? "Hide all values" : "Show all values"}
-              onClick={() => setShowsAll(!showsAll)}
-            />
-          )}
+          {snapshot.state === "present" && <RevealButton name="all values" shown={showsAll} onChange={setShowsAll} />}
           {version === undefined && actionsFor(snapshot)}
         </header>
         <Pairs

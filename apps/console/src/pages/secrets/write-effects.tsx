@@ -32,9 +32,9 @@ export async function readConfig({ mount, hasVersions }: Entry, rules: Rules): P
   return hasVersions ? ((await ifAllowed<Settings>(`${mount.path}config`, rules)) ?? undefined) : undefined;
 }
 
-export function WriteEffects({ entry, isNew = false }: { readonly entry: Entry; readonly isNew?: boolean }): ReactNode {
+export function WriteEffects({ entry }: { readonly entry: Entry }): ReactNode {
   return (
-    <Loaded query={useStored(entry)}>{(stored) => <Effects entry={entry} stored={stored} isNew={isNew} />}</Loaded>
+    <Loaded query={useStored(entry)}>{(stored) => <Effects entry={entry} stored={stored} isNew={false} />}</Loaded>
   );
 }
 

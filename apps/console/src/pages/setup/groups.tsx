@@ -7,12 +7,6 @@ import type { Auth } from "../login/methods.ts";
 import { findMount } from "./mount-step.ts";
 import type { Answers, Outcome, Question, Situation, Step } from "./recipe.ts";
 
-/** A token, as a login returns it. */
-export interface Granted extends Auth {
-  readonly entity_id: string;
-  readonly policies: readonly string[] | null;
-}
-
 const GROUP = /^group\d+$/;
 
 export const GROUP_NEEDS = [
@@ -92,11 +86,7 @@ export async function discard({ client_token: token }: Auth): Promise<void> {
 }
 
 /** Says which of the groups the person has joined. `advice` is for a person who has joined none. */
-export async function loginOutcome(
-  auth: Granted,
-  answers: Answers<"mount"> & Answers,
-  advice: string,
-): Promise<Outcome> {
+export async function loginOutcome(auth: Auth, answers: Answers<"mount"> & Answers, advice: string): Promise<Outcome> {
   await discard(auth);
   if (auth.mfa_requirement) {
     const doubt = "The login then asked for a second factor, so the groups were not tested.";

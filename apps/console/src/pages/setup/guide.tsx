@@ -1,7 +1,7 @@
 /** The page of one recipe: its questions beside its steps, and then the result with the commands. */
 import { Circle, CircleCheck, CircleX, LoaderCircle } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import { Button } from "../../components/button.tsx";
+import { Button, SubmitButton } from "../../components/button.tsx";
 import { CopyButton } from "../../components/copy.tsx";
 import { Form } from "../../components/form.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
@@ -36,9 +36,7 @@ export function Guide({ recipe, situation }: { readonly recipe: Recipe; readonly
             {run.shown}
             <div className="row end">
               {run.isRunning && <Button onClick={run.stop}>Stop</Button>}
-              <Button type="submit" look="primary" busy={run.isRunning}>
-                {run.error ? "Try again" : "Set up and test"}
-              </Button>
+              <SubmitButton busy={run.isRunning}>{run.error ? "Try again" : "Set up and test"}</SubmitButton>
             </div>
           </Form>
         )}

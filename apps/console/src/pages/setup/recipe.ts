@@ -37,6 +37,15 @@ export const PATH: Format = {
   title: "Names of letters, digits, dots, hyphens and underscores, with slashes between them",
 };
 
+/** Marks an optional question under "More options". */
+export const MORE = { isOptional: true, isFolded: true };
+
+/** Asks for the authority that has signed the certificate of a server, such as "database". */
+export function caQuestion(server: string): Question<"ca"> {
+  const hint = `In PEM, if no public authority has signed the ${server}'s certificate.`;
+  return { name: "ca", label: "CA certificate", hint, kind: "lines", ...MORE };
+}
+
 export type Body = Readonly<Record<string, string | boolean | Answers>>;
 
 /** One write. */

@@ -14,7 +14,7 @@ import { currentNamespace } from "../../../api/location.ts";
 import { useFoundPeople, useGroups } from "../../../api/people.ts";
 import { queries, useAction } from "../../../api/queries.ts";
 import { useRules } from "../../../api/rules.ts";
-import { Button } from "../../../components/button.tsx";
+import { Button, SubmitButton } from "../../../components/button.tsx";
 import { Command, Value } from "../../../components/copy.tsx";
 import { Form, SelectField, TextField } from "../../../components/form.tsx";
 import { Failure } from "../../../components/states.tsx";
@@ -89,9 +89,7 @@ export function PersonForm({ folder }: { readonly folder: Folder }): ReactNode {
       <Command words={name === "" ? [] : command} />
       <div className="row end">
         {mayInvite && <Button onClick={() => setInviting(true)}>Invite a person</Button>}
-        <Button type="submit" look="primary" busy={action.isPending}>
-          Share
-        </Button>
+        <SubmitButton busy={action.isPending}>Share</SubmitButton>
       </div>
       {action.data && (
         <Result text={`Shared with ${named(action.data.to)} as ${action.data.role}.`} notes={action.data.notes} />
@@ -164,9 +162,7 @@ export function ApplicationForm({ folder }: { readonly folder: Folder }): ReactN
       <Failure error={action.error} />
       <Command words={name === "" ? [] : ["kv", "share", ...options, folder.path, name, role]} />
       <div className="row end">
-        <Button type="submit" look="primary" busy={action.isPending}>
-          Create access
-        </Button>
+        <SubmitButton busy={action.isPending}>Create access</SubmitButton>
       </div>
       {made && (
         <Result

@@ -1,10 +1,11 @@
 /** A role with which an application logs in. */
 import { Link } from "wouter";
 import { encodePath, queryString } from "../../../api/paths.ts";
-import { read, request, write } from "../../../api/request.ts";
+import { read, write } from "../../../api/request.ts";
 import { Value } from "../../../components/copy.tsx";
 import { Facts } from "../../../components/layout.tsx";
-import { discard, type Granted } from "../groups.tsx";
+import { authOf } from "../../login/methods.ts";
+import { discard } from "../groups.tsx";
 import { MOUNT_QUESTION, mountName, mountStep } from "../mount-step.ts";
 import { NAME, type Recipe, shell } from "../recipe.ts";
 
@@ -40,8 +41,7 @@ export const approle: Recipe<"name" | "policies" | "secretTtl" | "tokenTtl" | "m
       async run() {
         const { role_id } = await read<{ role_id: string }>(`${role}/role-id`);
         const { secret_id } = await write<{ secret_id: string }>(`${role}/secret-id`, { num_uses: 1 });
-        const body = { role_id, secret_id };
-        const { auth } = await request<{ auth: Granted }>({ operation: "update", path, body, token: "" });
+        const auth = await authOf(path, { role_id, secret_id });
         await discard(auth);
         const query = queryString({ run: "update role/{role_name}/secret-id", name });
         const content = (

@@ -4,7 +4,7 @@ import { Facts } from "../../../components/layout.tsx";
 import { MayLink } from "../../../components/may-link.tsx";
 import { type ScheduleStatus, SHARED_DISK, scheduleFacts } from "../backups.tsx";
 import { SCHEDULES } from "../catalog.ts";
-import { type Answers, NAME, type Recipe, type Step, shell, until } from "../recipe.ts";
+import { type Answers, MORE, NAME, type Recipe, type Step, shell, until } from "../recipe.ts";
 
 type Name = keyof typeof INITIAL;
 
@@ -30,7 +30,6 @@ export const backup: Recipe<Name> = {
   initial: () => INITIAL,
   questions({ store, keyId }) {
     const isBucket = store === "aws-s3";
-    const more = { isOptional: true, isFolded: true };
     return [
       { name: "store", label: "Store", options: { "aws-s3": "An S3 bucket", local: "A folder of the nodes" } },
       !isBucket && {
@@ -51,8 +50,8 @@ export const backup: Recipe<Name> = {
       { name: "interval", label: "How often", options: INTERVALS },
       { name: "retain", label: "Backups to keep", format: { pattern: String.raw`[1-9]\d*`, title: "A number" } },
       isBucket && { name: "prefix", label: "Folder in the bucket", isFolded: true },
-      isBucket && { name: "endpoint", label: "Endpoint", hint: "The address of a store other than AWS.", ...more },
-      isBucket && { name: "ca", label: "CA certificate of the store", kind: "lines", ...more },
+      isBucket && { name: "endpoint", label: "Endpoint", hint: "The address of a store other than AWS.", ...MORE },
+      isBucket && { name: "ca", label: "CA certificate of the store", kind: "lines", ...MORE },
       { name: "name", label: "Name of the schedule", format: NAME, isFolded: true },
     ];
   },

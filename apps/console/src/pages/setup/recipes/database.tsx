@@ -7,7 +7,7 @@ import { Result } from "../../../forms/result.tsx";
 import { durationText } from "../../../forms/values.ts";
 import { RevokeLease } from "../../engines/leases.tsx";
 import { MOUNT_QUESTION, mountName, mountStep } from "../mount-step.ts";
-import { type Answers, NAME, type Recipe, shell } from "../recipe.ts";
+import { type Answers, caQuestion, MORE, NAME, type Recipe, shell } from "../recipe.ts";
 import { KINDS } from "./database-kinds.ts";
 
 type Name = keyof typeof EMPTY | "mount";
@@ -52,24 +52,15 @@ export const database: Recipe<Name> = {
         label: "Statements that create a user",
         kind: "lines",
         placeholder: statements,
-        isOptional: true,
-        isFolded: true,
+        ...MORE,
       },
-      answers.tls === "on" && {
-        name: "ca",
-        label: "CA certificate",
-        hint: "In PEM, if no public authority has signed the database's certificate.",
-        kind: "lines",
-        isOptional: true,
-        isFolded: true,
-      },
+      answers.tls === "on" && caQuestion("database"),
       {
         name: "name",
         label: "Name of the connection",
         placeholder: partsOf({ ...answers, name: "" }).name,
         format: NAME,
-        isOptional: true,
-        isFolded: true,
+        ...MORE,
       },
       MOUNT_QUESTION,
     ];

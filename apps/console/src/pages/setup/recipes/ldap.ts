@@ -1,9 +1,9 @@
 /** A login with the passwords of a directory, and the policies of its groups. */
-import { request } from "../../../api/request.ts";
+import { authOf } from "../../login/methods.ts";
 import { isEmpty } from "../emptiness.ts";
-import { type Granted, groupQuestions, groupSteps, loginOutcome } from "../groups.tsx";
+import { groupQuestions, groupSteps, loginOutcome } from "../groups.tsx";
 import { MOUNT_QUESTION, mountName, mountStep } from "../mount-step.ts";
-import { type Answers, type Recipe, shell } from "../recipe.ts";
+import { type Answers, caQuestion, MORE, type Recipe, shell } from "../recipe.ts";
 
 type Name = keyof typeof EMPTY | "mount";
 
@@ -44,16 +44,9 @@ export const ldap = {
     ),
     { name: "username", label: "User for the test", hint: "The test logs in as this user, and then out again." },
     { name: "password", label: "Password of that user", kind: "secret" },
-    { name: "groupdn", label: "Search base of groups", placeholder: answers.base, isOptional: true, isFolded: true },
+    { name: "groupdn", label: "Search base of groups", placeholder: answers.base, ...MORE },
     { name: "starttls", label: "StartTLS for ldap://", options: { false: "No", true: "Yes" }, isFolded: true },
-    {
-      name: "ca",
-      label: "CA certificate",
-      hint: "In PEM, if no public authority has signed the directory's certificate.",
-      kind: "lines",
-      isOptional: true,
-      isFolded: true,
-    },
+    caQuestion("directory"),
     MOUNT_QUESTION,
   ],
   steps(answers: Answers<Name>) {
@@ -89,7 +82,7 @@ export const ldap = {
       title: `log in as ${username || "the user"}`,
       commands: [shell("write", "-field=policies", path, "-ask=password")],
       async run() {
-        const { auth } = await request<{ auth: Granted }>({ operation: "update", path, body: { password }, token: "" });
+        const auth = await authOf(path, { password });
         return loginOutcome(auth, answers, "Check their names, and the search base of groups.");
       },
     };

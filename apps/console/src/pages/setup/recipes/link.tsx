@@ -1,7 +1,7 @@
 /** A link between a folder and a cloud vault, and its first sync. */
 import { read, write } from "../../../api/request.ts";
 import { LinkFacts, type LinkStatus, problemsText, SERVICES } from "../links.tsx";
-import { type Answers, NAME, PATH, type Question, type Recipe, type Step, shell, until } from "../recipe.ts";
+import { type Answers, MORE, NAME, PATH, type Question, type Recipe, type Step, shell, until } from "../recipe.ts";
 
 type Name = keyof typeof EMPTY | "mount" | "policies";
 type Service = keyof typeof SERVICES;
@@ -24,7 +24,6 @@ const EMPTY = {
   authority_host: "",
 };
 
-const MORE = { isOptional: true, isFolded: true };
 const ENDPOINT = { name: "endpoint", label: "Endpoint", hint: "If it is not the public one.", ...MORE } as const;
 
 /** The questions have the names of the API's fields. */

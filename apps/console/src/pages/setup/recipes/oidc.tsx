@@ -4,10 +4,10 @@ import { currentNamespace } from "../../../api/location.ts";
 import { Value } from "../../../components/copy.tsx";
 import { Notice } from "../../../components/states.tsx";
 import { finishOidc, oidcAddress, redirectUriOf } from "../../login/methods.ts";
-import { type Granted, groupQuestions, groupSteps, groupsOf, loginOutcome } from "../groups.tsx";
+import { groupQuestions, groupSteps, groupsOf, loginOutcome } from "../groups.tsx";
 import { MOUNT_QUESTION, mountName, mountStep } from "../mount-step.ts";
 import { awaitAnswer } from "../oidc-answer.ts";
-import { type Answers, type Recipe, shell } from "../recipe.ts";
+import { type Answers, caQuestion, type Recipe, shell } from "../recipe.ts";
 
 type Name = keyof typeof EMPTY | "mount";
 
@@ -49,14 +49,7 @@ export const oidc = {
         hint: "It must be unique, and people must not be able to change it.",
         isFolded: true,
       },
-      {
-        name: "ca",
-        label: "CA certificate",
-        hint: "In PEM, if no public authority has signed the provider's certificate.",
-        kind: "lines",
-        isOptional: true,
-        isFolded: true,
-      },
+      caQuestion("provider"),
       MOUNT_QUESTION,
     ];
   },
@@ -105,7 +98,7 @@ export const oidc = {
       );
       const login = { mount: answers.mount, namespace: currentNamespace(), nonce };
       const auth = await finishOidc(login, await awaitAnswer(address, signal));
-      return loginOutcome(auth as Granted, answers, "Check their names, the scopes and the claim with the groups.");
+      return loginOutcome(auth, answers, "Check their names, the scopes and the claim with the groups.");
     },
   }),
 } satisfies Recipe as Recipe;
