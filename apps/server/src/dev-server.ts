@@ -3,7 +3,6 @@
  * directory that is deleted at the end. Its output has the lines that scripts for Vault's development server look for.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BodyMemory } from "@strongroom/api";
@@ -19,20 +18,22 @@ import {
   type StoredServerCertificates,
   type WorkerToReplica,
 } from "@strongroom/cluster";
-import { type Core, type CoreRequest, randomUuid, SYSTEM_LEASE_TTL_SECONDS } from "@strongroom/core";
-import { DEFAULT_JSON_LIMITS, encodeJson } from "@strongroom/logical";
-import { asError, fromUtf8, type LogLevel, MetricsRegistry, present, utf8 } from "@strongroom/runtime";
+import { type Core, SYSTEM_LEASE_TTL_SECONDS } from "@strongroom/core";
+import { DEFAULT_JSON_LIMITS } from "@strongroom/logical";
+import { asError, type LogLevel, MetricsRegistry, present, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { createLogger, type LogFormat } from "./logger.ts";
 import { processMetrics } from "./node/process-metrics.ts";
 import { ReplicaHost } from "./node/replica-host.ts";
 import { WorkerHost } from "./node/worker-host.ts";
 import { WorkerTurnover } from "./seal/worker-turnover.ts";
+import { requireFreeAddresses } from "./settings/free-addresses.ts";
 import { generatedTlsSettings } from "./settings/listener-tls.ts";
 import type { NodeSettings } from "./settings/settings.ts";
 import { SettingsError } from "./settings/settings-error.ts";
 import { SharedLog } from "./shared-log.ts";
 import { prepareAuditDirectory } from "./wiring/audit-directory.ts";
+import { type Call, call } from "./wiring/self-initialization.ts";
 
 export interface DevArguments {
   readonly devRootTokenId: string | undefined;
@@ -40,11 +41,11 @@ export interface DevArguments {
   readonly logLevel: LogLevel | undefined;
   readonly logFormat: LogFormat | undefined;
   /** HTTPS with a generated certificate. */
-  readonly devTls: boolean;
+  readonly devTls?: boolean;
   /** Directory for the certificates, which are kept. Undefined: the temporary directory. */
-  readonly devTlsCertDir: string | undefined;
+  readonly devTlsCertDir?: string | undefined;
   /** A file for the server's description, for test tools. */
-  readonly devClusterJson: string | undefined;
+  readonly devClusterJson?: string | undefined;
 }
 
 const DEFAULT_ADDRESS = "127.0.0.1:8200";
@@ -55,7 +56,10 @@ const STEP_TIMEOUT_MS = 10_000;
 export async function runDevServer(args: DevArguments): Promise<number> {
   const { host, port } = loopback(args.devListenAddress ?? DEFAULT_ADDRESS);
   // If another program uses the port, only HTTP is served.
-  const grpcPort = (await isFree({ host, port: port + GRPC_PORT_OFFSET })) ? port + GRPC_PORT_OFFSET : undefined;
+  const grpcPort = await requireFreeAddresses([{ host, port: port + GRPC_PORT_OFFSET }]).then(
+    () => port + GRPC_PORT_OFFSET,
+    () => undefined,
+  );
   const dataDirectory = mkdtempSync(join(tmpdir(), "strongroom-dev-"));
   try {
     const certificates = args.devTls
@@ -67,28 +71,14 @@ export async function runDevServer(args: DevArguments): Promise<number> {
         })
       : undefined;
     const { logLevel = "warn", logFormat = "standard" } = args;
-    return await serve(
-      settingsOf({ host, port, grpcPort, dataDirectory, logLevel, logFormat, certificates }),
-      args.devRootTokenId,
-      (settings, unsealKey, rootToken) => {
-        process.stdout.write(banner(settings, certificates?.caFile, unsealKey, rootToken));
-        if (args.devClusterJson === undefined) return;
-        const cluster = {
-          nodes: [{ api_address: settings.apiAddress }],
-          ca_cert_path: certificates?.caFile ?? "",
-          root_token: rootToken,
-        };
-        writeFileSync(args.devClusterJson, JSON.stringify(cluster), { mode: 0o600 });
-      },
-    );
+    const settings = settingsOf({ host, port, grpcPort, dataDirectory, logLevel, logFormat, certificates });
+    return await serve(settings, args, certificates?.caFile);
   } finally {
     rmSync(dataDirectory, { recursive: true, force: true });
   }
 }
 
-type Announce = (settings: NodeSettings, unsealKey: string, rootToken: string) => void;
-
-async function serve(settings: NodeSettings, rootTokenId: string | undefined, announce: Announce): Promise<number> {
+async function serve(settings: NodeSettings, args: DevArguments, caFile: string | undefined): Promise<number> {
   const logs = SharedLog.create(settings.logLevel);
   const logOptions = { shared: logs, format: settings.logFormat, fields: {} };
   const logger = createLogger({ ...logOptions, name: "core" });
@@ -153,11 +143,16 @@ async function serve(settings: NodeSettings, rootTokenId: string | undefined, an
       beforeListening: async (core) => {
         made = await initialise(core);
       },
-      ...(rootTokenId === undefined ? {} : { firstRootToken: utf8(rootTokenId) }),
+      ...(args.devRootTokenId === undefined ? {} : { firstRootToken: utf8(args.devRootTokenId) }),
     });
     try {
-      const { unsealKey, rootToken } = present(made, "it is initialised before it listens");
-      announce(settings, unsealKey, rootToken);
+      const credentials = present(made, "it is initialised before it listens");
+      process.stdout.write(banner(settings, caFile, credentials));
+      if (args.devClusterJson !== undefined) {
+        const nodes = [{ api_address: settings.apiAddress }];
+        const cluster = { nodes, ca_cert_path: caFile ?? "", root_token: credentials.rootToken };
+        writeFileSync(args.devClusterJson, JSON.stringify(cluster), { mode: 0o600 });
+      }
       const reopen = (): void => worker.reopenAuditDevices();
       process.on("SIGHUP", reopen);
       const code = await ended.promise;
@@ -178,31 +173,16 @@ interface DevCredentials {
 }
 
 async function initialise(core: Core): Promise<DevCredentials> {
-  const call = async (path: string, body: object, token?: string): Promise<Record<string, unknown>> => {
-    const request: CoreRequest = {
-      id: randomUuid(nodeEntropy),
-      operation: "update",
-      path,
-      query: new Map(),
-      body: utf8(JSON.stringify(body)),
-      remoteAddress: "127.0.0.1",
-      namespace: "",
-      deadlineMs: nodeClock.monotonicMs() + STEP_TIMEOUT_MS,
-      ...(token === undefined ? {} : { token: utf8(token) }),
-    };
-    const result = await core.handle(request);
-    return result.kind === "plain" ? JSON.parse(fromUtf8(encodeJson(result.body))) : {};
-  };
-  const made = await call("sys/init", { secret_shares: 1, secret_threshold: 1 });
-  const [unsealKey] = made["keys_base64"] as readonly string[];
-  const rootToken = String(made["root_token"]);
-  await call("sys/unseal", { key: unsealKey });
-  await call(
-    "sys/mounts/secret",
-    { type: "kv", options: { version: "2" }, description: "key/value secret storage" },
-    rootToken,
-  );
-  return { unsealKey: unsealKey ?? "", rootToken };
+  const parts = { core, clock: nodeClock, entropy: nodeEntropy };
+  const update = (request: Omit<Call, "operation">) =>
+    call(parts, { operation: "update", ...request }, STEP_TIMEOUT_MS);
+  const made = await update({ path: "sys/init", data: { secret_shares: 1, secret_threshold: 1 } });
+  const { keys_base64: keys, root_token: rootToken } = made as { keys_base64: string[]; root_token: string };
+  const [unsealKey = ""] = keys;
+  await update({ path: "sys/unseal", data: { key: unsealKey } });
+  const mount = { type: "kv", options: { version: "2" }, description: "key/value secret storage" };
+  await update({ path: "sys/mounts/secret", data: mount, token: rootToken });
+  return { unsealKey, rootToken };
 }
 
 interface DevChoices extends HostPort, Pick<NodeSettings, "dataDirectory" | "logLevel" | "logFormat"> {
@@ -265,17 +245,7 @@ function settingsOf(choices: DevChoices): NodeSettings {
     },
     userLockout: {},
     configuredAuditDevices: [],
-    caFingerprint: certificates?.fingerprint,
   };
-}
-
-function isFree(address: HostPort): Promise<boolean> {
-  if (address.port > 65_535) return Promise.resolve(false);
-  return new Promise((resolve) => {
-    const probe = createServer();
-    probe.once("error", () => resolve(false));
-    probe.listen(address, () => probe.close(() => resolve(true)));
-  });
 }
 
 /** Clients of a development server can read its root token in plain text, so it only listens on loopback. */
@@ -293,8 +263,7 @@ function loopback(address: string): HostPort {
 function banner(
   { apiAddress, grpcAddress }: NodeSettings,
   caFile: string | undefined,
-  unsealKey: string,
-  rootToken: string,
+  { unsealKey, rootToken }: DevCredentials,
 ): string {
   const grpc = grpcAddress === "" ? "off, as its port is in use" : grpcAddress;
   const http = caFile === undefined ? ", over plain HTTP" : "";

@@ -56,12 +56,7 @@ function plainSink(level: LogLevel, message: string, fields: LogFields): void {
   process.stderr.write(`${plainLogLine(level, message, fields)}\n`);
 }
 
-function errorFields(thrown: unknown): {
-  readonly name: string;
-  readonly message: string;
-  readonly code?: string;
-  readonly stack?: string;
-} {
+function errorFields(thrown: unknown): LogFields {
   const error = asError(thrown);
   return {
     name: error.name,

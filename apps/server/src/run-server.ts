@@ -16,6 +16,7 @@ import {
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { notifyReady } from "@strongroom/runtime/service-manager";
 import { type ConfigOverrides, parseServerConfigs, readConfigFiles, type ServerConfig } from "./config/index.ts";
+import type { DevArguments } from "./dev-server.ts";
 import { createLogger, type LogFormat } from "./logger.ts";
 import { Admission } from "./node/admission.ts";
 import { createWithRoom } from "./node/full-disk.ts";
@@ -32,19 +33,14 @@ import { type ListenerSettings, type NodeSettings, resolveSettings } from "./set
 import { SettingsError } from "./settings/settings-error.ts";
 import { SharedLog } from "./shared-log.ts";
 
-export interface ServerArguments {
+export interface ServerArguments extends Omit<DevArguments, "logLevel" | "logFormat"> {
   readonly configFiles: readonly string[];
   readonly joinToken: string | undefined;
   readonly dev: boolean;
-  readonly devRootTokenId: string | undefined;
-  readonly devListenAddress: string | undefined;
   readonly logLevel: string | undefined;
   /** Settings from the environment, which take precedence over the configuration's. */
   readonly overrides?: ConfigOverrides;
   readonly logFormat?: string | undefined;
-  readonly devTls?: boolean;
-  readonly devTlsCertDir?: string | undefined;
-  readonly devClusterJson?: string | undefined;
 }
 
 /** Each returns false if it has failed, and logs the reason. */
@@ -64,8 +60,7 @@ export async function runServer(args: ServerArguments, threads: typeof startThre
   if (args.dev) {
     // Loads the workers' code, which the main thread of a node never needs.
     const { runDevServer } = await import("./dev-server.ts");
-    const { devTls = false, devTlsCertDir, devClusterJson } = args;
-    return runDevServer({ ...args, logLevel, logFormat, devTls, devTlsCertDir, devClusterJson });
+    return runDevServer({ ...args, logLevel, logFormat });
   }
   const config = readConfig(args.configFiles, args.overrides);
   refuseOthersData(config.storage.path);
@@ -158,7 +153,7 @@ export async function runServer(args: ServerArguments, threads: typeof startThre
   if (config.pidFile !== undefined) writeFileSync(config.pidFile, `${process.pid}\n`);
   const caFingerprint = generatedCaFingerprint(config, world);
   const caEnd = caFingerprint && endOfGeneratedCa(config, settings.joinToken !== undefined);
-  if (!hasFailed) process.stdout.write(banner({ ...settings, caFingerprint }, caEnd));
+  if (!hasFailed) process.stdout.write(banner(settings, { fingerprint: caFingerprint, end: caEnd }));
   stopOnSignals(ended, logger);
   reloaders.resolve({
     audit: () => {
@@ -241,7 +236,7 @@ function keepMemoryOutOfCoreDumps(): void {
   }
 }
 
-function banner(settings: NodeSettings, caEnd: string | undefined): string {
+function banner(settings: NodeSettings, ca: Record<"fingerprint" | "end", string | undefined>): string {
   const describe = (listener: ListenerSettings): string =>
     `tcp (addr: "${formatHostPort(listener)}", tls: "${listener.tls === undefined ? "disabled" : "enabled"}")`;
   const lines: (readonly [string, string])[] = [
@@ -251,8 +246,8 @@ function banner(settings: NodeSettings, caEnd: string | undefined): string {
     ...settings.listeners.map((listener, i) => [`Listener ${i + 1}`, describe(listener)] as const),
     ...settings.grpcListeners.map((listener) => ["gRPC Listener", describe(listener)] as const),
     ["Storage", `raft (${settings.dataDirectory})`],
-    ...(settings.caFingerprint === undefined ? [] : [["CA Fingerprint", settings.caFingerprint] as const]),
-    ...(caEnd ? [["CA Validity", `temporary: this node uses its cluster's CA once ${caEnd}`] as const] : []),
+    ...(ca.fingerprint === undefined ? [] : [["CA Fingerprint", ca.fingerprint] as const]),
+    ...(ca.end ? [["CA Validity", `temporary: this node uses its cluster's CA once ${ca.end}`] as const] : []),
     ["Version", `Strongroom v${VERSION}`],
     ["Commit", readBuild().commit],
   ];

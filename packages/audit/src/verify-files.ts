@@ -141,13 +141,3 @@ export function refuseCompressed(file: string): void {
   if (!isGzip(file) && !OTHER_COMPRESSION.test(file)) return;
   throw new CompressedFileError(`${file} is compressed: decompress it first`);
 }
-
-/** Returns undefined unless `text` is a JSON object. */
-export function parseRecord(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const record: unknown = JSON.parse(text);
-    return typeof record === "object" && record !== null ? (record as Record<string, unknown>) : undefined;
-  } catch {
-    return undefined;
-  }
-}

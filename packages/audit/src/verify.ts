@@ -4,9 +4,9 @@
  * devices, which mix the streams of several workers. Memory is constant. `verify-signed.ts` adds the checks
  * that need the cluster's keys and heads.
  */
-import { lineHash, NO_RECORD, type ParsedLink, parseLink } from "./stream/chain.ts";
+import { lineHash, NO_RECORD, type ParsedLink, parseLink, parseRecord } from "./stream/chain.ts";
 import { addPiece, remember, type StreamPiece } from "./stream-pieces.ts";
-import { auditFilesOf, type LineReader, parseRecord, readLines, readLinesOrGzip } from "./verify-files.ts";
+import { auditFilesOf, type LineReader, readLines, readLinesOrGzip } from "./verify-files.ts";
 import type { AuditProblem, VerifyOptions, VerifyReport } from "./verify-report.ts";
 import { SignedCheck, type Statement } from "./verify-signed.ts";
 

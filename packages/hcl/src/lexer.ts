@@ -66,12 +66,8 @@ class Lexer {
     const start = this.#offset;
     const char = this.#source[start];
     if (char === undefined) return { type: "end", text: "", at, raw: "" };
-    if (char === '"') {
-      const text = this.#string(at);
-      return { type: "string", text, at, raw: this.#source.slice(start, this.#offset) };
-    }
-    if (char === "<") {
-      const text = this.#heredoc(at);
+    if (char === '"' || char === "<") {
+      const text = char === '"' ? this.#string(at) : this.#heredoc(at);
       return { type: "string", text, at, raw: this.#source.slice(start, this.#offset) };
     }
     if ("{}[]=,:".includes(char)) {

@@ -116,13 +116,7 @@ export class MetricsRegistry implements Metrics {
       name,
       kind,
       help,
-      series: [...series].map(([labels, { value, sum, bounds, buckets }]) => ({
-        labels,
-        value,
-        sum,
-        bounds,
-        buckets: [...buckets],
-      })),
+      series: [...series].map(([labels, one]) => ({ labels, ...one, buckets: [...one.buckets] })),
     }));
     return { families, conditions: [...this.#conditions.values()].map((each) => each.state()) };
   }

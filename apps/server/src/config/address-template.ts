@@ -34,15 +34,11 @@ export function expandAddress(key: string, text: string, network: () => LocalNet
 /** Undefined for an unknown expression, empty if no address matches. */
 function evaluate(expression: string, network: () => LocalNetwork): string | undefined {
   const named = /^GetInterfaceIP\s+["`]([^"`]+)["`]$/.exec(expression)?.[1];
-  const wanted: ((address: LocalAddress) => boolean) | undefined =
-    named !== undefined
-      ? ({ name }) => name === named
-      : expression === "GetPrivateIP"
-        ? (address) => isIn(PRIVATE_NETWORKS, address)
-        : expression === "GetPublicIP"
-          ? (address) => !isIn(PRIVATE_NETWORKS, address)
-          : undefined;
-  return wanted === undefined ? undefined : (candidates(network()).find(wanted)?.address ?? "");
+  const first = (isWanted: (address: LocalAddress) => boolean) => candidates(network()).find(isWanted)?.address ?? "";
+  if (named !== undefined) return first(({ name }) => name === named);
+  if (expression === "GetPrivateIP") return first((address) => isIn(PRIVATE_NETWORKS, address));
+  if (expression === "GetPublicIP") return first((address) => !isIn(PRIVATE_NETWORKS, address));
+  return undefined;
 }
 
 /** The default interface first, and IPv4 before IPv6, as go-sockaddr sorts them. */

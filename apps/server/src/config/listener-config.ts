@@ -8,12 +8,7 @@ import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
 import { DEFAULT_JSON_LIMITS } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
 import { expandAddress } from "./address-template.ts";
-import {
-  IGNORED_LISTENER_KEYS,
-  IGNORED_LISTENER_TELEMETRY_KEYS,
-  REFUSED_LISTENER_KEYS,
-  REFUSED_LISTENER_TELEMETRY_KEYS,
-} from "./other-keys.ts";
+import { finishBlock } from "./other-keys.ts";
 
 type TlsVersion = "TLSv1.2" | "TLSv1.3";
 
@@ -77,8 +72,7 @@ export function readListeners(
     if (label !== "tcp") {
       throw new ConfigError(`${key} ${JSON.stringify(label)} is not known; the only one is "tcp"`, at);
     }
-    const where = `${key} "tcp"`;
-    return readListener(new ObjectReader(body, where, warnings), { body, where, defaults, warnings });
+    return readListener(new ObjectReader(body, `${key} "tcp"`, warnings), body, defaults, warnings);
   });
 }
 
@@ -89,19 +83,15 @@ export function readAddress(reader: ObjectReader, key: string, override?: string
   return text === undefined ? undefined : expandAddress(key, text);
 }
 
-interface Place {
-  readonly body: HclObject;
-  /** The block's name in messages: `listener "tcp"`. */
-  readonly where: string;
-  readonly defaults: ListenerDefaults;
-  readonly warnings: string[];
-}
-
-function readListener(reader: ObjectReader, place: Place): ListenerConfig {
-  const { body, where, defaults, warnings } = place;
+function readListener(
+  reader: ObjectReader,
+  body: HclObject,
+  defaults: ListenerDefaults,
+  warnings: string[],
+): ListenerConfig {
   const address = readAddress(reader, "address") ?? `127.0.0.1:${defaults.port}`;
   const hostPort = splitAddress(address, defaults.port, body);
-  const tls = readTls(reader, body, where);
+  const tls = readTls(reader, body);
   const config: ListenerConfig = {
     ...hostPort,
     tls,
@@ -114,14 +104,12 @@ function readListener(reader: ObjectReader, place: Place): ListenerConfig {
     readTimeoutMs: reader.durationMs("http_read_timeout") ?? 30_000,
     idleTimeoutMs: reader.durationMs("http_idle_timeout") ?? 300_000,
     maxConnections: reader.integer("max_connections", 1, 1_000_000) ?? 10_000,
-    unauthenticatedMetrics: readTelemetry(reader, where, warnings),
+    unauthenticatedMetrics: readTelemetry(reader, warnings),
     ...readOpenCeremonies(reader),
     forwardedFor: readForwardedFor(reader, body),
-    proxyProtocol: readProxyProtocol(reader, body, where),
+    proxyProtocol: readProxyProtocol(reader, body),
   };
-  reader.ignore(IGNORED_LISTENER_KEYS);
-  reader.refuse(REFUSED_LISTENER_KEYS);
-  reader.finish();
+  finishBlock(reader, "listener");
   return config;
 }
 
@@ -138,13 +126,11 @@ function readRequestSize(reader: ObjectReader): number {
   return bytes;
 }
 
-function readTelemetry(reader: ObjectReader, where: string, warnings: string[]): boolean {
+function readTelemetry(reader: ObjectReader, warnings: string[]): boolean {
   const open = reader.sections("telemetry").map((section) => {
-    const inner = new ObjectReader(section, `telemetry of ${where}`, warnings);
+    const inner = new ObjectReader(section, `telemetry of ${reader.where}`, warnings);
     const unauthenticated = inner.boolean("unauthenticated_metrics_access") ?? false;
-    inner.ignore(IGNORED_LISTENER_TELEMETRY_KEYS);
-    inner.refuse(REFUSED_LISTENER_TELEMETRY_KEYS);
-    inner.finish();
+    finishBlock(inner, "listener.telemetry");
     return unauthenticated;
   });
   return open.includes(true);
@@ -170,12 +156,12 @@ function readForwardedFor(reader: ObjectReader, body: HclObject): ForwardedForOp
   return authorized.length === 0 ? undefined : config;
 }
 
-function readProxyProtocol(reader: ObjectReader, body: HclObject, where: string): ProxyProtocolOptions | undefined {
+function readProxyProtocol(reader: ObjectReader, body: HclObject): ProxyProtocolOptions | undefined {
   const behavior = reader.choice("proxy_protocol_behavior", ["use_always", "allow_authorized", "deny_unauthorized"]);
   const authorized = readNetworks(reader, "proxy_protocol_authorized_addrs", body);
   if (behavior === undefined) return undefined;
   if (behavior !== "use_always" && authorized.length === 0) {
-    throw new ConfigError(`${where} needs proxy_protocol_authorized_addrs with ${behavior}`, body.at);
+    throw new ConfigError(`${reader.where} needs proxy_protocol_authorized_addrs with ${behavior}`, body.at);
   }
   return { behavior, authorized };
 }
@@ -188,12 +174,13 @@ function readNetworks(reader: ObjectReader, key: string, body: HclObject): reado
   return networks;
 }
 
-function readTls(reader: ObjectReader, body: HclObject, where: string): ListenerConfig["tls"] {
+function readTls(reader: ObjectReader, body: HclObject): ListenerConfig["tls"] {
+  const { where } = reader;
   const disabled = reader.boolean("tls_disable") ?? false;
   const certAt = reader.at("tls_cert_file") ?? reader.at("tls_key_file");
   const certFile = reader.string("tls_cert_file");
   const keyFile = reader.string("tls_key_file");
-  const { minVersion, maxVersion } = readTlsVersions(reader, body, where);
+  const { minVersion, maxVersion } = readTlsVersions(reader, body);
   const clientCaFile = reader.string("tls_client_ca_file");
   const requireAt = reader.at("tls_require_and_verify_client_cert");
   const requireClientCert = reader.boolean("tls_require_and_verify_client_cert") ?? false;
@@ -257,11 +244,7 @@ function isHost(name: string): boolean {
   return name.length <= HOST_NAME_MAX && name.split(".").every((label) => /^[a-z\d][a-z\d-]{0,62}$/.test(label));
 }
 
-function readTlsVersions(
-  reader: ObjectReader,
-  body: HclObject,
-  where: string,
-): { readonly minVersion: TlsVersion; readonly maxVersion: TlsVersion } {
+function readTlsVersions(reader: ObjectReader, body: HclObject): Pick<TlsFilesConfig, "minVersion" | "maxVersion"> {
   const minAt = reader.at("tls_min_version");
   const min = reader.choice("tls_min_version", ["tls10", "tls11", "tls12", "tls13"]);
   const maxAt = reader.at("tls_max_version");
@@ -271,7 +254,7 @@ function readTlsVersions(
   if ((max === "tls10" || max === "tls11") && maxAt !== undefined)
     reader.warn(maxAt, `tls_max_version is tls12: older versions are unsafe`);
   if (min === "tls13" && max !== undefined && max !== "tls13")
-    throw new ConfigError(`tls_min_version of ${where} is above its tls_max_version`, body.at);
+    throw new ConfigError(`tls_min_version of ${reader.where} is above its tls_max_version`, body.at);
   return {
     minVersion: min === "tls13" ? "TLSv1.3" : "TLSv1.2",
     maxVersion: max === undefined || max === "tls13" ? "TLSv1.3" : "TLSv1.2",

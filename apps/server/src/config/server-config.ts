@@ -14,13 +14,7 @@ import { type InitialRequest, readInitialRequests } from "./initialize-config.ts
 import { readLimits } from "./limits-config.ts";
 import { type ListenerConfig, readAddress, readListeners } from "./listener-config.ts";
 import { type LockoutDefaults, readUserLockout } from "./lockout-config.ts";
-import {
-  IGNORED_KEYS,
-  IGNORED_STORAGE_KEYS,
-  IGNORED_TELEMETRY,
-  REFUSED_KEYS,
-  REFUSED_STORAGE_KEYS,
-} from "./other-keys.ts";
+import { finishBlock, IGNORED_TELEMETRY } from "./other-keys.ts";
 import { type RestoreConfig, readRestore } from "./restore-config.ts";
 import { type RetryJoinConfig, readRetryJoin } from "./retry-join-config.ts";
 import { type NodeSealConfig, readSeal } from "./seal-config.ts";
@@ -175,9 +169,7 @@ function serverConfigOf(trees: readonly HclObject[], overrides: ConfigOverrides)
     warnings,
   };
   readTelemetry(reader);
-  reader.ignore(IGNORED_KEYS);
-  reader.refuse(REFUSED_KEYS);
-  reader.finish();
+  finishBlock(reader, "");
   if (config.listeners.length === 0) throw new ConfigError('the configuration needs a listener "tcp" { … }');
   if (config.defaultLeaseTtlSeconds > config.maxLeaseTtlSeconds) {
     throw new ConfigError("default_lease_ttl is longer than max_lease_ttl");
@@ -215,9 +207,7 @@ function readStorage(reader: ObjectReader, overrides: ConfigOverrides, warnings:
     restore: readRestore(storage.sections("restore"), warnings),
   };
   requirePace(config, block.at);
-  storage.ignore(IGNORED_STORAGE_KEYS);
-  storage.refuse(REFUSED_STORAGE_KEYS);
-  storage.finish();
+  finishBlock(storage, "storage");
   return config;
 }
 

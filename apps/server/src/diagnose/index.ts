@@ -1,6 +1,7 @@
 /** Examines a node from its machine, whether or not its server runs. Changes nothing. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import type { HostPort } from "@strongroom/cluster";
 import { asError } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { type ConfigOverrides, parseServerConfigs, readConfigFiles, type ServerConfig } from "../config/index.ts";
@@ -29,7 +30,7 @@ export interface NodeExamination {
 export async function examineNode(files: readonly string[], overrides: ConfigOverrides): Promise<NodeExamination> {
   let config: ServerConfig;
   let apiAddress: string;
-  let clusterListen: { readonly host: string; readonly port: number };
+  let clusterListen: HostPort;
   try {
     config = parseServerConfigs(readConfigFiles(files), overrides);
     ({ apiAddress, clusterListen } = nodeAddresses(config, config.listeners[0] as ServerConfig["listeners"][number]));
@@ -65,10 +66,7 @@ function configurationFindings(warnings: readonly string[]): readonly Finding[] 
 }
 
 /** The ports belong to the server while it runs. */
-async function addressFinding(
-  addresses: readonly { readonly host: string; readonly port: number }[],
-  pid: number | undefined,
-): Promise<Finding> {
+async function addressFinding(addresses: readonly HostPort[], pid: number | undefined): Promise<Finding> {
   if (pid !== undefined) return finding("addresses", "ok", `The server runs (pid ${pid})`);
   try {
     await requireFreeAddresses(addresses);

@@ -159,7 +159,8 @@ export class Supervisor {
 
   /** Finishes running requests, transfers leadership, and ends all threads. Idempotent. */
   close(): Promise<void> {
-    this.#closing ??= this.#close();
+    this.#fullDisk.close();
+    this.#closing ??= this.#stopThreads();
     return this.#closing;
   }
 
@@ -386,10 +387,8 @@ export class Supervisor {
   }
 
   async #collectMetrics(): Promise<readonly MetricsSnapshot[]> {
-    const threads = [
-      ...[...this.#workers].map(({ thread }) => thread),
-      ...(this.#replica === undefined ? [] : [this.#replica]),
-    ];
+    const workers = [...this.#workers].map(({ thread }) => thread);
+    const threads = [...workers, this.#replica].filter((thread) => thread !== undefined);
     const asked = threads.map((thread) => this.#metrics.ask(thread));
     const all = [...threads, ...(this.#wal === undefined ? [] : [this.#wal])];
     const { metrics, certificates, clock } = this.#parts;
@@ -428,25 +427,18 @@ export class Supervisor {
     for (const { thread, isReady } of this.#workers) if (!isReady) void thread.terminate();
   }
 
-  async #close(): Promise<void> {
-    this.#fullDisk.close();
-    await this.#stopThreads();
-  }
-
   async #stopThreads(): Promise<void> {
     await this.#endWorkers([...this.#workers], WORKER_GRACE_MS);
     const replica = this.#replica;
     if (replica !== undefined && !this.#failed && !this.#isFull) {
-      const closed = new Promise<void>((resolve) => {
-        replica.on("message", (message: FromReplicaThread) => {
-          if (message.type === "closed" || message.type === "fatal") resolve();
-        });
-        replica.once("exit", () => resolve());
+      const closed = Promise.withResolvers<void>();
+      replica.on("message", (message: FromReplicaThread) => {
+        if (message.type === "closed" || message.type === "fatal") closed.resolve();
       });
-      const timedOut = Promise.withResolvers<void>();
-      const cancel = this.#parts.timers.after(HAND_OVER_MS + CLOSE_TIMEOUT_MS, timedOut.resolve);
+      replica.once("exit", () => closed.resolve());
+      const cancel = this.#parts.timers.after(HAND_OVER_MS + CLOSE_TIMEOUT_MS, closed.resolve);
       replica.postMessage({ type: "close", handOverMs: HAND_OVER_MS } satisfies ToReplicaThread);
-      await Promise.race([closed, timedOut.promise]);
+      await closed.promise;
       cancel();
     }
     this.#keys.wipe();

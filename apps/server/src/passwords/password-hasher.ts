@@ -16,15 +16,10 @@ export interface PasswordThreadOptions {
 
 export const DEFAULT_PASSWORD_THREAD: PasswordThreadOptions = { maxJobs: 64, idleMs: 60_000 };
 
-interface Waiting {
-  readonly resolve: (value: string | boolean) => void;
-  readonly reject: (error: Error) => void;
-}
-
 export class PasswordThread implements PasswordHasher {
   readonly #options: PasswordThreadOptions;
   readonly #timers: Timers;
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #waiting = new Map<number, Omit<PromiseWithResolvers<string | boolean>, "promise">>();
   #thread: Worker | undefined;
   #nextId = 1;
   #closed = false;

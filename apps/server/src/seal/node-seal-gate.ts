@@ -108,11 +108,8 @@ export class NodeSealGate implements SealGate {
     }
     if (!status.initialized || !status.sealed) return status;
     // A sealed node may be unable to reach the collector; it then reports its own state.
-    const own = await this.#ask(OWN_METHOD.status, new Uint8Array(0)).catch(() => ({
-      progress: 0,
-      problem: undefined,
-    }));
-    return { ...status, progress: own.progress, problem: own.problem };
+    const own = await this.#ask(OWN_METHOD.status, new Uint8Array(0)).catch(() => undefined);
+    return { ...status, progress: own?.progress ?? 0, problem: own?.problem };
   }
 
   async isKeyChanging(): Promise<boolean> {
@@ -246,7 +243,7 @@ export class NodeSealGate implements SealGate {
       if (record === undefined) {
         const [first] = this.#parts.keyServices.enabled;
         const type = first?.type ?? "shamir";
-        return { type, recoverySeal: this.#isAuto, initialized, sealed, t: 0, n: 0, progress: 0, nonce: "" };
+        return { type, recoverySeal: first !== undefined, initialized, sealed, t: 0, n: 0, progress: 0, nonce: "" };
       }
       const seal = decodeSealRecord(record.value);
       const cluster = snapshot.get(CLUSTER_KEY);
@@ -266,11 +263,6 @@ export class NodeSealGate implements SealGate {
     } finally {
       snapshot.release();
     }
-  }
-
-  /** True if a seal that is created here uses key services. */
-  get #isAuto(): boolean {
-    return this.#parts.keyServices.enabled.length > 0;
   }
 
   /** Throws `KeyServiceError` if a key service does not encrypt the unseal key. */

@@ -3,15 +3,7 @@
  * signed, and the root key is encrypted to that. `purpose` keeps the requests of different methods apart.
  */
 import { type NodeIdentity, verifyIdentitySignature } from "@strongroom/cluster";
-import {
-  ByteReader,
-  ByteWriter,
-  concatBytes,
-  type Entropy,
-  type SecretBytes,
-  ShortInputError,
-  utf8,
-} from "@strongroom/runtime";
+import { ByteWriter, concatBytes, type Entropy, type SecretBytes, utf8 } from "@strongroom/runtime";
 import { createEphemeralKey, openSealed, sealTo } from "@strongroom/seal";
 
 const PUBLIC_KEY_BYTES = 32;
@@ -46,21 +38,11 @@ export function verifyRootKeyRequest(
   { purpose, nodeId, identityPublicKey }: Requester & { readonly identityPublicKey: Uint8Array },
   payload: Uint8Array,
 ): Uint8Array | undefined {
-  try {
-    const reader = new ByteReader(payload);
-    const publicKey = reader.raw(PUBLIC_KEY_BYTES);
-    if (reader.remaining > SIGNATURE_BYTES_MAX) return undefined;
-    const signature = reader.raw(reader.remaining);
-    const isSigned = verifyIdentitySignature(
-      identityPublicKey,
-      signedMessage({ purpose, nodeId }, publicKey),
-      signature,
-    );
-    return isSigned ? publicKey : undefined;
-  } catch (error) {
-    if (error instanceof ShortInputError) return undefined;
-    throw error;
-  }
+  if (payload.length < PUBLIC_KEY_BYTES || payload.length > PUBLIC_KEY_BYTES + SIGNATURE_BYTES_MAX) return undefined;
+  const publicKey = payload.subarray(0, PUBLIC_KEY_BYTES);
+  const signature = payload.subarray(PUBLIC_KEY_BYTES);
+  const message = signedMessage({ purpose, nodeId }, publicKey);
+  return verifyIdentitySignature(identityPublicKey, message, signature) ? publicKey : undefined;
 }
 
 /** Wipes `rootKey`. */

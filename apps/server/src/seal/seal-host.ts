@@ -17,7 +17,6 @@ import {
   type NodeIdentity,
   type NodeRecord,
   type ProvenState,
-  type ServedCaller,
   type StateProver,
   signNodeCertificate,
   type WorkerStore,
@@ -178,7 +177,7 @@ export class SealHost {
   }
 
   #serve(): void {
-    const { cluster } = this.#parts;
+    const { cluster, store } = this.#parts;
     cluster.serve(CEREMONY_METHOD, async (payload, caller) => {
       if (caller.nodeId === undefined) throw new ForeignCallerError("only members can take part in a ceremony");
       this.#assertSettled();
@@ -186,7 +185,7 @@ export class SealHost {
     });
     const own = (method: string, handler: (payload: Uint8Array) => Promise<Uint8Array>) =>
       cluster.serve(method, async (payload, caller) => {
-        this.#assertOwn(caller);
+        if (caller.nodeId !== store.nodeId) throw new ForeignCallerError("only the node's own workers can call this");
         return handler(payload);
       });
     own(OWN_METHOD.key, async () => this.#shareKey.publicKey);
@@ -230,11 +229,6 @@ export class SealHost {
     if (this.#parts.turnover.underWay) throw new TurnoverError();
   }
 
-  #assertOwn(caller: ServedCaller): void {
-    if (caller.nodeId !== this.#parts.store.nodeId)
-      throw new ForeignCallerError("only the node's own workers can call this");
-  }
-
   #ceremonyParts(): ConstructorParameters<typeof CeremonyService>[0] {
     const { store, barrier, identity, nodes, clock, entropy } = this.#parts;
     return {
@@ -247,7 +241,7 @@ export class SealHost {
       },
       collector: () => (store.leaderId === 0 ? undefined : store.leaderId),
       members: () => nodes.nodes,
-      sealRecord: () => readValue(store, SEAL_RECORD_KEY),
+      sealRecord: () => localRow(store, SEAL_RECORD_KEY)?.value,
       isOpen: () => !barrier.sealed,
       rootKey: () => barrier.rootKey(),
       onOpened: (rootKey) => this.open(rootKey),
@@ -257,7 +251,7 @@ export class SealHost {
       custodianLabels: () => {
         const record = storedSealRecord(store);
         if (record === undefined) return [];
-        return decodeCustodians(readValue(store, CUSTODIANS_KEY), record).map(({ label }) => label);
+        return decodeCustodians(localRow(store, CUSTODIANS_KEY)?.value, record).map(({ label }) => label);
       },
       sign: (message) => identity.sign(message),
       keyWrap: createKeyWrap({ entropy }),
@@ -326,9 +320,9 @@ export class SealHost {
   async #records(): Promise<{ sealRecord: Uint8Array; keyringRecord: Uint8Array; clusterRecord: Uint8Array }> {
     const { store, timers } = this.#parts;
     for (let leftMs = limitMs(RECORD_WAIT, store.timings); leftMs > 0; leftMs -= PAUSE_MS) {
-      const sealRecord = readValue(store, SEAL_RECORD_KEY);
-      const keyringRecord = readValue(store, KEYRING_KEY);
-      const clusterRecord = readValue(store, CLUSTER_KEY);
+      const sealRecord = localRow(store, SEAL_RECORD_KEY)?.value;
+      const keyringRecord = localRow(store, KEYRING_KEY)?.value;
+      const clusterRecord = localRow(store, CLUSTER_KEY)?.value;
       if (sealRecord !== undefined && keyringRecord !== undefined && clusterRecord !== undefined) {
         return { sealRecord, keyringRecord, clusterRecord };
       }
@@ -425,10 +419,6 @@ export class SealHost {
       logger.error("this node could not be sealed", { error: asError(cause) }),
     );
   }
-}
-
-function readValue(store: WorkerStore, key: Uint8Array): Uint8Array | undefined {
-  return localRow(store, key)?.value;
 }
 
 function encodeStatus({ sealed, progress, problem, migration }: OwnCeremonyStatus): Uint8Array {

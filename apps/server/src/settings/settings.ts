@@ -15,7 +15,7 @@ import type {
 } from "../config/index.ts";
 import type { LogFormat } from "../logger.ts";
 import { type AuditStreamSettings, auditSettings } from "./audit-settings.ts";
-import { generatedCaFingerprint, generatedHosts, type TlsSettings, tlsReader } from "./listener-tls.ts";
+import { generatedHosts, type TlsSettings, tlsReader } from "./listener-tls.ts";
 import { listenHost, nodeAddresses } from "./node-addresses.ts";
 import { sealSettings } from "./seal-settings.ts";
 import { SettingsError } from "./settings-error.ts";
@@ -65,8 +65,6 @@ export interface NodeSettings {
   readonly configuredAuditDevices: readonly ConfiguredAuditDevice[];
   /** The requests with which this node sets up a new cluster; empty if it does not. */
   readonly initialRequests?: readonly InitialRequest[];
-  /** SHA-256 of the CA that issued the generated certificates. */
-  readonly caFingerprint: string | undefined;
   /** The names that the generated certificate covers; undefined if all listeners have certificate files. */
   readonly certificateHosts?: readonly string[] | undefined;
 }
@@ -145,7 +143,6 @@ export function resolveSettings(
     configuredAuditDevices: config.auditDevices,
     initialRequests:
       foundsCluster(config, apiAddress) && config.storage.restore === undefined ? config.initialRequests : [],
-    caFingerprint: generatedCaFingerprint(config, world),
     certificateHosts: generatedHosts(config),
   };
 }

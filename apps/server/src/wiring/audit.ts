@@ -3,7 +3,6 @@
 import { realpathSync } from "node:fs";
 import {
   AuditDevices,
-  type AuditDevicesOptions,
   AuditLog,
   AuditSalt,
   HeadKeeper,
@@ -59,6 +58,7 @@ export function openAudit(parts: WorkerAuditParts): WorkerAudit {
     { disk, salt, keys: barrier, clock, timers, entropy, logger, metrics },
   );
   const own = [dataDirectory, audit.directory].map((directory) => realpathSync(directory));
+  const directories = { fileDirectories: audit.fileDirectories, ownDirectories: own };
   let devices: AuditDevices | undefined;
   const writer = new AuditHeadWriter({ id: parts.store.nodeId, name: settings.name }, parts);
   const heads = new HeadKeeper({
@@ -76,11 +76,12 @@ export function openAudit(parts: WorkerAuditParts): WorkerAudit {
     disk,
     devices: {
       statuses: () => devices?.statuses() ?? storedStatuses(audit.directory),
-      probe: (type, options) =>
-        probeDevice(type, options, { fileDirectories: audit.fileDirectories, ownDirectories: own, clock, timers }),
+      probe: (type, options) => probeDevice(type, options, { ...directories, clock, timers }),
     },
     startDevices: ({ core, store }) => {
-      const running = new AuditDevices(deviceOptions(settings, own), {
+      const retention = { maxBytes: audit.retentionBytes, maxAgeMs: audit.retentionAgeMs };
+      const options = { ...retention, ...directories, minFreeBytes: settings.disk.lowBytes };
+      const running = new AuditDevices(options, {
         ...parts,
         random: nodeRandom,
         disk,
@@ -115,14 +116,6 @@ export function openAudit(parts: WorkerAuditParts): WorkerAudit {
       await Promise.all([heads.close(), log.close()]);
     },
   };
-}
-
-function deviceOptions(
-  { audit: { retentionBytes, retentionAgeMs, fileDirectories }, disk }: NodeSettings,
-  ownDirectories: readonly string[],
-): AuditDevicesOptions {
-  const minFreeBytes = disk.lowBytes;
-  return { maxBytes: retentionBytes, maxAgeMs: retentionAgeMs, fileDirectories, ownDirectories, minFreeBytes };
 }
 
 function writeOut(bytes: Uint8Array): Promise<void> {

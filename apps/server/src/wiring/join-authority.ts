@@ -7,7 +7,6 @@ import {
   decodeJoinTokenRow,
   type JoinAuthority,
   type MembershipManager,
-  type NodeRecord,
   signNodeCertificate,
   type WorkerStore,
 } from "@strongroom/cluster";
@@ -15,7 +14,6 @@ import type { Core } from "@strongroom/core";
 import { type Clock, type Entropy, StrongroomError, toUuid } from "@strongroom/runtime";
 import {
   CLUSTER_VERSION_KEY,
-  type CommandDraft,
   decodeClusterVersion,
   localRow,
   runTransaction,
@@ -62,8 +60,7 @@ export function joinAuthority(parts: JoinAuthorityParts): JoinAuthority {
       };
       return (await runTransaction(store, read, { mode: "read", ...deadline() })).result;
     },
-    addLearner: (nodeId: number, record: NodeRecord, draft: CommandDraft) =>
-      manager.addLearner(nodeId, record, draft, deadline()),
+    addLearner: (nodeId, record, draft) => manager.addLearner(nodeId, record, draft, deadline()),
     removeUnreached: (nodeId, draft) => manager.removeUnreached(nodeId, draft, deadline()),
     signCertificate(nodeId, publicKeySpki) {
       const ca = barrier.clusterCa();

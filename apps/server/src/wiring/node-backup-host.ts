@@ -75,8 +75,20 @@ export class NodeBackupHost implements BackupHost {
     return spareBytes(diskLevel(folder, disk.lowBytes), "copies");
   }
 
-  verify(file: AsyncIterable<Uint8Array>): Promise<VerifiedSnapshot> {
-    return this.#verify(file);
+  async verify(
+    file: AsyncIterable<Uint8Array>,
+    onRows?: (rows: readonly SnapshotRow[]) => Promise<void>,
+  ): Promise<VerifiedSnapshot> {
+    const { header, trailer } = await inspectSnapshot(file, onRows).catch((error: unknown) => {
+      const isUnusable = error instanceof SnapshotDamagedError || error instanceof SnapshotRefusedError;
+      throw isUnusable ? invalid(error.message) : error;
+    });
+    if (trailer.mac.length === 0) throw invalid("the snapshot has no signature, so its origin cannot be verified");
+    const authenticator = new SharedCommandAuthenticator(this.#parts.keys);
+    const verdict = authenticator.verify(trailer.keyId, snapshotMacInput(trailer), trailer.mac, "snapshot");
+    if (verdict === "sealed") throw new SealedError();
+    if (verdict !== "ok") throw invalid("the snapshot's signature is wrong: it was changed, or is of another cluster");
+    return { clusterId: toUuid(header.clusterId), index: header.metadata.index, logTimeMs: header.logTimeMs };
   }
 
   async load(id: string, file: AsyncIterable<Uint8Array>): Promise<SnapshotPlace & VerifiedSnapshot> {
@@ -89,7 +101,7 @@ export class NodeBackupHost implements BackupHost {
       await utimes(directory, now, now);
     };
     try {
-      const verified = await this.#verify(file, keep);
+      const verified = await this.verify(file, keep);
       await table.flush();
       await table.close();
       return { ...verified, id, nodeId: this.#parts.nodeId };
@@ -131,22 +143,6 @@ export class NodeBackupHost implements BackupHost {
 
   async close(): Promise<void> {
     for (const id of this.#tables.keys()) await this.#closeTable(id);
-  }
-
-  async #verify(
-    file: AsyncIterable<Uint8Array>,
-    onRows?: (rows: readonly SnapshotRow[]) => Promise<void>,
-  ): Promise<VerifiedSnapshot> {
-    const { header, trailer } = await inspectSnapshot(file, onRows).catch((error: unknown) => {
-      const isUnusable = error instanceof SnapshotDamagedError || error instanceof SnapshotRefusedError;
-      throw isUnusable ? invalid(error.message) : error;
-    });
-    if (trailer.mac.length === 0) throw invalid("the snapshot has no signature, so its origin cannot be verified");
-    const authenticator = new SharedCommandAuthenticator(this.#parts.keys);
-    const verdict = authenticator.verify(trailer.keyId, snapshotMacInput(trailer), trailer.mac, "snapshot");
-    if (verdict === "sealed") throw new SealedError();
-    if (verdict !== "ok") throw invalid("the snapshot's signature is wrong: it was changed, or is of another cluster");
-    return { clusterId: toUuid(header.clusterId), index: header.metadata.index, logTimeMs: header.logTimeMs };
   }
 
   async #serveRows(request: ByteReader): Promise<Uint8Array> {

@@ -60,22 +60,8 @@ export class NodeClusterView implements ClusterView {
   }
 
   async status(): Promise<ClusterSummary> {
-    const status = await this.#parts.cluster.status();
-    return {
-      nodeId: status.nodeId,
-      leaderId: status.leaderId,
-      contact: status.contact,
-      contactSinceMs: status.contactSinceMs,
-      wrongClock: status.wrongClock,
-      term: status.term,
-      commitIndex: status.commitIndex,
-      appliedIndex: status.appliedIndex,
-      dataDamaged: status.dataDamaged,
-      clusterVersion: status.clusterVersion,
-      diskLow: status.diskLow,
-      members: status.members,
-      ...(status.leadsSinceMs === undefined ? {} : { leadingSinceMs: status.leadsSinceMs }),
-    };
+    const { leadsSinceMs, ...status } = await this.#parts.cluster.status();
+    return leadsSinceMs === undefined ? status : { ...status, leadingSinceMs: leadsSinceMs };
   }
 
   damageMet(): void {

@@ -61,27 +61,22 @@ export class NodeDirectory {
   }
 
   async #readOnce(): Promise<void> {
-    const { nodes, index } = await readNodes(this.#store);
+    const snapshot = this.#store.localSnapshot();
+    const rows = snapshot.iterate(prefixRange(PREFIX));
+    const nodes: KnownNode[] = [];
+    const index = snapshot.appliedIndex;
+    try {
+      for (let page = await rows.next(PAGE); page.length > 0; page = await rows.next(PAGE)) {
+        for (const { key, row } of page) {
+          const record = decodeNodeRecord(row.value);
+          if (record !== undefined) nodes.push({ nodeId: new ByteReader(key, 1).u64(), ...record });
+        }
+      }
+    } finally {
+      await rows.close();
+      snapshot.release();
+    }
     this.#nodes = nodes;
     this.#readIndex = index;
   }
-}
-
-async function readNodes(store: ReplicatedStore): Promise<{ nodes: KnownNode[]; index: number }> {
-  const snapshot = store.localSnapshot();
-  const rows = snapshot.iterate(prefixRange(PREFIX));
-  const nodes: KnownNode[] = [];
-  const index = snapshot.appliedIndex;
-  try {
-    for (let page = await rows.next(PAGE); page.length > 0; page = await rows.next(PAGE)) {
-      for (const { key, row } of page) {
-        const record = decodeNodeRecord(row.value);
-        if (record !== undefined) nodes.push({ nodeId: new ByteReader(key, 1).u64(), ...record });
-      }
-    }
-  } finally {
-    await rows.close();
-    snapshot.release();
-  }
-  return { nodes, index };
 }

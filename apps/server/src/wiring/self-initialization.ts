@@ -132,7 +132,7 @@ async function unsealed(parts: SelfInitializationParts): Promise<void> {
   }
 }
 
-interface Call {
+export interface Call {
   readonly operation: InitialRequest["operation"];
   readonly path: string;
   readonly token?: string;
@@ -140,7 +140,11 @@ interface Call {
 }
 
 /** The response as its JSON over HTTP. Rejects with core's errors. */
-async function call(parts: SelfInitializationParts, { operation, path, token, data }: Call): Promise<InitialValue> {
+export async function call(
+  parts: Pick<SelfInitializationParts, "core" | "clock" | "entropy">,
+  { operation, path, token, data }: Call,
+  timeoutMs: number = REQUEST_TIMEOUT_MS,
+): Promise<InitialValue> {
   const request: CoreRequest = {
     id: randomUuid(parts.entropy),
     operation: operation === "create" ? "update" : operation,
@@ -148,7 +152,7 @@ async function call(parts: SelfInitializationParts, { operation, path, token, da
     query: new Map(),
     remoteAddress: "127.0.0.1",
     namespace: "",
-    deadlineMs: parts.clock.monotonicMs() + REQUEST_TIMEOUT_MS,
+    deadlineMs: parts.clock.monotonicMs() + timeoutMs,
     ...(token === undefined ? {} : { token: utf8(token) }),
     ...(data === undefined ? {} : { body: utf8(JSON.stringify(data)) }),
   };

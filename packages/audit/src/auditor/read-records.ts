@@ -2,9 +2,9 @@
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { basename } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { parseLink } from "../stream/chain.ts";
+import { parseLink, parseRecord } from "../stream/chain.ts";
 import { segmentsOf } from "../stream/names.ts";
-import { auditFilesOf, MAX_LINE_BYTES, OTHER_COMPRESSION, parseRecord, refuseCompressed } from "../verify-files.ts";
+import { auditFilesOf, MAX_LINE_BYTES, OTHER_COMPRESSION, refuseCompressed } from "../verify-files.ts";
 
 /** The most used members of a record. docs/formats/audit.md defines all. */
 export interface AuditRecord {

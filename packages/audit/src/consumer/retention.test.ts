@@ -12,13 +12,14 @@ import { HeadKeeper } from "../signing/head-keeper.ts";
 import { updatedHeads } from "../signing/head-update.ts";
 import type { StreamHeads } from "../signing/heads.ts";
 import { auditPublicKey } from "../signing/signature.ts";
+import { closeLine, NO_RECORD } from "../stream/chain.ts";
 import { streamOwners } from "../stream/owners.ts";
 import { recoverStreams } from "../stream/recovery.ts";
 import { shareBytesOf } from "../stream/worker-streams.ts";
 import { MemoryAuditDisk } from "../testing/memory-disk.ts";
 import { testSalt } from "../testing/salt.ts";
 import { verifyAudit } from "../verify.ts";
-import { enforceRetention } from "./retention.ts";
+import { enforceRetention, firstSeq } from "./retention.ts";
 
 const KIB = 1024;
 const DAY_MS = 86_400_000;
@@ -160,5 +161,17 @@ describe("the retention of audit records", () => {
     await node.serve("early", 0, { seconds: 45 });
     const [surplus] = streamOwners(node.disk.list()).keys();
     expect(node.verify().streams.find(({ stream }) => stream === surplus)?.end).toBe("closed");
+  });
+});
+
+describe("firstSeq", () => {
+  it.each([10, 200 * KIB])("numbers a first record of %i bytes, so that a loss is counted from it", (bytes) => {
+    const disk = new MemoryAuditDisk();
+    const file = disk.create("segment");
+    const link = { seq: 7, stream: "000001-0000000a", prev: NO_RECORD };
+    file.append(Buffer.from(closeLine(`{"data":"${"x".repeat(bytes)}"`, link)));
+    expect(firstSeq(disk, "segment")).toBeUndefined();
+    file.append(Buffer.from("\n"));
+    expect(firstSeq(disk, "segment")).toBe(7);
   });
 });

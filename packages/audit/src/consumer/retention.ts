@@ -195,7 +195,10 @@ function recordDropped(
 
 /** Returns the number of the first record of the segment `name`. */
 export function firstSeq(disk: AuditDisk, name: string): number | undefined {
-  const bytes = Buffer.from(disk.read(name, 0, FIRST_LINE_BYTES));
-  const end = bytes.indexOf(0x0a);
-  return end < 0 ? undefined : parseLink(bytes.toString("utf8", 0, end))?.seq;
+  for (let length = FIRST_LINE_BYTES; ; length *= 2) {
+    const bytes = Buffer.from(disk.read(name, 0, length));
+    const end = bytes.indexOf(0x0a);
+    if (end >= 0) return parseLink(bytes.toString("utf8", 0, end))?.seq;
+    if (bytes.length < length) return undefined;
+  }
 }

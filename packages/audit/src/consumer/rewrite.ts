@@ -5,7 +5,7 @@
 import { elidedList } from "../record/encode.ts";
 import { onOneLine, quote } from "../record/quote.ts";
 import type { AuditSalt } from "../salt.ts";
-import { lineHash, parseLink } from "../stream/chain.ts";
+import { lineHash, parseLink, parseRecord } from "../stream/chain.ts";
 
 export interface RewriteOptions {
   readonly elideListResponses: boolean;
@@ -57,7 +57,7 @@ export class Rewriter {
   }
 
   #changed(line: Buffer, elides: boolean, hides: boolean): Uint8Array {
-    const record = parsed(line);
+    const record = parseRecord(line.toString("utf8"));
     if (record === undefined) return line;
     const response = record["response"] as JsonRecord | undefined;
     let altered = false;
@@ -90,7 +90,7 @@ export class Rewriter {
 function shortened(line: Buffer): Uint8Array {
   const text = line.toString("utf8", 0, line.length - 1);
   const link = parseLink(text);
-  const record = parsed(line);
+  const record = parseRecord(text);
   if (link === undefined || record === undefined) return line.subarray(0, 0);
   const { id = "", operation = "", path = "" } = (record["request"] ?? {}) as Record<string, string>;
   return lineOf(
@@ -102,14 +102,6 @@ function shortened(line: Buffer): Uint8Array {
 
 function originalOf(line: Buffer): string {
   return lineHash(line.subarray(0, -1));
-}
-
-function parsed(line: Buffer): JsonRecord | undefined {
-  try {
-    return JSON.parse(line.toString("utf8")) as JsonRecord;
-  } catch {
-    return undefined;
-  }
 }
 
 function lineOf(json: string): Uint8Array {

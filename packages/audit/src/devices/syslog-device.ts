@@ -7,12 +7,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { hostname } from "node:os";
 import type { Timers } from "@strongroom/runtime";
 import { DeviceFailedError } from "../errors.ts";
-import { Connection } from "./connection.ts";
-import { Datagrams } from "./datagrams.ts";
 import type { AuditDevice } from "./device.ts";
 import { inTime } from "./in-time.ts";
-import { type DeviceTarget, splitHostPort } from "./options.ts";
-import { SETTLE_MS } from "./socket-device.ts";
+import type { DeviceTarget } from "./options.ts";
+import { SETTLE_MS, socketDevice } from "./socket-device.ts";
 
 type SyslogTarget = Extract<DeviceTarget, { readonly type: "syslog" }>;
 
@@ -23,62 +21,24 @@ const MAX_STREAM_BYTES = 64_000;
 const TIME_AT = '{"time":"'.length;
 
 export function syslogDevice(target: SyslogTarget, timers: Timers): AuditDevice {
-  const { socketType, address } = target.server;
+  const { server, facility, tag, writeTimeoutMs } = target;
+  const { socketType, address } = server;
   if (socketType === "local") return new LocalSyslog(target, address, timers);
-  return new RemoteSyslog(target, { socketType, address }, timers);
-}
-
-class RemoteSyslog implements AuditDevice {
-  readonly maxLineBytes: number;
-  readonly settleMs: number;
-  readonly #before: string;
-  readonly #after: string;
-  readonly #connection: Connection | undefined;
-  readonly #datagrams: Datagrams | undefined;
-
-  constructor(
-    { facility, tag, writeTimeoutMs }: SyslogTarget,
-    { socketType, address }: { readonly socketType: "tcp" | "udp"; readonly address: string },
-    timers: Timers,
-  ) {
-    const target = splitHostPort(address);
-    this.#before = `<${facility * 8 + SEVERITY_INFO}>1 `;
-    this.#after = ` ${hostname().replaceAll(/[^\x21-\x7e]/g, "-") || "-"} ${tag} ${process.pid} audit - `;
-    if (socketType === "tcp") this.#connection = new Connection({ kind: "tcp", ...target }, writeTimeoutMs, timers);
-    else this.#datagrams = new Datagrams(target, { timeoutMs: writeTimeoutMs, timers });
-    this.maxLineBytes = socketType === "tcp" ? MAX_STREAM_BYTES : MAX_UDP_BYTES;
-    this.settleMs = socketType === "tcp" ? SETTLE_MS : 0;
-  }
-
-  async write(lines: readonly Uint8Array[], signal: AbortSignal): Promise<void> {
-    const messages = lines.map((line) => this.#message(line));
-    await this.#datagrams?.send(messages, signal);
-    await this.#connection?.write(
-      Buffer.concat(messages.flatMap((message) => [Buffer.from(`${message.length} `), message])),
-      signal,
-    );
-  }
-
-  takeFailure(): Error | undefined {
-    return this.#connection?.takeFailure();
-  }
-
-  reopen(): void {
-    this.#connection?.drop();
-    this.#datagrams?.drop();
-  }
-
-  async close(): Promise<void> {
-    this.reopen();
-  }
-
-  /** The message has the record's own time. */
-  #message(line: Uint8Array): Buffer {
+  const socket = socketDevice({ type: "socket", socketType, address, writeTimeoutMs }, timers);
+  const before = `<${facility * 8 + SEVERITY_INFO}>1 `;
+  const after = ` ${hostname().replaceAll(/[^\x21-\x7e]/g, "-") || "-"} ${tag} ${process.pid} audit - `;
+  const framed = (line: Uint8Array): readonly Buffer[] => {
     const text = Buffer.from(line.buffer, line.byteOffset, line.length);
-    const end = text.indexOf(0x22, TIME_AT);
-    const time = text.toString("latin1", TIME_AT, end);
-    return Buffer.concat([Buffer.from(this.#before + time + this.#after), text.subarray(0, -1)]);
-  }
+    // The message has the record's own time.
+    const time = text.toString("latin1", TIME_AT, text.indexOf(0x22, TIME_AT));
+    const message = Buffer.concat([Buffer.from(before + time + after), text.subarray(0, -1)]);
+    return socketType === "tcp" ? [Buffer.from(`${message.length} `), message] : [message];
+  };
+  return {
+    ...socket,
+    maxLineBytes: socketType === "tcp" ? MAX_STREAM_BYTES : MAX_UDP_BYTES,
+    write: (lines, signal) => socket.write(lines.flatMap(framed), signal),
+  };
 }
 
 class LocalSyslog implements AuditDevice {

@@ -1,6 +1,6 @@
 /** Reads what a cluster has recorded between its backup and the restore of that backup, and finds what the files lack of it. */
 import type { AuditHeads } from "../signing/heads.ts";
-import { parseRecord } from "../verify-files.ts";
+import { parseRecord } from "../stream/chain.ts";
 import { RECORD_START } from "./collector.ts";
 import { Coverage } from "./coverage.ts";
 import { TIME_LENGTH } from "./page.ts";

@@ -37,3 +37,13 @@ export function parseLink(line: string): ParsedLink | undefined {
   if (match === null) return undefined;
   return { seq: Number(match[1]), stream: match[2] ?? "", prev: match[3] ?? "", original: match[4] };
 }
+
+/** Returns undefined unless `text` is a JSON object. */
+export function parseRecord(text: string): Record<string, unknown> | undefined {
+  try {
+    const record: unknown = JSON.parse(text);
+    return typeof record === "object" && record !== null ? (record as Record<string, unknown>) : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -128,7 +128,12 @@ class NodeAuditFile implements AuditFile {
   }
 
   append(bytes: Uint8Array): void {
-    writeAll(this.#fd, bytes);
+    const written = writeSync(this.#fd, bytes);
+    if (written === bytes.length) return;
+    // A nearly full disk accepts a part; the second write returns the reason.
+    if (writeSync(this.#fd, bytes, written) !== bytes.length - written) {
+      throw new ShortWriteError(`the file system wrote only a part of ${bytes.length} bytes`);
+    }
   }
 
   truncate(bytes: number): void {
@@ -147,14 +152,5 @@ class NodeAuditFile implements AuditFile {
 
   close(): void {
     closeSync(this.#fd);
-  }
-}
-
-function writeAll(fd: number, bytes: Uint8Array): void {
-  const written = writeSync(fd, bytes);
-  if (written === bytes.length) return;
-  // A nearly full disk accepts a part; the second write returns the reason.
-  if (writeSync(fd, bytes, written) !== bytes.length - written) {
-    throw new ShortWriteError(`the file system wrote only a part of ${bytes.length} bytes`);
   }
 }

@@ -222,10 +222,8 @@ export class StreamWriter {
   #ready(pending: Pending[]): OpenStream {
     const stream = this.#open;
     if (stream === undefined) {
-      const begun = this.#begin();
-      pending.unshift(begun.first);
-      this.#open = begun.stream;
-      return begun.stream;
+      this.#open = this.#begin(pending);
+      return this.#open;
     }
     const old = this.#clock.monotonicMs() - stream.openedMs >= this.#options.segmentAgeMs;
     if (stream.bytes > 0 && (stream.bytes >= this.#options.segmentBytes || old || this.#yieldsSpace(stream))) {
@@ -254,7 +252,8 @@ export class StreamWriter {
     }
   }
 
-  #begin(): { stream: OpenStream; first: string } {
+  /** Creates a stream, and puts its first record before `pending`. */
+  #begin(pending: Pending[]): OpenStream {
     const { owner } = this.#options;
     const names = this.#disk.list();
     const segments = segmentsOf(names);
@@ -272,20 +271,8 @@ export class StreamWriter {
           owner,
           after: this.#ends(segments, streamOwners(names)),
         });
-        return {
-          stream: {
-            name,
-            segment: 1,
-            file,
-            bytes: 0,
-            measuredBytes: 0,
-            openedMs,
-            seq: 0,
-            prev: NO_RECORD,
-            signedSeq: 0,
-          },
-          first,
-        };
+        pending.unshift(first);
+        return { name, segment: 1, file, bytes: 0, measuredBytes: 0, openedMs, seq: 0, prev: NO_RECORD, signedSeq: 0 };
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== "EEXIST" || attempt === NAME_ATTEMPTS) throw error;
         number++;
@@ -296,12 +283,9 @@ export class StreamWriter {
   /** The positions of the newest streams, so that later streams reveal the loss of their ends. */
   #ends(segments: ReturnType<typeof segmentsOf>, owners: ReadonlyMap<string, string>): StreamEnd[] {
     const ends: StreamEnd[] = this.#abandoned === undefined ? [] : [this.#abandoned];
-    const streams = [...new Set(segments.map(({ stream }) => stream))].reverse();
-    for (const stream of streams.slice(0, 4 * NAMED_ENDS)) {
-      const head = streamHead(
-        this.#disk,
-        segments.filter((segment) => segment.stream === stream),
-      );
+    const streams = [...Map.groupBy(segments, ({ stream }) => stream)].reverse();
+    for (const [stream, own] of streams.slice(0, 4 * NAMED_ENDS)) {
+      const head = streamHead(this.#disk, own);
       if (head?.ended === true) ends.push({ stream, seq: head.link.seq, hash: head.hash, owner: owners.get(stream) });
       if (ends.length === NAMED_ENDS) break;
     }

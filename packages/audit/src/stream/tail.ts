@@ -1,5 +1,5 @@
 /** The end of a stream's files: the last whole record, and what a crash left behind it. */
-import { lineHash, type ParsedLink, parseLink } from "./chain.ts";
+import { lineHash, type ParsedLink, parseLink, parseRecord } from "./chain.ts";
 import type { AuditDisk } from "./disk.ts";
 import type { SegmentName } from "./names.ts";
 
@@ -74,16 +74,7 @@ function lastRecord(bytes: Uint8Array, whole: boolean): { head: StreamHead; end:
 function headOf(line: Uint8Array): StreamHead | undefined {
   const text = Buffer.from(line.buffer, line.byteOffset, line.length).toString("utf8");
   const link = parseLink(text);
-  if (link === undefined || !isJson(text)) return undefined;
+  if (link === undefined || parseRecord(text) === undefined) return undefined;
   const end = ENDED.exec(text.slice(0, 200));
   return { link, hash: lineHash(line), ended: end !== null, recovered: end?.[1] !== undefined };
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }

@@ -4,7 +4,7 @@
  */
 import { type Clock, fromUtf8, sleep, type Timers } from "@strongroom/runtime";
 import type { SearchGap } from "../search/types.ts";
-import { AuditTail, type AuditTailEvent, type AuditTailParts } from "./audit-tail.ts";
+import { AuditTail, type AuditTailEvent, type AuditTailOptions, type AuditTailParts } from "./audit-tail.ts";
 import type { RecordFilter } from "./record-filter.ts";
 import { parseTailCursor } from "./tail-cursor.ts";
 
@@ -38,11 +38,8 @@ export type ClusterTailEvent =
   | ({ readonly type: "unavailable" } & SearchGap)
   | { readonly type: "available"; readonly node: string };
 
-export interface ClusterTailOptions {
+export interface ClusterTailOptions extends Omit<AuditTailOptions, "from"> {
   readonly from: ClusterCursor | number;
-  readonly follow: boolean;
-  readonly filter: RecordFilter;
-  readonly signal: AbortSignal;
 }
 
 interface ClusterTailParts {

@@ -1,5 +1,4 @@
 /** The functions that every Go template has. */
-import type { Budget } from "@strongroom/runtime";
 import { FunctionError } from "../errors.ts";
 import { print, sprint, sprintf } from "../format/print.ts";
 import { escapeHtml, escapeJs, escapeQuery } from "../format/quote.ts";
@@ -40,15 +39,14 @@ export function isBuiltin(name: string): boolean {
 }
 
 function escaper(escapeText: (text: string) => string): TemplateFunction {
-  const run = (budget: Budget, values: readonly Value[]): string => {
+  return variadic([], "any", ({ budget }, ...values) => {
     const text = sprint(
       values.map((value) => value ?? NO_VALUE),
       budget,
     );
     budget.spend(0, 4 * text.length);
     return escapeText(text);
-  };
-  return variadic([], "any", ({ budget }, ...values) => run(budget, values));
+  });
 }
 
 function plain(value: Value): Exclude<Value, JsonNumber> {
