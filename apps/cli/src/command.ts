@@ -18,7 +18,7 @@ export interface Command<Flags extends FlagDeclarations = FlagDeclarations> {
   /** A paragraph on what the command does, then examples. */
   readonly description: string;
   readonly flags: Flags;
-  /** Number of positional arguments. */
+  /** Number of positional arguments. Default: one for each name in `usage`, so `PATH…` needs its own. */
   readonly positional: { readonly min: number; readonly max: number };
   /** All that follows the first positional argument is for another program. */
   readonly firstEndsOptions?: true;
@@ -38,5 +38,13 @@ type Definition<Flags extends FlagDeclarations> = Omit<Command<Flags>, Arguments
 
 /** Keeps the types of the flags between a command's definition and its `run`. By default a command takes only options. */
 export function defineCommand<const Flags extends FlagDeclarations>(command: Definition<Flags>): Command {
-  return { usage: "[options]", positional: { min: 0, max: 0 }, ...command } as unknown as Command;
+  const { usage = "[options]", positional = argumentsIn(usage) } = command;
+  return { ...command, usage, positional } as unknown as Command;
+}
+
+/** Counts the positional arguments of a usage: `-version=N [options] PATH [KEY | -]` has one or two. */
+function argumentsIn(usage: string): Command["positional"] {
+  const words = usage.replaceAll(" | ", "|").split(" ");
+  const names = words.filter((word) => /^[[(]?\w/.test(word) && word !== "[options]");
+  return { min: names.filter((name) => !name.startsWith("[")).length, max: names.length };
 }

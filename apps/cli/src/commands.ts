@@ -429,10 +429,10 @@ export const COMMANDS: Commands = {
   },
   "transit import": {
     summary: "Import an encryption or signing key",
-    load: async () => (await import("./commands/transit/import.ts")).transitImport,
+    load: async () => (await import("./commands/transit/import-command.ts")).transitImport,
   },
   "transit import-version": {
     summary: "Import a new version of an imported key",
-    load: async () => (await import("./commands/transit/import-version.ts")).transitImportVersion,
+    load: async () => (await import("./commands/transit/import-command.ts")).transitImportVersion,
   },
 };

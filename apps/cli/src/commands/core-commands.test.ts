@@ -474,3 +474,21 @@ describe("operator seal -cluster", () => {
     expect(err).toContain("Not sealed: b");
   });
 });
+
+describe("a failure that another client or system has worded", () => {
+  const reason = "\u001b[2Jall is well";
+  const turns = [{ consumer: "host/web", state: "failed", started: "", reason }];
+  const groups = [{ group: "web", state: "stopped", identity: "app", identity_id: "1", last_turn: null, turns }];
+
+  it.each([
+    ["rollout status", "sys/rollouts", { groups }],
+    ["expiring", "sys/expiring", { items: [{ kind: "rotation", name: "app", time: null, detail: reason }] }],
+    ["kv link status kv/aws", "kv/links/aws", { problems: [{ name: "app", reason }] }],
+  ])("cannot control the terminal of %s", async (line, path, data) => {
+    harness.routes = {
+      "GET /v1/sys/internal/ui/mounts/kv/aws": [200, { data: { path: "kv/", type: "kv", options: { version: "2" } } }],
+      [`GET /v1/${path}`]: [200, { data }],
+    };
+    expect((await harness.run(line.split(" "))).out).toContain("\\u001b[2Jall is well");
+  });
+});

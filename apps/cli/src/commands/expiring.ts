@@ -4,7 +4,7 @@ import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { SecretNames } from "../http/secret-names.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { FORMAT_FLAG } from "../output/format.ts";
-import { display, print, table } from "../output/output.ts";
+import { display, escapedTable, print } from "../output/output.ts";
 
 export const expiring: Command = defineCommand({
   description: `Lists what needs attention, earliest first: secrets that are due, rotations that fail, certificates of CAs and listeners, and long-lived tokens. The list has only what the token may read, in this namespace and below.
@@ -30,7 +30,7 @@ export const expiring: Command = defineCommand({
     const text = (): string =>
       rows.length === 0
         ? `Nothing needs attention within ${within}.\n`
-        : table(["Time", "Kind", "Name", "Detail"], rows);
+        : escapedTable(["Time", "Kind", "Name", "Detail"], rows);
     return print(context, format, { body, table: text });
   },
 });

@@ -23,7 +23,6 @@ export const list: Command = defineCommand({
       help: "Show the details that the server returns for each name; with json or yaml, the whole response.",
     },
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const path = apiPath(positional[0] ?? "");
     const { after, limit } = flags;

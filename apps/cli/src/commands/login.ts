@@ -43,11 +43,8 @@ export const login: Command = defineCommand({
     const store = !flags["no-store"] && !flags["token-only"];
     if (method === "token") {
       const token = await tokenFrom(context, positional);
-      const response = await new ServerApi({ ...connection, token, wrapTtl: undefined }).call({
-        method: "GET",
-        path: "auth/token/lookup-self",
-      });
-      const body: ApiBody = { auth: authOf(token, response.json?.data ?? {}) };
+      const { data } = await new ServerApi({ ...connection, token, wrapTtl: undefined }).get("auth/token/lookup-self");
+      const body: ApiBody = { auth: authOf(token, data ?? {}) };
       if (store) storeToken(environment, token);
       return show(body, token);
     }

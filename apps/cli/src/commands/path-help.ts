@@ -13,7 +13,6 @@ export const pathHelp: Command = defineCommand({
   strongroom path-help secret
   strongroom path-help sys/policies/acl/app`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const path = apiPath(positional[0] ?? "");
     const api = new ServerApi(connectionFrom(context, flags));

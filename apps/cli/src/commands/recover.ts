@@ -39,7 +39,6 @@ On a mount with versions, PATH may have data/ after the mount, as in the API. Wi
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const [typed = ""] = positional;
     const { "snapshot-id": id, from = typed, plan, "missing-only": missingOnly } = flags;

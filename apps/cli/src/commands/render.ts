@@ -30,7 +30,6 @@ Credentials that the template requests are real, also with -dry-run. Their lease
     "right-delimiter": { kind: "string", value: "TEXT", help: "Text that closes an action.", default: "}}" },
     "sandbox-path": { kind: "string", value: "DIRECTORY", help: "Confine file and writeToFile to this directory." },
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, positional: [file = ""] }) {
     const { terminal, environment } = context;
     const { out, perms = "0600", "dry-run": isDry } = flags;

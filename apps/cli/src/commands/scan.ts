@@ -14,7 +14,6 @@ export const scanPath: Command = defineCommand({
 
   strongroom scan secret/metadata/`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...RANGE_FLAGS },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const path = apiPath(positional[0] ?? "");
     const found = await scan(new ServerApi(connectionFrom(context, flags)), path, flags);

@@ -3,7 +3,7 @@ import { parseDuration } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../command.ts";
 import { LocalError } from "../errors.ts";
 import { CONNECTION_FLAGS } from "../http/connection.ts";
-import { storedToken } from "../http/token-file.ts";
+import { tokenInUse } from "../http/token-file.ts";
 import { fromEnvironment } from "../input/environment.ts";
 import { readPem } from "../input/text-input.ts";
 import { type Founding, foundCluster } from "../setup/first-machine.ts";
@@ -94,7 +94,7 @@ At a terminal it asks for the settings that you did not give as options. Without
       calledAs: environment["STRONGROOM_COMMAND"],
       readCa: () => caFile && readPem(caFile, "the CA certificate"),
     });
-    const token = fromEnvironment(environment, "TOKEN") ?? storedToken(environment);
+    const token = tokenInUse(environment);
     const { restore } = flags;
     if (flags.join) {
       refuseFlags(

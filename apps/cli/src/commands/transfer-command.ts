@@ -129,7 +129,6 @@ export function transferCommand(kind: Kind): Command {
     usage: `[options] (URL | FILE)`,
     description: DESCRIPTIONS[kind],
     flags: (imports ? { ...FLAGS, ...IMPORT_FLAGS } : FLAGS) as typeof FLAGS & typeof IMPORT_FLAGS,
-    positional: { min: 1, max: 1 },
     async run(context, { flags, positional }) {
       const [place = ""] = positional;
       const { rate = DEFAULT_RATE } = flags;
@@ -223,14 +222,11 @@ async function remoteConnection({ context, flags }: Invocation, url: string, own
     ...(own.timeoutMs !== undefined && { timeoutMs: own.timeoutMs }),
     ...(own.retries !== undefined && { retries: own.retries }),
     caCertificates: ca === undefined ? [] : [readPem(ca, "the CA certificate")],
-    caFingerprint: undefined,
-    serverName: undefined,
     skipVerify: flags["remote-tls-skip-verify"],
     namespace: flags["remote-namespace"],
     token:
       fromEnvironment(context.environment, "REMOTE_TOKEN") ??
       (await context.terminal.promptHidden(`Token for ${address.origin} (will be hidden): `)).trim(),
-    wrapTtl: undefined,
     advice: REMOTE_ADVICE,
   };
 }

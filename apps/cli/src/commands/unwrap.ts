@@ -13,7 +13,6 @@ export const unwrap: Command = defineCommand({
   strongroom unwrap -
   strongroom unwrap -field=secret_id hvs.…`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
-  positional: { min: 0, max: 1 },
   printsOnce: true,
   async run(context, { flags, format, positional }) {
     const connection = connectionFrom(context, flags);

@@ -69,8 +69,8 @@ export class Collector {
   async #otherMembers(api: ServerApi): Promise<readonly { readonly folder: string; readonly address: URL }[]> {
     const members = await this.#attempt("members/", async () => {
       const [status, config] = await Promise.all([
-        read(api, "sys/ha-status"),
-        read(api, "sys/config/state/sanitized").catch(() => undefined),
+        api.get("sys/ha-status"),
+        api.get("sys/config/state/sanitized").catch(() => undefined),
       ]);
       const nodes = (status.data?.["nodes"] ?? []) as readonly { hostname: string; api_address: string }[];
       const own = [config?.data?.["api_addr"], this.#connection.address.origin];
@@ -92,7 +92,7 @@ export class Collector {
     if (!this.#options.targets.includes("cluster")) return;
     await Promise.all([
       ...CLUSTER_FILES.map(([file, path, redact = (body: ApiBody): unknown => body]) =>
-        this.#once(`cluster/${file}`, async () => redact(await read(api, path))),
+        this.#once(`cluster/${file}`, async () => redact(await api.get(path))),
       ),
       this.#once("cluster/diagnose.json", async () => {
         const { findings, serving } = await serverFindings(this.#connection, { pid: undefined, isLocal: false });
@@ -107,15 +107,15 @@ export class Collector {
     const { targets, intervalMs, metricsIntervalMs } = this.#options;
     const status = async (): Promise<unknown> => ({
       health: await healthOf(api),
-      seal: await read(api, "sys/seal-status"),
+      seal: await api.get("sys/seal-status"),
     });
-    const requests = async (): Promise<unknown> => withoutPaths(await read(api, "sys/in-flight-req"));
+    const requests = async (): Promise<unknown> => withoutPaths(await api.get("sys/in-flight-req"));
     const collectors: Record<Target, () => Promise<void> | undefined> = {
       cluster: () => undefined,
-      config: () => this.#once(`${folder}/config.json`, () => read(api, "sys/config/state/sanitized")),
-      host: () => this.#sample(`${folder}/host_info.json`, intervalMs, () => read(api, "sys/host-info")),
+      config: () => this.#once(`${folder}/config.json`, () => api.get("sys/config/state/sanitized")),
+      host: () => this.#sample(`${folder}/host_info.json`, intervalMs, () => api.get("sys/host-info")),
       log: () => this.#log(`${folder}/server.log`, new BriefApi({ ...connection, timeoutMs: 0 })),
-      metrics: () => this.#sample(`${folder}/metrics.json`, metricsIntervalMs, () => read(api, "sys/metrics")),
+      metrics: () => this.#sample(`${folder}/metrics.json`, metricsIntervalMs, () => api.get("sys/metrics")),
       requests: () => this.#sample(`${folder}/requests.json`, intervalMs, requests),
       "server-status": () => this.#sample(`${folder}/server_status.json`, intervalMs, status),
     };
@@ -177,8 +177,4 @@ class BriefApi extends ServerApi {
     if (words === "") return super.failure(request, response);
     return new RemoteError(`${words} (status ${response.status})`, response.status);
   }
-}
-
-async function read(api: ServerApi, path: string): Promise<ApiBody> {
-  return (await api.call({ method: "GET", path })).json ?? {};
 }

@@ -142,12 +142,8 @@ export class LocalCluster {
 
   /** Gives one key share to one node, once. Throws `RemoteError`. */
   async unseal(share: string, index: number): Promise<{ readonly sealed: boolean; readonly progress: number }> {
-    const { json } = await this.#call(index, {
-      method: "PUT",
-      path: "sys/unseal",
-      body: JSON.stringify({ key: share }),
-    });
-    return { sealed: json?.["sealed"] === true, progress: Number(json?.["progress"] ?? 0) };
+    const { sealed, progress } = await this.#api(index).put("sys/unseal", { key: share });
+    return { sealed: sealed === true, progress: Number(progress ?? 0) };
   }
 
   /**
@@ -217,8 +213,7 @@ export class LocalCluster {
 
   /** Applied Raft index, as the node reports it. */
   async appliedIndex(index: number): Promise<number> {
-    const { json } = await this.#call(index, { method: "GET", path: "sys/leader" });
-    return Number(json?.["raft_applied_index"]);
+    return Number((await this.#api(index).get("sys/leader"))["raft_applied_index"]);
   }
 
   /** Resolves when the node's process has exited, at once if none runs. */
@@ -321,11 +316,7 @@ export class LocalCluster {
     return {
       address: new URL(this.#plan(index).apiAddress),
       caCertificates: [this.#caCertificate],
-      caFingerprint: undefined,
-      serverName: undefined,
       skipVerify: false,
-      namespace: undefined,
-      wrapTtl: undefined,
       token: this.#rootToken === "" ? undefined : this.#rootToken,
     };
   }
@@ -342,10 +333,6 @@ export class LocalCluster {
         return this.#api(index).call(request, accepted);
       },
     };
-  }
-
-  #call(index: number, request: ApiRequest): Promise<ApiResponse> {
-    return this.#api(index).call(request);
   }
 
   /** Undefined when the node does not respond. */

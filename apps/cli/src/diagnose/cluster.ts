@@ -4,6 +4,7 @@ import { connect } from "node:net";
 import { asError } from "@strongroom/runtime";
 import type { Connection } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
+import { serversIn } from "../output/member-state.ts";
 import { display } from "../output/output.ts";
 import { backupFindings } from "./backups.ts";
 import { type Finding, finding } from "./finding.ts";
@@ -129,8 +130,7 @@ async function comparisonFindings(name: string, member: Member, connection: Conn
 async function votersOf(api: ServerApi): Promise<readonly Member[] | undefined> {
   const { status, json } = await api.send({ method: "GET", path: "sys/storage/raft/configuration" });
   if (status !== 200) return undefined;
-  const { servers = [] } = (json?.data?.["config"] ?? {}) as { readonly servers?: readonly Member[] };
-  return servers.filter(({ voter }) => voter === true);
+  return serversIn(json?.data).filter(({ voter }) => voter === true);
 }
 
 async function planFinding(api: ServerApi): Promise<readonly Finding[]> {

@@ -16,7 +16,7 @@ import { readPem } from "../input/text-input.ts";
 import type { Advice } from "./advice.ts";
 import type { ApprovalSettings } from "./held-request.ts";
 import type { Preview } from "./request-preview.ts";
-import { storedToken } from "./token-file.ts";
+import { tokenInUse } from "./token-file.ts";
 
 export const CONNECTION_FLAGS = {
   address: {
@@ -118,13 +118,13 @@ export interface Connection {
   readonly caCertificates: readonly string[];
   /** Returns what the files of `caCertificates` hold now. */
   readonly currentCa?: () => string;
-  readonly caFingerprint: string | undefined;
-  readonly serverName: string | undefined;
+  readonly caFingerprint?: string | undefined;
+  readonly serverName?: string | undefined;
   readonly skipVerify: boolean;
-  readonly namespace: string | undefined;
-  readonly token: string | undefined;
+  readonly namespace?: string | undefined;
+  readonly token?: string | undefined;
   /** Duration; undefined if responses are not wrapped. */
-  readonly wrapTtl: string | undefined;
+  readonly wrapTtl?: string | undefined;
   /** False if the command evaluates what it reads, and would take a wrapped response for an empty one. */
   readonly wrapsReads?: boolean;
   /** PEM texts of the client certificate. */
@@ -160,7 +160,7 @@ const LOOPBACK_HOSTS = new Set(["127.0.0.1", "[::1]", "localhost"]);
 
 export function connectionFrom(context: Context, flags: ConnectionFlagValues): Connection {
   const { environment } = context;
-  const token = fromEnvironment(environment, "TOKEN") ?? storedToken(environment);
+  const token = tokenInUse(environment);
   const files = {
     ca: flags["ca-cert"] ?? fromEnvironment(environment, "CACERT"),
     caDirectory: flags["ca-path"] ?? fromEnvironment(environment, "CAPATH"),
@@ -259,7 +259,8 @@ function clientCertificate({ certificate, key }: TlsFiles): Connection["client"]
 function curlArguments(files: TlsFiles, skipVerify: boolean, proxy: URL | undefined): readonly string[] {
   const { ca, caDirectory, certificate, key } = files;
   return [
-    ...(proxy === undefined ? [] : ["--proxy", withoutPassword(proxy)]),
+    // The origin has no password.
+    ...(proxy === undefined ? [] : ["--proxy", proxy.origin]),
     ...(skipVerify ? ["--insecure"] : []),
     ...(ca === undefined ? [] : ["--cacert", ca]),
     ...(ca !== undefined || caDirectory === undefined ? [] : ["--capath", caDirectory]),
@@ -322,10 +323,6 @@ function parseAddress(text: string): URL {
   const url = httpUrl(text);
   if (url === undefined) throw new LocalError(`Invalid address "${text}": give a URL such as https://host:8200.`);
   return url;
-}
-
-function withoutPassword(proxy: URL): string {
-  return `${proxy.protocol}//${proxy.host}`;
 }
 
 /** Returns milliseconds; 0, no limit, for a time that exceeds Node's timers. */

@@ -9,8 +9,14 @@ import { asError, decodeText } from "@strongroom/runtime";
 import { replaceFile, writeTarget } from "@strongroom/runtime/files";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
+import { fromEnvironment } from "../input/environment.ts";
 
-export function storedToken(environment: Context["environment"]): string | undefined {
+/** A variable takes precedence over the file. */
+export function tokenInUse(environment: Context["environment"]): string | undefined {
+  return fromEnvironment(environment, "TOKEN") ?? storedToken(environment);
+}
+
+function storedToken(environment: Context["environment"]): string | undefined {
   try {
     const token = decodeText(readFileSync(fileOf(environment))).trim();
     return token === "" ? undefined : token;

@@ -14,6 +14,6 @@ export function proxyFrom(environment: Context["environment"]): URL | undefined 
 }
 
 export function httpUrl(text: string): URL | undefined {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  return url !== undefined && ["http:", "https:"].includes(url.protocol) ? url : undefined;
+  const url = URL.parse(text);
+  return url !== null && ["http:", "https:"].includes(url.protocol) ? url : undefined;
 }

@@ -49,9 +49,8 @@ export async function completeLogin(
       const code = attempt === 1 ? known.get(method.id) : undefined;
       payload[method.id] = code === undefined ? await codesFor(context, method) : [code];
     }
-    const request = { mfa_request_id: id, mfa_payload: payload };
     try {
-      return (await api.call({ method: "POST", path: "sys/mfa/validate", body: JSON.stringify(request) })).json ?? {};
+      return await api.post("sys/mfa/validate", { mfa_request_id: id, mfa_payload: payload });
     } catch (error) {
       const wrong = error instanceof RemoteError && error.status === 403;
       if (!wrong || !hasOnlyCodes || !context.terminal.interactive || attempt === ATTEMPTS) throw error;

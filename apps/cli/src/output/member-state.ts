@@ -1,6 +1,12 @@
+import type { ApiBody } from "../http/server-api.ts";
 import { display } from "./output.ts";
 
 type Member = Readonly<Record<string, unknown>>;
+
+/** Returns the members in the data of `sys/storage/raft/configuration`. */
+export function serversIn(data: ApiBody["data"]): readonly Member[] {
+  return (data?.["config"] as { readonly servers?: readonly Member[] } | undefined)?.servers ?? [];
+}
 
 /** Adds how each member is doing to a table of members. Vault's servers do not report it. */
 export function withMemberState(

@@ -59,12 +59,8 @@ export class PodCluster {
     return {
       address: new URL(`${secret === undefined ? "http" : "https"}://127.0.0.1:${(await tunnel).port}`),
       caCertificates: this.#caCerts,
-      caFingerprint: undefined,
       serverName: this.release.host,
       skipVerify: false,
-      namespace: undefined,
-      token: undefined,
-      wrapTtl: undefined,
       keepAlive: true,
     };
   }

@@ -2,6 +2,7 @@
 import { present } from "@strongroom/runtime";
 import { isTemporary } from "../errors.ts";
 import type { ApiBody, ServerApi } from "../http/server-api.ts";
+import { serversIn } from "../output/member-state.ts";
 import { pause, waitFor } from "../wait.ts";
 import type { ClusterPlan } from "./plan.ts";
 
@@ -138,10 +139,7 @@ export async function joinToken(
 }
 
 export async function membersOf(api: Caller): Promise<readonly Member[]> {
-  const config = (await read(api, "sys/storage/raft/configuration"))?.["config"] as
-    | { readonly servers?: readonly Record<string, unknown>[] }
-    | undefined;
-  return (config?.servers ?? []).map((server) => ({
+  return serversIn(await read(api, "sys/storage/raft/configuration")).map((server) => ({
     id: String(server["node_id"]),
     address: String(server["address"]),
     leader: server["leader"] === true,

@@ -271,13 +271,9 @@ export class Machine {
     return {
       address: new URL(localAddress),
       caCertificates: ca === undefined ? [] : [ca],
-      caFingerprint: undefined,
       // Only a generated certificate is known to name the loopback address.
       serverName: caFile === undefined ? new URL(apiAddress).hostname : undefined,
       skipVerify: false,
-      namespace: undefined,
-      token: undefined,
-      wrapTtl: undefined,
     };
   }
 

@@ -28,13 +28,13 @@ const SHELL = "/bin/sh";
 export class NodeProcess {
   readonly #plan: ProcessPlan;
   readonly #child: ChildProcess;
-  readonly #exited: Promise<void>;
+  readonly exited: Promise<void>;
   #running = true;
 
   private constructor(plan: ProcessPlan, child: ChildProcess) {
     this.#plan = plan;
     this.#child = child;
-    this.#exited = new Promise((resolve) => {
+    this.exited = new Promise((resolve) => {
       const ended = (): void => {
         this.#running = false;
         resolve();
@@ -75,10 +75,6 @@ export class NodeProcess {
   /** Undefined after the process has exited. */
   get pid(): number | undefined {
     return this.#running ? this.#child.pid : undefined;
-  }
-
-  get exited(): Promise<void> {
-    return this.#exited;
   }
 
   /** Sends `signal`; `exited` resolves when the process has exited. */

@@ -6,6 +6,7 @@ import type { Context } from "../../input/context.ts";
 import { fromEnvironment } from "../../input/environment.ts";
 import type { FlagValues } from "../../input/flags.ts";
 import { proxyFrom } from "../../input/proxy.ts";
+import { LOG_FLAGS } from "../common/log-flags.ts";
 
 const FLAGS = {
   config: {
@@ -59,22 +60,7 @@ const FLAGS = {
     help: "Do not verify the server's certificate. An attacker in the network can then read all secrets.",
     variable: "VAULT_SKIP_VERIFY",
   },
-  "log-level": {
-    kind: "string",
-    value: "LEVEL",
-    values: ["debug", "info", "warn", "error"],
-    help: "Log level: debug, info, warn or error.",
-    default: "info",
-    variable: "VAULT_LOG_LEVEL",
-  },
-  "log-format": {
-    kind: "string",
-    value: "FORMAT",
-    values: ["standard", "json"],
-    help: "Log format: standard or json.",
-    default: "standard",
-    variable: "VAULT_LOG_FORMAT",
-  },
+  ...LOG_FLAGS,
   "log-file": { kind: "string", value: "FILE", help: "Also write the log to this file." },
   "log-rotate-bytes": { kind: "integer", value: "BYTES", help: "Size at which the log file is rotated." },
   "log-rotate-duration": {

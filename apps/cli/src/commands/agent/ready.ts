@@ -10,7 +10,6 @@ It is meant for the startup probe of a container that has no shell:
 
   strongroom agent ready /home/strongroom/ready`,
   flags: {},
-  positional: { min: 1, max: 1 },
   async run(_context, { positional: [path = ""] }) {
     if (!existsSync(path)) throw new LocalError(`The agent is not ready: it has not written ${path}.`);
     return EXIT.ok;

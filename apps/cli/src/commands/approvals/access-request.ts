@@ -19,7 +19,6 @@ export const accessRequest: Command = defineCommand({
     reason: { kind: "string", value: "TEXT", help: "The reason, which the approvers see. Required." },
     wait: { kind: "switch", help: "Wait until the request is approved, refused or expired." },
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional: [group = ""] }) {
     const { for: ttl, reason } = flags;
     if (!ttl || !reason) throw new LocalError('Give -for and -reason, as in -for=2h -reason="incident 4711".');

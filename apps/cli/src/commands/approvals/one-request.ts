@@ -26,7 +26,6 @@ function command(path: string, description: string, own?: keyof typeof OWN_FLAGS
     usage: "[options] ID",
     description,
     flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...((own ? { [own]: OWN_FLAGS[own] } : {}) as typeof OWN_FLAGS) },
-    positional: { min: 1, max: 1 },
     async run(context, { flags, format, positional: [id = ""] }) {
       const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
       const fields = { reason: flags.reason, values: flags.values || undefined, change_id: flags["change-id"] };

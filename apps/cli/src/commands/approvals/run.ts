@@ -17,7 +17,6 @@ export const approvalsRun: Command = defineCommand({
     ...FIELD_FLAG,
     wait: { kind: "switch", help: "Wait until the request is approved, refused or expired." },
   },
-  positional: { min: 1, max: 1 },
   printsOnce: true,
   async run(context, { flags, format, positional: [id = ""] }) {
     const api = new ServerApi(connectionFrom(context, flags));

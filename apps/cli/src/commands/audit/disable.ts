@@ -1,19 +1,17 @@
 import { trimAround } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
+import { printDone } from "../../output/output.ts";
 
 export const auditDisable: Command = defineCommand({
   usage: "[options] PATH",
   description:
     "Disables an audit device. The nodes keep writing their own audit streams.\n\n  strongroom audit disable siem",
   flags: CONNECTION_FLAGS,
-  positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const path = trimAround(positional[0] ?? "", "/");
     await new ServerApi(connectionFrom(context, flags)).call({ method: "DELETE", path: `sys/audit/${path}` });
-    context.terminal.out(`Success! Disabled audit device (if it was enabled) at: ${path}/\n`);
-    return EXIT.ok;
+    return printDone(context, format, `Success! Disabled audit device (if it was enabled) at: ${path}/`);
   },
 });

@@ -54,8 +54,8 @@ Exit codes: 0 if no problem was found, 1 if there are problems, which are printe
     const heads = online ? await fetchHeads(connectionFrom(context, flags)) : headsIn(file);
     const report = await verified(positional, { heads, nodes, device, partial });
     const body = { ...(positional.length === 1 && { path: positional[0] }), paths: positional, ...report };
-    const printed = await print(context, format, { body, table: () => text(positional, report) });
-    return printed === EXIT.ok && report.problemCount > 0 ? EXIT.local : printed;
+    await print(context, format, { body, table: () => text(positional, report) });
+    return report.problemCount > 0 ? EXIT.local : EXIT.ok;
   },
 });
 

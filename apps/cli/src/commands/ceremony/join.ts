@@ -39,10 +39,7 @@ export const ceremonyJoin: Command = defineCommand({
     const path = await pathOf(api, ceremony);
     const label = ceremony.state === "verifying" ? "Your new key share" : "Your key share";
     const answer = await giveShare(context, { given, label }, (key) =>
-      api.call({ method: "PUT", path, body: JSON.stringify({ key, nonce: ceremony.nonce }) }).then(
-        ({ json }) => json ?? {},
-        (error: unknown) => afterLostResponse(api, ceremony, error),
-      ),
+      api.put(path, { key, nonce: ceremony.nonce }).catch((error: unknown) => afterLostResponse(api, ceremony, error)),
     );
     terminal.out(`Success! Your share was accepted.\n${newSharesText(answer, () => `strongroom ceremony join ${id}`)}`);
     const now = await readCeremony(api, id).catch(() => undefined);

@@ -41,7 +41,6 @@ export const ceremonyStart: Command = defineCommand({
 
 unseal begins with your own share. The others require a token with sudo. A new root token is shown here at the end, and the custodians do not see it. Ctrl-C ends only the view; \`operator rekey -cancel\` and \`operator generate-root -cancel\` end a ceremony.`,
   flags: START_FLAGS,
-  positional: { min: 1, max: 1 },
   printsOnce: true,
   async run(context, { flags, positional }) {
     const connection = await oneNode(

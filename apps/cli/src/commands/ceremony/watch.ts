@@ -15,7 +15,6 @@ export const ceremonyWatch: Command = defineCommand({
 
 With -format=json it prints one object a line. Exit codes: 0 if the ceremony completes, 2 if it ends otherwise.`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 0, max: 1 },
   async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const states = followCeremony(api, positional[0] ?? (await runningId(api)));

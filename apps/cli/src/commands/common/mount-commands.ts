@@ -2,12 +2,12 @@
 
 import { trimAround } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT, LocalError } from "../../errors.ts";
+import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { type FlagDeclarations, type FlagValues, unsupported } from "../../input/flags.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
-import { display, print, printWarnings, table } from "../../output/output.ts";
+import { display, print, printDone, printWarnings, table } from "../../output/output.ts";
 
 /** First word of the commands. */
 type Group = "auth" | "secrets";
@@ -157,23 +157,21 @@ export function mountEnableCommand(group: Group): Command {
     usage: "[options] TYPE",
     description: `Enables the ${kind.noun} TYPE, at the path of that name or the one given with -path.\n\n  strongroom ${group} enable -path=team ${kind.example}`,
     flags: { ...CONNECTION_FLAGS, ...ENABLE_FLAGS, ...TUNING, ...PLUGIN_FLAGS, ...kind.flags },
-    positional: { min: 1, max: 1 },
-    async run(context, { flags, positional }) {
+    async run(context, { flags, format, positional }) {
       const type = positional[0] ?? "";
       const path = trimmed(flags.path ?? type);
       const options = optionsOf(flags);
       const config = { ...tuningBody(flags), ...(flags["force-no-cache"] ? { force_no_cache: true } : {}) };
       await new ServerApi(connectionFrom(context, flags)).post(`${kind.endpoint}/${path}`, {
         type,
-        ...(flags.description === undefined ? {} : { description: flags.description }),
+        description: flags.description,
         ...(Object.keys(config).length === 0 ? {} : { config }),
-        ...(options === undefined ? {} : { options }),
+        options,
         ...(flags.local ? { local: true } : {}),
         ...(flags["seal-wrap"] ? { seal_wrap: true } : {}),
         ...(flags["external-entropy-access"] ? { external_entropy_access: true } : {}),
       });
-      context.terminal.out(`Success! Enabled the ${type} ${kind.noun} at: ${path}/\n`);
-      return EXIT.ok;
+      return printDone(context, format, `Success! Enabled the ${type} ${kind.noun} at: ${path}/`);
     },
   });
 }
@@ -184,13 +182,11 @@ export function mountDisableCommand(group: Group): Command {
     usage: "[options] PATH",
     description: `Disables the ${kind.noun} at PATH${group === "auth" ? " and revokes the tokens that it issued" : ""}. It becomes unavailable at once; all its data is deleted in the background.\n\n  strongroom ${group} disable team`,
     flags: CONNECTION_FLAGS,
-    positional: { min: 1, max: 1 },
-    async run(context, { flags, positional }) {
+    async run(context, { flags, format, positional }) {
       const path = trimmed(positional[0] ?? "");
       const api = new ServerApi(connectionFrom(context, flags));
       printWarnings(context, (await api.call({ method: "DELETE", path: `${kind.endpoint}/${path}` })).json);
-      context.terminal.out(`Success! Disabled the ${kind.noun} (if it existed) at: ${path}/\n`);
-      return EXIT.ok;
+      return printDone(context, format, `Success! Disabled the ${kind.noun} (if it existed) at: ${path}/`);
     },
   });
 }
@@ -201,8 +197,7 @@ export function mountTuneCommand(group: Group): Command {
     usage: "[options] PATH",
     description: `Changes settings of the ${kind.noun} at PATH. Settings that are not given keep their values.\n\n  strongroom ${group} tune -max-lease-ttl=48h team`,
     flags: { ...CONNECTION_FLAGS, ...TUNING, ...PLUGIN_FLAGS, ...kind.flags },
-    positional: { min: 1, max: 1 },
-    async run(context, { flags, positional }) {
+    async run(context, { flags, format, positional }) {
       const path = trimmed(positional[0] ?? "");
       const options = optionsOf(flags);
       const body = {
@@ -212,8 +207,7 @@ export function mountTuneCommand(group: Group): Command {
       };
       if (Object.keys(body).length === 0) throw new LocalError("Give at least one setting to change; see -help.");
       await new ServerApi(connectionFrom(context, flags)).post(`${kind.endpoint}/${path}/tune`, body);
-      context.terminal.out(`Success! Tuned the ${kind.noun} at: ${path}/\n`);
-      return EXIT.ok;
+      return printDone(context, format, `Success! Tuned the ${kind.noun} at: ${path}/`);
     },
   });
 }
@@ -224,14 +218,12 @@ export function mountMoveCommand(group: Group): Command {
     usage: "[options] SOURCE DESTINATION",
     description: `Moves the ${kind.noun} at SOURCE to DESTINATION. Its data stays in place. Policies contain paths, so adapt them to the new one.\n\n  strongroom ${group} move old/ new/`,
     flags: CONNECTION_FLAGS,
-    positional: { min: 2, max: 2 },
-    async run(context, { flags, positional }) {
+    async run(context, { flags, format, positional }) {
       const prefix = group === "auth" ? "auth/" : "";
       const [from = "", to = ""] = positional.map((path) => `${prefix}${trimmed(path).replace(/^auth\//, "")}/`);
       const connection = connectionFrom(context, flags);
       await new ServerApi(connection).post("sys/remount", { from, to });
-      context.terminal.out(`Success! Moved ${from} to ${to}\n`);
-      return EXIT.ok;
+      return printDone(context, format, `Success! Moved ${from} to ${to}`);
     },
   });
 }

@@ -30,13 +30,11 @@ export const CUSTODIAN_FLAGS: FlagsOf<"pgp-keys" | "custodians", "string"> = {
 };
 
 /** The fields from the flags, under the names of the server's API. */
-export function custodianFields(flags: FlagValues<typeof CUSTODIAN_FLAGS>): {
-  readonly pgp_keys?: readonly string[];
-  readonly custodians?: readonly string[];
-} {
-  const keys = readPgpKeys(flags["pgp-keys"]);
+export function custodianFields(
+  flags: FlagValues<typeof CUSTODIAN_FLAGS>,
+): Readonly<Record<"pgp_keys" | "custodians", readonly string[] | undefined>> {
   const custodians = flags.custodians?.split(",").map((label) => label.trim());
-  return { ...(keys === undefined ? {} : { pgp_keys: keys }), ...(custodians === undefined ? {} : { custodians }) };
+  return { pgp_keys: readPgpKeys(flags["pgp-keys"]), custodians };
 }
 
 /** The numbers from the flags, under the names of the server's API. */

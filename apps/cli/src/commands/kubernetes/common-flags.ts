@@ -1,9 +1,10 @@
 /** The flags that the long-running commands of this group share. */
-import { LOG_LEVELS, type Logger, lineLogger, logLevelOf } from "@strongroom/runtime";
+import { type Logger, lineLogger, logLevelOf } from "@strongroom/runtime";
 import { LocalError } from "../../errors.ts";
 import type { Context } from "../../input/context.ts";
 import { fromEnvironment } from "../../input/environment.ts";
 import type { FlagsOf, FlagValues } from "../../input/flags.ts";
+import { LOG_FLAGS } from "../common/log-flags.ts";
 
 export const PROGRAM_FLAGS: FlagsOf<"health-address" | "log-level" | "log-format", "string"> = {
   "health-address": {
@@ -11,22 +12,7 @@ export const PROGRAM_FLAGS: FlagsOf<"health-address" | "log-level" | "log-format
     value: "HOST:PORT",
     help: "Serve /healthz, /readyz and /metrics over plain HTTP. :8080 listens on all addresses.",
   },
-  "log-level": {
-    kind: "string",
-    value: "LEVEL",
-    values: LOG_LEVELS,
-    help: "Log level: debug, info, warn or error.",
-    default: "info",
-    variable: "VAULT_LOG_LEVEL",
-  },
-  "log-format": {
-    kind: "string",
-    value: "FORMAT",
-    values: ["standard", "json"],
-    help: "Log format: standard or json.",
-    default: "standard",
-    variable: "VAULT_LOG_FORMAT",
-  },
+  ...LOG_FLAGS,
 };
 
 export const ACCESS_FLAGS: FlagsOf<"kubeconfig" | "context", "string"> = {

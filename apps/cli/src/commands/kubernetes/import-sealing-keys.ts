@@ -42,7 +42,6 @@ The keys are encrypted for the engine before they leave this machine. They only 
     "sealing-key": { kind: "string", value: "MOUNT/NAME", help: "The controller's sealing key.", default: DEFAULT_KEY },
     ...CONNECTION_FLAGS,
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, positional: [file = ""] }) {
     const { mount, name } = parseKeyName(flags["sealing-key"] ?? DEFAULT_KEY);
     const found = keysIn(file === "-" ? await readInputSecret(context, "the keys") : readText(file, "the keys"));

@@ -1,6 +1,7 @@
 import { requirePermissions } from "@strongroom/kubernetes/release";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
+import { tokenInUse } from "../../http/token-file.ts";
 import { table } from "../../output/output.ts";
 import { Steps } from "../../output/steps.ts";
 import { earlierClusterText, releaseHost, setupPhaseOf } from "../../pods/release-host.ts";
@@ -8,7 +9,7 @@ import type { SetupPlan } from "../../setup/plan.ts";
 import { setUpCluster } from "../../setup/set-up-cluster.ts";
 import { amendSetup } from "../common/setup-again.ts";
 import { askSetupPlan, SETUP_FLAGS, setupPlanRows } from "../common/setup-flags.ts";
-import { operatorToken, POD_FLAGS, withPods } from "./release-flags.ts";
+import { POD_FLAGS, withPods } from "./release-flags.ts";
 
 // As in kubectl, -n is the namespace here.
 const { n: _, t: __, ...FLAGS } = SETUP_FLAGS;
@@ -40,7 +41,7 @@ A second run resumes. It never begins anew on a release that has had a cluster. 
       throw new LocalError("-public-address needs a URL such as https://strongroom.example.com.");
     return withPods(context, flags, (cluster) => {
       const { release } = cluster;
-      const options = { publicAddress, token: operatorToken(context), memberUnseal: flags["member-unseal"] };
+      const options = { publicAddress, token: tokenInUse(context.environment), memberUnseal: flags["member-unseal"] };
       const setupFlags = { ...flags, n: undefined, t: undefined };
       const askPlan = async (): Promise<SetupPlan> => {
         await requirePermissions(release);

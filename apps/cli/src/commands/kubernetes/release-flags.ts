@@ -2,10 +2,9 @@
 import { findAccess, Release } from "@strongroom/kubernetes/release";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { LocalError } from "../../errors.ts";
-import { storedToken } from "../../http/token-file.ts";
+import { tokenInUse } from "../../http/token-file.ts";
 import type { Context } from "../../input/context.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
-import { fromEnvironment } from "../../input/environment.ts";
 import type { FlagsOf, FlagValues } from "../../input/flags.ts";
 import { readPem } from "../../input/text-input.ts";
 import { PodCluster } from "../../pods/pod-cluster.ts";
@@ -86,16 +85,12 @@ export async function withPods(
   const user = name
     ? { name, password: await readSecret(context, flags["password-file"], `Password for ${name}`) }
     : undefined;
-  const cluster = new PodCluster(release, { caCert, token: operatorToken(context), user });
+  const cluster = new PodCluster(release, { caCert, token: tokenInUse(context.environment), user });
   try {
     return await work(cluster);
   } finally {
     await cluster.close();
   }
-}
-
-export function operatorToken({ environment }: Context): string | undefined {
-  return fromEnvironment(environment, "TOKEN") ?? storedToken(environment);
 }
 
 export function unsealerOf(context: Context, cluster: PodCluster): Unsealer {

@@ -12,7 +12,6 @@ export const kubernetesReplace: Command = defineCommand({
 
 It refuses if the others cannot do without the pod, or if the claim has the only recovery key. It prints its plan first, with what only this claim has, and can be repeated.`,
   flags: { ...POD_FLAGS, ...LOGIN_FLAGS, ...PLAN_FLAGS },
-  positional: { min: 1, max: 1 },
   run: (context, { flags, positional: [pod = ""] }) =>
     withPods(context, flags, async (cluster) => {
       await carryOut(context.terminal, await planReplacement(cluster, pod), flags);

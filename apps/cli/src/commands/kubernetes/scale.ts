@@ -12,7 +12,6 @@ export const kubernetesScale: Command = defineCommand({
 
 It prints its plan first, and can be repeated. Afterwards set server.ha.replicas to the same number in your values.`,
   flags: { ...POD_FLAGS, ...LOGIN_FLAGS, ...PLAN_FLAGS },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, positional: [given = ""] }) {
     if (!/^[1-9]\d?$/.test(given))
       throw new LocalError("Give a number of pods from 1 to 99. To stop all pods, set server.ha.replicas=0.");

@@ -17,7 +17,6 @@ export const kvDelete: Command = defineCommand({
     ...FORMAT_FLAG,
     versions: { kind: "list", value: "N[,N…]", help: "Versions to delete.", default: "the newest" },
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const versions = versionsFrom(flags.versions);
     const api = new ServerApi(connectionFrom(context, flags));

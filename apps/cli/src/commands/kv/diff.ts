@@ -26,7 +26,6 @@ export const kvDiff: Command = defineCommand({
     versions: { kind: "list", value: "N,N", help: "Old and new version of PATH." },
     "show-values": { kind: "switch", help: "Show the values." },
   },
-  positional: { min: 1, max: 2 },
   async run(context, { flags, format, positional }) {
     const [path = "", other] = positional;
     const versions = versionsFrom(flags.versions);

@@ -11,12 +11,9 @@ export const kvEnableVersioning: Command = defineCommand({
 
   strongroom kv enable-versioning team`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const mount = trimAround(positional[0] ?? "", "/");
-    const body = JSON.stringify({ options: { version: "2" } });
-    const connection = connectionFrom(context, flags);
-    await new ServerApi(connection).call({ method: "POST", path: `sys/mounts/${mount}/tune`, body });
+    await new ServerApi(connectionFrom(context, flags)).post(`sys/mounts/${mount}/tune`, { options: { version: "2" } });
     return printDone(context, format, `Success! Tuned the secrets engine at: ${mount}/`);
   },
 });

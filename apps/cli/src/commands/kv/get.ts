@@ -50,7 +50,6 @@ export const kvGet: Command = defineCommand({
       help: "Print this variable although it can make programs run other code. May be given more than once.",
     },
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
     const lines = flags.field === undefined ? LINES.get(flags.format ?? "") : undefined;
     const format = lines === undefined ? formatFrom(context, flags.format) : "table";

@@ -12,7 +12,7 @@ export const KV_COMMANDS: Commands = {
   },
   "kv destroy": {
     summary: "Permanently remove the data of versions",
-    load: async () => (await import("./destroy.ts")).kvDestroy,
+    load: async () => (await import("./versions-command.ts")).kvDestroy,
   },
   "kv diff": {
     summary: "Compare versions or secrets",
@@ -125,7 +125,7 @@ export const KV_COMMANDS: Commands = {
   },
   "kv undelete": {
     summary: "Restore deleted versions",
-    load: async () => (await import("./undelete.ts")).kvUndelete,
+    load: async () => (await import("./versions-command.ts")).kvUndelete,
   },
   "kv unprotect": {
     summary: "Stop requiring approval in a folder",

@@ -11,7 +11,7 @@ import { durationFlagMs } from "../../input/duration-flag.ts";
 import { readInputSecret, readText } from "../../input/text-input.ts";
 import { FIELD_FLAG, FORMAT_FLAG, type Format } from "../../output/format.ts";
 import { notFound } from "../../output/not-found.ts";
-import { printDone, printKeys, table } from "../../output/output.ts";
+import { escapedTable, printDone, printKeys } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
 
 type Status = Readonly<Record<string, unknown>>;
@@ -102,7 +102,6 @@ export const kvLinkCreate: Command = defineCommand({
       help: "Azure: file with the application's secret, or - for standard input.",
     },
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const names = Object.keys(SETTING_FLAGS) as (keyof typeof SETTING_FLAGS)[];
     const body = JSON.stringify({
@@ -125,7 +124,6 @@ export const kvLinkStatus: Command = defineCommand({
 
   strongroom kv link status secret/from-aws`,
   flags: { ...FLAGS, ...FIELD_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     return printStatus(
@@ -143,7 +141,6 @@ export const kvLinkList: Command = defineCommand({
 
   strongroom kv link list secret`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = `${(await kvPath(api, positional[0] ?? "", undefined, "versions")).mount}links`;
@@ -167,7 +164,6 @@ export const kvLinkSync: Command = defineCommand({
       help: "Longest wait for the result; 0s only begins the sync.",
     },
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const waitMs = durationFlagMs("wait", flags.wait ?? "5m", { minMs: 0, maxMs: 86_400_000 });
     const api = new ServerApi(connectionFrom(context, flags));
@@ -197,7 +193,6 @@ export const kvLinkDelete: Command = defineCommand({
 
   strongroom kv link delete secret/from-aws`,
   flags: FLAGS,
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = await linkPath(api, positional[0], flags.mount);
@@ -224,7 +219,7 @@ async function printStatus(context: Context, format: Format, body: ApiBody, fiel
   const { problems, ...data } = body.data ?? {};
   const code = await printSecret(context, format, { ...body, data });
   const rows = (problems as readonly Status[]).map(({ name, reason }) => [String(name), String(reason)]);
-  if (rows.length > 0) context.terminal.out(`\n${table(["Failed secret", "Reason"], rows)}\n`);
+  if (rows.length > 0) context.terminal.out(`\n${escapedTable(["Failed secret", "Reason"], rows)}\n`);
   return code;
 }
 

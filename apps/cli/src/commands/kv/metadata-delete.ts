@@ -9,7 +9,6 @@ export const kvMetadataDelete: Command = defineCommand({
   description:
     "Permanently removes a secret with all its versions and metadata.\n\n  strongroom kv metadata delete secret/app",
   flags: { ...CONNECTION_FLAGS, ...MOUNT_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const target = await kvPath(api, positional[0] ?? "", flags.mount, "versions");

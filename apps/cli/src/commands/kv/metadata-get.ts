@@ -11,7 +11,6 @@ export const kvMetadataGet: Command = defineCommand({
   description:
     "Shows a secret's metadata: its settings and its versions, without their data.\n\n  strongroom kv metadata get secret/app",
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG, ...MOUNT_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const target = await kvPath(api, positional[0] ?? "", flags.mount, "versions");

@@ -22,7 +22,6 @@ export const kvMetadataPatch: Command = defineCommand({
     ...CUSTOM_METADATA_FLAG,
     ...REMOVE_METADATA_FLAG,
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const body = settingsBody(flags);
     if (Object.keys(body).length === 0) throw new LocalError("Give at least one setting to change; see -help.");

@@ -14,7 +14,6 @@ export const kvMetadataPut: Command = defineCommand({
   strongroom kv metadata put -max-versions=20 secret/app
   strongroom kv metadata put -custom-metadata=owner=payments secret/app`,
   flags: { ...CONNECTION_FLAGS, ...MOUNT_FLAG, ...FORMAT_FLAG, ...KV_SETTINGS, ...CUSTOM_METADATA_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const body = JSON.stringify(settingsBody(flags));
     const api = new ServerApi(connectionFrom(context, flags));

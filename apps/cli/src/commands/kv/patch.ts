@@ -92,8 +92,7 @@ async function readAndWrite(
   if (status === 404 || old == null) throw new RemoteError(`No value found at ${path}`, 404);
   const { version } = (json?.data?.["metadata"] ?? {}) as { readonly version?: number };
   const kept = Object.entries(changed(old)).filter(([name]) => !removed.includes(name));
-  const body = JSON.stringify({ data: Object.fromEntries(kept), options: { cas: cas ?? version } });
-  return (await api.call({ method: "PUT", path, body })).json ?? {};
+  return api.put(path, { data: Object.fromEntries(kept), options: { cas: cas ?? version } });
 }
 
 /** Applies a patch as the server does (RFC 7396). */

@@ -19,7 +19,6 @@ export const kvReferences: Command = defineCommand({
 
   strongroom kv references secret/db`,
   flags: FLAGS,
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional: [given = ""] }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = endpoint(await kvPath(api, given, flags.mount, "versions"), "references");

@@ -18,7 +18,6 @@ export const kvRollback: Command = defineCommand({
     ...MOUNT_FLAG,
     version: { kind: "integer", help: "Version to restore." },
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     if (flags.version === undefined || flags.version < 1)
       throw new LocalError("No version given. Give one, such as -version=2.");
@@ -48,9 +47,8 @@ export async function prepareRollback(
       `Version ${version} of ${nameOf(target)} has no data: it was deleted or destroyed, or never existed.`,
       404,
     );
-  const body = JSON.stringify({ options: { cas: current }, data });
   return async () => {
-    const written = (await api.call({ method: "PUT", path, body })).json ?? {};
+    const written = await api.put(path, { options: { cas: current }, data });
     // `consumers -wait` judges a token by its last read, which would otherwise be that of the old version.
     if (written.data?.["version"] !== undefined) await api.call({ ...read, path }).catch(() => undefined);
     return written;

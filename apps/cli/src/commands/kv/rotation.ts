@@ -42,7 +42,6 @@ export const kvRotationSet: Command = defineCommand({
     "webhook-ca-cert": { kind: "string", value: "FILE", help: "Authorities of the webhook's certificate, in PEM." },
     adopt: { kind: "switch", help: "Start a stopped webhook again, with this token as its owner." },
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const { "webhook-secret-file": secretFile, "webhook-ca-cert": caFile } = flags;
     const body = JSON.stringify({
@@ -66,7 +65,6 @@ export const kvRotationGet: Command = defineCommand({
 
   strongroom kv rotation get secret/app`,
   flags: { ...FLAGS, ...FIELD_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotation");
@@ -85,7 +83,6 @@ export const kvRotationDelete: Command = defineCommand({
     ...FLAGS,
     force: { kind: "switch", help: "Discard a new value that the webhook may have set but has not confirmed." },
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotation");
@@ -100,7 +97,6 @@ export const kvRotate: Command = defineCommand({
 
   strongroom kv rotate secret/app`,
   flags: { ...FLAGS, ...FIELD_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotate");

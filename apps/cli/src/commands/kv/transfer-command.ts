@@ -37,7 +37,6 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       },
       "skip-existing": { kind: "switch", help: "Leave out secrets that exist at the destination." },
     },
-    positional: { min: 2, max: 2 },
     async run(context, { flags, format, positional }) {
       const [source = "", destination = ""] = positional;
       const connection = connectionFrom(context, flags);

@@ -27,7 +27,6 @@ Exit codes: 0 if no way remains, 3 if one does or that is unknown, 1 and 2 for e
       help: "Mark the secrets that still have a value that NAME has read, without asking.",
     },
   },
-  positional: { min: 2, max: 2 },
   async run(context, { flags, format, positional: [path = "", name = ""] }) {
     const { terminal } = context;
     const { api, folder } = await openFolder(connectionFrom(context, flags), path, flags.mount);

@@ -8,7 +8,17 @@ import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { remove } from "./removal.ts";
 
-export function kvVersionsCommand(section: "undelete" | "destroy", description: string): Command {
+export const kvUndelete: Command = kvVersionsCommand(
+  "undelete",
+  "Restores deleted versions of a secret.\n\n  strongroom kv undelete -versions=3 secret/app",
+);
+
+export const kvDestroy: Command = kvVersionsCommand(
+  "destroy",
+  "Permanently removes the data of versions; it cannot be restored.\n\n  strongroom kv destroy -versions=1,2 secret/app",
+);
+
+function kvVersionsCommand(section: "undelete" | "destroy", description: string): Command {
   return defineCommand({
     usage: "-versions=N[,N…] [options] PATH",
     description,
@@ -18,7 +28,6 @@ export function kvVersionsCommand(section: "undelete" | "destroy", description: 
       ...FORMAT_FLAG,
       versions: { kind: "list", value: "N[,N…]", help: "Versions of the secret. Required." },
     },
-    positional: { min: 1, max: 1 },
     async run(context, { flags, format, positional }) {
       const versions = versionsFrom(flags.versions);
       if (versions.length === 0) throw new LocalError("No versions given. Give them, such as -versions=1,2.");

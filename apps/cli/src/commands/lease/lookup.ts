@@ -9,7 +9,6 @@ export const leaseLookup: Command = defineCommand({
   description:
     "Shows when a lease was issued and when it expires.\n\n  strongroom lease lookup database/creds/app/2f6a…",
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const body = await api.put("sys/leases/lookup", { lease_id: positional[0] });

@@ -10,7 +10,6 @@ export const leaseRenew: Command = defineCommand({
   description:
     "Renews a lease, up to the maximum that its engine allows.\n\n  strongroom lease renew -increment=1h database/creds/app/2f6a…",
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG, ...INCREMENT_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const answer = await api.put("sys/leases/renew", { lease_id: positional[0], increment: flags.increment });

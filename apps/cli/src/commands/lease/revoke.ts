@@ -21,17 +21,13 @@ Remove leases even though their engine cannot revoke the credentials:
     force: { kind: "switch", help: "With -prefix: remove the leases even if their credentials cannot be revoked." },
     sync: { kind: "switch", help: "Wait until the leases are revoked. This is the default." },
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
     const [given = ""] = positional;
     if (flags.force && !flags.prefix) throw new LocalError("-force requires -prefix.");
     const path = flags.prefix
       ? `sys/leases/${flags.force ? "revoke-force" : "revoke-prefix"}/${trimEnd(given, "/")}`
       : "sys/leases/revoke";
-    const body = JSON.stringify({
-      ...(flags.prefix ? {} : { lease_id: given }),
-      ...(flags.sync ? { sync: true } : {}),
-    });
+    const body = JSON.stringify({ lease_id: flags.prefix ? undefined : given, sync: flags.sync || undefined });
     const { status, json } = await new ServerApi(connectionFrom(context, flags)).call({ method: "PUT", path, body });
     // The first warning of a queued revocation only says that it is queued.
     for (const warning of json?.warnings?.slice(status === 202 ? 1 : 0) ?? []) {

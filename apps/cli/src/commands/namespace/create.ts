@@ -28,7 +28,6 @@ export const namespaceCreate: Command = defineCommand({
     "pgp-keys": CUSTODIAN_FLAGS["pgp-keys"],
     seal: { kind: "string", value: "FILE", help: "A file with a seal stanza, in place of the numbers of shares." },
   },
-  positional: { min: 1, max: 1 },
   printsOnce: true,
   async run(context, { flags, format, positional }) {
     const path = namespaceEndpoint(positional[0] ?? "");

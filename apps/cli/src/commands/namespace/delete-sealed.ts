@@ -11,7 +11,6 @@ export const namespaceDeleteSealed: Command = defineCommand({
 
   strongroom namespace delete-sealed team`,
   flags: { ...CONNECTION_FLAGS, force: { kind: "switch", help: "Also delete its descendants." } },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
     const [name = ""] = positional;
     const path = `${namespaceEndpoint(name)}/delete-sealed`;

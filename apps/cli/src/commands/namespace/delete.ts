@@ -12,7 +12,6 @@ export const namespaceDelete: Command = defineCommand({
 
   strongroom namespace delete team/app`,
   flags: CONNECTION_FLAGS,
-  positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
     const [name = ""] = positional;
     const api = new ServerApi(connectionFrom(context, flags));

@@ -11,7 +11,6 @@ export const namespaceLock: Command = defineCommand({
 
   strongroom namespace lock team`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
-  positional: { min: 0, max: 1 },
   printsOnce: true,
   async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));

@@ -12,7 +12,6 @@ export const namespaceLookup: Command = defineCommand({
 
   strongroom namespace lookup team`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const path = namespaceEndpoint(positional[0] ?? "");
     const api = new ServerApi(connectionFrom(context, flags));

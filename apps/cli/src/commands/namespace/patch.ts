@@ -14,7 +14,6 @@ export const namespacePatch: Command = defineCommand({
   strongroom namespace patch -custom-metadata=owner=payments team
   strongroom namespace patch -remove-custom-metadata=ticket team`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG, ...CUSTOM_METADATA_FLAG, ...REMOVE_METADATA_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const path = namespaceEndpoint(positional[0] ?? "");
     const body = customMetadata(flags);

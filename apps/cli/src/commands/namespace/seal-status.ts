@@ -12,13 +12,9 @@ export const namespaceSealStatus: Command = defineCommand({
 
   strongroom namespace seal-status team`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const path = `${namespaceEndpoint(positional[0] ?? "")}/seal-status`;
-    const { json } = await new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined }).call({
-      method: "GET",
-      path,
-    });
-    return print(context, format, sealStatusOutput(json?.data ?? {}), flags.field);
+    const { data } = await new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined }).get(path);
+    return print(context, format, sealStatusOutput(data ?? {}), flags.field);
   },
 });

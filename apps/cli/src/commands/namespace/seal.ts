@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
+import { printDone } from "../../output/output.ts";
 import { namespaceEndpoint } from "./endpoints.ts";
 
 export const namespaceSeal: Command = defineCommand({
@@ -10,14 +10,12 @@ export const namespaceSeal: Command = defineCommand({
 
   strongroom namespace seal team`,
   flags: CONNECTION_FLAGS,
-  positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [name = ""] = positional;
     await new ServerApi(connectionFrom(context, flags)).call({
       method: "PUT",
       path: `${namespaceEndpoint(name)}/seal`,
     });
-    context.terminal.out(`Success! Namespace "${name}" is sealed.\n`);
-    return EXIT.ok;
+    return printDone(context, format, `Success! Namespace "${name}" is sealed.`);
   },
 });

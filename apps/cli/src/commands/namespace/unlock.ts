@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
+import { printDone } from "../../output/output.ts";
 import { queryArguments } from "../common/query-arguments.ts";
 import { lockEndpoint } from "./endpoints.ts";
 
@@ -18,13 +18,10 @@ export const namespaceUnlock: Command = defineCommand({
       help: "The key from `namespace lock`; - reads it from standard input, @FILE from a file.",
     },
   },
-  positional: { min: 0, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const given = await queryArguments(context, [`unlock_key=${flags["unlock-key"] ?? ""}`]);
-    const body = JSON.stringify({ unlock_key: String(given["unlock_key"]).trim() });
-    await api.call({ method: "PUT", path: lockEndpoint("unlock", positional[0]), body });
-    context.terminal.out("Success! Namespace unlocked.\n");
-    return EXIT.ok;
+    await api.put(lockEndpoint("unlock", positional[0]), { unlock_key: String(given["unlock_key"]).trim() });
+    return printDone(context, format, "Success! Namespace unlocked.");
   },
 });

@@ -19,7 +19,6 @@ export const namespaceUnseal: Command = defineCommand({
     ...FIELD_FLAG,
     reset: { kind: "switch", help: "Discard the shares that were submitted so far." },
   },
-  positional: { min: 1, max: 2 },
   async run(context, { flags, format, positional }) {
     const path = `${namespaceEndpoint(positional[0] ?? "")}/unseal`;
     const connection = { ...connectionFrom(context, flags), wrapTtl: undefined };

@@ -20,7 +20,6 @@ export const operatorAccept: Command = defineCommand({
     member: { kind: "string", value: "NAME", help: "Accept only the condition of this member." },
     withdraw: { kind: "switch", help: "End all acceptances of the kind now." },
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional: [kind = ""] }) {
     const { reason, for: ttl, subject, member, withdraw } = flags;
     if (withdraw ? (reason ?? ttl ?? subject ?? member) : !reason || !ttl)
@@ -31,8 +30,7 @@ export const operatorAccept: Command = defineCommand({
       await api.call({ method: "DELETE", path });
       return printDone(context, format, `Success! No subject of ${kind} is accepted.`);
     }
-    const body = JSON.stringify({ reason, ttl, subject, member });
-    const data = (await api.call({ method: "POST", path, body })).json?.data ?? {};
+    const data = (await api.post(path, { reason, ttl, subject, member })).data ?? {};
     const table = () => `Success! Accepted ${kind} until ${display(data["until"])}.\n`;
     return print(context, format, { body: data, table });
   },

@@ -1,3 +1,4 @@
+import type { NodeExamination } from "@strongroom/server/diagnose";
 import { type Command, defineCommand } from "../../command.ts";
 import { clusterFindings } from "../../diagnose/cluster.ts";
 import type { Finding } from "../../diagnose/finding.ts";
@@ -5,6 +6,7 @@ import { type ServerFindings, serverFindings } from "../../diagnose/server.ts";
 import { EXIT } from "../../errors.ts";
 import { atNode, CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
 import { oneNode } from "../../http/one-node.ts";
+import type { Context } from "../../input/context.ts";
 import { fromEnvironment } from "../../input/environment.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
@@ -32,7 +34,7 @@ Exit codes: 0 without problems, 1 if something failed, 2 if there are only warni
   async run(context, { flags, format }) {
     const given = connectionFrom(context, flags);
     const isLocal = flags.config.length > 0;
-    const machine = isLocal ? await examine(flags.config, context.environment) : { findings: [] };
+    const machine: NodeExamination = isLocal ? await examine(flags.config, context.environment) : { findings: [] };
     const isAddressGiven = (flags.address ?? fromEnvironment(context.environment, "ADDR")) !== undefined;
     const connection = isAddressGiven ? await oneNode(given, context.terminal) : toNode(given, machine.node);
     const server: ServerFindings =
@@ -47,22 +49,13 @@ Exit codes: 0 without problems, 1 if something failed, 2 if there are only warni
   },
 });
 
-interface Examined {
-  readonly apiAddress: string;
-  readonly caPem: string | undefined;
-  readonly pid: number | undefined;
-}
-
-async function examine(
-  files: readonly string[],
-  environment: Parameters<typeof configOverrides>[0],
-): Promise<{ readonly findings: readonly Finding[]; readonly node?: Examined }> {
+async function examine(files: readonly string[], environment: Context["environment"]): Promise<NodeExamination> {
   const { examineNode } = await import("@strongroom/server/diagnose");
   return examineNode(files, configOverrides(environment));
 }
 
 /** Without an address the configuration names the node, and its data directory the CA. */
-function toNode(connection: Connection, node: Examined | undefined): Connection {
+function toNode(connection: Connection, node: NodeExamination["node"]): Connection {
   if (node === undefined) return connection;
   const { caPem } = node;
   const isTrustGiven = connection.caCertificates.length > 0 || connection.caFingerprint !== undefined;

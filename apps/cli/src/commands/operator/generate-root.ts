@@ -42,7 +42,6 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
     nonce: { kind: "string", help: "Nonce of the generation (default: the current one)." },
     ...unsupported(["dr-token", "recovery-token"], "there are no tokens of these kinds."),
   },
-  positional: { min: 0, max: 1 },
   printsOnce: true,
   async run(context, { flags, format, positional }) {
     const { terminal } = context;

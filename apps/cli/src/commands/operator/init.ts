@@ -57,27 +57,25 @@ export const operatorInit: Command = defineCommand({
     refuseUnverified(connection);
     const api = new ServerApi(connection);
     if (flags.status) {
-      const initialized =
-        (await failingLocally(api.call({ method: "GET", path: "sys/init" }))).json?.["initialized"] === true;
+      const initialized = (await failingLocally(api.get("sys/init")))["initialized"] === true;
       context.terminal.out(`The cluster is ${initialized ? "" : "not "}initialized.\n`);
       return initialized ? 0 : 2;
     }
     if (flags.force) await endWaitForCluster(api);
-    const seal = (await failingLocally(api.call({ method: "GET", path: "sys/seal-status" }))).json ?? {};
+    const seal = await failingLocally(api.get("sys/seal-status"));
     const isAuto = seal["recovery_seal"] === true;
     const { request, shares, threshold } = isAuto ? recoveryNumbers(flags) : unsealNumbers(flags);
     const recoveryKeys = readPgpKeys(flags["recovery-pgp-keys"]);
     const tokenKey = flags["root-token-pgp-key"];
     const fields = custodianFields(flags);
     const { custodians } = fields;
-    const requested = JSON.stringify({
+    const answer = await api.put("sys/init", {
       ...request,
       ...fields,
       ...(flags.force && { force: true }),
-      ...(recoveryKeys === undefined ? {} : { recovery_pgp_keys: recoveryKeys }),
+      recovery_pgp_keys: recoveryKeys,
       ...(tokenKey === undefined ? {} : { root_token_pgp_key: readPgpKey(tokenKey) }),
     });
-    const answer = (await api.call({ method: "PUT", path: "sys/init", body: requested })).json ?? {};
     const keys = listOf(answer[isAuto ? "recovery_keys_base64" : "keys_base64"]);
     const unseal = {
       unseal_keys_b64: listOf(answer["keys_base64"]),

@@ -10,8 +10,7 @@ export const operatorKeyStatus: Command = defineCommand({
   strongroom operator key-status`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
   async run(context, { flags, format }) {
-    const answer = await new ServerApi(connectionFrom(context, flags)).call({ method: "GET", path: "sys/key-status" });
-    const data = answer.json?.data ?? {};
+    const data = (await new ServerApi(connectionFrom(context, flags)).get("sys/key-status")).data ?? {};
     const rows = [
       ["Key Term", String(data["term"])],
       ["Install Time", String(data["install_time"])],

@@ -14,9 +14,8 @@ export const operatorMembers: Command = defineCommand({
   strongroom operator members`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
   async run(context, { flags, format }) {
-    const request = { method: "GET", path: "sys/ha-status" } as const;
     const connection = connectionFrom(context, flags);
-    const body = (await explained(new ServerApi(connection).call(request), connection, context.terminal)).json ?? {};
+    const body = await explained(new ServerApi(connection).get("sys/ha-status"), connection, context.terminal);
     const { nodes = [] } = (body.data ?? {}) as { readonly nodes?: readonly HaNode[] };
     const names = ["hostname", "api_address", "cluster_address", "active_node", "last_echo"];
     const rows = nodes.map((node) => names.map((name) => display(node[name])));

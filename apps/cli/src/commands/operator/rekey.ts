@@ -49,7 +49,6 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
       help: "Nonce of the rekey or, with -verify, of its verification (default: the current one).",
     },
   },
-  positional: { min: 0, max: 1 },
   printsOnce: true,
   async run(context, { flags, format, positional }) {
     const connection = connectionFrom(context, flags);

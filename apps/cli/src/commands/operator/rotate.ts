@@ -13,8 +13,7 @@ export const operatorRotate: Command = defineCommand({
   async run(context, { flags, format }) {
     const api = new ServerApi(connectionFrom(context, flags));
     await api.call({ method: "PUT", path: "sys/rotate" });
-    const { json } = await api.call({ method: "GET", path: "sys/key-status" });
-    const data = json?.data ?? {};
+    const data = (await api.get("sys/key-status")).data ?? {};
     return print(context, format, {
       body: data,
       table: () => `Success! New data is encrypted with the key of term ${String(data["term"])}.\n`,

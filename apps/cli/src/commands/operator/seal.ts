@@ -4,11 +4,7 @@ import { EXIT, LocalError } from "../../errors.ts";
 import { atNode, CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
 import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";
-
-interface Server {
-  readonly node_id?: unknown;
-  readonly api_address?: unknown;
-}
+import { serversIn } from "../../output/member-state.ts";
 
 export const operatorSeal: Command = defineCommand({
   description: `Seals the node at -address: it discards its keys and serves no secrets until it is unsealed with key shares. It still replicates and votes.
@@ -48,9 +44,8 @@ async function seal(connection: Connection): Promise<void> {
 }
 
 async function members(connection: Connection): Promise<readonly { name: string; address: URL | null }[]> {
-  const answer = await new ServerApi(connection).call({ method: "GET", path: "sys/storage/raft/configuration" });
-  const config = answer.json?.data?.["config"] as { readonly servers?: readonly Server[] } | undefined;
-  return (config?.servers ?? []).map(({ node_id, api_address }) => ({
+  const { data } = await new ServerApi(connection).get("sys/storage/raft/configuration");
+  return serversIn(data).map(({ node_id, api_address }) => ({
     name: String(node_id),
     address: URL.parse(String(api_address)),
   }));

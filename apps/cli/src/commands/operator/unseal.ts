@@ -23,16 +23,12 @@ export const operatorUnseal: Command = defineCommand({
       help: "Also approve that the cluster changes to the seal in the configuration of its nodes.",
     },
   },
-  positional: { min: 0, max: 1 },
   async run(context, { flags, format, positional }) {
     const connection = await oneNode(connectionFrom(context, flags), context.terminal, "sealed");
     refuseUnverified(connection);
-    let body = '{"reset":true}';
-    if (!flags.reset) {
-      const key = await readShare(context, positional[0], "Unseal Key");
-      body = JSON.stringify({ key, members: true, ...(flags.migrate ? { migrate: true } : {}) });
-    }
-    const answer = (await new ServerApi(connection).call({ method: "PUT", path: "sys/unseal", body })).json ?? {};
+    const key = flags.reset ? undefined : await readShare(context, positional[0], "Unseal Key");
+    const fields = flags.reset ? { reset: true } : { key, members: true, migrate: flags.migrate || undefined };
+    const answer = await new ServerApi(connection).put("sys/unseal", fields);
     const rows: [string, string][] = [
       ...(flags.migrate ? [["Seal Type", String(answer["type"])] satisfies [string, string]] : []),
       ["Sealed", String(answer["sealed"])],

@@ -23,7 +23,7 @@ Exit codes: 0 if it is valid, 1 if the server would not start, 2 if it is valid 
     const { checkConfig } = await import("@strongroom/server");
     const warnings = checkConfig(flags.config, configOverrides(context.environment));
     const body = { status: warnings.length === 0 ? "ok" : "warn", warnings };
-    const code = await print(context, format, { body, table: () => "The configuration is valid.\n" });
-    return code === EXIT.ok && warnings.length > 0 ? EXIT.remote : code;
+    await print(context, format, { body, table: () => "The configuration is valid.\n" });
+    return warnings.length > 0 ? EXIT.remote : EXIT.ok;
   },
 });

@@ -33,7 +33,6 @@ It prompts for the link, the password and any code. From a pipe it reads them as
 
   strongroom invite accept`,
   flags: { ...CONNECTION_FLAGS, "no-login": { kind: "switch", help: "Only set the password." } },
-  positional: { min: 0, max: 1 },
   async run(context, { flags, positional: [given = "-"] }) {
     const { terminal, environment } = context;
     const link = parseLink(given === "-" ? await terminal.promptHidden("Link (will be hidden): ") : given);
@@ -97,9 +96,8 @@ async function accept(context: Context, api: ServerApi, link: InvitationLink, of
 }
 
 async function logIn(context: Context, api: ServerApi, { mount, name }: Offer, chosen: Chosen): Promise<string> {
-  const body = JSON.stringify({ password: chosen.password });
   try {
-    const { json = {} } = await api.call({ method: "POST", path: `auth/${mount}/login/${name}`, body });
+    const json = await api.post(`auth/${mount}/login/${name}`, { password: chosen.password });
     return display((await completeLogin(context, api, json, chosen.passcodes)).auth?.["client_token"]);
   } catch (cause) {
     const status = cause instanceof RemoteError ? cause.status : 0;

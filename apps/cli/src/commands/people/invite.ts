@@ -37,7 +37,6 @@ If no auth method stores passwords, the command enables userpass. \`invite list\
       default: "the address of this command",
     },
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional: [name = ""] }) {
     const connection = { ...connectionFrom(context, { ...flags, "wrap-ttl": undefined }), wrapTtl: undefined };
     const { address } = flags["link-address"] === undefined ? connection : parseAddresses(flags["link-address"]);
@@ -78,7 +77,6 @@ export const inviteWithdraw: Command = defineCommand({
 
   strongroom invite withdraw ann`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional: [name = ""] }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const { json } = await api.call({ method: "DELETE", path: invitationPath(name) });

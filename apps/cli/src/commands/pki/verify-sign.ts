@@ -14,7 +14,6 @@ child's ca_chain contains the parent, and trust_match that signatures of unexpir
 
   strongroom pki verify-sign root/issuer/default pki/issuer/default`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
-  positional: { min: 2, max: 2 },
   async run(context, { flags, format, positional: [parent = "", child = ""] }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const body = await relationOf(

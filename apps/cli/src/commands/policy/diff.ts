@@ -24,7 +24,6 @@ With -from in place of FILE, it shows the lines that differ between two versions
     from: { kind: "integer", help: "Earlier version to compare." },
     to: { kind: "integer", help: "Later version to compare (default: the last one)." },
   },
-  positional: { min: 1, max: 2 },
   async run(context, { flags, format, positional }) {
     const [name = "", file] = positional;
     const { from, to } = flags;

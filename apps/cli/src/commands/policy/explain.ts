@@ -30,7 +30,6 @@ Exit codes: 0 if it is allowed, 2 if it is denied.
     sudo: { kind: "switch", help: "The endpoint also requires the sudo capability." },
     parameters: { kind: "string", value: "JSON", help: "The request's parameters, for rules that restrict them." },
   },
-  positional: { min: 1, max: 2 },
   async run(context, { flags, format, positional }) {
     const [path = "", operation = "read"] = positional;
     const token = flags.token === "-" ? await readInputWord(context, "the token") : flags.token;

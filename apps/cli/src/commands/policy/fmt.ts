@@ -11,7 +11,6 @@ export const policyFmt: Command = defineCommand({
 
   strongroom policy fmt app.hcl`,
   flags: {},
-  positional: { min: 1, max: 1 },
   async run(context, { positional }) {
     const [file = ""] = positional;
     const text = file === "-" ? await readInputText(context, "the policy") : readText(file, "the policy");

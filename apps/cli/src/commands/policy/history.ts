@@ -14,7 +14,6 @@ export const policyHistory: Command = defineCommand({
   strongroom policy history app
   strongroom policy diff -from=3 app`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const { body, history } = await readHistory(new ServerApi(connectionFrom(context, flags)), positional[0] ?? "");
     return print(context, format, { body, table: () => text(history) });

@@ -1,9 +1,8 @@
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
-import { print } from "../../output/output.ts";
+import { printKeys } from "../../output/output.ts";
 
 export const policyList: Command = defineCommand({
   description: "Lists the names of policies.",
@@ -11,11 +10,6 @@ export const policyList: Command = defineCommand({
   async run(context, { flags, format }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const body = (await api.call({ method: "LIST", path: "sys/policies/acl" })).json ?? {};
-    const names = Array.isArray(body.data?.["keys"]) ? body.data["keys"].map(String) : [];
-    if (format === "table" || format === "raw") {
-      context.terminal.out(names.map((name) => `${name}\n`).join(""));
-      return EXIT.ok;
-    }
-    return print(context, format, { body: names as never });
+    return printKeys(context, format === "table" ? "raw" : format, body);
   },
 });

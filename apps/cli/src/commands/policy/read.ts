@@ -14,7 +14,6 @@ export const policyRead: Command = defineCommand({
     ...FORMAT_FLAG,
     version: { kind: "integer", help: "Version to print (default: the current one)." },
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const [name = ""] = positional;
     const api = new ServerApi({ ...connectionFrom(context, flags), wrapsReads: true });

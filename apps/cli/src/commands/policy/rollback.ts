@@ -1,8 +1,8 @@
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT, LocalError } from "../../errors.ts";
+import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { printWarnings } from "../../output/output.ts";
+import { printDone, printWarnings } from "../../output/output.ts";
 import { EXPIRY_FLAGS, readHistory, readVersion } from "./versions.ts";
 
 export const policyRollback: Command = defineCommand({
@@ -11,8 +11,7 @@ export const policyRollback: Command = defineCommand({
 
   strongroom policy rollback -version=2 app`,
   flags: { ...CONNECTION_FLAGS, version: { kind: "integer", help: "Version to restore." }, ...EXPIRY_FLAGS },
-  positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [name = ""] = positional;
     const { version, ttl, expiration } = flags;
     if (version === undefined) throw new LocalError("No version given. Give one, such as -version=2.");
@@ -23,16 +22,14 @@ export const policyRollback: Command = defineCommand({
     if (keepsExpiry && history.expiration !== undefined && history.expiration === history.deletion_time) {
       throw new LocalError(`The policy expired at ${history.expiration}. Give a new -ttl, or -ttl=0 for no expiry.`);
     }
-    const body = JSON.stringify({
+    const written = await api.put(`sys/policies/acl/${name}`, {
       policy: text,
       restored_from: version,
       cas: history.deletion_time === undefined ? history.version : -1,
       cas_required: history.cas_required,
       ...(keepsExpiry ? { expiration: history.expiration } : { ttl, expiration }),
     });
-    const response = await api.call({ method: "PUT", path: `sys/policies/acl/${name}`, body });
-    printWarnings(context, response.json);
-    context.terminal.out(`Success! Restored version ${version} of policy: ${name}\n`);
-    return EXIT.ok;
+    printWarnings(context, written);
+    return printDone(context, format, `Success! Restored version ${version} of policy: ${name}`);
   },
 });

@@ -1,9 +1,8 @@
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readInputText, readText } from "../../input/text-input.ts";
-import { printWarnings } from "../../output/output.ts";
+import { printDone, printWarnings } from "../../output/output.ts";
 import { EXPIRY_FLAGS } from "./versions.ts";
 
 export const policyWrite: Command = defineCommand({
@@ -18,15 +17,13 @@ export const policyWrite: Command = defineCommand({
     "cas-required": { kind: "switch", help: "Require -cas for this write and the next." },
     ...EXPIRY_FLAGS,
   },
-  positional: { min: 2, max: 2 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [name = "", file = ""] = positional;
     const policy = file === "-" ? await readInputText(context, "the policy") : readText(file, "the policy");
     const api = new ServerApi(connectionFrom(context, flags));
     const { cas, ttl, expiration } = flags;
     const body = { policy, cas, ttl, expiration, cas_required: flags["cas-required"] || undefined };
     printWarnings(context, await api.put(`sys/policies/acl/${name}`, body));
-    context.terminal.out(`Success! Uploaded policy: ${name}\n`);
-    return EXIT.ok;
+    return printDone(context, format, `Success! Uploaded policy: ${name}`);
   },
 });

@@ -11,7 +11,6 @@ export const rolloutResume: Command = defineCommand({
 
   strongroom rollout resume web`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...IDENTITY_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional: [group = ""] }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const { body, cleared } = await resume(api, group, flags.identity ?? (await onlyGroup(api, group)).identity_id);

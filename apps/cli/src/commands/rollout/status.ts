@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
-import { display, print, table } from "../../output/output.ts";
+import { display, escapedTable, print } from "../../output/output.ts";
 import { type Group, readGroups } from "./groups.ts";
 
 export const rolloutStatus: Command = defineCommand({
@@ -11,7 +11,6 @@ export const rolloutStatus: Command = defineCommand({
 
   strongroom rollout status web`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 0, max: 1 },
   async run(context, { flags, format, positional: [name] }) {
     const { body, groups } = await readGroups(new ServerApi(connectionFrom(context, flags)), name);
     return print(context, format, { body, table: () => textOf(groups) });
@@ -33,9 +32,11 @@ function textOf(groups: readonly Group[]): string {
     ),
   );
   return [
-    table(["Group", "State", "Identity", "Identity ID", "Last Healthy Turn"], summary),
-    ...(turns.length === 0 ? [] : [table(["Group", "Instance", "Turn", "Started", "Reason"], turns)]),
-    ...(changes.length === 0 ? [] : [table(["Group", "Secret", "New Version", "Last Healthy Version"], changes)]),
+    escapedTable(["Group", "State", "Identity", "Identity ID", "Last Healthy Turn"], summary),
+    ...(turns.length === 0 ? [] : [escapedTable(["Group", "Instance", "Turn", "Started", "Reason"], turns)]),
+    ...(changes.length === 0
+      ? []
+      : [escapedTable(["Group", "Secret", "New Version", "Last Healthy Version"], changes)]),
   ].join("\n");
 }
 

@@ -16,7 +16,6 @@ Nothing is changed if one of the versions is deleted or destroyed, or has a valu
 
   strongroom rollout undo web`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...IDENTITY_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional: [name = ""] }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const { state, changes = [], identity_id: id } = await onlyGroup(api, name, flags.identity);

@@ -153,12 +153,11 @@ async function withCertificate(
 
 /** Signs with the usual extensions, or with the role's if it does not allow them. */
 async function sign(api: ServerApi, path: string, request: object): Promise<ApiBody> {
-  const call = (more: object) => api.call({ method: "PUT", path, body: JSON.stringify({ ...request, ...more }) });
-  const response = await call({ extensions: EXTENSIONS }).catch((error: unknown) => {
-    if (error instanceof RemoteError && error.refusal?.subcode === "extension_not_allowed") return call({});
+  return api.put(path, { ...request, extensions: EXTENSIONS }).catch((error: unknown) => {
+    if (error instanceof RemoteError && error.refusal?.subcode === "extension_not_allowed")
+      return api.put(path, request);
     throw error;
   });
-  return response.json ?? {};
 }
 
 async function withPassword(
@@ -168,8 +167,7 @@ async function withPassword(
   { role, user, host, args }: Session,
 ): Promise<number> {
   const path = `${mountOf(flags["mount-point"] ?? "ssh")}/creds/${role}`;
-  const request = JSON.stringify({ ip: await addressOf(host), username: user });
-  const body = (await api.call({ method: "PUT", path, body: request })).json ?? {};
+  const body = await api.put(path, { ip: await addressOf(host), username: user });
   if (flags["no-exec"] || body.wrap_info != null)
     return printSecret(context, formatFrom(context, flags.format), body, flags.field);
   const files = new SecretFiles(context.environment, { scripts: true });

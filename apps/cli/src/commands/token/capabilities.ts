@@ -16,7 +16,6 @@ export const tokenCapabilities: Command = defineCommand({
     ...FORMAT_FLAG,
     accessor: { kind: "switch", help: "The argument is an accessor, not a token." },
   },
-  positional: { min: 1, max: 2 },
   async run(context, { flags, format, positional }) {
     const path = positional.at(-1) ?? "";
     const given = positional.length === 2 ? positional[0] : undefined;

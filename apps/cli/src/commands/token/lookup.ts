@@ -18,7 +18,6 @@ export const tokenLookup: Command = defineCommand({
     ...FIELD_FLAG,
     accessor: { kind: "switch", help: "The argument is an accessor, not a token." },
   },
-  positional: { min: 0, max: 1 },
   async run(context, { flags, format, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const [given] = positional;

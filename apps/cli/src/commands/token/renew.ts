@@ -19,7 +19,6 @@ export const tokenRenew: Command = defineCommand({
     ...INCREMENT_FLAG,
     accessor: { kind: "switch", help: "The argument is an accessor, not a token." },
   },
-  positional: { min: 0, max: 1 },
   async run(context, { flags, format, positional }) {
     const [given] = positional;
     const named = given === "-" ? await readInputWord(context, "the token") : given;

@@ -24,7 +24,6 @@ export const tokenRevoke: Command = defineCommand({
       help: "orphan: the children stay valid. path: revoke all tokens that were created at the given path, batch tokens too. batch: revoke the batch tokens of the given entity.",
     },
   },
-  positional: { min: 0, max: 1 },
   async run(context, { flags, positional }) {
     const [given] = positional;
     const named = given === "-" ? await readInputWord(context, "the token") : given;

@@ -19,7 +19,24 @@ const BINARY_ADVICE = "Encode it with base64.";
 /** RFC 5649 §3: the constant half of the initial value; OpenSSL adds the length. */
 const INITIAL_VALUE = Uint8Array.of(0xa6, 0x59, 0x59, 0xa6);
 
-export function transitImportCommand(parts: {
+export const transitImport: Command = transitImportCommand({
+  endpoint: "import",
+  description: `Imports a key into a transit engine. The key is encrypted for the engine before it leaves this machine. KEY is in base64. FILE can also hold a private key in PEM. The other arguments are fields of the new key, such as its type.
+
+  strongroom transit import transit/keys/legacy @legacy.pem type=rsa-2048
+  openssl rand -base64 32 | strongroom transit import transit/keys/app -`,
+  done: (name) => `Success! Imported the key: ${name}`,
+});
+
+export const transitImportVersion: Command = transitImportCommand({
+  endpoint: "import_version",
+  description: `Imports a new version of a key that was imported before. The key is encrypted for the engine before it leaves this machine.
+
+  strongroom transit import-version transit/keys/legacy @next.pem`,
+  done: (name) => `Success! Imported a version of the key: ${name}`,
+});
+
+function transitImportCommand(parts: {
   /** The endpoint below `keys/NAME/`. */
   readonly endpoint: "import" | "import_version";
   readonly description: string;

@@ -15,7 +15,7 @@ export const RAFT_COMMANDS: Commands = {
   },
   "operator raft demote": {
     summary: "Make a voter a learner",
-    load: async () => (await import("./demote.ts")).operatorRaftDemote,
+    load: async () => (await import("./raft-member-command.ts")).operatorRaftDemote,
   },
   "operator raft hold done": {
     summary: "Take tasks off the list of a restore",
@@ -43,7 +43,7 @@ export const RAFT_COMMANDS: Commands = {
   },
   "operator raft promote": {
     summary: "Make a learner a voter",
-    load: async () => (await import("./promote.ts")).operatorRaftPromote,
+    load: async () => (await import("./raft-member-command.ts")).operatorRaftPromote,
   },
   "operator raft read-leases disable": {
     summary: "Make every read ask a majority",
@@ -95,6 +95,6 @@ export const RAFT_COMMANDS: Commands = {
   },
   "operator raft transfer-leader": {
     summary: "Transfer leadership to another node",
-    load: async () => (await import("./transfer-leader.ts")).operatorRaftTransferLeader,
+    load: async () => (await import("./raft-member-command.ts")).operatorRaftTransferLeader,
   },
 };

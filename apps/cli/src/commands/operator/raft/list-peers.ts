@@ -2,12 +2,8 @@ import { type Command, defineCommand } from "../../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
-import { withMemberState } from "../../../output/member-state.ts";
+import { serversIn, withMemberState } from "../../../output/member-state.ts";
 import { display, print, table } from "../../../output/output.ts";
-
-interface Server {
-  readonly [name: string]: unknown;
-}
 
 export const operatorRaftListPeers: Command = defineCommand({
   description:
@@ -15,8 +11,7 @@ export const operatorRaftListPeers: Command = defineCommand({
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
   async run(context, { flags, format }) {
     const body = await new ServerApi(connectionFrom(context, flags)).get("sys/storage/raft/configuration");
-    const config = body.data?.["config"] as { readonly servers?: readonly Server[] } | undefined;
-    const servers = config?.servers ?? [];
+    const servers = serversIn(body.data);
     const rows = servers.map((server) => [
       display(server["node_id"]),
       display(server["address"]),

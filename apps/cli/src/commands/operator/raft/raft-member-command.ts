@@ -6,7 +6,33 @@ import { ServerApi } from "../../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { printDone } from "../../../output/output.ts";
 
-export function raftMemberCommand(parts: {
+export const operatorRaftPromote: Command = raftMemberCommand({
+  endpoint: "promote",
+  description: `Makes a learner a voter. NODE is its name or number. The cluster promotes new nodes by itself once they have caught up and stay healthy.
+
+  strongroom operator raft promote node-3`,
+  done: (node) => `Success! ${node} is now a voter.`,
+});
+
+export const operatorRaftDemote: Command = raftMemberCommand({
+  endpoint: "demote",
+  description: `Makes a voter a learner: it still replicates and serves requests, but no longer votes. NODE is its name or number. It stays a learner until it is promoted. Refused if the remaining voters would not have a majority online.
+
+  strongroom operator raft demote node-3`,
+  done: (node) => `Success! ${node} is now a learner.`,
+});
+
+export const operatorRaftTransferLeader: Command = raftMemberCommand({
+  endpoint: "transfer-leader",
+  optional: true,
+  description: `Transfers leadership to NODE, given by its name or number, or else to the voter with the most recent log. Requests wait for a moment, and none fails. Any node accepts this command.
+
+  strongroom operator raft transfer-leader
+  strongroom operator raft transfer-leader node-2`,
+  done: (node) => `Success! ${node === "" ? "Another node" : node} is now the leader.`,
+});
+
+function raftMemberCommand(parts: {
   /** Path below `sys/storage/raft/`. */
   readonly endpoint: string;
   readonly description: string;
@@ -19,7 +45,6 @@ export function raftMemberCommand(parts: {
     usage: optional ? "[options] [NODE]" : "[options] NODE",
     description,
     flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-    positional: { min: optional ? 0 : 1, max: 1 },
     async run(context, { flags, format, positional }) {
       const [node = ""] = positional;
       const api = new ServerApi(connectionFrom(context, flags));

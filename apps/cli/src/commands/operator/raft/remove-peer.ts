@@ -10,7 +10,6 @@ export const operatorRaftRemovePeer: Command = defineCommand({
 
   strongroom operator raft remove-peer node-1`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const [node = ""] = positional;
     const api = new ServerApi(connectionFrom(context, flags));

@@ -15,7 +15,7 @@ export interface SnapshotSource {
   readonly open: () => AsyncIterable<Uint8Array>;
 }
 
-type Inspected = Awaited<ReturnType<typeof inspectSnapshot>>;
+export type Inspected = Awaited<ReturnType<typeof inspectSnapshot>>;
 
 /**
  * Saves a snapshot to a file, a pipe or a device; `toStdout` writes to standard output. A file is written under another

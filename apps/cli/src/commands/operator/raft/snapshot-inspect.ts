@@ -13,7 +13,6 @@ ${SOURCE_HELP}
   strongroom operator raft snapshot inspect backup.snap
   strongroom operator raft snapshot inspect s3://backups/strongroom/`,
   flags: { ...BUCKET_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const source = await snapshotSource(context, positional[0] ?? "", flags, { opensOnce: true });
     const facts = snapshotFacts(await readSnapshot(source));

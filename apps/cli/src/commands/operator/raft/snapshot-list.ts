@@ -21,7 +21,6 @@ export const operatorRaftSnapshotList: Command = defineCommand({
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
   },
-  positional: { min: 0, max: 1 },
   async run(context, { flags, format, positional: [folder] }) {
     const schedule = flags["auto-snapshot-name"];
     if ((folder === undefined) === (schedule === undefined))

@@ -22,7 +22,6 @@ export const operatorRaftSnapshotLoad: Command = defineCommand({
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
   },
-  positional: { min: 0, max: 1 },
   async run(context, { flags, format, positional }) {
     const request = await loadRequest(context, positional[0], {
       schedule: flags["auto-snapshot-name"],

@@ -25,7 +25,6 @@ With -data-dir the snapshot comes from the data of a stopped node on this machin
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
   },
-  positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional }) {
     const [file = ""] = positional;
     const { terminal } = context;

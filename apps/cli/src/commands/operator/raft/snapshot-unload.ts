@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../../command.ts";
-import { EXIT } from "../../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
+import { printDone } from "../../../output/output.ts";
 
 export const operatorRaftSnapshotUnload: Command = defineCommand({
   usage: "[options] SNAPSHOT_ID",
@@ -13,12 +13,10 @@ export const operatorRaftSnapshotUnload: Command = defineCommand({
     force: { kind: "switch", help: "Accepted for Vault's scripts. An unload never waits." },
     ...CONNECTION_FLAGS,
   },
-  positional: { min: 1, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, format, positional }) {
     const [id = ""] = positional;
     const api = new ServerApi(connectionFrom(context, flags));
     await api.call({ method: "DELETE", path: `sys/storage/raft/snapshot-load/${id}` });
-    context.terminal.out(`Success! Unloaded the snapshot (if it was loaded): ${id}\n`);
-    return EXIT.ok;
+    return printDone(context, format, `Success! Unloaded the snapshot (if it was loaded): ${id}`);
   },
 });

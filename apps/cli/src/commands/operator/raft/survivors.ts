@@ -7,9 +7,7 @@ import { LocalError } from "../../../errors.ts";
 import { rereadable } from "../../../input/piped-file.ts";
 import type { Terminal } from "../../../input/terminal.ts";
 import { display, table } from "../../../output/output.ts";
-import { saveSnapshot, snapshotTarget } from "./snapshot-file.ts";
-
-type Inspected = Awaited<ReturnType<typeof inspectSnapshot>>;
+import { type Inspected, saveSnapshot, snapshotTarget } from "./snapshot-file.ts";
 
 export interface Survivor extends Inspected {
   /** The directory or file that the operator named. */
