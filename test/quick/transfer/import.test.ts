@@ -445,3 +445,18 @@ describe("an import of settings with secrets", () => {
     expect(await to.run(["import", "-delete", "file"])).toMatchObject(refusal("-delete needs a server as the source"));
   });
 });
+
+describe("an import of soft-deleted transit keys", () => {
+  withTwoServers();
+
+  it("copies one that has a backup, and leaves out one that would need an export", async () => {
+    await from.fill({
+      "sys/mounts/transit": { type: "transit" },
+      "transit/keys/backed": { exportable: true, allow_plaintext_backup: true },
+      "transit/keys/exported": { exportable: true },
+    });
+    await from.remove("transit/keys/backed/soft-delete", "transit/keys/exported/soft-delete");
+    expect(await imported()).toMatchObject({ left_out: [has("keys of transit/: exported.")] });
+    expect(await to.read("transit/keys/backed")).toMatchObject({ soft_deleted: true });
+  });
+});

@@ -77,7 +77,7 @@ export class DeviceConsumer {
   readonly #received = new Map<string, RoundMark>();
   #round: Round = { oldest: undefined, ended: false };
   #hasAltered = false;
-  /** Earlier records do not belong to the device. Undefined once it has a cursor. */
+  /** Earlier records do not belong to the device. */
   readonly #since: string;
   #savedMs = 0;
   #dirty = false;
@@ -177,7 +177,7 @@ export class DeviceConsumer {
       path,
       type,
       error: this.#error?.message ?? "",
-      lagBytes: this.#lagBytes(),
+      lagBytes: [...this.#reader.segments.keys()].reduce((sum, stream) => sum + this.#bytesAfter(stream), 0),
       delivered: this.#delivered,
       isPaused: this.#error instanceof DevicePausedError,
       sharedFile: this.#parts.device.sharedFile,
@@ -226,7 +226,7 @@ export class DeviceConsumer {
     }
     const lines = this.#linesFor(batch);
     const last = batch.lines.at(-1);
-    const seq = (last && linkOf(last))?.seq ?? batch.position.seq;
+    const seq = this.#isStillSkipping(batch) ? 0 : ((last && linkOf(last))?.seq ?? batch.position.seq);
     const time = lines[0] && timeOf(lines[0]);
     if (time !== undefined && time <= (this.#round.oldest ?? time)) this.#round.oldest = time;
     // A batch whose records were all skipped says nothing about the device.
@@ -250,9 +250,15 @@ export class DeviceConsumer {
     });
   }
 
+  /** Skipping ends with the stream's backlog at the latest, so that a slow clock hides no later record. */
+  #isStillSkipping({ stream, lines, position }: Batch): boolean {
+    if (position.seq > 0 || lines.some((line) => timeOf(line) >= this.#since)) return false;
+    return this.#bytesAfter(stream, position) > 0;
+  }
+
   #linesFor(batch: Batch): readonly Uint8Array[] {
     const { rewriter } = this.#parts;
-    const isNew = !this.#settled.has(batch.stream);
+    const isNew = batch.position.seq === 0;
     if (!isNew && rewriter.keepsAll(batch.bytes)) return batch.lines;
     const lines: Uint8Array[] = [];
     for (const line of batch.lines) {
@@ -350,16 +356,12 @@ export class DeviceConsumer {
     }
   }
 
-  #lagBytes(): number {
-    const { disk } = this.#parts;
+  #bytesAfter(stream: string, position = this.#positions.get(stream)): number {
     let lag = 0;
-    for (const [stream, segments] of this.#reader.segments) {
-      const position = this.#positions.get(stream);
-      for (const { segment } of segments) {
-        if (position !== undefined && segment < position.segment) continue;
-        const bytes = disk.stat(segmentFile(stream, segment))?.bytes ?? 0;
-        lag += position?.segment === segment ? Math.max(0, bytes - position.offset) : bytes;
-      }
+    for (const { segment } of this.#reader.segments.get(stream) ?? []) {
+      if (position !== undefined && segment < position.segment) continue;
+      const bytes = this.#parts.disk.stat(segmentFile(stream, segment))?.bytes ?? 0;
+      lag += position?.segment === segment ? Math.max(0, bytes - position.offset) : bytes;
     }
     return lag;
   }

@@ -15,6 +15,7 @@ import type { DeviceConfig } from "../devices/device.ts";
 import { recoverStreams } from "../stream/recovery.ts";
 import { config, DeviceRig, end, numbers, receiver, upTo } from "../testing/device-rig.ts";
 import { verifyStream } from "../verify.ts";
+import { cursorFile } from "./position.ts";
 
 let rig: DeviceRig;
 
@@ -48,6 +49,26 @@ describe("a file device", () => {
     await rig.devices.configure([config("file", { file_path: file() }, since)]);
     await until(() => content() !== "");
     expect(numbers(content())).toEqual([5, 6, 7, 8, 9]);
+  });
+
+  it.each([1e9, 100_000])("receives nothing of a long past, in segments of %d bytes", async (segmentBytes) => {
+    rig.stream = rig.openStream(segmentBytes);
+    for (let i = 0; i < 10; i++) rig.write(400);
+    await sleep(5);
+    const since = nodeClock.wallMs();
+    rig.write(1);
+    await rig.devices.configure([config("file", { file_path: file() }, since)]);
+    await until(() => numbers(content()).includes(4000));
+    expect(numbers(content())).toHaveLength(1);
+  });
+
+  it("receives new records although the node's clock is behind the leader's", async () => {
+    rig.write(5);
+    await rig.devices.configure([config("file", { file_path: file() }, nodeClock.wallMs() + 3_600_000)]);
+    await until(() => rig.disk.stat(cursorFile("file/")) !== undefined);
+    rig.write(1);
+    await until(() => content() !== "");
+    expect(numbers(content())).toEqual([5]);
   });
 
   it("continues after a restart where it stopped", async () => {

@@ -5,7 +5,7 @@ export interface Position {
   readonly segment: number;
   /** Processed bytes of the segment. */
   readonly offset: number;
-  /** The last record; 0 for none. */
+  /** The last record; 0 for none, and while records from before the device are being skipped. */
   readonly seq: number;
 }
 

@@ -17,8 +17,7 @@ interface MethodType<S extends FieldSchemas, M extends MfaMethod> {
   /** The fields that a new method needs. */
   readonly required: readonly string[];
   /** `before` with the request's settings. Throws `LogicalError`. */
-  changed(names: Pick<MfaMethod, "id" | "name">, before: M | undefined, fields: Fields<S>): M;
-  warningsOfChange?(before: M, after: M): readonly string[];
+  changed(names: Pick<MfaMethod, "id" | "name">, before: M | undefined, fields: Fields<S>, context: SystemContext): M;
 }
 
 export const METHOD_ID = { type: "string", description: "The method's id.", default: "" } as const;
@@ -66,7 +65,7 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
   const write = async (context: SystemContext, fields: Fields<typeof settings>, id: string, before?: M): Promise<M> => {
     await requireIdentityVersion(services);
     const names = { id, name: fields.get("method_name") ?? before?.name ?? "" };
-    const method = kind.changed(names, before, fields as unknown as Fields<S>);
+    const method = kind.changed(names, before, fields as unknown as Fields<S>, context);
     save(services, context, method);
     return method;
   };
@@ -110,8 +109,8 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
           summary: "Change the method; omitted settings are kept.",
           handler: async (context, fields) => {
             const before = requireMethod<M>(services, context, type, fields.get("method_id"));
-            const after = await write(context, fields, before.id, before);
-            return { kind: "empty", warnings: kind.warningsOfChange?.(before, after) ?? [] };
+            await write(context, fields, before.id, before);
+            return { kind: "empty" };
           },
         },
         delete: {

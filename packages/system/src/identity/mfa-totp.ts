@@ -12,8 +12,10 @@ import {
   ONE_TIME_CODE_ALGORITHMS,
   qrImage,
   refused,
+  requireClusterVersion,
   writeOtpauthUrl,
 } from "@strongroom/logical";
+import { clusterVersionOf } from "@strongroom/storage";
 import { authMountsOf, personOf } from "../clients/login-names.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
 import { METHOD_ID, methodTypePaths, unknownMethod } from "./mfa-method.ts";
@@ -22,8 +24,8 @@ type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts">;
 
 /** A longer name would need a QR code with more pixels. */
 const LABEL_CHARACTERS = 64;
-const LOCKS_OUT =
-  "People who enrolled here with other settings can no longer log in. Destroy and generate their secrets, or undo this with ";
+/** The cluster version from which on an enrolment keeps its settings. */
+const KEPT_SETTINGS = 11;
 
 const SETTINGS = {
   issuer: { type: "string", description: "The name that authenticator apps show." },
@@ -79,8 +81,7 @@ export function mfaTotpPaths(services: Services): readonly SystemPath[] {
       title: "TOTP",
       fields: SETTINGS,
       required: ["issuer"],
-      changed,
-      warningsOfChange: (before, after) => (codeForm(before) === codeForm(after) ? [] : [LOCKS_OUT + codeForm(before)]),
+      changed: (names, before, fields, context) => keepingEnrolments(context, before, changed(names, before, fields)),
     }),
     ...secretPaths(services),
   ];
@@ -261,9 +262,12 @@ function changed(names: Pick<TotpMethod, "id" | "name">, stored: TotpMethod | un
   return method;
 }
 
-/** Returns the settings that an authenticator app keeps from its enrolment. */
-function codeForm({ algorithm, digits, periodSeconds }: TotpMethod): string {
-  return `algorithm=${algorithm} digits=${digits} period=${periodSeconds}`;
+function keepingEnrolments(context: SystemContext, before: TotpMethod | undefined, after: TotpMethod): TotpMethod {
+  const { algorithm, digits, periodSeconds } = before ?? after;
+  if (algorithm === after.algorithm && digits === after.digits && periodSeconds === after.periodSeconds) return after;
+  const clusterVersion = (): number => clusterVersionOf(context.transaction);
+  requireClusterVersion({ clusterVersion }, KEPT_SETTINGS, "a change of algorithm, digits or period");
+  return { ...after, original: after.original ?? { algorithm, digits, periodSeconds } };
 }
 
 function check({ issuer, periodSeconds, keyBytes, qrPixels, skew, maxAttempts }: TotpMethod): void {

@@ -7,6 +7,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { ClusterSummary, SealStatus } from "@strongroom/core/node";
 import { coerceField, invalidField } from "@strongroom/logical";
+import { CorruptRowError, TableReadError } from "@strongroom/storage";
 import { API_VERSION } from "../api-version.ts";
 import { membersDigest } from "./members.ts";
 
@@ -24,7 +25,7 @@ const CODES = {
 } as const;
 
 export function healthPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
-  const { seal, store, cluster, clock, version, auditDevices } = dependencies;
+  const { seal, barrier, store, cluster, clock, version, auditDevices } = dependencies;
   return defineSystemPath({
     pattern: "health",
     access: "open",
@@ -48,9 +49,14 @@ export function healthPath({ dependencies }: Pick<CoreServices, "dependencies">)
             if (value < 200 || value > 599) throw invalidField(`${name} must be a status code from 200 to 599`);
           }
           const standbyOk = isSet("standbyok", fields.get("standbyok"));
-          const status = await seal.status();
+          const recorded = await seal.status().catch((error: unknown) => {
+            if (!(error instanceof TableReadError || error instanceof CorruptRowError)) throw error;
+            cluster.damageMet();
+          });
+          const status: SealState = recorded ?? { initialized: true, sealed: barrier.sealed };
           const leader = store.isLeaderNode();
-          const { diskLow, contact, dataDamaged = false, members } = await cluster.status();
+          const { diskLow, contact, members, ...replica } = await cluster.status();
+          const dataDamaged = replica.dataDamaged === true || recorded === undefined;
           const code = codeName(status, dataDamaged && contact === "ok" ? "damaged" : contact, leader || standbyOk);
           const identity =
             status.sealed || status.clusterId === undefined
@@ -92,7 +98,7 @@ export function healthPath({ dependencies }: Pick<CoreServices, "dependencies">)
 }
 
 /** The condition that determines the status code: the first one that keeps this node from serving, or its role. */
-function codeName(seal: SealStatus, contact: ClusterSummary["contact"], countsAsActive: boolean): CodeName {
+function codeName(seal: SealState, contact: ClusterSummary["contact"], countsAsActive: boolean): CodeName {
   if (!seal.initialized) return "uninitcode";
   if (contact === "removed") return "removedcode";
   if (seal.sealed) return "sealedcode";
@@ -106,3 +112,4 @@ function isSet(name: string, given: string): boolean {
 }
 
 type CodeName = keyof typeof CODES;
+type SealState = Pick<SealStatus, "initialized" | "sealed" | "problem" | "clusterId" | "clusterName">;

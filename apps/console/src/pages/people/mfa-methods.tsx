@@ -105,7 +105,7 @@ function MethodDialog(
     >
       <p>
         {stored
-          ? "The change applies to the next login. Apps that are enrolled fail if the period, algorithm or digits change."
+          ? "The change applies to the next login. Apps that are enrolled keep their period, algorithm and digits."
           : "No login needs the method until an enforcement names it."}
       </p>
       {types.length > 1 && (

@@ -31,7 +31,12 @@ export interface TotpMethod {
   /** How many periods before and after the current one are accepted. */
   readonly skew: number;
   readonly maxAttempts: number;
+  /** The settings before their first change. They apply to the secrets that have none of their own. */
+  readonly original?: AppSettings;
 }
+
+/** The settings that an authenticator app keeps from its enrolment, whatever the method's are by now. */
+type AppSettings = Pick<TotpMethod, "algorithm" | "digits" | "periodSeconds">;
 
 /** A login that matches one of the lists needs one of the methods. */
 export interface Enforcement {
@@ -62,8 +67,10 @@ export interface MfaSecret {
   /** Wrong codes since the last right one, and the log time of the last. */
   readonly failures: number;
   readonly lastFailureMs: number;
-  /** Present if another server has enrolled the entity. The app has these settings, whatever the method's are by now. */
-  readonly imported?: Pick<TotpMethod, "algorithm" | "digits" | "periodSeconds">;
+  /** Present if another server has enrolled the entity. */
+  readonly imported?: AppSettings;
+  /** Present if the entity has enrolled after a change of the method's settings. */
+  readonly enrolled?: AppSettings;
 }
 
 /** What a login needs, by the name of the rule: one of the methods. */
@@ -143,19 +150,14 @@ export class MfaStore {
     return readJson<MfaSecret>(this.#rows.view(tx), secretPath(method.id, entityId));
   }
 
-  setSecret(
-    tx: Transaction,
-    method: TotpMethod,
-    entityId: string,
-    secret: Uint8Array,
-    imported?: MfaSecret["imported"],
-  ): void {
+  setSecret(tx: Transaction, method: TotpMethod, entityId: string, secret: Uint8Array, imported?: AppSettings): void {
+    const { algorithm, digits, periodSeconds, original } = method;
     const row: MfaSecret = {
       secret: Buffer.from(secret).toString("base64"),
       usedPeriods: [],
       failures: 0,
       lastFailureMs: 0,
-      ...(imported && { imported }),
+      ...(imported ? { imported } : original && { enrolled: { algorithm, digits, periodSeconds } }),
     };
     writeJson(this.#rows.view(tx), secretPath(method.id, entityId), row);
   }
@@ -208,7 +210,8 @@ export class MfaStore {
     if (row === undefined) return false;
     const locked = row.failures >= method.maxAttempts;
     if (locked && nowMs - row.lastFailureMs < LOCKOUT_MS) return false;
-    const settings: OneTimeCodeSettings = { ...method, ...row.imported, secret: Buffer.from(row.secret, "base64") };
+    const app = row.imported ?? row.enrolled ?? method.original ?? method;
+    const settings: OneTimeCodeSettings = { ...app, secret: Buffer.from(row.secret, "base64") };
     const now = periodAt(settings, nowMs);
     const periods = Array.from({ length: 2 * method.skew + 1 }, (_, i) => now - method.skew + i);
     const period = periods.find((each) => equalBytes(utf8(codeOf(settings, each)), utf8(code)));

@@ -1,4 +1,4 @@
-import { codeOf, fromBase32 } from "@strongroom/logical";
+import { codeOf, fromBase32, periodAt } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import type { MemoryCluster } from "@strongroom/system/testing";
 import { authOf, identityScene, wireCode } from "@strongroom/system/testing";
@@ -96,14 +96,33 @@ describe("a login with a second factor", () => {
   });
 
   it.each([{ algorithm: "SHA256" }, { digits: 8 }, { period: 60 }])(
-    "fails after %j, whose write warns",
+    "works after the method has changed to %j, which waits for all members",
     async (body) => {
-      const change = () => world.node.call("update", `identity/mfa/method/totp/${methodId}`, { body });
-      expect(await change()).toHaveProperty("warnings", [expect.stringContaining("can no longer log in")]);
-      expect(await change()).not.toHaveProperty("warnings.0");
-      expect(await wireCode(validate(await requestId(), appCode()))).toContain("failed to satisfy");
+      const path = `identity/mfa/method/totp/${methodId}`;
+      await world.setVersion(10);
+      await world.write(path, { issuer: "Other", digits: 6 });
+      await expect.soft(world.write(path, body)).rejects.toThrow("upgrade all members");
+      await world.setVersion();
+      for (const change of [body, { period: 90 }]) await world.write(path, change);
+      expect(authOf(await validate(await requestId(), appCode())).token).not.toBe("");
     },
   );
+
+  it("keeps the settings of an enrolment between two changes of the method", async () => {
+    const path = "identity/mfa/method/totp";
+    const { entityId } = authOf(await validate(await requestId(), appCode()));
+    const enrolment = { method_id: methodId, entity_id: entityId };
+    await world.setVersion();
+    await world.write(`${path}/${methodId}`, { digits: 8, period: 60 });
+    await world.write(`${path}/admin-destroy`, enrolment);
+    const url = new URL(String((await world.write(`${path}/admin-generate`, enrolment))?.["url"]));
+    await world.write(`${path}/${methodId}`, { algorithm: "SHA512" });
+    secret = present(fromBase32(url.searchParams.get("secret") ?? ""), "the URL has the secret");
+    const app = { secret, algorithm: "SHA1", digits: 8, periodSeconds: 60 } as const;
+    expect(await wireCode(validate(await requestId(), appCode()))).toContain("failed to satisfy");
+    const code = codeOf(app, periodAt(app, world.time.wallMs()));
+    expect(authOf(await validate(await requestId(), code)).token).not.toBe("");
+  });
 
   it("expires after five minutes", async () => {
     const id = await requestId();

@@ -211,6 +211,19 @@ describe("a soft-deleted key", () => {
     expect(await mount.ask("POST sign/k", { input: SECRET })).toMatchObject({ status: 200 });
   });
 
+  it("takes no import until it is restored", async () => {
+    const mount = new TransitMount();
+    const public_key = generateKeyPairSync("ed25519").publicKey.export({ format: "pem", type: "spki" });
+    const send = (route: string) => mount.ask(`POST keys/k/${route}`, { type: "ed25519", public_key });
+    await send("import");
+    await mount.ask("DELETE keys/k/soft-delete");
+    expect(await send("import")).toMatchObject({ status: 400 });
+    expect(await send("import_version")).toMatchObject({ error: "refusing to use soft-deleted key" });
+    await mount.ask("POST keys/k/soft-delete-restore");
+    await send("import_version");
+    expect(await mount.get("latest_version", "GET keys/k")).toBe(2);
+  });
+
   it("signs no certificate request and takes part in no export, but can be backed up", async () => {
     const mount = new TransitMount();
     for (const name of ["k", "other"])

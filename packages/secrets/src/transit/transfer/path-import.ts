@@ -1,4 +1,5 @@
 /** `keys/:name/import` and `import_version`: keys that were made elsewhere. */
+
 import {
   definePath,
   type FieldSchemas,
@@ -17,6 +18,7 @@ import { firstVersion, type KeySettings } from "../keys/key-settings.ts";
 import { KEY_TYPE_NAMES, type KeyType, keyTypeOf, supportsDerivation } from "../keys/key-types.ts";
 import { NEW_KEY } from "../keys/new-key.ts";
 import { AUTO_ROTATE_PERIOD, checkAutoRotate } from "../keys/path-key-config.ts";
+import { refuseSoftDeleted } from "../keys/rotation.ts";
 import { type KeyMaterial, VersionKey } from "../keys/version-key.ts";
 import { importedPublic, importedSecret } from "./imported-material.ts";
 import { OAEP_HASH, oaepHashOf, unwrapKey } from "./wrapped-key.ts";
@@ -128,6 +130,7 @@ function importVersion(context: RequestContext, fields: Fields<typeof VERSION_FI
   const name = nameOf(fields);
   const missing = `no key found with name ${name}; to import a new key, use the import/ endpoint`;
   const settings = requireSettings(storage, name, missing);
+  refuseSoftDeleted(settings);
   if (!settings.imported) {
     throw refused("this key was generated here, so it takes no imported version");
   }

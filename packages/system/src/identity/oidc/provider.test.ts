@@ -129,3 +129,12 @@ describe("a key that gets another algorithm", () => {
     });
   });
 });
+
+describe("the issuer of identity tokens", () => {
+  it("is kept by a write without it, and reset by an empty one", async () => {
+    for (const body of [{ issuer: "https://id.test" }, {}]) await write("config", body);
+    expect(await world.read("identity/oidc/config")).toEqual({ issuer: "https://id.test" });
+    await write("config", { issuer: "" });
+    expect(await world.read("identity/oidc/config")).toEqual({ issuer: "" });
+  });
+});

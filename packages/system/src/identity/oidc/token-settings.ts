@@ -48,7 +48,6 @@ function configPath(services: Services): SystemPath {
       issuer: {
         type: "string",
         description: "Scheme, host and port of the issuer (default: the address of the cluster's first member).",
-        default: "",
       },
     },
     operations: {
@@ -60,9 +59,9 @@ function configPath(services: Services): SystemPath {
         summary: "Set the issuer of identity tokens.",
         handler: async ({ transaction }, fields) => {
           await requireIdentityVersion(services);
-          const issuer = issuerOf(fields.get("issuer"));
-          oidc.setIssuer(transaction, issuer);
-          return issuer === "" ? { kind: "empty" } : { kind: "empty", warnings: [ISSUER_WARNING] };
+          const issuer = fields.get("issuer");
+          if (issuer !== undefined) oidc.setIssuer(transaction, issuerOf(issuer));
+          return issuer ? { kind: "empty", warnings: [ISSUER_WARNING] } : { kind: "empty" };
         },
       },
     },
