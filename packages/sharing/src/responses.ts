@@ -160,6 +160,8 @@ export interface OffboardingReport {
     via?: string[];
   }>;
   readonly needs_self?: boolean;
+  /** Says what the verdict does not cover. */
+  readonly unchecked?: string;
   /** The reasons of the verdict, and the doubts beside a "no". */
   readonly problems: readonly string[];
   /** Missing in the response of release 0.4.0. */

@@ -27,6 +27,17 @@ describe("consumers", () => {
     }
   });
 
+  it("names the period that it has not searched, and finds an earlier reader with a longer one", async () => {
+    const { site, report } = await open();
+    await site.get("app/db");
+    site.time.jumpWall(120 * MINUTE_MS);
+    await site.put("app/db", { password: "two" });
+    await report("a", 2);
+    const wait = (since: string) => site.session(`consumers -wait -timeout=1ms -since=${since} secret/app/db`);
+    expect(await wait("1h")).toMatch(/Not checked: .* before 2030-01-01T01:00:00Z\.$/);
+    expect(await wait("3h")).toMatch(/1 reader has last read an old version.*exit 3/s);
+  });
+
   it("follows consumers from outdated to current, silent and stopped", async () => {
     const { site, report } = await open();
     expect(await site.session("consumers secret/app/db", "consumers -wait secret/app/db")).toMatchInlineSnapshot(`

@@ -12,7 +12,7 @@ async function open() {
   await site.pass(5);
   const due = async () =>
     [...new Set(JSON.stringify(await site.read("sys/expiring")).match(/\w+\/data\/[\w/]+/g))].sort();
-  return { site, due };
+  return { site, due, token };
 }
 
 describe("a secret that a leaver knows", () => {
@@ -65,5 +65,56 @@ describe("a secret that a leaver knows", () => {
     await site.put("shop/d");
     await site.session("kv move secret/shop/db secret/shop/unread", "kv move secret/shop/d other/d");
     expect((await site.run("offboard lea")).code).toBe(0);
+  });
+});
+
+describe("an offboarding that cannot see all reads of a value", () => {
+  it.each(["shop/db", "shop/", ""])("is not clean after a copy of secret/%s, also before the read", async (source) => {
+    const { site, token } = await open();
+    await site.run(`kv copy secret/${source} other/${source}`);
+    await site.pass(5);
+    await site.read("secret/data/shop/db", { token });
+    expect(await site.session("offboard lea")).toMatch(/has read secret\/shop\/db, which kv copy.*exit 3/s);
+    expect((await site.run("offboard -accept=secret/shop/db lea")).code).toBe(0);
+  });
+
+  it("is not clean after a read of the copy, although that has a new value", async () => {
+    const { site, token } = await open();
+    await site.run("kv copy secret/shop/unread secret/twin");
+    expect((await site.run("offboard -plan lea")).code).toBe(0);
+    await site.read("secret/data/twin", { token });
+    await site.put("twin", { password: "new" });
+    expect(await site.session("offboard lea")).toMatch(/has read secret\/twin, which kv copy.*exit 3/s);
+  });
+
+  it.each([
+    ["sys/import-record/part", { content: "a" }],
+    ["other/restore/db", { versions: { 1: { data: { password: "a" }, created_time: "2029-01-01T00:00:00Z" } } }],
+  ])("is not clean after an import has written %s", async (path, body) => {
+    const { site } = await open();
+    await site.put("restore/db");
+    await site.write("sys/import-record/gaps/list");
+    expect((await site.run("offboard -plan lea")).code).toBe(0);
+    await site.write(path, body);
+    await site.data("delete", "sys/import-record");
+    expect(await site.session("offboard lea")).toMatch(/Unknown.*-accept=imports.*exit 3/s);
+    expect((await site.run("offboard -accept=imports lea")).code).toBe(0);
+  });
+
+  it("is not clean after an import of an export", async () => {
+    const { site } = await open();
+    const environment = { STRONGROOM_PASSPHRASE: "a long passphrase of words" };
+    const shown = await site.session(
+      { line: "export ~/all.age", environment },
+      "kv metadata delete secret/shop/unread",
+      { line: "import ~/all.age", environment },
+    );
+    expect(shown).not.toContain("exit");
+    expect(await site.session("offboard lea")).toContain("-accept=imports");
+  });
+
+  it("says what a clean result leaves out", async () => {
+    const { site } = await open();
+    expect(await site.session("offboard -since=2029-12-01 lea")).toMatch(/^Clean.*\nNot checked: .*before 2029-12-01/m);
   });
 });

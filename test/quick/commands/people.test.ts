@@ -290,6 +290,7 @@ describe("offboard", () => {
       secret | secret/copy | due | knows url
 
       Clean: mia has no access left.
+      Not checked: values that the client knows without a read of their secret, and credentials without a lease.
       2 secrets need new values: see \`strongroom expiring\`."
     `);
     expect((await site.run({ line: "token lookup", token: mia.token })).code).toBe(2);

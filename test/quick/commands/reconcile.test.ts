@@ -465,9 +465,27 @@ describe("a deletion of what has another name in the backup", () => {
       await old.run(rename.replace("ID", id));
       for (const each of [path, "sys/policies/acl/newer"]) await old.data("delete", each);
     });
-    expect(await reconcile()).toContain("under an earlier name");
+    expect(await reconcile()).toContain("under another name");
     expect((await tasks()).filter((task) => /^(?:withdrawn|deletion) /.test(task))).toEqual([
       expect.stringContaining(path),
     ]);
   });
+});
+
+it.each([
+  ["kv move secret/shop/ secret/store/", "delete sys/shares/secret/shop/viewer:ann"],
+  ["write identity/entity/id/ID name=anna", "delete identity/entity/name/ann"],
+  ["auth move userpass staff", "delete auth/userpass/users/ann"],
+  ["auth move approle apps", "write auth/approle/role/web/secret-id/destroy secret_id=known"],
+  ["kv unshare secret/shop ann", "delete sys/shares/secret/shop/viewer:ann", 0],
+])("notices %s after the restore, when it checks %s", async (change, lost, count = 1) => {
+  const old = await Site.open();
+  await old.put("shop/db");
+  const { id } = await old.person("ann");
+  await old.session("kv share secret/shop ann viewer", "auth enable approle", "write -f auth/approle/role/web");
+  await old.write("auth/approle/role/web/custom-secret-id", { secret_id: "known" });
+  const { site, reconcile, tasks } = await restored(old, () => old.run(lost));
+  await site.run(change.replace("ID", id));
+  await reconcile();
+  expect((await tasks()).filter((task) => task.startsWith("withdrawn"))).toHaveLength(count);
 });

@@ -187,3 +187,22 @@ it.each([
   expect((await explain()).out).toContain(`Allowed: ${capability} `);
   expect((await site.run({ line, token })).err).not.toContain("403");
 });
+
+it("lists who can recover a secret, and the approval that a gate on its writes asks for", async () => {
+  const { site, id } = await damaged();
+  const gate =
+    'control_group = { factor "a" { controlled_capabilities = ["update"] identity { group_names = ["g"] approvals = 1 } } }';
+  await site.write("sys/policies/acl/gated", {
+    policy: `path "secret/*" { capabilities = ["recover", "update"] ${gate} }`,
+  });
+  const { token } = await site.person("gina", ["gated"]);
+  await site.token("rescuer", { "secret/*": "recover" });
+  await site.token("writer", { "secret/*": "update" });
+  expect(await site.session({ line: `recover -snapshot-id=${id} secret/app/changed`, token })).toContain("approval");
+  for (const path of ["secret/app/changed", "secret/app/"]) {
+    const { out } = await site.run(`policy who-can recover ${path}`);
+    expect(out).toMatch(/rescuer:1 "secret\/\*"$/m);
+    expect(out).toMatch(/gina.*with approval/);
+    expect(out).not.toContain("writer");
+  }
+});

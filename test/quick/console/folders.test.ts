@@ -176,6 +176,27 @@ describe("a copy or a move", () => {
     expect([await site.read("plain/old/a"), await site.read("plain/old/b")]).toEqual([{ from: "old" }, undefined]);
   });
 
+  it.each(["secret/", "plain/"])("keeps the approver of the secrets that a move to %s has skipped", async (engine) => {
+    const name = `to-${engine.slice(0, -1)}`;
+    await site.person(name);
+    for (const each of ["a", "b"]) await put(`${name}/${each}`, { from: "old" });
+    await site.write(engine === "plain/" ? "plain/taken/a" : "secret/data/taken/a", { data: { from: "there" } });
+    await site.write(`sys/shares/secret/${name}/approver:person:${name}`, {});
+    await site.write(`sys/shares/secret/${name}/viewer:person:${name}`, {});
+    await site.open(`secrets/secret/${name}/`);
+    await press("Copy or move");
+    await press("Move");
+    await fill({ "To engine": engine, "New name": "taken/", "Leave out secrets that exist there": true });
+    await press("Move folder");
+    await fill({ "Shares and approvers": "Move anyway, and take them along" });
+    await confirm("Move folder");
+    await sees("Left out 1 secret");
+    const rolesAt = async (folder: string) =>
+      new Set(JSON.stringify(await site.call("list", `sys/shares/${folder}/`)).match(/approver|viewer/g));
+    expect(await rolesAt(`secret/${name}`)).toEqual(new Set(["approver"]));
+    expect(await rolesAt(`${engine}taken`)).toEqual(new Set(["approver", "viewer"]));
+  });
+
   it("takes all versions along, and says what the destination does not keep", async () => {
     await site.write("sys/mounts/short", { type: "kv-v2" });
     await site.write("short/config", { max_versions: 2, delete_version_after: "48h" });

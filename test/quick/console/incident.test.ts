@@ -129,6 +129,22 @@ describe("an incident", () => {
     expect(await site.read(PATH)).toMatchObject({ metadata: { version: 2 } });
   });
 
+  it("accepts a secret that has moved since the leaver read it", async () => {
+    await site.write("secret/data/shop/mail", { data: { key: "k" } });
+    const { id, token } = await site.person("max", ["shop"]);
+    await site.read("secret/data/shop/mail", { token });
+    await site.write("secret/move/shop/mail", { destination: "secret/store/mail" });
+    await site.open(`people/${id}?view=offboard`);
+    await press("Offboard now");
+    await confirm("Offboard");
+    await sees("Unknown whether anything is left", "secret/shop/mail before a move");
+    await press("Repeat");
+    await fill({ "The values of the untraced reads are replaced": true });
+    await shows(commands, [`offboard -accept=secret/shop/mail ${id}`]);
+    await confirm("Offboard");
+    await sees("Clean: max has no access left.");
+  });
+
   it("asks before the user offboards the own login", async () => {
     await site.policy("admin", { "*": "read update sudo list" });
     const { id, token } = await site.person("ida", ["admin"]);

@@ -38,12 +38,7 @@ export function reportText(report: Report): string {
       each.destination + (each.has_owner ? "" : ", no owner"),
     ]),
     ...grants.map(({ kind, name, state, detail }) => [kind, name, state, detail]),
-    ...secrets.map((each) => [
-      "secret",
-      nameOf(each.path),
-      each.state,
-      secretDetail({ ...each, via: each.via?.map(nameOf) ?? [] }),
-    ]),
+    ...secrets.map((each) => ["secret", nameOf(each.path), each.state, secretDetail(each, each.via?.map(nameOf))]),
   ];
   const due = secrets.filter(({ state }) => state === "due").length;
   const lines = [
@@ -53,6 +48,7 @@ export function reportText(report: Report): string {
   ];
   if (clean === undefined) lines.push(`This is the plan for ${withoutControls(client.name)}. Nothing was changed.`);
   else if (verdict.answer === "yes") lines.push(`Clean: ${withoutControls(client.name)} has no access left.`);
+  if (clean && report.unchecked) lines.push(`Not checked: ${withoutControls(report.unchecked)}.`);
   if (clean !== undefined && due > 0) {
     lines.push(`${due === 1 ? "1 secret needs" : `${due} secrets need`} new values: see \`strongroom expiring\`.`);
   }
@@ -63,8 +59,8 @@ function listed(heading: string, reasons: readonly string[]): string[] {
   return reasons.length === 0 ? [] : [heading, ...reasons.map((reason) => `  - ${withoutControls(reason)}`)];
 }
 
-function secretDetail(secret: Report["secrets"][number]): string {
-  const { state, keys, certain, can_rotate: canRotate, detail, via = [] } = secret;
+function secretDetail(secret: Report["secrets"][number], via: readonly string[] = []): string {
+  const { state, keys, certain, can_rotate: canRotate, detail } = secret;
   const followers = via.length === 0 ? "" : `via ${via.join(", ")}`;
   if (state === "rotated") return followers;
   const known = `${certain ? "knows" : "may know"} ${keys.join(", ")}`;

@@ -1,6 +1,6 @@
 /** Collects from audit files what a cluster has done after its backup. */
 import { readStreams, type Silence, surveyFiles } from "@strongroom/audit";
-import { FORMER_SHARE, type LostWrite, lostWriteOf, renamedBy } from "./lost-writes.ts";
+import { type LostWrite, lostWriteOf, type Renamable } from "./lost-writes.ts";
 import { isWrite, placeOf, type RequestRecord } from "./recorded-request.ts";
 import { isSweeping, type Revocation, revocationOf, spentToken } from "./revocations.ts";
 
@@ -14,8 +14,7 @@ export interface History {
   readonly revocations: readonly Revocation[];
   /** The last one to each path. */
   readonly writes: readonly LostWrite[];
-  /** Matches the paths whose objects may have other names in the restored cluster. */
-  readonly renamed: readonly RegExp[];
+  readonly renamed: ReadonlySet<Renamable>;
   /** The highest version that each transit key has had, by the key's path. */
   readonly keyVersions: ReadonlyMap<string, { readonly version: number; readonly time: string }>;
   readonly silences: readonly Silence[];
@@ -63,7 +62,7 @@ class Collector {
   readonly #surelyLaterTime: string;
   readonly #revocations = new Map<string, Revocation>();
   readonly #writes = new Map<string, LostWrite>();
-  readonly #renamed = new Set([FORMER_SHARE]);
+  readonly #renamed = new Set<Renamable>();
   readonly #keyVersions = new Map<string, { readonly version: number; readonly time: string }>();
   /** The writes whose responses have not been read, by request ID. */
   readonly #unanswered = new Map<string, RequestRecord>();
@@ -91,12 +90,7 @@ class Collector {
   finish(): Omit<History, "silences" | "streams" | "readPaths"> {
     for (const record of this.#unanswered.values()) if (record.error === undefined) this.#add(record);
     const revocations = [...this.#revocations.values()].filter(({ name }) => !this.#later.has(name));
-    return {
-      revocations,
-      writes: [...this.#writes.values()],
-      renamed: [...this.#renamed],
-      keyVersions: this.#keyVersions,
-    };
+    return { revocations, writes: [...this.#writes.values()], renamed: this.#renamed, keyVersions: this.#keyVersions };
   }
 
   #add(record: RequestRecord): void {
@@ -110,8 +104,7 @@ class Collector {
     }
     this.#noteKeyVersion(record);
     const write = isLost && revocation === undefined ? lostWriteOf(record) : undefined;
-    const renamed = write && renamedBy(record);
-    if (renamed !== undefined) this.#renamed.add(renamed);
+    for (const kind of write?.renames ?? []) this.#renamed.add(kind);
     if (write !== undefined && time >= (this.#writes.get(write.path)?.time ?? "")) this.#writes.set(write.path, write);
   }
 

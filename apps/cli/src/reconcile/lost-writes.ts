@@ -1,6 +1,6 @@
 /** Sorts the writes that a restore has undone, and that cannot be repeated, by what is at stake. */
 import { type BackendEntry, CATALOGUE, routeOf } from "@strongroom/catalogue";
-import type { EffectClass, Operation } from "@strongroom/logical";
+import type { EffectClass, Operation, StaticEffect } from "@strongroom/logical";
 import { isWrite, type Place, placeOf, type RequestRecord, type Task } from "./recorded-request.ts";
 
 /** The kinds of tasks, the most urgent first. */
@@ -16,9 +16,13 @@ export const TASK_KINDS: readonly string[] = [
   "write",
 ];
 
+export type Renamable = NonNullable<StaticEffect["renames"]>;
+
 export interface LostWrite extends Task {
   /** A read of the path shows whether the deletion is still to be repeated. */
   readonly isCheckable: boolean;
+  readonly renames: readonly Renamable[];
+  readonly namedBy: readonly Renamable[];
 }
 
 type Loss = readonly [kind: string, remedy: string];
@@ -52,11 +56,9 @@ export function lostWriteOf(record: RequestRecord): LostWrite | undefined {
   if (!hasLease && !isWrite(record)) return undefined;
   const operation = record.request?.operation === "recover" ? "update" : (record.request?.operation as Operation);
   const deletes = operation === "delete";
-  const classes = classesOf(place, operation);
-  const losses = classes.flatMap((each) => {
-    const loss = lossOf(each, deletes, hasLease);
-    return loss === undefined ? [] : [loss];
-  });
+  const effects = effectsOf(place, operation);
+  const classes = effects.map((effect) => effect.class ?? "none");
+  const losses = classes.map((each) => lossOf(each, deletes, hasLease)).filter((each) => each !== undefined);
   const [loss] = classes.length === 0 ? [hasLease ? LEASED : UNKNOWN] : losses.toSorted(byUrgency);
   if (loss === undefined) return undefined;
   const client = record.auth?.display_name;
@@ -68,38 +70,24 @@ export function lostWriteOf(record: RequestRecord): LostWrite | undefined {
     remedy: `${loss[1]}${client ? `. Last by ${client}` : ""}${doubt}`,
     // The deletion of a stored value may only have hidden one version of it.
     isCheckable: deletes && classes.some((each) => each !== "secret" && each !== "none"),
+    renames: effects.flatMap(({ renames }) => renames ?? []),
+    namedBy: effects.flatMap(({ namedBy = [] }) => namedBy),
   };
 }
 
-/** Matches the policy of a share of release 0.5.0, which the restored cluster has converted. */
-export const FORMER_SHARE: RegExp =
-  /(?:^|\/)sys\/polic(?:y|ies\/acl)\/share\/[^/]{1,99}-(?:viewer|editor|approver)-\w{8}$/;
-const OF_FOLDER = /(?:^|\/)sys\/shares\//;
-const OF_IDENTITY = /(?:^|\/)(?:sys\/shares|identity\/(?:entity|group|membership))\//;
-const OF_MOUNT = /(?:^|\/)sys\/(?:shares|mounts|auth)\/|^(?!sys\/|identity\/)/;
-
-/** Matches the paths that a write may have renamed. The new name is in its body, which the record does not show. */
-export function renamedBy(record: RequestRecord): RegExp | undefined {
-  const { path, type, inMount } = placeOf(record);
-  if (path === "sys/remount") return OF_MOUNT;
-  if (type.startsWith("kv") && /^move(?:\/|$)/.test(inMount)) return OF_FOLDER;
-  const setsName =
-    /^identity\/(?:entity|group)(?:$|\/id\/|-alias)/.test(path) && record.request?.data?.["name"] !== undefined;
-  return setsName || path === "identity/entity/merge" ? OF_IDENTITY : undefined;
-}
-
-/** A record does not show the options of its mount, so each variant of its type gives a class. */
-function classesOf({ path, type, inMount }: Place, operation: Operation): readonly EffectClass[] {
+/** A record does not show the options of its mount, so each variant of its type gives an effect. */
+function effectsOf({ path, type, inMount }: Place, operation: Operation): readonly StaticEffect[] {
   const system = CATALOGUE.find((each) => each.category === "system" && path.startsWith(each.type));
   const category = path.startsWith("auth/") ? "auth" : "secret";
   const isOfType = (each: BackendEntry): boolean => each.type === type || each.aliases?.includes(type) === true;
   const backends = system ? [system] : CATALOGUE.filter((each) => each.category === category && isOfType(each));
-  return backends.flatMap((backend) => {
+  return backends.flatMap((backend): StaticEffect | [] => {
     const route = routeOf(backend, system ? path.slice(system.type.length) : inMount);
     if (!route?.operations.includes(operation)) return [];
-    const effect = route.effects?.[operation];
+    const effect = route.effects?.[operation] ?? { class: "none" };
     // A key that its first use has created gets a task of its own. To repeat that use would make another key.
-    return operation === "create" && effect?.class === "key" && effect.also ? "session" : (effect?.class ?? "none");
+    if (operation === "create" && effect.class === "key" && effect.also) return { class: "session" };
+    return system ? effect : { ...effect, namedBy: ["mount", ...(effect.namedBy ?? [])] };
   });
 }
 

@@ -4,15 +4,20 @@ import { asError, shellQuoted } from "@strongroom/runtime";
 import { Failures, inventoryOf, type PacedApi, put, Selection } from "@strongroom/transfer";
 import { LocalError } from "../errors.ts";
 import { type History, OVERLAP_MS, readHistory } from "./history.ts";
-import { TASK_KINDS } from "./lost-writes.ts";
+import { type Renamable, TASK_KINDS } from "./lost-writes.ts";
 import type { Task } from "./recorded-request.ts";
+import { mayHaveRenamed } from "./renames.ts";
 import { HOLD, Repeater } from "./repeater.ts";
-import type { Revocation } from "./revocations.ts";
+import { isWithinMount, type Revocation } from "./revocations.ts";
 
 /** The server keeps the first thousand that are not done. */
 const TASKS_SENT_MAX = 5000;
 const MAY_BE_BACK =
-  "It may be back under an earlier name, or as a converted share: end it there. `strongroom kv share MOUNT` lists shares";
+  "It may be back under another name, or as a converted share: end it there. `strongroom kv share MOUNT` lists shares";
+const MAY_BE_MISSED =
+  "A mount may have moved, and revocations and lost key versions are applied at their recorded paths. Move it there, reconcile again, and repeat its revocations by prefix";
+/** Release 0.5.0 has ended a share by deleting such a policy, which the restored cluster has converted. */
+const FORMER_SHARE = /\/share\/[^/]{1,99}-(?:viewer|editor|approver)-\w{8}$/;
 
 export interface Reconciliation {
   readonly backupTime: string;
@@ -77,7 +82,7 @@ export async function reconcile(
       : `${message}. If it served requests later, find those records, and reconcile again with all files`,
     ...(isLoss && { loss: isLoss }),
   }));
-  const { lost, absent } = await checkWrites(run, history);
+  const { lost, absent } = await checkPaths(run, history, heads);
   const rank = ({ kind }: Task): number => TASK_KINDS.indexOf(kind);
   const tasks = [...repeater.tasks, ...repeater.followUps, ...failed, ...keys, ...silences, ...lost].sort(
     (a, b) => rank(a) - rank(b) || a.time.localeCompare(b.time),
@@ -121,9 +126,9 @@ async function skipKeyVersions(
     await failures.attempt(path, async () => {
       const key = (await api.call({ method: "GET", path }, [404])).json?.data ?? {};
       const latest = Number(key["latest_version"] ?? 0);
-      const reused = Object.entries(key["keys"] ?? {}).filter(
-        ([number, shown]) => Number(number) <= version && createdAt(shown) > restoreTime,
-      );
+      const reused = Object.entries(key["keys"] ?? {})
+        .filter(([number, shown]) => Number(number) <= version && createdAt(shown) > restoreTime)
+        .map(([number]) => number);
       const wasSkipped = ((key["lost_versions"] ?? []) as readonly (readonly number[])[]).some(
         ([, last]) => last === version,
       );
@@ -134,10 +139,7 @@ async function skipKeyVersions(
       const remedy = isFixed
         ? `Import its versions up to ${version} again, in their order`
         : `The versions after the backup, up to ${version}, are lost: encrypt or sign their data again, or restore a backup of the key`;
-      const twice =
-        reused.length === 0
-          ? ""
-          : `. These numbers were given again since: ${reused.map(([number]) => number).join(", ")}`;
+      const twice = reused.length === 0 ? "" : `. These numbers were given again since: ${reused.join(", ")}`;
       tasks.push({ kind: "key", path, time, remedy: remedy + twice });
     });
   }
@@ -155,30 +157,30 @@ async function advanceCrls({ api, isPlan, failures }: Run): Promise<readonly str
   return mounts.filter((mount) => !failures.reasons.has(mount));
 }
 
-/** Sets apart the deletions of what does not exist here: it was created after the backup, or has been deleted again. */
-async function checkWrites(
-  { api }: Run,
-  { writes, renamed }: History,
-): Promise<{ readonly lost: readonly Task[]; readonly absent: ReadonlySet<string> }> {
+/** Returns the tasks for lost writes and renames. `absent` has the deleted paths that exist here under no name. */
+async function checkPaths({ api, restoreTime }: Run, history: History, heads: AuditHeads) {
+  const { writes, revocations, keyVersions } = history;
+  const renamed = new Set(history.renamed);
+  for (const kind of new Set<Renamable>(["mount", ...writes.flatMap(({ namedBy }) => namedBy)]))
+    if (await mayHaveRenamed(api, kind, restoreTime, heads)) renamed.add(kind);
   const lost: Task[] = [];
+  if (renamed.has("mount") && (keyVersions.size > 0 || revocations.some(isWithinMount)))
+    lost.push({ kind: "withdrawn", path: "sys/remount", time: restoreTime, remedy: MAY_BE_MISSED });
   const absent = new Set<string>();
-  for (const { isCheckable, ...task } of writes) {
+  for (const { isCheckable, namedBy, renames: _, ...task } of writes) {
     const { status } = isCheckable ? await api.send({ method: "GET", path: task.path }) : { status: 200 };
     const isAbsent = status === 404 || (status === 400 && /(?:^|\/)sys\/(?:auth|mounts)\//.test(task.path));
     if (!isAbsent) lost.push(task);
-    else if (renamed.some((pattern) => pattern.test(task.path))) lost.push({ ...task, remedy: MAY_BE_BACK });
+    else if (FORMER_SHARE.test(task.path) || namedBy.some((kind) => renamed.has(kind)))
+      lost.push({ ...task, remedy: MAY_BE_BACK });
     else absent.add(task.path);
   }
   return { lost, absent };
 }
 
 /** A version of a symmetric key is shown as its time in seconds. */
-function createdAt(shown: unknown): string {
-  return isoOf(
-    typeof shown === "object"
-      ? (shown as { readonly creation_time: string }).creation_time
-      : Number(shown) * 1000 + 999,
-  );
+function createdAt(shown: number | { readonly creation_time: string }): string {
+  return isoOf(typeof shown === "object" ? shown.creation_time : shown * 1000 + 999);
 }
 
 function isoOf(time: unknown): string {

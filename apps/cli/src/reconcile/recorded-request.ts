@@ -71,7 +71,3 @@ export function placeOf({ request = {} }: RequestRecord): Place {
 export function isWrite({ request }: RequestRecord): boolean {
   return ["create", "update", "patch", "delete", "recover"].includes(request?.operation ?? "");
 }
-
-export function isHmac(text: string): boolean {
-  return text.startsWith("hmac-sha256:");
-}

@@ -1,8 +1,7 @@
 /** Repeats revocations at the restored cluster, through its API. The cluster remembers those that must be applied only once. */
-import { type Api, scan } from "@strongroom/client/commands";
-import { Failures } from "@strongroom/transfer";
-import { knownSecretTasks } from "./known-secrets.ts";
-import { isHmac, type Task } from "./recorded-request.ts";
+import { scan } from "@strongroom/client/commands";
+import { Failures, type PacedApi, put } from "@strongroom/transfer";
+import type { Task } from "./recorded-request.ts";
 import { idOf, isSweeping, type Revocation } from "./revocations.ts";
 
 type Data = Readonly<Record<string, unknown>>;
@@ -27,30 +26,22 @@ export class Repeater {
   readonly tasks: Task[] = [];
   /** What the offboardings leave to the operator. */
   readonly followUps: Task[] = [];
-  readonly #api: Api;
-  readonly #isPlan: boolean;
-  readonly #readPaths: ReadonlySet<string>;
-  readonly #earlier: ReadonlySet<string> | undefined;
-  readonly #since: string;
+  readonly #api: PacedApi;
+  readonly #options: RepeaterOptions;
   /** The names in a folder by their HMACs, for each folder that was listed. */
   readonly #names = new Map<string, ReadonlyMap<string, string>>();
 
-  constructor(api: Api, { isPlan, readPaths, earlier, since }: RepeaterOptions) {
+  constructor(api: PacedApi, options: RepeaterOptions) {
     this.#api = api;
-    this.#isPlan = isPlan;
-    this.#readPaths = readPaths;
-    this.#earlier = earlier;
-    this.#since = since;
+    this.#options = options;
   }
 
   /** Throws `RemoteError` if the server is unavailable. */
   async repeat(revocations: readonly Revocation[], done: (count: number) => void): Promise<void> {
     // A token whose children were to stay comes first, since one of its ancestors may have been revoked later.
     for (const kind of ["parent_token", "token"]) {
-      for (const [place, all] of Map.groupBy(
-        revocations.filter((one) => one.kind === kind),
-        (one) => one.place,
-      )) {
+      const ofKind = revocations.filter((one) => one.kind === kind);
+      for (const [place, all] of Map.groupBy(ofKind, (one) => one.place)) {
         for (let at = 0; at < all.length; at += NAMES_AT_ONCE)
           await this.#tokens(all.slice(at, at + NAMES_AT_ONCE), place);
         done(all.length);
@@ -66,8 +57,8 @@ export class Repeater {
 
   async #tokens(revocations: readonly Revocation[], within: string): Promise<void> {
     const names = revocations.map(({ name }) => name);
-    const body = { names, within, keep_children: revocations[0]?.kind === "parent_token", plan: this.#isPlan };
-    const data = await this.#put(`${HOLD}/tokens`, body);
+    const body = { names, within, keep_children: revocations[0]?.kind === "parent_token", plan: this.#options.isPlan };
+    const data = await put(this.#api, `${HOLD}/tokens`, body);
     const [revoked, own] = ["revoked", "own"].map((list) => new Set(data[list] as readonly string[]));
     for (const revocation of revocations) {
       if (revoked?.has(revocation.name)) this.repeated.push(revocation);
@@ -78,10 +69,10 @@ export class Repeater {
 
   /** Returns false if there is nothing to revoke, or if an earlier reconciliation has applied the revocation. */
   async #once(revocation: Revocation): Promise<boolean> {
-    this.followUps.push(...(await knownSecretTasks(revocation, this.#readPaths, (names) => this.#byHmac(names))));
-    if (!isSweeping(revocation) || this.#earlier === undefined) return this.#other(revocation);
+    await this.#knownSecrets(revocation);
+    if (!isSweeping(revocation) || this.#options.earlier === undefined) return this.#other(revocation);
     const id = idOf(revocation);
-    if (this.#earlier.has(id)) return false;
+    if (this.#options.earlier.has(id)) return false;
     const count = this.followUps.length;
     const hasRevoked = await this.#other(revocation);
     // No later run finds these tasks again, so they are stored together with the ID.
@@ -108,11 +99,8 @@ export class Repeater {
       const body = { lease_id: await this.#inClear(name, `${place}sys/leases/lookup/`) };
       const lease = body.lease_id === undefined ? undefined : await this.#lookUp(`${place}sys/leases/lookup`, body);
       // Only a lease that has ended has a state. During the hold, the leader calls no other system.
-      return (
-        lease !== undefined &&
-        lease["state"] === undefined &&
-        this.#write(`${place}sys/leases/revoke`, { ...body, sync: false })
-      );
+      const isLive = lease !== undefined && lease["state"] === undefined;
+      return isLive && this.#write(`${place}sys/leases/revoke`, { ...body, sync: false });
     }
     if (kind === "batch") {
       const id = await this.#inClear(name, `${place}identity/entity/id`);
@@ -123,20 +111,31 @@ export class Repeater {
   }
 
   /** It rotates nothing, because the hold leaves other systems alone. */
-  async #offboarding(revocation: Revocation): Promise<boolean> {
-    const { path, time } = revocation;
+  async #offboarding({ path, time }: Revocation): Promise<boolean> {
+    const { isPlan, since } = this.#options;
     const remind = (remedy: string): void => void this.followUps.push({ kind: "withdrawn", path, time, remedy });
-    const plan = await this.#read(path, { since: this.#since });
+    const plan = await this.#read(path, { since });
     if (plan === undefined) {
       remind("This name finds no client here. If the client is older than the backup, offboard it by another name");
       return false;
     }
     const held = ["logins", "tokens", "leases", "standing"].flatMap((list) => plan[list] as readonly Data[]);
-    const { problems } = this.#isPlan ? plan : await this.#put(path, { since: this.#since });
+    const { problems } = isPlan ? plan : await put(this.#api, path, { since });
     const reasons = problems as readonly string[];
-    if (reasons.length > 0)
-      remind(`Run strongroom offboard -since=${this.#since} until it is clean: ${reasons.join("; ")}`);
+    if (reasons.length > 0) remind(`Run strongroom offboard -since=${since} until it is clean: ${reasons.join("; ")}`);
     return held.some(({ state }) => state !== "disabled" && state !== "stopped");
+  }
+
+  /** The restored cluster lacks the old trail, and an offboarding's record has only HMACs. The paths that were read resolve them. */
+  async #knownSecrets({ place, path, time, known = [] }: Revocation): Promise<void> {
+    if (known.length === 0) return;
+    const read = [...this.#options.readPaths].filter((one) => one.startsWith(place));
+    const names = await this.#byHmac(read.map((one) => one.slice(place.length)));
+    const found = known.flatMap((hmac) => names.get(hmac) ?? []);
+    const remind = (at: string, remedy: string) => this.followUps.push({ kind: "password", path: at, time, remedy });
+    for (const name of found) remind(place + name, "An offboarded client may know its value: replace it");
+    const unnamed = `The records do not name ${known.length - found.length} of the secrets that the client knew: add earlier ones, or replace those in the report of the offboarding`;
+    if (found.length < known.length) remind(path, unnamed);
   }
 
   async #certificate(revocation: Revocation): Promise<boolean> {
@@ -159,7 +158,7 @@ export class Repeater {
 
   /** Finds the name that has an HMAC among those below a folder. */
   async #inClear(name: string, folder: string): Promise<string | undefined> {
-    if (!isHmac(name)) return name;
+    if (!name.startsWith("hmac-sha256:")) return name;
     if (!this.#names.has(folder)) {
       const listed = ((await scan(this.#api, folder)).body.data?.["keys"] ?? []) as readonly string[];
       // Clients write serial numbers in several ways.
@@ -175,7 +174,7 @@ export class Repeater {
     const names = new Map<string, string>();
     for (let at = 0; at < all.length; at += HASHES_AT_ONCE) {
       const inputs = all.slice(at, at + HASHES_AT_ONCE);
-      const hashes = (await this.#put(`${HOLD}/hashes`, { inputs }))["hashes"] as readonly string[];
+      const hashes = (await put(this.#api, `${HOLD}/hashes`, { inputs }))["hashes"] as readonly string[];
       for (const [i, hash] of hashes.entries()) names.set(hash, inputs[i] ?? "");
     }
     return names;
@@ -203,11 +202,7 @@ export class Repeater {
   }
 
   async #write(path: string, body: Data): Promise<true> {
-    if (!this.#isPlan) await this.#put(path, body);
+    if (!this.#options.isPlan) await put(this.#api, path, body);
     return true;
-  }
-
-  async #put(path: string, body: Data): Promise<Data> {
-    return (await this.#api.call({ method: "PUT", path, body: JSON.stringify(body) })).json?.data ?? {};
   }
 }

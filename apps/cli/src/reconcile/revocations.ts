@@ -40,6 +40,10 @@ export function isSweeping({ kind }: Revocation): boolean {
   return kind === "request" || kind === "batch" || kind === "offboarding";
 }
 
+export function isWithinMount({ kind }: Revocation): boolean {
+  return kind === "secret_id" || kind === "lease" || kind === "certificate" || kind === "request";
+}
+
 /** Returns the ID under which the cluster remembers a revocation. Records of the same revocation at other times share it. */
 export function idOf({ kind, place, name }: Revocation): string {
   return createHash("sha256")
@@ -94,6 +98,7 @@ function byBody(record: RequestRecord): Found | undefined {
   if (inPath !== undefined || /^sys\/(?:leases\/)?revoke$/.test(path)) {
     return { kind: "lease", place, name: inPath ?? given(record, "lease_id") };
   }
+  const token = given(record, "token");
   switch (path) {
     case "auth/token/revoke-self":
       return { kind: "token", place: "", name: record.auth?.accessor ?? "" };
@@ -101,20 +106,10 @@ function byBody(record: RequestRecord): Found | undefined {
       return { kind: "token", place, name: given(record, "accessor") };
     case "auth/token/revoke":
     case "auth/token/revoke-orphan":
-      return {
-        kind: path.endsWith("orphan") ? "parent_token" : "token",
-        place,
-        name: given(record, "token"),
-        byValue: true,
-      };
+      return { kind: path.endsWith("orphan") ? "parent_token" : "token", place, name: token, byValue: true };
     case "sys/wrapping/unwrap":
     case "sys/wrapping/rewrap":
-      return {
-        kind: "token",
-        place: "",
-        name: given(record, "token") || (record.request?.client_token ?? ""),
-        byValue: true,
-      };
+      return { kind: "token", place: "", name: token || (record.request?.client_token ?? ""), byValue: true };
   }
   if (type === "approle") return ofAppRole(record);
   // Clients without the right to revoke can send the other requests, so only their success counts.

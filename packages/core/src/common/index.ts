@@ -11,6 +11,7 @@ export {
   inNamespace,
   inNamespaceAsync,
   isBehindSeal,
+  isOpen,
   isSealable,
   isWithin,
   lockedBy,

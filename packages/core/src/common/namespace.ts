@@ -117,3 +117,7 @@ export function isBehindSeal({ parent, seal }: Namespace): boolean {
 export function outermost(namespace: Namespace): Namespace {
   return namespace.parent?.parent === undefined ? namespace : outermost(namespace.parent);
 }
+
+export function isOpen(namespace: Namespace): boolean {
+  return !namespace.closing && !isBehindSeal(namespace) && !lockedBy(namespace);
+}

@@ -53,6 +53,7 @@ export interface ExposedKind {
   restorable?(secret: Secret): Iterable<readonly SecretValue[]>;
   /** Is called only for a secret that has current values. The caller pauses between the items. */
   seen(secret: Secret, read: PastRead): Iterable<Seen>;
+  isCopy?(secret: Secret): boolean;
   /** Returns the path that rotates one of the keys, if there is one. */
   rotatePath(storage: RowReader, name: string, keys: readonly string[]): string | undefined;
 }
@@ -141,6 +142,10 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
       const sinceMs = row !== undefined && marked.size > 0 ? row.sinceMs : Math.floor(nowMs);
       const replaced = row && replacedIn(row, digests, context);
       if (due.length > 0) EXPOSED.write(storage, name, { sinceMs, digests: [...digests], readsMs, ...replaced });
+    },
+    isCopy({ mount, ...context }, path) {
+      const name = nameOf(path, mount);
+      return name !== undefined && kind.isCopy?.({ ...context, name }) === true;
     },
     dismiss({ storage, mount, nowMs }, path) {
       const name = nameOf(path, mount);

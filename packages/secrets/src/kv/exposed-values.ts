@@ -13,7 +13,7 @@ import { readableVersion } from "./changes.ts";
 import { KvRows, UPGRADED } from "./kv-rows.ts";
 import { MAX_DEPTH } from "./references/chains.ts";
 import { ROTATIONS } from "./rotation-row.ts";
-import { authorOfVersion, decodeAuthors } from "./version-authors.ts";
+import { authorOfVersion, decodeAuthors, NO_AUTHORS } from "./version-authors.ts";
 
 /** A larger secret is compared as a whole, which bounds the row of its digests. */
 const VALUES_MAX = 10_000;
@@ -57,6 +57,8 @@ export const EXPOSED_VERSIONED: ExposedKind = {
   *restorable(secret) {
     for (const version of historyOf(secret).versions) yield* valuesOf(secret, version);
   },
+  isCopy: ({ storage, name }) =>
+    decodeAuthors(KvRows.reader(storage).metadata(name)?.authors ?? NO_AUTHORS).at(-1)?.operation === "copy",
   rotatePath(storage, name, keys) {
     const key = ROTATIONS.read(storage, name)?.key;
     return key && keys.includes(key) ? `rotate/${name}` : undefined;

@@ -63,6 +63,7 @@ function endpointOf<S extends typeof OPTIONS>(
       class: "secret",
       sameAs: `${kind}/*path`,
       asksPolicies: true,
+      ...(kind === "move" && { renames: "folder" }),
       names: (_context, given) => [{ path: sourceOf(pathOf(given), given as Fields<typeof OPTIONS>) }],
       touches: (context, given) => touchesOf(context, kind, pathOf(given), given as Fields<typeof OPTIONS>),
     },

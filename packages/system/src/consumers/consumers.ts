@@ -20,7 +20,7 @@ import { FIRST_PROCESS } from "./consumer-name.ts";
 import { type Asked, forget } from "./forget.ts";
 import { countReaders } from "./readers.ts";
 import { consumedAt, covers } from "./reports.ts";
-import { type ConsumerState, type Holder, type Moment, type Survey, type SurveyServices, survey } from "./survey.ts";
+import { type ConsumerState, type Holder, type Survey, type SurveyServices, survey } from "./survey.ts";
 import { consumerVerdict } from "./verdict.ts";
 
 type Services = SurveyServices & Pick<CoreServices, "clusterVersion" | "policies">;
@@ -40,10 +40,8 @@ export function consumersPath(services: Services, systems: () => readonly System
     const isAllowed = (secret: string): boolean => {
       if (!allowed.has(secret)) {
         const check = policyCheckOf(services, systems(), tx, { token, path: `sys/consumers/${secret}` });
-        allowed.set(
-          secret,
-          check.acl.checkParameters({ ...check.asked, operation }, request.query).outcome === "allowed",
-        );
+        const { outcome } = check.acl.checkParameters({ ...check.asked, operation }, request.query);
+        allowed.set(secret, outcome === "allowed");
       }
       return allowed.get(secret) === true;
     };
@@ -83,16 +81,10 @@ export function consumersPath(services: Services, systems: () => readonly System
         async handler(context, fields) {
           const question = askedBy(context, fields.get("path"));
           const { moment, asked, isAllowed } = question;
-          const { found, isPartial } = await withinRights(
-            question,
-            await survey(services, moment, asked, fields.get("since")),
-          );
+          const all = await survey(services, moment, asked, fields.get("since"));
+          const { found, isPartial } = await withinRights(question, all);
           const shown = found.holders.filter(({ path }) => isAllowed(path));
-          const { items, counts, isCut } = await listed(shown, {
-            ...moment,
-            limit: fields.get("limit"),
-            prefix: context.followedPrefix,
-          });
+          const { items, counts, isCut } = await listed(context, shown, fields.get("limit"));
           const isLive = ({ shown: state }: Holder): boolean => state !== "stopped";
           const verdict = consumerVerdict(found, {
             clusterVersion: services.clusterVersion.of(moment.tx),
@@ -161,8 +153,9 @@ async function withinRights(
 
 /** `limit` applies to the current consumers and to the stopped ones, unless they have a turn. */
 async function listed(
+  { pacer, followedPrefix }: SystemContext,
   holders: readonly Holder[],
-  { limit, prefix, pacer }: Pick<Moment, "pacer"> & { readonly limit: number; readonly prefix: string },
+  limit: number,
 ): Promise<{ readonly items: JsonValue[]; readonly counts: Record<ConsumerState, number>; readonly isCut: boolean }> {
   const counts = { outdated: 0, silent: 0, current: 0, stopped: 0 };
   const byState = Map.groupBy(holders, ({ shown }) => shown);
@@ -173,7 +166,7 @@ async function listed(
       const isLimited = (state === "current" || state === "stopped") && holder.turn === undefined;
       if (++counts[state] > limit && isLimited && limit < ITEMS_MAX) continue;
       isCut ||= items.length === ITEMS_MAX;
-      if (!isCut) items.push(itemOf(holder, prefix));
+      if (!isCut) items.push(itemOf(holder, followedPrefix));
       await pacer.step();
     }
   }

@@ -57,10 +57,8 @@ export async function forget(services: Services, question: Asked, meant: Meant):
   const name = { host: meant.name, instance: "", identity: "", entityId: "", token: "", address: "" };
   for (const { secret, path, read, current = {} } of [...latest.values()].slice(0, ROWS_MAX)) {
     await pacer.step();
-    const [storage, place] = [
-      services.mounts.storage(tx, secret.mount),
-      ReportPlace.of(secret.name, FORGOTTEN_READERS, name),
-    ];
+    const storage = services.mounts.storage(tx, secret.mount);
+    const place = ReportPlace.of(secret.name, FORGOTTEN_READERS, name);
     const forgetsUntilMs = Math.max(Date.parse(read.time), place.read(storage)?.forgetsUntilMs ?? 0);
     place.write(storage, { ...name, ...stop, held: current, forgetsUntilMs });
     latest.delete(path);

@@ -1,5 +1,5 @@
 /** Finds the reports about a secret or a folder. */
-import { inNamespace, isBehindSeal, lockedBy, type Namespace, namespaceOf } from "@strongroom/core/common";
+import { folderPages, inNamespace, isOpen, type Namespace, namespaceOf } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { findMount, type Mount, resolveBelow } from "@strongroom/core/mounts";
 import {
@@ -91,24 +91,17 @@ export async function visitReports(
   { mounts }: Pick<Services, "mounts">,
   { tx, nowMs, pacer }: { readonly tx: Transaction; readonly nowMs: number; readonly pacer: Pacer },
   consumed: Consumed,
-  visit: (found: FoundReport) => Promise<void> | void,
+  visit: (found: FoundReport) => void,
 ): Promise<void> {
   const view = mounts.storage(tx, consumed.mount);
-  for (let after: Uint8Array | undefined; ; ) {
-    const page = await view.walk(REPORTS_FOLDER + consumed.name, { after, limit: ROWS_PER_PAGE });
+  for await (const page of folderPages(view, REPORTS_FOLDER + consumed.name, ROWS_PER_PAGE)) {
     for (const row of page) {
       const [place, report] = [ReportPlace.at(row.path), REPORT_ROW.decode(row.value())];
       const state = stateOfReport(report, nowMs);
-      if (state !== undefined && covers(consumed, place.name)) await visit({ place, report, state });
+      if (state !== undefined && covers(consumed, place.name)) visit({ place, report, state });
       await pacer.step();
     }
-    if (page.length < ROWS_PER_PAGE) return;
-    after = page.at(-1)?.storageKey;
   }
-}
-
-export function isOpen(namespace: Namespace): boolean {
-  return !(namespace.closing || isBehindSeal(namespace) || lockedBy(namespace));
 }
 
 function dataPrefixOf({ backend }: Mount): string | undefined {

@@ -22,11 +22,9 @@ export const TOO_MANY_READERS: SearchGap = {
 /** Searches the audit trail of all members. Throws `LogicalError` if `since` is no time. */
 export async function searchReads(
   services: Pick<CoreServices, "dependencies" | "namespaces">,
-  {
-    asked,
-    followers,
-    since,
-  }: { readonly asked: Consumed; readonly followers: readonly Consumed[]; readonly since: string },
+  asked: Consumed,
+  followers: readonly Consumed[],
+  since: string,
 ): Promise<Reads> {
   const pathOf = ({ mount, dataPrefix, name }: Consumed): string => mount.info.path + dataPrefix + name;
   const period = { ...EVERY_REQUEST, since, tenant: tenantOf(services, asked.namespace) };

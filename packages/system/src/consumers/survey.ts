@@ -71,7 +71,7 @@ export async function survey(
   const { tx, nowMs, pacer } = moment;
   const { all, outside } = await followersAround(services, moment, asked);
   // The members search while this node reads the reports.
-  const searching = since === "" ? undefined : searchReads(services, { asked, followers: outside, since });
+  const searching = since === "" ? undefined : searchReads(services, asked, outside, since);
   searching?.catch(() => undefined);
   const currents = new Map<string, SecretVersion | undefined>();
   const currentOf = (secret: Consumed): SecretVersion | undefined => {

@@ -1,5 +1,5 @@
 /** `sys/unreported-readers`: the clients that have read a secret, and have not reported it. */
-import { enterNamespace } from "@strongroom/core/common";
+import { enterNamespace, isOpen } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { refused } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
@@ -9,7 +9,7 @@ import { endedTokens } from "../clients/find-token.ts";
 import { pathOf } from "../policies/policy-body.ts";
 import { displayName } from "./consumer-name.ts";
 import { groupOf, type Reader } from "./readers.ts";
-import { consumedAt, isOpen } from "./reports.ts";
+import { consumedAt } from "./reports.ts";
 import { TOO_MANY_READERS } from "./search-reads.ts";
 import { type SurveyServices, survey } from "./survey.ts";
 
@@ -93,11 +93,7 @@ async function searchFor(
     return { ...found, ended, place: namespace.path.slice(context.namespace.path.length) };
   };
   const snapshot = await services.dependencies.store.linearizableSnapshot(request);
-  try {
-    return await readSnapshot(snapshot, read, pacer);
-  } finally {
-    snapshot.release();
-  }
+  return readSnapshot(snapshot, read, pacer).finally(() => snapshot.release());
 }
 
 /** A batch token has no row, and a report does not say which kind its token is. */

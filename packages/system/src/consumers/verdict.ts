@@ -24,31 +24,24 @@ const SINCE = "24h";
 /** The reasons name no reader, since that takes the right to search the audit trail. */
 export function consumerVerdict({ holders, lagging, search }: Survey, question: Question): Verdict {
   const { clusterVersion, acceptsReaders, shows, doubts } = question;
-  const consumers = (test: (holder: Holder) => boolean, ...phrases: Phrases): readonly string[] => {
-    const names = holders.filter(test).map(({ path, report }) => (shows(path) ? nameOf(report) : undefined));
-    return counted(names, ...phrases);
-  };
+  const consumers = (test: (holder: Holder) => boolean): Subjects =>
+    holders.filter(test).map(({ path, report }) => (shows(path) ? nameOf(report) : undefined));
+  const outdated = consumers(({ shown }) => shown === "outdated");
+  const silent = consumers(({ shown }) => shown === "silent");
+  const failed = consumers(({ turn }) => turn === "failed");
+  const inTurn = consumers(({ turn, shown }) => turn === "overdue" || (turn === "running" && shown === "current"));
+  const followers = lagging.map((path) => (shows(path) ? path : undefined));
   const against = [
-    ...consumers(({ shown }) => shown === "outdated", "consumer has", "consumers have", "an old version"),
-    ...consumers(({ shown }) => shown === "silent", "silent consumer has", "silent consumers have", "an old version"),
-    ...consumers(({ turn }) => turn === "failed", "consumer has", "consumers have", "failed in a rollout"),
-    ...consumers(
-      ({ turn, shown }) => turn === "overdue" || (turn === "running" && shown === "current"),
-      "consumer has",
-      "consumers have",
-      "yet to finish a turn in a rollout",
-    ),
-    ...counted(
-      lagging.map((path) => (shows(path) ? path : undefined)),
-      "follower has",
-      "followers have",
-      "not received the change",
-    ),
+    ...counted(outdated, "consumer", "an old version"),
+    ...counted(silent, "silent consumer", "an old version"),
+    ...counted(failed, "consumer", "failed in a rollout"),
+    ...counted(inTurn, "consumer", "yet to finish a turn in a rollout"),
+    ...counted(followers, "follower", "not received the change"),
   ];
   if (acceptsReaders) return verdictOf({ against, doubts });
   const { old, unattributed } = countReaders(search?.readers ?? []);
   const readers = (length: number, predicate: string): readonly string[] =>
-    counted(Array.from({ length }), "reader has", "readers have", predicate);
+    counted(Array.from({ length }), "reader", predicate);
   const kinds = [...new Set(search?.gaps.map(({ kind }) => kind))].join(", ");
   const gaps = [
     search === undefined && "readers that do not report were not searched for",
@@ -77,10 +70,10 @@ export const verdictForJob: Endpoints["consumerVerdict"] = async (services, { tx
   return byReports.answer === "no" ? byReports : ask(SINCE);
 };
 
-type Phrases = readonly [one: string, several: string, predicate: string];
+type Subjects = readonly (string | undefined)[];
 
 /** Returns no sentence for no subject. A subject without a name is only counted. */
-function counted(subjects: readonly (string | undefined)[], ...[one, several, predicate]: Phrases): readonly string[] {
+function counted(subjects: Subjects, noun: string, predicate: string): readonly string[] {
   if (subjects.length === 0) return [];
   const names = subjects
     .filter((name) => name !== undefined)
@@ -88,7 +81,7 @@ function counted(subjects: readonly (string | undefined)[], ...[one, several, pr
     .slice(0, NAMES_SHOWN);
   const more = names.length < subjects.length ? ` and ${subjects.length - names.length} more` : "";
   const list = names.length === 0 ? "" : `: ${names.join(", ")}${more}`;
-  return [`${subjects.length} ${subjects.length === 1 ? one : several} ${predicate}${list}`];
+  return [`${subjects.length} ${noun}${subjects.length === 1 ? " has" : "s have"} ${predicate}${list}`];
 }
 
 function nameOf(report: Holder["report"]): string {

@@ -166,6 +166,7 @@ function effectOf(services: Services): OperationEffect<typeof SETTINGS, SystemTo
   };
   return {
     class: "access",
+    renames: "identity",
     sameAs: "entity-alias/id/:id",
     asksPolicies: true,
     names: (context, fields) => [{ id: find(context, fields).id ?? NEW_NAME }],

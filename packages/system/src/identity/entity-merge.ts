@@ -15,6 +15,7 @@ export function entityMergePath(services: Pick<CoreServices, "dependencies" | "i
     pattern: "entity/merge",
     effect: {
       class: "access",
+      renames: "identity",
       asksPolicies: true,
       touches: (_context, fields) => [
         ...changesOf("entity", [fields.get("to_entity_id")]),

@@ -22,7 +22,7 @@ export function remountPath(services: Pick<CoreServices, "mounts" | "namespaces"
   const { mounts, namespaces } = services;
   return defineSystemPath({
     pattern: "remount",
-    effect: "setting",
+    effect: { class: "setting", renames: "mount" },
     access: "sudo",
     reply: "top-level",
     fields: {

@@ -1,5 +1,5 @@
 /** Ends the logins, tokens, links and webhooks of a client. Each step can be repeated. */
-import { enterNamespace, isBehindSeal } from "@strongroom/core/common";
+import { enterNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
 import { recordSubject } from "@strongroom/core/token";
 import type { Transaction } from "@strongroom/storage";
 import type { Client } from "../clients/client.ts";
@@ -59,7 +59,7 @@ export async function endLive(run: Offboarding, holdings: Holdings): Promise<boo
   const live = holdings.tokens.filter(({ isLive }) => isLive);
   // One that has stopped for another reason would run again when that reason ends.
   const standing = holdings.standing.filter(({ reason }) => reason !== STOPPED);
-  await revoke(run, holdings, live);
+  await revoke(run, live);
   await inCommands(run, standing, (tx, { namespace, path }) =>
     run.services.standing.stop(tx, namespace, path, STOPPED),
   );
@@ -74,22 +74,30 @@ export function heldBy(run: Offboarding, { subjects }: Target, client: Client): 
   });
 }
 
-async function revoke(run: Offboarding, { namespaces }: Holdings, tokens: readonly HeldToken[]): Promise<void> {
-  const { store, revoker, cutoffs } = run.services.tokens;
+async function revoke(run: Offboarding, tokens: readonly HeldToken[]): Promise<void> {
+  const { store, revoker } = run.services.tokens;
   const hashes = tokens.flatMap(({ hash }) => (hash === undefined ? [] : [hash]));
   await inCommands(run, hashes, (tx, hash) => {
     const entry = store.lookup(tx, hash, "write");
     if (entry !== undefined && !entry.closing) revoker.mark(tx, hash, entry, "tree");
   });
-  const records = Map.groupBy(
-    tokens.filter(({ hash }) => hash === undefined),
-    ({ namespace }) => namespace.id,
-  );
-  for (const namespace of namespaces) {
-    const subjects = (records.get(namespace.id) ?? []).map(({ entry }) => recordSubject(entry.record?.id ?? ""));
+  const records = tokens.filter(({ hash }) => hash === undefined);
+  await cutOff(run, records, ({ entry }) => recordSubject(entry.record?.id ?? ""));
+}
+
+/** Ends the batch tokens and delegations of the items' subjects, and keeps their service tokens from creating others. */
+export async function cutOff<T extends { readonly namespace: Namespace }>(
+  run: Offboarding,
+  items: readonly T[],
+  subjectOf: (item: T) => string,
+): Promise<void> {
+  for (const [namespace, some] of Map.groupBy(items, (each) => each.namespace)) {
+    const subjects = isBehindSeal(namespace) ? [] : [...new Set(some.map(subjectOf))];
     for (let at = 0; at < subjects.length; at += PER_COMMAND) {
-      const some = subjects.slice(at, at + PER_COMMAND);
-      await run.commands.write((tx) => cutoffs.set(enterNamespace(tx, namespace), some, run.nowMs()));
+      const page = subjects.slice(at, at + PER_COMMAND);
+      await run.commands.write((tx) =>
+        run.services.tokens.cutoffs.set(enterNamespace(tx, namespace), page, run.nowMs()),
+      );
     }
   }
 }

@@ -39,7 +39,8 @@ export class History {
     const { reads, gaps, names, tracedBatch } = await readsOf(this.#services, this.#within, this.client, { since });
     this.tracedBatch ||= tracedBatch;
     this.client = { ...this.client, names };
-    this.#add(reads, gaps);
+    for (const read of reads) this.reads.push(read);
+    this.#addGaps(gaps);
   }
 
   /** Adds the reads of the client's links from before cluster version 9, whose records name no owner. */
@@ -73,28 +74,33 @@ export class History {
     const names = { ...NO_NAMES, displayNames: [`link-${name}`] };
     const link: Client = { kind: "unknown", name, namespace: this.#within, names };
     const { reads, gaps } = await readsOf(this.#services, this.#within, link, { since });
-    this.#add(
-      reads.filter(({ path }) => folders.some((folder) => path.startsWith(folder))),
-      gaps,
-    );
+    for (const read of reads) if (folders.some((folder) => read.path.startsWith(folder))) this.reads.push(read);
+    this.#addGaps(gaps);
   }
 
-  /** Returns the client's last write of each path that may have succeeded, oldest first. */
-  async writes(): Promise<readonly FoundRequest[]> {
+  /** Returns the client's last write of each path. */
+  writes(): Promise<readonly FoundRequest[]> {
     const { name: client, names } = this.client;
-    const asked = { client, names, since: this.#since, operations: ["create", "update", "patch"] };
-    // This selection keeps the last request of each path, whatever its operation.
-    const writes = await this.#search({ ...asked, only: "reads", limit: WRITTEN_PATHS_MAX });
-    if (writes.length >= WRITTEN_PATHS_MAX) this.gaps.add("the client has written more paths than one search can list");
-    return writes;
+    return this.#lastWrites({ client, names }, "the client has written more paths");
   }
 
-  /** Returns the last move of each secret or folder that may have succeeded, by any client and oldest first. */
-  async moves(): Promise<readonly FoundRequest[]> {
-    const asked = { path: "*/move*", since: this.#since, operations: ["update"] };
-    const moves = await this.#search({ ...asked, only: "reads", limit: WRITTEN_PATHS_MAX });
-    if (moves.length >= WRITTEN_PATHS_MAX) this.gaps.add("more secrets have moved than one search can list");
-    return moves;
+  /** Returns the last move and the last copy of each secret or folder, by any client. */
+  transfers(): Promise<readonly FoundRequest[]> {
+    return this.#lastWrites({ path: "*/move*", alsoAt: ["*/copy*"] }, "more secrets were moved or copied");
+  }
+
+  /** Returns some writes of any client that may belong to an import. */
+  imports(limit: number): Promise<readonly FoundRequest[]> {
+    return this.#lastWrites({ path: "*/restore/*", alsoAt: ["*sys/import-record/*"], limit }, "there are more imports");
+  }
+
+  /** Leaves out the writes that have failed. */
+  async #lastWrites(conditions: Partial<SearchQuery>, tooMany: string): Promise<readonly FoundRequest[]> {
+    const asked = { since: this.#since, operations: ["create", "update", "patch"], limit: WRITTEN_PATHS_MAX };
+    // This selection keeps the last request of each path, whatever its operation.
+    const writes = await this.#search({ ...asked, ...conditions, only: "reads" });
+    if (writes.length >= WRITTEN_PATHS_MAX) this.gaps.add(`${tooMany} than one search can list`);
+    return writes;
   }
 
   /** Returns the first request of the client that each member has, at `path` or anywhere. */
@@ -108,15 +114,11 @@ export class History {
     const tenant = tenantOf(this.#services, this.#within);
     const pages = await searchMembers(this.#services, { ...EVERY_REQUEST, tenant, ...conditions });
     // The search for reads reports expired and departed records, as far as they matter.
-    this.#add(
-      [],
-      pages.flatMap(({ gaps }) => gaps.filter(({ kind }) => kind !== "expired" && kind !== "departed")),
-    );
+    this.#addGaps(pages.flatMap(({ gaps }) => gaps.filter(({ kind }) => kind !== "expired" && kind !== "departed")));
     return pages.flatMap(({ requests }) => requests).sort((a, b) => (a.time < b.time ? -1 : 1));
   }
 
-  #add(reads: readonly ClientRead[], gaps: readonly SearchGap[]): void {
-    for (const read of reads) this.reads.push(read);
+  #addGaps(gaps: readonly SearchGap[]): void {
     for (const { node, message } of gaps) {
       this.gaps.add(`the audit search is incomplete: ${node === "" ? "" : `${node}: `}${message}`);
     }

@@ -65,11 +65,8 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
       continue;
     }
     if (lockedBy(namespace)) unseen.add(`the namespace ${path} is locked, so its secrets were not examined`);
-    for await (const token of batchTokensIn(
-      review,
-      namespace,
-      (each) => isOwn(each) || isIssued(each.origin, namespace),
-    ))
+    const isHeld = (entry: TokenEntry): boolean => isOwn(entry) || isIssued(entry.origin, namespace);
+    for await (const token of batchTokensIn(review, namespace, isHeld))
       (isOwn(token.entry) ? tokens : issued.tokens).push(token);
     for await (const each of services.standing.list(tx, namespace)) {
       if (each.owner === undefined) ownerless.push(each);

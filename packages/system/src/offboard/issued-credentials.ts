@@ -105,17 +105,15 @@ function credentialsOf(run: Offboarding, client: Client): Promise<Credentials> {
     const own: Found[] = [];
     const unowned: Found[] = [];
     const valid = new Set<string>();
-    const byLogin = new Map<string, Found[]>();
+    const derived: Found[] = [];
     for await (const each of allCredentials(review, run.within)) {
       const { origin, namespace } = each;
       valid.add(each.accessor);
       if (origin === undefined) unowned.push(each);
       else if (isCreatorOf(review.services, client, ownerOfCredential(origin), namespace.id)) own.push(each);
-      else if (origin.credential !== undefined) {
-        if (!byLogin.has(origin.credential)) byLogin.set(origin.credential, []);
-        byLogin.get(origin.credential)?.push(each);
-      }
+      else if (origin.credential !== undefined) derived.push(each);
     }
+    const byLogin = Map.groupBy(derived, ({ origin }) => origin?.credential);
     // The loop also visits what it appends.
     for (const { accessor } of own) for (const each of byLogin.get(accessor) ?? []) own.push(each);
     return { own, unowned, valid };

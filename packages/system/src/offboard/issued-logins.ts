@@ -2,15 +2,14 @@
  * What descends from the logins with a client's secret IDs. A secret ID may be used up, expired or destroyed while these last,
  * so each names the owner in its own origin.
  */
-import { enterNamespace, inNamespace, isBehindSeal, type Namespace, ownerId } from "@strongroom/core/common";
+import { inNamespace, type Namespace, ownerId } from "@strongroom/core/common";
 import { creatorsWith, credentialSubject, WRAPPING_POLICY } from "@strongroom/core/token";
-import { endLive, inCommands } from "./end-access.ts";
+import { cutOff, endLive, inCommands } from "./end-access.ts";
 import { type HeldLease, ownLeases } from "./held-leases.ts";
 import { type HeldToken, type Holdings, TOKEN_ROWS } from "./holdings.ts";
 import type { Offboarding } from "./offboarding.ts";
 
 export const REMEDY = "repeat with -destroy-secret-ids, or with -adopt-secret-ids to keep them";
-const SUBJECTS_PER_COMMAND = 128;
 
 interface Credential {
   readonly accessor: string;
@@ -64,7 +63,7 @@ export async function endLogins(
       : { accessor: origin.credential, namespace },
   );
   const credentials = [...own, ...used];
-  await cutOff(run, credentials);
+  await cutOff(run, credentials, ({ accessor }) => credentialSubject(accessor));
   const accessors = new Set(credentials.map(({ accessor }) => accessor));
   const others = issued.tokens.filter(({ entry }) => !accessors.has(entry.origin?.credential ?? ""));
   const tokens = [...others, ...(await tokensOf(run, holdings, accessors))];
@@ -73,19 +72,6 @@ export async function endLogins(
   await endLive(run, ending);
   for (const each of issued.standing) run.report.standing({ ...each, state: "stopped" });
   return leases;
-}
-
-/** Ends the batch tokens and delegations of these credentials, and keeps their service tokens from creating others. */
-async function cutOff(run: Offboarding, credentials: readonly Credential[]): Promise<void> {
-  const { cutoffs } = run.services.tokens;
-  const open = credentials.filter(({ namespace }) => !isBehindSeal(namespace));
-  for (const [namespace, some] of Map.groupBy(open, (each) => each.namespace)) {
-    const subjects = [...new Set(some.map(({ accessor }) => credentialSubject(accessor)))];
-    for (let at = 0; at < subjects.length; at += SUBJECTS_PER_COMMAND) {
-      const page = subjects.slice(at, at + SUBJECTS_PER_COMMAND);
-      await run.commands.write((tx) => cutoffs.set(enterNamespace(tx, namespace), page, run.nowMs()));
-    }
-  }
 }
 
 /** Leaves out other namespaces, since a login above them may have created a token in one. */

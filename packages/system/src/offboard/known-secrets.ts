@@ -1,6 +1,6 @@
 /** Asks the engines which of the secrets that a client has read still have those values, and marks them as due. */
 
-import { enterNamespace, isBehindSeal, lockedBy, type Namespace, namespaceOf } from "@strongroom/core/common";
+import { enterNamespace, isOpen, type Namespace, namespaceOf } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { refsOf } from "@strongroom/core/lease";
 import { resolveBelow } from "@strongroom/core/mounts";
@@ -49,18 +49,16 @@ export async function knownSecrets(
   within: Namespace,
   { reads, holdings }: { readonly reads: readonly ClientRead[]; readonly holdings: Receivers },
 ): Promise<KnownSecret[]> {
-  const { services, tx, nowMs, pacer } = review;
+  const { services, pacer } = review;
   // The records of a webhook's calls from before cluster version 9 name no owner, and members of 0.4.0 omit those that failed.
   const calls = holdings.standing.flatMap(({ kind, namespace, uses: [use] }) =>
     kind === "webhook" && use ? { path: namespace.path.slice(within.path.length) + use.path, ...EVERY_CALL } : [],
   );
   const secrets: KnownSecret[] = [];
-  for (const { place, flows, reads: past, via } of await readPlaces(review, within, [
-    ...reads.map(pastRead),
-    ...calls,
-  ])) {
+  const places = await readPlaces(review, within, [...reads.map(pastRead), ...calls]);
+  for (const { place, flows, reads: past, via } of places) {
     await pacer.step();
-    const secret = await atPlace(services, { tx, nowMs }, place, async (hooks, context) => {
+    const secret = await atPlace(services, review, place, async (hooks, context) => {
       const exposure = await hooks.assess(context, place.path, past);
       if (exposure === undefined) return undefined;
       const mount = place.namespace.path.slice(within.path.length) + context.mount.path;
@@ -83,7 +81,7 @@ export async function knownSecrets(
 }
 
 /** A read of a follower is also one of each secret that it follows. */
-async function readPlaces(
+export async function readPlaces(
   review: Review,
   within: Namespace,
   reads: readonly (PastRead & { readonly path: string })[],
@@ -115,10 +113,6 @@ async function readPlaces(
     }
   }
   return found.values();
-}
-
-export function isOpen(namespace: Namespace): boolean {
-  return !namespace.closing && !isBehindSeal(namespace) && !lockedBy(namespace);
 }
 
 /** The places that a path may stand for. A mount may have moved since the path was recorded. */
@@ -166,7 +160,7 @@ export async function atPlace<T>(
 
 const EVERY_CALL: PastRead = { timeMs: Number.MAX_SAFE_INTEGER, version: 0, isWebhook: true };
 
-function pastRead({ path, time, version, isWebhook }: ClientRead): PastRead & { readonly path: string } {
+export function pastRead({ path, time, version, isWebhook }: ClientRead): PastRead & { readonly path: string } {
   return { path, timeMs: Date.parse(time), version, isWebhook };
 }
 

@@ -4,14 +4,13 @@ import { EVERY_REQUEST, parseSearchQuery } from "@strongroom/audit";
 import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
 import { dismissTimedChanges } from "@strongroom/core/expiring";
 import { invalidField, refused } from "@strongroom/logical";
-import type { ReviewServices } from "../policies/review.ts";
 import type { CredentialWish } from "./issued-credentials.ts";
 import { atPlace, placesOf } from "./known-secrets.ts";
 import { markPath } from "./mark.ts";
 import { Offboarding } from "./offboarding.ts";
 import { offboard, plan } from "./steps.ts";
 
-type Services = ReviewServices & Pick<CoreServices, "bounds" | "clusterVersion" | "handle" | "streams">;
+type Services = Offboarding["services"] & Pick<CoreServices, "bounds">;
 
 export function offboardPaths(services: Services, systems: () => readonly SystemBackend[]): readonly SystemPath[] {
   return [offboardPath(services, systems), markPath(services), dismissPath(services)];
@@ -43,7 +42,7 @@ function offboardPath(services: Services, systems: () => readonly SystemBackend[
         type: "comma-string-slice",
         size: "medium",
         description:
-          "Logins that the client has written and cannot use, and secrets that have moved since it read them: their paths, or folders that end in a slash.",
+          "Logins that the client has written and cannot use, and moved or copied secrets that it has read: their paths, or folders that end in a slash. The word imports accepts its reads at another server.",
       },
       destroy_secret_ids: {
         type: "bool",
@@ -91,7 +90,7 @@ function offboardPath(services: Services, systems: () => readonly SystemBackend[
     description:
       "It disables the entity or deletes the role, revokes tokens and leases, stops links and webhooks, and marks the " +
       'secrets that the client knows as due. "verdict" answers whether nothing is left: yes, no or unknown. ' +
-      '"problems" has all reasons. It can be repeated.',
+      '"problems" has all reasons, and "unchecked" says what the verdict does not cover. It can be repeated.',
   });
 }
 

@@ -14,7 +14,7 @@ import type { Offboarding } from "./offboarding.ts";
 import { reportJoinTokens } from "./set-up-access.ts";
 import type { Target } from "./target.ts";
 
-export interface Case {
+interface Case {
   readonly target: Target;
   /** Undefined if the caller may not search the audit trail. */
   readonly history: History | undefined;
@@ -78,12 +78,8 @@ export async function reportLimits(run: Offboarding, { target, history }: Case, 
   for (const { kind, namespace, path } of holdings.ownerless) {
     report.doubts.add(`the ${kind} ${report.pathOf(namespace, path)} has no owner: adopt or delete it`);
   }
-  await reportCredentials(
-    run,
-    history?.client ?? target.client,
-    holdings,
-    target.role && report.pathOf(target.client.namespace, target.role),
-  );
+  const role = target.role && report.pathOf(target.client.namespace, target.role);
+  await reportCredentials(run, history?.client ?? target.client, holdings, role);
   for (const { accessor, path, expireTimeMs } of holdings.unownedWrappings) {
     const detail = `${path}, until ${formatTimestamp(expireTimeMs)}`;
     report.grant({ kind: "wrapping token", name: accessor, state: "unowned", detail });

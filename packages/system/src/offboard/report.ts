@@ -12,6 +12,7 @@ import type { Target } from "./target.ts";
 const ITEMS_MAX = 10_000;
 /** The audit record of the response has an HMAC of each key, and is made without a pause. */
 const KEYS_MAX = 1000;
+const UNCHECKED = "values that the client knows without a read of their secret, and credentials without a lease";
 
 type Item = { readonly [member: string]: JsonValue };
 type List = "logins" | "tokens" | "leases" | "standing" | "grants" | "secrets";
@@ -91,7 +92,7 @@ export class Report {
 
   response(
     { client, label }: Target,
-    { isPlan, isSelf }: { readonly isPlan: boolean; readonly isSelf?: boolean },
+    { isPlan, isSelf, since }: { readonly isPlan: boolean; readonly since: string; readonly isSelf?: boolean },
   ): LogicalResponse {
     const lists = Object.entries(this.#lists);
     const verdict = verdictOf({ against: [...this.problems], doubts: [...this.doubts] });
@@ -105,6 +106,7 @@ export class Report {
       ...Object.fromEntries(lists.map(([name, items]) => [name, [...items.values()].slice(0, ITEMS_MAX)])),
       ...(isSelf && { needs_self: true }),
       problems: [...this.problems, ...this.doubts],
+      unchecked: since === "" ? UNCHECKED : `all before ${since}, ${UNCHECKED}`,
       verdict,
     };
     const cut = lists.filter(([, { size }]) => size > ITEMS_MAX);

@@ -3,7 +3,7 @@
  * that it has written, as with a password that it has chosen, so such a login is a doubt until the operator accepts it.
  */
 import type { FoundRequest } from "@strongroom/audit";
-import { inNamespaceAsync, ROOT_NAMESPACE } from "@strongroom/core/common";
+import { inNamespaceAsync, isOpen, ROOT_NAMESPACE } from "@strongroom/core/common";
 import { type SystemBackend, type Target, targetOf } from "@strongroom/core/endpoint";
 import { refsOf } from "@strongroom/core/lease";
 import { atObject, setsUpAccess, storedObject } from "@strongroom/core/pipeline";
@@ -14,20 +14,18 @@ import { authMountsOf } from "../clients/login-names.ts";
 import type { Review } from "../policies/review.ts";
 import { reportShares, SHARES_PATH } from "./given-shares.ts";
 import type { History } from "./history.ts";
-import { isOpen } from "./known-secrets.ts";
 import type { Offboarding } from "./offboarding.ts";
 
 export interface SetUpWish {
   readonly systems: readonly SystemBackend[];
-  /** The paths of logins that the client cannot use and of moved secrets, or folders of them with a slash at the end. */
+  /** The paths of logins that the client cannot use and of untraced reads, or folders of them with a slash at the end. */
   readonly accepted: readonly string[];
 }
 
 const NAMED_MAX = 10;
 
 /** Lists the lasting writes of the client. Returns false if it may get in through one of them. */
-export async function reportSetUp(run: Offboarding, history: History | undefined, wish: SetUpWish): Promise<boolean> {
-  if (history === undefined) return true;
+export async function reportSetUp(run: Offboarding, history: History, wish: SetUpWish): Promise<boolean> {
   const writes = await history.writes();
   const open = new Set<string>();
   await run.review(async (review) => {
@@ -90,7 +88,8 @@ function ownUsers({ report }: Offboarding, review: Review, client: Client): read
 
 /** Yields what a write has set up, unless it is gone. Its mount may have moved. The holdings report closed namespaces. */
 async function* objectsOf(run: Offboarding, { tx, nowMs }: Review, systems: SetUpWish["systems"], write: FoundRequest) {
-  const { services, context } = run;
+  const { services } = run;
+  const { bearer, request } = run.context;
   const { namespace, path } = services.namespaces.tree(tx, "read").resolve(run.within, write.path);
   if (!isOpen(namespace) || path.startsWith(SHARES_PATH)) return;
   const operation = write.operation as Operation;
@@ -103,14 +102,7 @@ async function* objectsOf(run: Offboarding, { tx, nowMs }: Review, systems: SetU
     const reach = target && reachOf(target, operation);
     if (target === undefined || reach === undefined) continue;
     yield* await inNamespaceAsync(tx, namespace, async () => {
-      const asked = {
-        services,
-        tx,
-        nowMs,
-        target,
-        bearer: context.bearer,
-        request: { ...context.request, path: each },
-      };
+      const asked = { services, tx, nowMs, target, bearer, request: { ...request, path: each } };
       // The trail does not show a name that was in the body.
       const object = target.match?.captures.size ? atObject(asked, operation, undefined) : asked;
       if (object.target.match?.captures.size && (await storedObject(object)) === "absent") return [];

@@ -15,12 +15,12 @@ import { History } from "./history.ts";
 import { type Holdings, holdingsOf, ownerTest } from "./holdings.ts";
 import { reportInvitations } from "./invitations.ts";
 import { type CredentialWish, settleCredentials } from "./issued-credentials.ts";
-import { reportMoved } from "./moved-secrets.ts";
 import type { Offboarding } from "./offboarding.ts";
-import { type Case, mayLogIn, reportLimits, reportRemains, secretsOf } from "./remains.ts";
+import { mayLogIn, reportLimits, reportRemains, secretsOf } from "./remains.ts";
 import { markDue, rotate } from "./replace-secrets.ts";
 import { reportJoinTokens, reportSetUp, type SetUpWish } from "./set-up-access.ts";
 import { targetOf } from "./target.ts";
+import { reportUntraced } from "./untraced-reads.ts";
 
 /** The second search reaches back this far before the end of the access, for the clocks of other nodes. */
 const OVERLAP_MS = 60_000;
@@ -35,11 +35,6 @@ export interface Wish {
   readonly includesSelf: boolean;
   readonly credentials: CredentialWish;
   readonly setUp: SetUpWish;
-}
-
-interface Opened extends Case {
-  readonly isSelf: boolean;
-  readonly isUpgraded: boolean;
 }
 
 /** Changes nothing. */
@@ -57,12 +52,12 @@ export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since" |
   for (const secret of secrets) report.secret(secret, secret.isDue ? "due" : "current", secret.obstacle);
   if (isSelf) report.problems.add("the client has the token of this request");
   if (!isUpgraded) report.problems.add(NEEDS_UPGRADE);
-  await reportMoved(run, history, wish.setUp);
-  await reportSetUp(run, history, wish.setUp);
+  if (history) await reportUntraced(run, history, wish.setUp);
+  if (history) await reportSetUp(run, history, wish.setUp);
   await reportJoinTokens(run, history?.client ?? target.client);
   await reportInvitations(run, history?.client ?? target.client, holdings.namespaces);
   await reportLimits(run, opened, holdings);
-  return report.response(target, { isPlan: true, isSelf });
+  return report.response(target, { isPlan: true, isSelf, since: wish.since });
 }
 
 /** Throws `LogicalError` before it changes anything if the client is unknown, or is the caller. */
@@ -93,8 +88,8 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   }
   const settled = await settleCredentials(run, history?.client ?? target.client, holdings, wish.credentials);
   await markDue(run, await secretsOf(run, history, holdings));
-  await reportMoved(run, history, wish.setUp);
-  const hasNoLogin = await reportSetUp(run, history, wish.setUp);
+  if (history) await reportUntraced(run, history, wish.setUp);
+  const hasNoLogin = history === undefined || (await reportSetUp(run, history, wish.setUp));
   const isShutOut = hasNoLogin && !(await mayLogIn(run, target)) && !holdings.tokens.some(({ isLive }) => isLive);
   const rotates = wish.rotates && isShutOut && settled.isShutOut && target.doubt === undefined;
   if (wish.rotates && !rotates)
@@ -105,11 +100,11 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   const { name } = target.client;
   const problems = report.problems.size + report.doubts.size;
   services.dependencies.logger.info("offboarded a client", { client: name, problems });
-  return report.response(target, { isPlan: false });
+  return report.response(target, { isPlan: false, since: wish.since });
 }
 
 /** Throws `LogicalError` for a name of which neither the state nor the audit trail has a trace. */
-async function open(run: Offboarding, { name, since }: Pick<Wish, "name" | "since">): Promise<Opened> {
+async function open(run: Offboarding, { name, since }: Pick<Wish, "name" | "since">) {
   const { services, context, within, report } = run;
   const { isKnown, ...found } = await run.review(async (review) => {
     const { tx } = review;
@@ -161,12 +156,9 @@ async function reportLeases(
   const ids = new Set(own.map(({ id }) => id));
   const strays = await run.review((review) => strayLeases(review, holdings.namespaces));
   const left = await awaitLeases(run, [...new Map([...strays, ...own].map((each) => [each.id, each])).values()]);
-  const suspects = await suspectsAmong(
-    left.filter(({ id }) => !ids.has(id)),
-    history,
-  );
+  const { remaining = [], others = [] } = Object.groupBy(left, ({ id }) => (ids.has(id) ? "remaining" : "others"));
+  const suspects = await suspectsAmong(others, history);
   for (const lease of own) run.report.lease(lease, "revoked");
-  const remaining = left.filter(({ id }) => ids.has(id));
   for (const [leases, reasons] of [
     [remaining, run.report.problems],
     [suspects, run.report.doubts],

@@ -30,6 +30,7 @@ export interface Target {
 export async function targetOf(review: Review, within: Namespace, name: string): Promise<Target> {
   const found = await resolveClient(review, within, name);
   const { namespace } = found;
+  const place = namespace.path.slice(within.path.length);
   const mounts = authMountsOf(review, namespace);
   const client = found.kind === "unknown" ? narrowed(found, [...mounts.values()]) : found;
   const base = { client, label: client.name, subjects: clientSubjects(client.names) };
@@ -40,20 +41,18 @@ export async function targetOf(review: Review, within: Namespace, name: string):
     return { client, label: personOf(mounts, entity), entity, subjects };
   }
   const [login] = client.names.displayNames;
-  const mount = [...mounts.values()].find((each) => isAt(each, client.name) || isLoginOf(each, login));
+  const mount = [...mounts.values()].find((each) => client.name.startsWith(each.entry.path) || isLoginOf(each, login));
   if (client.kind === "role" && client.names.roles.length === 0) {
     throw invalid(`no token records whether its policies come from ${client.path}: offboard each user`);
   }
   // The short name could not be resolved again once the role is deleted.
   if (client.kind === "role" && !name.endsWith(client.path)) {
-    throw invalid(
-      `name a role, or a user without an entity, by its path: ${namespace.path.slice(within.path.length)}${client.path}`,
-    );
+    throw invalid(`name a role, or a user without an entity, by its path: ${place}${client.path}`);
   }
   const subjects = [...base.subjects, ...roleSubjects(review, client, mount)];
   const target = { ...base, subjects, ...(client.kind === "role" && { role: client.path }) };
   if (mount === undefined) return target;
-  const at = namespace.path.slice(within.path.length) + mount.entry.path;
+  const at = place + mount.entry.path;
   if (login !== undefined && mount.backend.users !== "stored") {
     const doubt = `${at} may still accept the client, which has no entity: give it one, and offboard that`;
     return { ...base, subjects, doubt };
@@ -83,17 +82,9 @@ function roleSubjects({ services, tx }: Review, client: Client, mount: Mount | u
   }
   if (mount === undefined || client.names.roleNames.length === 0) return [];
   // Some methods leave the role out of a token's metadata.
-  return [lastSegment(client.name), ""].map((name) => roleSubject(mount.entry.uuid, name));
-}
-
-function isAt({ entry }: Mount, path: string): boolean {
-  return path.startsWith(entry.path);
+  return [client.name.split("/").at(-1) ?? "", ""].map((name) => roleSubject(mount.entry.uuid, name));
 }
 
 function isLoginOf(mount: Mount, displayName: string | undefined): boolean {
   return displayName?.startsWith(`${displayPrefixOf(mount)}-`) === true && !displayName.startsWith("token-");
-}
-
-function lastSegment(path: string): string {
-  return path.slice(path.lastIndexOf("/") + 1);
 }

@@ -3,17 +3,13 @@ import { isWithin, type Namespace } from "@strongroom/core/common";
 import type { NamespaceTree } from "@strongroom/core/namespaces";
 import { invalid } from "@strongroom/logical";
 import { commonPath, parsePattern } from "@strongroom/policy";
-import { pathOf } from "./policy-body.ts";
-
-const OPERATIONS = ["read", "list", "scan", "create", "update", "patch", "delete"] as const;
-
-export const OPERATION_NAMES: string = OPERATIONS.join(", ");
+import { type AskedOperation, operationOf, pathOf } from "./policy-body.ts";
 
 export interface Asked {
   /** A folder is a pattern that ends in `*`, unless the folder itself is listed. */
   readonly path: string;
   readonly isPattern: boolean;
-  readonly operation: (typeof OPERATIONS)[number];
+  readonly operation: AskedOperation;
 }
 
 /** A namespace with holders, and the asked path as its policies name it. */
@@ -24,8 +20,7 @@ export interface Home {
 
 /** Throws `LogicalError`. */
 export function askedOf(rawPath: string, rawOperation: string): Asked {
-  const operation = OPERATIONS.find((each) => each === rawOperation);
-  if (operation === undefined) throw invalid(`operation must be one of ${OPERATION_NAMES}`);
+  const operation = operationOf(rawOperation);
   const path = pathOf(rawPath);
   if (path.slice(0, -1).includes("*") || /(?:^|\/)\+\*$/.test(path))
     throw invalid("as in a policy, * is a wildcard only at the end of a path, and + stands for one whole segment");

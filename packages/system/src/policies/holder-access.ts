@@ -15,6 +15,7 @@ import {
   widestPattern,
 } from "@strongroom/policy";
 import type { Holder } from "./holders.ts";
+import type { AskedOperation } from "./policy-body.ts";
 import type { Review } from "./review.ts";
 import { aclKeyOf, ReviewPolicies } from "./review-policies.ts";
 
@@ -39,7 +40,7 @@ export interface Access {
   readonly parts?: { readonly reaches: readonly string[]; readonly except: readonly string[] };
 }
 
-export type Query = AclQuery & { readonly operation: keyof typeof NEEDED };
+export type Query = AclQuery & { readonly operation: AskedOperation };
 
 /** An operation on a path or on a pattern, as the policies of one namespace name it. */
 export interface Question {

@@ -8,15 +8,21 @@ import {
   type SystemPath,
   takesPolicy,
 } from "@strongroom/core/endpoint";
-import { invalid, type JsonValue, LogicalError, lowerCase, OPERATIONS, type Operation } from "@strongroom/logical";
+import { type JsonValue, LogicalError, lowerCase } from "@strongroom/logical";
 import { type AclQuery, type CompiledAcl, type Explanation, explain, explainOpen } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
 import { TOKEN_TEXT } from "../token/named-token.ts";
 import { withOpenOperations } from "./open-paths.ts";
-import { pathOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
+import {
+  ASKED_OPERATIONS,
+  operationOf,
+  pathOf,
+  policyCheckOf,
+  sentAs,
+  tokenOfAccessor,
+  tokenOfId,
+} from "./policy-body.ts";
 import { namedSecret, nameOfPath, storePathOf } from "./secret-names.ts";
-
-const EXPLAINED = [...OPERATIONS, "scan", "recover"] as const;
 
 export function policiesExplainPath(
   services: Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies" | "tokens">,
@@ -35,7 +41,7 @@ export function policiesExplainPath(
       },
       operation: {
         type: "string",
-        description: `The operation to explain: one of ${EXPLAINED.join(", ")}.`,
+        description: `The operation to explain: one of ${ASKED_OPERATIONS.join(", ")}.`,
         default: "read",
       },
       parameters: {
@@ -135,16 +141,6 @@ function visibleNames(acl: CompiledAcl, ...[scope, within, given, operation]: Pa
   const secret = namedSecret(scope, within, given, operation);
   const path = secret?.isEndpoint === false ? secret.path : given;
   return { path, name: nameOfPath(scope, within, path) };
-}
-
-function sentAs(operation: (typeof EXPLAINED)[number]): Operation {
-  return operation === "scan" ? "list" : operation === "recover" ? "update" : operation;
-}
-
-function operationOf(raw: string): (typeof EXPLAINED)[number] {
-  const operation = EXPLAINED.find((candidate) => candidate === raw);
-  if (operation === undefined) throw invalid(`operation must be one of ${EXPLAINED.join(", ")}`);
-  return operation;
 }
 
 /**

@@ -12,17 +12,17 @@ import {
 import type { Standing } from "@strongroom/core/standing";
 import type { LogicalResponse } from "@strongroom/logical";
 import { commonPath, parsePattern } from "@strongroom/policy";
-import { type Asked, askedOf, type Home, homesOf, OPERATION_NAMES } from "./asked-path.ts";
+import { type Asked, askedOf, type Home, homesOf } from "./asked-path.ts";
 import { addFollowerReaders, followerPaths } from "./follower-readers.ts";
 import { HolderAccess, sourceOf } from "./holder-access.ts";
 import { CLIENT_FIELD, HolderList } from "./holder-list.ts";
 import { PathQuestion } from "./path-question.ts";
 import { PatternQuestion } from "./pattern-question.ts";
-import { locatePath } from "./policy-body.ts";
-import { queuedReview, type Review, type ReviewServices } from "./review.ts";
+import { ASKED_OPERATIONS, locatePath, sentAs } from "./policy-body.ts";
+import { queuedReview, type ReviewServices } from "./review.ts";
 import { namedSecret } from "./secret-names.ts";
 import { hasWildcards, reachedParts } from "./standing-holders.ts";
-import { TwinGates } from "./twin-gates.ts";
+import { type ReviewParts, TwinGates } from "./twin-gates.ts";
 
 export function policiesWhoCanPath(services: ReviewServices, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
@@ -36,7 +36,7 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
         description: "The name of a secret, a path of the API, a folder that ends in /, or a pattern with + and *.",
         default: "",
       },
-      operation: { type: "string", description: `One of ${OPERATION_NAMES}.`, default: "read" },
+      operation: { type: "string", description: `One of ${ASKED_OPERATIONS.join(", ")}.`, default: "read" },
       client: CLIENT_FIELD,
     },
     operations: {
@@ -66,13 +66,7 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
   });
 }
 
-interface Parts {
-  readonly review: Review;
-  readonly systems: readonly SystemBackend[];
-  readonly list: HolderList;
-}
-
-async function whoCan(parts: Parts, context: SystemContext, asked: Asked): Promise<void> {
+async function whoCan(parts: ReviewParts, context: SystemContext, asked: Asked): Promise<void> {
   const { review, systems, list } = parts;
   const { services, tx } = review;
   const { target } = locatePath(services, systems, tx, asked.path);
@@ -91,7 +85,7 @@ async function whoCan(parts: Parts, context: SystemContext, asked: Asked): Promi
 }
 
 async function addHome(
-  { review, systems, list }: Parts,
+  { review, systems, list }: ReviewParts,
   { namespace, path }: Home,
   asked: Asked,
   followers: readonly string[],
@@ -130,7 +124,7 @@ async function addHome(
   });
   const pattern = parsePattern(path);
   const standingAccess = (standing: Standing): object | undefined => {
-    const parts = reachedParts(standing, path, operation === "scan" ? "list" : operation);
+    const parts = operation === "recover" ? [] : reachedParts(standing, path, sentAs(operation));
     if (parts.length === 0) return undefined;
     const access = {
       rules: [],
@@ -149,9 +143,8 @@ async function addHome(
     list.warn(`some rules name paths below this one: to ask about all of them, use the folder ${asked.path}/`);
 }
 
-/** `prefix` has the namespaces at the start of the path. */
 function warnAbout(list: HolderList, target: Target | undefined, { operation }: Asked): void {
   if (target === undefined) list.warn("no mount serves this path");
-  else if (!takesPolicy(target, operation === "scan" ? "list" : operation))
+  else if (!takesPolicy(target, sentAs(operation)))
     list.warn("this path needs no policy, so clients that are not listed can use it too", "against");
 }

@@ -18,11 +18,11 @@ import {
   LogicalError,
   type LogicalRequest,
   type LogicalStorage,
-  OPERATIONS,
+  type Operation,
   refused,
   spellingBelow,
 } from "@strongroom/logical";
-import type { AclOperation, CompiledAcl } from "@strongroom/policy";
+import { type AclOperation, CAPABILITIES, type Capability, type CompiledAcl, NEEDED } from "@strongroom/policy";
 import { utf8 } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { namespaceOfNamed } from "../token/named-token.ts";
@@ -92,6 +92,21 @@ export function tokenOfAccessor(tokens: TokenServices, tx: Transaction, accessor
   return entry;
 }
 
+/** A capability that allows a request by itself, unlike `sudo`. */
+export type AskedOperation = Capability & AclOperation;
+
+export const ASKED_OPERATIONS: readonly string[] = CAPABILITIES.filter((each) => each in NEEDED);
+
+/** Throws `LogicalError`. */
+export function operationOf(raw: string): AskedOperation {
+  if (!ASKED_OPERATIONS.includes(raw)) throw invalid(`operation must be one of ${ASKED_OPERATIONS.join(", ")}`);
+  return raw as AskedOperation;
+}
+
+export function sentAs(operation: AskedOperation): Operation {
+  return operation === "scan" ? "list" : operation === "recover" ? "update" : operation;
+}
+
 /** The policy check that a request would get. */
 interface PolicyCheck {
   readonly acl: CompiledAcl;
@@ -100,7 +115,7 @@ interface PolicyCheck {
   readonly asked: ReturnType<typeof aclPathOf>;
   /** Returns the other paths whose gates the request meets. Without `request`, those that any request there may meet. */
   readonly effect: (
-    operation: AclOperation,
+    operation: AskedOperation,
     request?: Pick<LogicalRequest, "body" | "query">,
   ) => readonly TouchedPath[];
 }
@@ -150,13 +165,13 @@ export function locatePath(
     served,
     target,
     effectFrom: (home) => (asked, request) => {
-      const operation = OPERATIONS.find((each) => each === asked);
-      if (target === undefined || operation === undefined) return [];
+      const operation = sentAs(asked);
+      if (target === undefined) return [];
       const scope = { services: { namespaces, mounts }, systems, tx, home };
       const own = namespace.path.slice(home.path.length) + canonicalPath;
       try {
         const all = effectPathsOf(scope, { namespace, target, operation, request });
-        return all.filter((each) => each.operation !== operation || each.canonicalPath !== own);
+        return all.filter((each) => each.operation !== asked || each.canonicalPath !== own);
       } catch (error) {
         // A request with such fields has no effect.
         if (error instanceof LogicalError) return [];

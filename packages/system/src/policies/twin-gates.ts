@@ -6,6 +6,7 @@ import { type Access, accessTo, HolderAccess } from "./holder-access.ts";
 import type { HolderList } from "./holder-list.ts";
 import type { Holder } from "./holders.ts";
 import type { PatternQuestion } from "./pattern-question.ts";
+import { sentAs } from "./policy-body.ts";
 import { pacerOfAcl, type Review } from "./review.ts";
 import { sharedRequests } from "./shared-effects.ts";
 
@@ -70,7 +71,7 @@ export class TwinGates {
     if (known !== undefined) return known;
     const [asked, within, parts] = [parsePattern(pattern), [other], new Set<string>()];
     for await (const request of sharedRequests({ ...review, systems, home: this.#home }, { near: within, within })) {
-      for (const each of [request, ...request.effect].filter((one) => one.operation === operation)) {
+      for (const each of [request, ...request.effect].filter((one) => one.operation === sentAs(operation))) {
         const part = commonPath(asked, parsePattern(each.path));
         if (part !== undefined) parts.add(part);
       }

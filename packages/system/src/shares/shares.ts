@@ -62,6 +62,7 @@ export function sharesPath(services: ShareServices): SystemPath {
     effect: {
       class: "access",
       rehearses: true,
+      namedBy: ["mount", "folder", "identity"],
       sharesRows: "one row lists the shares of a holder",
       touches: (context, fields, operation) => touchesOf(namedBy(scopeOf(context), fields.get("path")), operation),
     },

@@ -1,6 +1,6 @@
 /** The tables and sentences of `consumers`. */
 import type { Verdict } from "@strongroom/runtime";
-import { table } from "../../output/output.ts";
+import { escapedTable } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 import { verdictIn } from "../../output/verdict.ts";
 
@@ -30,16 +30,16 @@ interface ReaderCounts {
   readonly gaps: readonly string[];
 }
 
+interface Reader extends Readonly<Record<"path" | "client" | "role" | "token" | "address" | "last_read", string>> {
+  readonly version: number;
+  readonly old?: boolean;
+  readonly consumer?: string;
+  readonly tokens?: number;
+  readonly token_ended?: boolean;
+}
+
 export interface Readers {
-  readonly readers: readonly Readonly<
-    Record<"path" | "client" | "role" | "token" | "address" | "last_read", string> & {
-      version: number;
-      old?: boolean;
-      consumer?: string;
-      tokens?: number;
-      token_ended?: boolean;
-    }
-  >[];
+  readonly readers: readonly Reader[];
   readonly since?: string;
   readonly complete: boolean;
   readonly gaps: readonly Readonly<Record<"node" | "kind" | "message", string>>[];
@@ -75,11 +75,7 @@ export function verdictText(verdict: Verdict, advice: Advice, since: string | un
   return reasonsText(title, verdict.reasons, advice);
 }
 
-export function waitingText(reasons: readonly string[], advice: Advice): string {
-  return `${reasonsText("Still waiting:", reasons, advice)}\n`;
-}
-
-function reasonsText(title: string, reasons: readonly string[], { mayAccept, mayForget }: Advice): string {
+export function reasonsText(title: string, reasons: readonly string[], { mayAccept, mayForget }: Advice): string {
   const advice = [
     ...(mayForget ? ["Once a reader has restarted or ended, say so with -forget=ROLE or -forget=TOKEN."] : []),
     ...(mayAccept ? ["If the readers that do not report cannot matter, add -accept-readers."] : []),
@@ -128,17 +124,14 @@ export function consumersText(path: string, listing: Listing, { all }: { readonl
     ...(silent === 0 ? [] : ["A silent consumer may still use its old version. If it is gone for good, use -forget."]),
     ...(hidden.length === 0 ? [] : [`-all also lists the ${hidden.join(" and the ")}.`]),
   ];
-  return (
-    (rows.length === 0 ? "" : `${clean(header, sorted(rows))}\n`) +
-    lines.map((line) => withoutControls(line)).join("\n")
-  );
+  return (rows.length === 0 ? "" : `${escapedTable(header, sorted(rows))}\n`) + lines.map(withoutControls).join("\n");
 }
 
 export function readersText(found: Readers | undefined): string {
   if (found === undefined) return "Readers that do not report were not searched for.";
   const { readers, complete, gaps, since = "" } = found;
   const lines = gaps.map(({ node, message }) => `Readers may be missing: ${node === "" ? "" : `${node}: `}${message}.`);
-  const rest = lines.map((line) => withoutControls(line));
+  const rest = lines.map(withoutControls);
   if (readers.length === 0) return complete ? `No other client has read it since ${seconds(since)}.` : rest.join("\n");
   const rows = readers.map(({ path, client, consumer, role, address, version, old, last_read: time, ...tokens }) => [
     path,
@@ -150,32 +143,16 @@ export function readersText(found: Readers | undefined): string {
     seconds(time),
   ]);
   const title = `These clients have read it since ${seconds(since)} and do not report, so they may use any version:`;
-  return [
-    "",
-    title,
-    "",
-    clean(["Secret", "Client", "Role", "Token", "Address", "Version", "Last read"], rows),
-    ...rest,
-  ].join("\n");
+  const header = ["Secret", "Client", "Role", "Token", "Address", "Version", "Last read"];
+  return ["", title, "", escapedTable(header, rows), ...rest].join("\n");
 }
 
-function tokensText({
-  token,
-  tokens = 1,
-  token_ended: hasEnded,
-}: Pick<Readers["readers"][number], "token" | "tokens" | "token_ended">): string {
+function tokensText({ token, tokens = 1, token_ended: hasEnded }: Partial<Reader>): string {
   return `${token || "-"}${tokens > 1 ? ` and ${tokens - 1} more` : ""}${hasEnded ? ", ended" : ""}`;
 }
 
 function sorted(rows: readonly string[][]): readonly string[][] {
   return rows.toSorted((a, b) => (a.join("\n") < b.join("\n") ? -1 : 1));
-}
-
-function clean(header: readonly string[], rows: readonly string[][]): string {
-  return table(
-    header,
-    rows.map((row) => row.map((cell) => withoutControls(cell))),
-  );
 }
 
 function seconds(time: string): string {

@@ -19,9 +19,9 @@ import {
   type Readers,
   readerCountsText,
   readersText,
+  reasonsText,
   verdictAbout,
   verdictText,
-  waitingText,
 } from "./consumers-text.ts";
 
 const POLL_MS = 500;
@@ -78,12 +78,8 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
     if (forgets && flags.wait) throw new LocalError("-forget and -wait exclude each other.");
     const api = new ServerApi(connectionFrom(context, flags));
     const path = await consumedPath(api, given);
-    if (forgets)
-      return printDone(
-        context,
-        format,
-        await forget(api, path, { name: flags.forget, isSilent: flags["forget-silent"], since }),
-      );
+    const meant = { name: flags.forget, isSilent: flags["forget-silent"], since };
+    if (forgets) return printDone(context, format, await forget(api, path, meant));
     const acceptsReaders = flags["accept-readers"];
     const ask: Ask = ({ searches }) =>
       list(api, path, {
@@ -172,7 +168,8 @@ async function waitForAll(
       if (isOver && searches) return body;
       // The bar is full by now, and does not show what is left.
       const isFull = searches && outdated + silent === 0 && verdict.answer !== "yes";
-      const text = isFull ? waitingText(verdict.reasons, adviceAbout(listing, acceptsReaders)) : announced;
+      const advice = adviceAbout(listing, acceptsReaders);
+      const text = isFull ? `${reasonsText("Still waiting:", verdict.reasons, advice)}\n` : announced;
       if (text !== announced) {
         bar?.end();
         terminal.error(text);

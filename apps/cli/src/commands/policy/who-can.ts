@@ -28,7 +28,7 @@ const LAST_LINE = {
 
 export const policyWhoCan: Command = defineCommand({
   usage: "[options] OPERATION PATH",
-  description: `Lists the entities, groups, tokens, login roles, links and webhooks that may perform OPERATION at PATH, each with the rule that grants it. OPERATION is read, list, scan, create, update, patch or delete. PATH is the name of a secret, or a path of the API. For a folder that ends in /, or a pattern with + and *, it lists everything that reaches a path of it, and which part. The token needs update and sudo on sys/policies/who-can.
+  description: `Lists the entities, groups, tokens, login roles, links and webhooks that may perform OPERATION at PATH, each with the rule that grants it. OPERATION is read, list, scan, create, update, patch, delete or recover. PATH is the name of a secret, or a path of the API. For a folder that ends in /, or a pattern with + and *, it lists everything that reaches a path of it, and which part. The token needs update and sudo on sys/policies/who-can.
 
 Exit codes: 0 if the list is complete, 3 if it is not or may not be, 1 and 2 for errors.
 

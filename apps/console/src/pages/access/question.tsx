@@ -8,7 +8,7 @@ export interface Question {
 }
 
 const OPERATIONS = Object.fromEntries(
-  ["read", "list", "scan", "create", "update", "patch", "delete"].map((operation) => [operation, operation]),
+  ["read", "list", "scan", "create", "update", "patch", "delete", "recover"].map((operation) => [operation, operation]),
 );
 
 interface QuestionFormProps {

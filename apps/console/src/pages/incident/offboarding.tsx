@@ -43,6 +43,7 @@ export function Offboarding({ client, crumbs }: OffboardingProps): ReactNode {
   const content = ({ data: report, warnings }: Envelope<Report>): ReactNode => (
     <>
       <Verdict report={report} />
+      {report.clean && report.unchecked && <p className="muted small">Not checked: {report.unchecked}.</p>}
       <Warnings warnings={warnings} />
       <ReportTables report={report} />
     </>
@@ -109,16 +110,19 @@ interface RunProps {
 function Run({ client, since, report, onResult }: RunProps): ReactNode {
   const [rotate, setRotate] = useState(false);
   const [self, setSelf] = useState(false);
-  const [accepts, setAccepts] = useState(false);
-  const logins = (report.grants ?? []).flatMap((each) => (each.kind === "login" ? each.name : []));
-  const accept = accepts ? logins : [];
+  const [accepted, setAccepted] = useState<Readonly<Record<string, boolean>>>({});
+  const { grants = [] } = report;
+  const accept = grants.flatMap((each) => (accepted[each.kind] ? each.name : []));
+  const acceptance = (kind: string, label: string): ReactNode =>
+    grants.some((each) => each.kind === kind) && (
+      <Checkbox label={label} checked={!!accepted[kind]} onChange={(on) => setAccepted({ ...accepted, [kind]: on })} />
+    );
   const path = `sys/offboard/${client}`;
   const { name } = report.client;
-  const rotatable = report.secrets.filter(
-    ({ can_rotate: canRotate, state }) => canRotate && state !== "rotated",
-  ).length;
+  const rotatable = report.secrets.filter((each) => each.can_rotate && each.state !== "rotated").length;
   const isSelf = report.needs_self === true;
   if (!useRules().may(path, "update")) return null;
+  const body = { since, rotate, self, ...(accept.length > 0 && { accept }) };
   const flags = [since && `-since=${since}`, rotate ? "-rotate" : "", self ? "-self" : ""].filter(Boolean);
   return (
     <ActionButton
@@ -129,11 +133,7 @@ function Run({ client, since, report, onResult }: RunProps): ReactNode {
       text={report.clean === undefined ? "Offboard now" : "Repeat"}
       title={`Offboard ${name}?`}
       command={["offboard", ...flags, ...accept.map((each) => `-accept=${each}`), client]}
-      run={async () =>
-        onResult(
-          await request({ operation: "update", path, body: { since, rotate, self, ...(accepts && { accept }) } }),
-        )
-      }
+      run={async () => onResult(await request({ operation: "update", path, body }))}
     >
       <p>
         {report.logins.some(({ kind }) => kind === "role") && "The role is deleted. "}
@@ -147,9 +147,8 @@ function Run({ client, since, report, onResult }: RunProps): ReactNode {
           onChange={setRotate}
         />
       )}
-      {logins.length > 0 && (
-        <Checkbox label={`${name} cannot use the listed logins of others`} checked={accepts} onChange={setAccepts} />
-      )}
+      {acceptance("login", `${name} cannot use the listed logins of others`)}
+      {acceptance("reads", "The values of the untraced reads are replaced")}
       {isSelf && <LastAdministrator />}
       {isSelf && <Checkbox label="Go on, although this ends my own login" checked={self} onChange={setSelf} />}
     </ActionButton>

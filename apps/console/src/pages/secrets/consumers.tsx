@@ -12,6 +12,7 @@ import { SearchTable } from "../../components/search-table.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import { Ago } from "../../components/time.tsx";
+import { Warnings } from "../access/who-can.tsx";
 import { SecretLink } from "./references.tsx";
 import type { Entry } from "./store.ts";
 import { OldReaders } from "./unreported-readers.tsx";
@@ -84,11 +85,7 @@ export function Consumers({ entry }: { readonly entry: Entry }): ReactNode {
     <Loaded query={useLoad(["secret", path], load, { everyMs: POLL_MS })}>
       {({ data: { consumers, counts, verdict, readers }, warnings }) => (
         <>
-          {warnings?.map((warning) => (
-            <Notice key={warning} tone="warn">
-              {warning}
-            </Notice>
-          ))}
+          <Warnings warnings={warnings} />
           {verdict !== undefined && verdict.answer !== "yes" && (consumers.length > 0 || verdict.answer === "no") && (
             <Notice tone="warn">
               {verdict.answer === "no" ? "The old value may still be in use" : "It is not known who has which value"}:{" "}
