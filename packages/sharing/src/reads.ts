@@ -58,9 +58,11 @@ export async function readsBy(api: Api, folder: Folder, recipient: Recipient): P
     const names = listed(others.map(({ person, client }) => person || client));
     doubts.add(`former members are not known, and these others have read here: ${names}`);
   }
-  const moved = await movedSince(search, searchTheirs);
+  const { moved, copied } = await transferred(path, search, searchTheirs);
   if (moved.length > 0)
     doubts.add(`these secrets were read and then moved, and are not found at their new paths: ${listed(moved)}`);
+  if (copied.length > 0) doubts.add(`these secrets were read, and were copied or may be copies: ${listed(copied)}`);
+  if (await hasImports(folder, search)) doubts.add("secrets were imported, and the reads at their source are unknown");
   const all = [...last, ...earlier.filter(({ result }) => result === "ok" || result === "wrapped")];
   const byPath = Map.groupBy(all, (each) => each.path);
   return {
@@ -70,15 +72,29 @@ export async function readsBy(api: Api, folder: Folder, recipient: Recipient): P
   };
 }
 
-/** Returns the former paths of the secrets that have moved after a read. The trail does not show where a move has led. */
-async function movedSince(search: Search, searchTheirs: Search): Promise<readonly string[]> {
-  const moves = (await search({ path: "*/move*", operations: "update" }))
-    .filter(({ path, result }) => result === "ok" && `${path}/`.includes("/move/"))
-    .map(({ path, time }) => ({ time, source: path.replace(/\/?$/, "/").replace("/move/", "/data/") }));
-  const reads = moves.length > 0 ? await searchTheirs({ path: "*/data/*", readers: "true" }) : [];
-  return reads
-    .filter(({ path, time }) => moves.some((move) => time <= move.time && `${path}/`.startsWith(move.source)))
-    .map(({ path }) => path);
+/** Returns the read paths whose values may also be in `folder`. The trail does not show where a move or a copy has led. */
+async function transferred(folder: string, search: Search, searchTheirs: Search) {
+  const find = async (kind: "move" | "copy") =>
+    (await search({ path: `*/${kind}*`, operations: "update" }))
+      .filter(({ path, result }) => result === "ok" && `${path}/`.includes(`/${kind}/`))
+      .map(({ path, time }) => ({ time, source: path.replace(/\/?$/, "/").replace(`/${kind}/`, "/data/") }));
+  const [moves, copies] = [await find("move"), await find("copy")];
+  const fromHere = copies.filter(({ source }) => source.startsWith(folder) || folder.startsWith(source));
+  const reads = moves.length + copies.length > 0 ? await searchTheirs({ path: "*/data/*", readers: "true" }) : [];
+  const isMoved = ({ path, time }: Request): boolean =>
+    moves.some((move) => time <= move.time && `${path}/`.startsWith(move.source));
+  const isCopied = ({ path, time }: Request): boolean =>
+    copies.some(({ source }) => `${path}/`.startsWith(source)) || fromHere.some((copy) => time >= copy.time);
+  const pathsOf = (test: typeof isMoved) => reads.filter(test).map(({ path }) => path);
+  return { moved: pathsOf(isMoved), copied: pathsOf(isCopied) };
+}
+
+async function hasImports({ mount, hasVersions }: Folder, search: Search): Promise<boolean> {
+  const has = async (path: string) =>
+    (await search({ path, operations: "create,update" })).some(
+      (write) => write.result === "ok" && !write.path.startsWith("sys/import-record/gaps/"),
+    );
+  return (await has("sys/import-record/*")) || (hasVersions && (await has(`${mount}restore/*`)));
 }
 
 /** Adds to `doubts` why the result may be incomplete. */

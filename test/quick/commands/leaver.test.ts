@@ -118,3 +118,33 @@ describe("an offboarding that cannot see all reads of a value", () => {
     expect(await site.session("offboard -since=2029-12-01 lea")).toMatch(/^Clean.*\nNot checked: .*before 2029-12-01/m);
   });
 });
+
+describe("kv unshare of a folder without a read", () => {
+  const NONE = "has no read by";
+  const unshared = (site: Site) => site.session("kv share other/team lea viewer", "kv unshare other/team lea");
+
+  it.each([
+    ["secret/shop/ other/team/", "shop/db", "may be copies: secret/data/shop/db."],
+    ["other/team/key secret/twin", "twin", "may be copies: secret/data/twin."],
+    ["other/ secret/all/", "all/team/key", "may be copies: secret/data/all/team/key."],
+    ["secret/shop/unread other/team/db", "shop/db", NONE],
+  ])("judges kv copy %s and a later read of %s", async (copy, name, expected) => {
+    const { site, token } = await open();
+    await site.session("kv put other/team/key a=b", `kv copy ${copy}`);
+    await site.pass(5);
+    await site.read(`secret/data/${name}`, { token });
+    expect(await unshared(site)).toContain(expected);
+  });
+
+  it.each([
+    ["sys/import-record/part", { content: "a" }],
+    ["other/restore/team/db", { versions: { 1: { data: { a: "b" }, created_time: "2029-01-01T00:00:00Z" } } }],
+  ])("has a doubt after an import has written %s", async (path, body) => {
+    const { site } = await open();
+    await site.session("kv put other/team/key a=b", "kv put other/restore/db a=b");
+    await site.write("sys/import-record/gaps/list");
+    expect(await unshared(site)).toContain(NONE);
+    await site.write(path, body);
+    expect(await unshared(site)).toContain("secrets were imported");
+  });
+});

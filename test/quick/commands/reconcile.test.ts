@@ -477,6 +477,8 @@ it.each([
   ["write identity/entity/id/ID name=anna", "delete identity/entity/name/ann"],
   ["auth move userpass staff", "delete auth/userpass/users/ann"],
   ["auth move approle apps", "write auth/approle/role/web/secret-id/destroy secret_id=known"],
+  ["write identity/entity/merge from_entity_ids=ID to_entity_id=TWIN", "token revoke -mode=batch ID"],
+  ["status", "write identity/entity/merge from_entity_ids=ID to_entity_id=TWIN; token revoke -mode=batch TWIN"],
   ["kv unshare secret/shop ann", "delete sys/shares/secret/shop/viewer:ann", 0],
 ])("notices %s after the restore, when it checks %s", async (change, lost, count = 1) => {
   const old = await Site.open();
@@ -484,8 +486,10 @@ it.each([
   const { id } = await old.person("ann");
   await old.session("kv share secret/shop ann viewer", "auth enable approle", "write -f auth/approle/role/web");
   await old.write("auth/approle/role/web/custom-secret-id", { secret_id: "known" });
-  const { site, reconcile, tasks } = await restored(old, () => old.run(lost));
-  await site.run(change.replace("ID", id));
+  const twin = await old.write("identity/entity", { name: "twin" });
+  const withIds = (line: string) => line.replaceAll("ID", id).replaceAll("TWIN", String(twin["id"]));
+  const { site, reconcile, tasks } = await restored(old, () => old.session(...withIds(lost).split("; ")));
+  await site.run(withIds(change));
   await reconcile();
   expect((await tasks()).filter((task) => task.startsWith("withdrawn"))).toHaveLength(count);
 });

@@ -9,10 +9,13 @@ type Data = Readonly<Record<string, unknown>>;
 export const HOLD = "sys/storage/raft/hold";
 const NAMES_AT_ONCE = 5000;
 const HASHES_AT_ONCE = 1000;
+const MAY_BE_MERGED =
+  "Its entity is not found here, or a merge was lost. For each entity that was part of a merge, run: strongroom token revoke -mode=batch ID";
 
 interface RepeaterOptions {
   readonly isPlan: boolean;
   readonly readPaths: ReadonlySet<string>;
+  readonly writes: readonly Task[];
   /** The IDs of the revocations that earlier reconciliations have applied. Undefined if the server keeps none. */
   readonly earlier: ReadonlySet<string> | undefined;
   /** The start of an offboarding's search. Earlier records have left with the old nodes, so the files are read instead. */
@@ -24,7 +27,7 @@ export class Repeater {
   readonly repeated: Revocation[] = [];
   /** The revocations that could not be repeated. */
   readonly tasks: Task[] = [];
-  /** What the offboardings leave to the operator. */
+  /** What offboardings and revocations of batch tokens leave to the operator. */
   readonly followUps: Task[] = [];
   readonly #api: PacedApi;
   readonly #options: RepeaterOptions;
@@ -82,7 +85,7 @@ export class Repeater {
 
   /** Returns false if there is nothing to revoke. */
   async #other(revocation: Revocation): Promise<boolean> {
-    const { kind, place, name } = revocation;
+    const { kind, place, name, path, time } = revocation;
     if (kind === "certificate") return this.#certificate(revocation);
     if (kind === "offboarding") return this.#offboarding(revocation);
     // A revocation by prefix that waits fails if one of its leases is parked, although it is committed.
@@ -104,6 +107,8 @@ export class Repeater {
     }
     if (kind === "batch") {
       const id = await this.#inClear(name, `${place}identity/entity/id`);
+      const isMerged = this.#options.writes.some((write) => write.path === `${place}identity/entity/merge`);
+      if (id === undefined || isMerged) this.followUps.push({ kind: "withdrawn", path, time, remedy: MAY_BE_MERGED });
       return id !== undefined && this.#write(`${place}auth/token/revoke-batch`, { entity_id: id });
     }
     this.#fail(revocation, "The records do not show what it ended: add earlier ones, or ask its client");

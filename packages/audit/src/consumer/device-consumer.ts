@@ -79,6 +79,8 @@ export class DeviceConsumer {
   #hasAltered = false;
   /** Earlier records do not belong to the device. */
   readonly #since: string;
+  /** The size of each segment at the start. Later records belong to the device, even if a slow clock has stamped them. */
+  #backlogBytes: ReadonlyMap<string, number | undefined> | undefined;
   #savedMs = 0;
   #dirty = false;
   #saving: Promise<void> | undefined;
@@ -215,6 +217,9 @@ export class DeviceConsumer {
   /** False if there was nothing to deliver. */
   async #step(): Promise<boolean> {
     const batch = await this.#reader.next(this.#positions);
+    this.#backlogBytes ??= new Map(
+      [...this.#reader.segments.values()].flat().map(({ name }) => [name, this.#parts.disk.stat(name)?.bytes]),
+    );
     const failure = this.#parts.device.takeFailure?.();
     if (failure !== undefined && this.#unsettled.length > 0) throw failure;
     this.#settle();
@@ -226,7 +231,8 @@ export class DeviceConsumer {
     }
     const lines = this.#linesFor(batch);
     const last = batch.lines.at(-1);
-    const seq = this.#isStillSkipping(batch) ? 0 : ((last && linkOf(last))?.seq ?? batch.position.seq);
+    const isSkipping = lines.length === 0 && this.#isStillSkipping(batch);
+    const seq = isSkipping ? 0 : ((last && linkOf(last))?.seq ?? batch.position.seq);
     const time = lines[0] && timeOf(lines[0]);
     if (time !== undefined && time <= (this.#round.oldest ?? time)) this.#round.oldest = time;
     // A batch whose records were all skipped says nothing about the device.
@@ -261,8 +267,11 @@ export class DeviceConsumer {
     const isNew = batch.position.seq === 0;
     if (!isNew && rewriter.keepsAll(batch.bytes)) return batch.lines;
     const lines: Uint8Array[] = [];
+    const backlogBytes = this.#backlogBytes?.get(segmentFile(batch.stream, batch.position.segment)) ?? 0;
+    let end = batch.position.offset - batch.bytes.length;
     for (const line of batch.lines) {
-      if (isNew && timeOf(line) < this.#since) continue;
+      end += line.length;
+      if (isNew && end <= backlogBytes && timeOf(line) < this.#since) continue;
       const rewritten = rewriter.rewrite(line);
       if (rewritten !== line) this.#hasAltered = true;
       if (rewritten.length > 0) lines.push(rewritten);

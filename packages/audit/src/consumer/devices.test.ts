@@ -71,6 +71,21 @@ describe("a file device", () => {
     expect(numbers(content())).toEqual([5]);
   });
 
+  it("receives what a slow clock has stamped while the past was being skipped", async () => {
+    for (let i = 0; i < 10; i++) rig.write(400);
+    const read = rig.disk.read.bind(rig.disk);
+    rig.disk.read = (name, position, ...rest) => {
+      if (position > 0) {
+        rig.disk.read = read;
+        rig.write(1);
+      }
+      return read(name, position, ...rest);
+    };
+    await rig.devices.configure([config("file", { file_path: file() }, nodeClock.wallMs() + 3_600_000)]);
+    await until(() => content() !== "");
+    expect(numbers(content())).toEqual([4000]);
+  });
+
   it("continues after a restart where it stopped", async () => {
     const one = config("file", { file_path: file() });
     await rig.devices.configure([one]);
