@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { VERSION } from "@strongroom/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { blocksOf } from "../../services/docs/guide.ts";
 import { Machine, releaseFolder } from "./machine.ts";
 import { IMAGE, PASSWORD, PREPARED, SEAL, Shop, soon, UPGRADE } from "./shop.ts";
 
@@ -120,15 +121,22 @@ describe("a release of the chart of 0.5.0", () => {
 });
 
 describe("a release that was synced from the chart of 0.5.0", () => {
-  it("keeps its CA through a sync with pruning", async () => {
-    const values = `--set server.image.repository=${IMAGE},server.ha.replicas=0`;
-    await machine.shell(`helm uninstall strongroom -n secrets
+  const [byHand] = blocksOf("kubernetes/chart.md", { heading: "Upgrade from the chart of 0.5.0 or earlier" });
+
+  it.each([
+    ["that waits for the hook", ""],
+    ["without hooks, after the manual's step", `unset -f helm\n${byHand}commit --no-hooks`],
+  ])("keeps its CA through a pruning sync %s", async (_, step) => {
+    const server = { image: { repository: IMAGE }, ha: { replicas: 0 } };
+    writeFileSync(join(machine.home, "values.yaml"), JSON.stringify({ server }));
+    await machine.shell(`command helm uninstall strongroom -n secrets --ignore-not-found
       kubectl -n secrets delete secrets strongroom-tls strongroom-tls-ca
-      helm template strongroom ${await releaseFolder(RELEASE_0_5_0)}/packaging/helm/strongroom -n secrets ${values} |
+      kubectl -n secrets delete jobs --all
+      command helm template strongroom ${await releaseFolder(RELEASE_0_5_0)}/packaging/helm/strongroom -n secrets -f values.yaml |
         kubectl apply -n secrets --server-side --field-manager=sync -f -
-      echo ${values} >commits`);
+      echo -f values.yaml >commits`);
     const before = await secrets();
-    await machine.shell(`sync_release; ${PREPARED}`);
+    await machine.shell(`${step}\nsync_release; ${PREPARED}`);
     expect(await secrets()).toBe(before);
   });
 });

@@ -8,7 +8,7 @@ sync_release() (
   flock 9
   command helm template strongroom packaging/helm/strongroom -n secrets -f small.json $(cat commits) |
     kubectl apply --server-side --force-conflicts --validate=false --field-manager=sync -o name -f - >applied || exit
-  grep '^job.*-keep-' applied | xargs -r kubectl -n secrets wait --for=condition=Complete --timeout=5m >/dev/null || exit
+  sed -n '/^job.*-keep-/p' applied | xargs -r kubectl -n secrets wait --for=condition=Complete --timeout=5m >/dev/null || exit
   kubectl -n secrets get secrets,configmaps,jobs,deployments,services -l app.kubernetes.io/instance=strongroom -o name |
     { grep -vxFf applied || true; } | xargs -r kubectl -n secrets delete --ignore-not-found
 ) 9>commits.lock

@@ -49,11 +49,14 @@ const LOSSES: Readonly<Record<EffectClass, Loss | undefined>> = {
   setting: LOST,
 };
 
+/** A restored cluster has new members, often under the old names. A repeated removal would hit one of those. */
+const OF_OLD_MEMBER = /^sys\/storage\/raft\/(?:remove-peer|promote|demote|join-token)$/;
+
 /** Returns the task for a request that has changed something, or has given out a credential of another system. */
 export function lostWriteOf(record: RequestRecord): LostWrite | undefined {
   const place = placeOf(record);
   const hasLease = record.response?.secret?.lease_id !== undefined;
-  if (!hasLease && !isWrite(record)) return undefined;
+  if ((!hasLease && !isWrite(record)) || OF_OLD_MEMBER.test(place.path)) return undefined;
   const operation = record.request?.operation === "recover" ? "update" : (record.request?.operation as Operation);
   const deletes = operation === "delete";
   const effects = effectsOf(place, operation);

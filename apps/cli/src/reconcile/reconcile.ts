@@ -60,7 +60,7 @@ export async function reconcile(
   });
   const run = { api, isPlan, restoreTime, failures: new Failures() };
   const earlier = Array.isArray(hold["repeated"]) ? new Set<string>(hold["repeated"]) : undefined;
-  const since = new Date(Date.parse(backupTime) + OVERLAP_MS).toISOString();
+  const since = isoOf(Math.max(Date.parse(backupTime) + OVERLAP_MS, Date.parse(restoreTime)));
   const repeater = new Repeater(api, { isPlan, readPaths: history.readPaths, writes: history.writes, earlier, since });
   const bar = progress("Repeating revocations", history.revocations.length);
   await repeater.repeat(history.revocations, (count) => bar.add(count));

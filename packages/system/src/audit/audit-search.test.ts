@@ -6,7 +6,7 @@ import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import { liveTokens } from "@strongroom/core/token";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { kvFactory } from "@strongroom/secrets";
-import { readSnapshot } from "@strongroom/storage";
+import { encodeHold, HOLD_KEY, RESTORES_KEY, readSnapshot, runTransaction } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { describe, expect, it } from "vitest";
 import { isTokenOf } from "../clients/client.ts";
@@ -172,6 +172,25 @@ describe("sys/audit-search", () => {
     expect(bodyOf(await node.call("read", "sys/offboard/userpass-mia"))).toMatchObject({
       verdict: { reasons: expect.arrayContaining([expect.stringContaining("have left the cluster")]) },
     });
+  });
+
+  it.each([
+    ["this release", RESTORES_KEY],
+    ["release 0.5.0", HOLD_KEY],
+  ])("has a gap between a backup and its restore by %s, also after the hold", async (_release, key) => {
+    const { node, search } = await world();
+    const restoredMs = Math.floor(node.store.logTimeMs());
+    const row = encodeHold({ snapshotMs: restoredMs - 86_400_000, restoredMs });
+    const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
+    await runTransaction(node.store, (tx) => tx.put(key, 0, row), wait);
+    await node.call("delete", "sys/storage/raft/hold");
+
+    const [before, at] = [new Date(restoredMs - 1).toISOString(), new Date(restoredMs).toISOString()];
+    expect(bodyOf(await node.call("update", "sys/offboard/userpass-mia", { body: { since: before } }))).toMatchObject({
+      verdict: { answer: "unknown", reasons: [expect.stringContaining(`restored at ${at}`)] },
+    });
+    expect(await search({ path: DB, since: before })).toMatchObject({ complete: false, gaps: [{ kind: "departed" }] });
+    expect(await search({ path: DB, since: at })).toMatchObject({ complete: true, gaps: [] });
   });
 
   it("lists what a member of the previous release finds, and says that it cannot follow a client", async () => {

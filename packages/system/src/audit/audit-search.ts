@@ -147,7 +147,7 @@ function atAllPaths(review: Review, namespace: Context["namespace"], query: Sear
 
 /** True if any record has the client's name, whatever the other conditions of the query. */
 async function isRecorded(
-  services: Pick<CoreServices, "dependencies">,
+  services: Pick<CoreServices, "dependencies" | "namespaceKeys">,
   { client, names, tenant }: SearchQuery,
 ): Promise<boolean> {
   const pages = await searchMembers(services, { ...EVERY_REQUEST, client, names, tenant });

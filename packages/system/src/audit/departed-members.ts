@@ -3,23 +3,32 @@ import type { SearchGap } from "@strongroom/audit";
 import { memberOf, readAuditHeads } from "@strongroom/core/audit";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { readSnapshot } from "@strongroom/storage";
+import { findRestore } from "../raft/restore-row.ts";
 
 /** A node commits its heads every few seconds, so its last records are younger than they are. */
 const UNREPORTED_MS = 15_000;
 
 /** Returns a gap for each node that was removed, or lost with a former cluster, and may have records from `since` on. */
 export async function departedMembers(
-  { store, barrier }: Pick<CoreServices["dependencies"], "store" | "barrier">,
+  services: Pick<CoreServices, "dependencies" | "namespaceKeys">,
   members: readonly { readonly nodeId: number }[],
   since: string,
 ): Promise<SearchGap[]> {
+  const { store, barrier } = services.dependencies;
   const present = new Set(members.map(({ nodeId }) => memberOf(barrier, nodeId)));
   const snapshot = store.localSnapshot();
-  const heads = await readSnapshot(snapshot, (tx) => readAuditHeads(tx, barrier)).finally(() => snapshot.release());
+  const { heads, restore } = await readSnapshot(snapshot, async (tx) => ({
+    heads: await readAuditHeads(tx, barrier),
+    restore: findRestore(services, tx),
+  })).finally(() => snapshot.release());
   const departed = heads.filter(({ member }) => !present.has(member));
-  return [...Map.groupBy(departed, ({ node }) => node)].flatMap(([node, streams]): SearchGap[] => {
+  const gaps = [...Map.groupBy(departed, ({ node }) => node)].flatMap(([node, streams]): SearchGap[] => {
     const until = new Date(Math.max(...streams.map(({ time }) => Date.parse(time))) + UNREPORTED_MS).toISOString();
     const message = `its records before ${until} have left the cluster, with a removal or a recovery`;
     return until > since ? [{ node, kind: "departed", message }] : [];
   });
+  // The heads end at the backup, but the former cluster went on serving.
+  const restored = restore ? new Date(restore.list.restoredMs).toISOString() : "";
+  const message = `the cluster was restored at ${restored}, and has no earlier records`;
+  return restored > since ? [...gaps, { node: "", kind: "departed", message }] : gaps;
 }

@@ -28,11 +28,11 @@ export function tenantOf(
 
 /** Returns a page of each member, and one with the gaps that former members leave. */
 export async function searchMembers(
-  { dependencies }: Pick<CoreServices, "dependencies">,
+  services: Pick<CoreServices, "dependencies" | "namespaceKeys">,
   query: SearchQuery,
 ): Promise<SearchPage[]> {
-  const members = await dependencies.auditMembers();
-  const departed = { requests: [], more: false, gaps: await departedMembers(dependencies, members, query.since) };
+  const members = await services.dependencies.auditMembers();
+  const departed = { requests: [], more: false, gaps: await departedMembers(services, members, query.since) };
   const pages = await Promise.all(
     members.map(async (member) => {
       let page = await atEachPath((each) => member.search(each), query);
@@ -73,7 +73,7 @@ async function atEachPath(
  * creation in the query's period, and adds it to the client's names. `tracedBatch` is true if one is a batch token.
  */
 export async function forClient(
-  services: Pick<CoreServices, "dependencies">,
+  services: Pick<CoreServices, "dependencies" | "namespaceKeys">,
   asked: SearchQuery,
   client: Client,
 ): Promise<{ readonly query: SearchQuery; readonly gaps: readonly SearchGap[]; readonly tracedBatch: boolean }> {

@@ -30,7 +30,7 @@ const READS_MAX = 50_000;
  * if there are no gaps. The caller has checked that its own client may search the audit trail.
  */
 export async function readsOf(
-  services: Pick<CoreServices, "dependencies" | "namespaces">,
+  services: Pick<CoreServices, "dependencies" | "namespaceKeys" | "namespaces">,
   namespace: Namespace,
   client: Client,
   { since = "" }: { readonly since?: string } = {},

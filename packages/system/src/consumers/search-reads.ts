@@ -21,7 +21,7 @@ export const TOO_MANY_READERS: SearchGap = {
 
 /** Searches the audit trail of all members. Throws `LogicalError` if `since` is no time. */
 export async function searchReads(
-  services: Pick<CoreServices, "dependencies" | "namespaces">,
+  services: Pick<CoreServices, "dependencies" | "namespaceKeys" | "namespaces">,
   asked: Consumed,
   followers: readonly Consumed[],
   since: string,

@@ -11,7 +11,10 @@ import { type Reader, SecretReaders } from "./readers.ts";
 import { type Consumed, covers, currentVersionOf, type FoundReport, pathOf, visitReports } from "./reports.ts";
 import { searchReads } from "./search-reads.ts";
 
-export type SurveyServices = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "namespaces">;
+export type SurveyServices = Pick<
+  CoreServices,
+  "dependencies" | "identities" | "mounts" | "namespaceKeys" | "namespaces"
+>;
 
 export interface Moment {
   readonly tx: Transaction;

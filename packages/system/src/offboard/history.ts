@@ -12,7 +12,7 @@ const LINK_PATH = /^(.+\/)links\/([^/]+)$/;
 const LINK_WRITES_MAX = 1000;
 const WRITTEN_PATHS_MAX = 50_000;
 
-type Services = Pick<CoreServices, "dependencies" | "namespaces">;
+type Services = Pick<CoreServices, "dependencies" | "namespaceKeys" | "namespaces">;
 
 export class History {
   /** The client with the tokens that only the trail can trace to it. */
