@@ -377,3 +377,32 @@ describe("decoded rows", () => {
     expect(() => view().decoded("a", fromUtf8)).toThrow("sealed");
   });
 });
+
+describe("the work of a view", () => {
+  it("is charged for each value, and a row is decrypted again only after 4 MiB of others", async () => {
+    const path = "a".repeat(300);
+    const { tx, view } = begin(await storeOf([path]));
+    const first = view.get(path);
+    const charged: number[] = [];
+    tx.pacer = { ...tx.pacer, charge: (steps) => void charged.push(steps) };
+    expect(view.get(path)).toBe(first);
+    expect((await view.walk("", { limit: 1 }))[0]?.value()).toEqual(utf8(path));
+    expect(charged).toEqual(Array(2).fill((tx.peek(view.storageKey(path))?.value.length ?? 0) / 16));
+    view.put("large", new Uint8Array(1_000_000));
+    for (let n = 0; n < 5; n++) view.get("large");
+    const second = view.get(path);
+    expect(second).not.toBe(first);
+    view.get("large");
+    expect(view.get(path)).toBe(second);
+  });
+
+  it("ends a walk at its limit, also over several pages, and closes it", async () => {
+    const store = new MemoryStore();
+    const put = (tx: Transaction) => {
+      for (const path of "abcde") barrier.view(tx, TEST_SCOPE).put(path, new Uint8Array(140_000));
+    };
+    await runTransaction(store, put, { mode: "write", deadlineMs: 1000 });
+    const { tx, view } = begin(store);
+    expect([(await view.walk("", { limit: 3 })).length, tx.end()]).toEqual([3, undefined]);
+  });
+});

@@ -163,9 +163,7 @@ export class Barrier {
   seal(): void {
     const wasOpen = !this.sealed;
     this.#keys.wipe();
-    this.#sealer.clear();
-    this.#names.clear();
-    this.listings.clear();
+    this.#freshen();
     if (wasOpen) this.#logger.info("the barrier is sealed");
   }
 
@@ -262,12 +260,7 @@ export class Barrier {
    * `KeyringFullError`.
    */
   rotate(parts: { keyringRecord: Uint8Array; nowMs: number }): Uint8Array {
-    const rootKey = this.rootKey();
-    try {
-      return this.#changed(parts.keyringRecord, rootKey.expose(), this.#rotation(parts.nowMs));
-    } finally {
-      rootKey.wipe();
-    }
+    return this.#changed(parts.keyringRecord, this.#rotation(parts.nowMs));
   }
 
   /**
@@ -276,7 +269,7 @@ export class Barrier {
    */
   rekey(parts: { keyringRecord: Uint8Array; newRootKey: Uint8Array; nowMs: number }): Uint8Array {
     assert(parts.newRootKey.length === KEY_BYTES, "keys have 32 bytes");
-    return this.#changed(parts.keyringRecord, parts.newRootKey, this.#rotation(parts.nowMs));
+    return this.#changed(parts.keyringRecord, this.#rotation(parts.nowMs), parts.newRootKey);
   }
 
   /**
@@ -284,13 +277,7 @@ export class Barrier {
    * certified by the old CA are no longer accepted.
    */
   renewClusterCa(parts: { keyringRecord: Uint8Array; clusterCa: ClusterCa }): Uint8Array {
-    const rootKey = this.rootKey();
-    try {
-      const change = (keyring: KeyringState): KeyringState => ({ ...keyring, clusterCa: parts.clusterCa });
-      return this.#changed(parts.keyringRecord, rootKey.expose(), change);
-    } finally {
-      rootKey.wipe();
-    }
+    return this.#changed(parts.keyringRecord, (keyring) => ({ ...keyring, clusterCa: parts.clusterCa }));
   }
 
   /** The newest data key's term and its wall-clock time of creation in milliseconds. Throws `IntegrityError`. */
@@ -342,8 +329,8 @@ export class Barrier {
   /** The record after `change`, whose result shares the bytes of the old keys. */
   #changed(
     keyringRecord: Uint8Array,
-    wrapUnder: Uint8Array,
     change: (keyring: KeyringState) => KeyringState,
+    newRootKey?: Uint8Array,
   ): Uint8Array {
     const { barrierId } = this;
     const rootKey = this.rootKey();
@@ -352,7 +339,7 @@ export class Barrier {
     try {
       old = unwrapKeyring(this.#wrap, rootKey.expose(), barrierId, keyringRecord);
       changed = change(old);
-      return wrapKeyring(this.#wrap, wrapUnder, changed);
+      return wrapKeyring(this.#wrap, newRootKey ?? rootKey.expose(), changed);
     } finally {
       for (const { key } of [...(changed?.dataKeys ?? []), ...(changed?.macKeys ?? [])]) key.fill(0);
       if (old !== undefined) wipeKeyring(old);

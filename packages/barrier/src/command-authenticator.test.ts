@@ -1,6 +1,9 @@
+import { createHmac } from "node:crypto";
+import { SeededRandom } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { SharedCommandAuthenticator } from "./command-authenticator.ts";
 import { SealedError } from "./errors.ts";
+import { createKeyring } from "./keyring.ts";
 import { SharedKeys } from "./shared-keys.ts";
 import { openTestBarrier } from "./testing/test-barrier.ts";
 
@@ -71,5 +74,25 @@ describe("SharedCommandAuthenticator", () => {
     expect(replica.verify(keyId, message, mac)).toBe("sealed");
     expect(replica.verify(99, message, mac)).toBe("sealed");
     expect(() => replica.sign(message)).toThrow(SealedError);
+  });
+});
+
+describe("a MAC", () => {
+  it("covers all four bytes of its key id", () => {
+    const { barrier, keys, initialized } = openTestBarrier();
+    const [id, key, entropy] = [0x01020304, new Uint8Array(32).fill(7), new SeededRandom(1)];
+    const clusterCa = { privateKeyPkcs8: key, certificateDer: key };
+    const keyring = {
+      ...createKeyring({ ...initialized, clusterCa, nowMs: 0, entropy }),
+      activeMacKeyId: id,
+      macKeys: [{ id, key }],
+    };
+    keys.wipe();
+    keys.publish({ ...initialized, rootKey: key, keyring });
+    const expected = createHmac("sha256", key)
+      .update(Uint8Array.of(1, 1, 2, 3, 4))
+      .update(initialized.clusterId)
+      .digest();
+    expect(Buffer.from(barrier.signCommand(new Uint8Array(0)).mac)).toEqual(expected);
   });
 });

@@ -4,7 +4,8 @@ import { MemoryStore } from "@strongroom/storage/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { BarrierView, ListOptions } from "./barrier-view.ts";
-import type { ListingLimits } from "./listing-cache.ts";
+import { type DirectorySource, ListingCache, type ListingLimits } from "./listing-cache.ts";
+import { scopeKey } from "./names.ts";
 import { openTestBarrier, TEST_SCOPE, type TestBarrier } from "./testing/index.ts";
 
 const ALL: ListingLimits = { maxBytes: 1_000_000, minNames: 1 };
@@ -173,5 +174,96 @@ describe("a cached listing", () => {
     const tx = new Transaction(store.localSnapshot(), { readOnly: true, readSet });
     const listed = barrier.view(tx, TEST_SCOPE, { listings: barrier.listings }).list("");
     await expect(listed).rejects.toBeInstanceOf(OutdatedReadError);
+  });
+});
+
+describe("an entry of the listing cache", () => {
+  /** A directory of names with one letter, which records what is read of it. */
+  function directory(cache: ListingCache, id: number, letters: string) {
+    const key = scopeKey({ ...TEST_SCOPE, mountId: new Uint8Array(16).fill(id) });
+    const names = new Set(letters);
+    let reads: string[] = [];
+    const source = (appliedIndex: number): DirectorySource => ({
+      tx: { appliedIndex } as Transaction,
+      async readAll(all) {
+        reads.push("all");
+        if (names.has("!")) throw new Error("damaged");
+        for (const name of names) all.set(name, name);
+      },
+      async readChild(hash) {
+        reads.push(hash);
+        return names.has(hash) ? hash : undefined;
+      },
+    });
+    return {
+      /** Adds or removes each of the names. */
+      toggle(index: number, changed: Iterable<string>): void {
+        for (const name of changed) if (!names.delete(name)) names.add(name);
+        cache.onInvalidation({
+          type: "keys",
+          index,
+          keys: [...changed].map((name) => Buffer.concat([key, utf8(name)])),
+        });
+      },
+      async readsOfList(index: number): Promise<string> {
+        reads = [];
+        expect(await cache.names(key, source(index))).toEqual([...names].sort());
+        return reads.join();
+      },
+    };
+  }
+  const NAME_BYTES = 129;
+  const newCache = () => new ListingCache({ maxBytes: 4 * NAME_BYTES, minNames: 2 });
+
+  it("reads each changed child once, serves no older state, and ends when it is small", async () => {
+    const cache = newCache();
+    const { toggle, readsOfList } = directory(cache, 1, "bd");
+    for (const [index, changed, reads, size] of [
+      [1, "", "all", 2],
+      [2, "ac", "a,c", 4],
+      [2, "", "", 4],
+      [1, "", "all", 4],
+      [3, "abddee", "a,b,d,e", 2],
+      [4, "b", "b", 3],
+      [5, "bc", "b,c", 0],
+      [5, "", "all", 0],
+      [6, "a", "all", 2],
+    ] as const) {
+      toggle(index, changed);
+      expect([await readsOfList(index), cache.bytes], changed).toEqual([reads, size * NAME_BYTES]);
+    }
+  });
+
+  it("is not made from a failed read or an outdated state, and ends after many changes", async () => {
+    const cache = newCache();
+    const { toggle, readsOfList } = directory(cache, 1, "ab!");
+    await expect(readsOfList(1)).rejects.toThrow("damaged");
+    toggle(2, "!");
+    expect([await readsOfList(1), await readsOfList(2), await readsOfList(2)]).toEqual(["all", "all", ""]);
+    toggle(
+      3,
+      Array.from({ length: 4096 }, (_, n) => String(n)),
+    );
+    expect(cache.bytes).toBe(2 * NAME_BYTES);
+    toggle(4, "c");
+    expect(cache.bytes).toBe(0);
+  });
+
+  it("gives way if it was used least lately, and is not kept if the cache is cleared meanwhile", async () => {
+    const cache = newCache();
+    const all = [1, 2, 3].map((id) => directory(cache, id, "ab"));
+    const reads = [];
+    for (const at of [0, 1, 0, 2, 0, 1]) reads.push(await all[at]?.readsOfList(1));
+    expect(reads).toEqual(["all", "all", "", "all", "", "all"]);
+    const running = all[2]?.readsOfList(1);
+    cache.clear();
+    expect([await running, cache.bytes]).toEqual(["all", 0]);
+  });
+
+  it("is brought up to date by one list at a time", async () => {
+    const { toggle, readsOfList } = directory(newCache(), 1, "ab");
+    await readsOfList(1);
+    toggle(2, "c");
+    expect(await Promise.all([readsOfList(2), readsOfList(2)])).toEqual(["c", "c"]);
   });
 });

@@ -61,3 +61,19 @@ describe("NameHasher", () => {
     expect(names.leafKey(TEST_SCOPE, "d0/x")).toEqual(first);
   });
 });
+
+describe("the cache of names", () => {
+  it("hashes each name once, until it holds 8,192", () => {
+    let hashes = 0;
+    const cache = new NameHasher(() => new Uint8Array(32).fill(++hashes));
+    const [own, other] = [{ ...TEST_SCOPE }, { ...TEST_SCOPE }];
+    const costOf = (path: string, at = own): number => {
+      hashes = 0;
+      cache.leaf(at, path);
+      return hashes;
+    };
+    expect([costOf("a/b"), costOf("a/c"), costOf("a/b", other), costOf("a/b")]).toEqual([3, 1, 3, 0]);
+    for (let n = 5; n < 8192; n++) costOf(String(n));
+    expect([costOf("a/b"), costOf("last"), costOf("a/b"), costOf("a/b")]).toEqual([0, 1, 3, 0]);
+  });
+});

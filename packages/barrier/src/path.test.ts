@@ -47,3 +47,12 @@ describe("comparePaths", () => {
     );
   });
 });
+
+describe("the order of paths", () => {
+  it("is that of the code points at the edges of the surrogates", () => {
+    const edges = [0x61, 0xd7ff, 0xe000, 0xffff, 0x10000, 0x10ffff];
+    for (const a of edges)
+      for (const b of edges)
+        expect(Math.sign(comparePaths(String.fromCodePoint(a), String.fromCodePoint(b)))).toBe(Math.sign(a - b));
+  });
+});

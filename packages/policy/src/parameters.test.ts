@@ -168,3 +168,37 @@ describe("a field from which the handler derives another", () => {
     expect(reason({ denied_parameters: { exportable: [] } })).not.toMatch(/^parameter/);
   });
 });
+
+describe("the values of a rule", () => {
+  it.each<[Json, Json, string]>([
+    [{ users: ["a*,b"] }, { users: "ax,b,c" }, "parameter-denied"],
+    [{ users: ["a*,b"] }, { users: "b,c" }, "granted"],
+    [{ context: ["*b*"] }, { context: "abc" }, "parameter-denied"],
+    [{ context: ["*b"] }, { context: "abc" }, "granted"],
+    [{ context: [] }, { other: [{ context: "a" }], batch_input: { context: "a" } }, "granted"],
+  ])("deny %j in %j: %s", (denied_parameters, body, reason) => {
+    expect(reasonOf({ denied_parameters }, body)).toBe(reason);
+  });
+
+  it("are searched in at most 32 MiB of text", () => {
+    const denied_parameters = { other: Array.from({ length: 1024 }, (_, n) => `*${n}*`) };
+    // Each pattern reads the text, and costs one character itself.
+    const reasons = [32_767, 32_768].map((length) => reasonOf({ denied_parameters }, { other: "x".repeat(length) }));
+    expect(reasons).toEqual(["granted", "parameter-not-allowed"]);
+  });
+
+  it.each([
+    ["ttl = [5]", "5", "allowed"],
+    ["ttl = [5]", "6", "denied"],
+    ["bits = []", "6", "allowed"],
+  ])("apply to a parameter in the path: %s with %s is %s", (line, value, outcome) => {
+    const policy = parsePolicy("p", `path "a" { capabilities = ["read"] allowed_parameters = { ${line} } }`);
+    const query = {
+      path: "a",
+      operation: "read",
+      route: { fields: FIELDS },
+      captures: new Map([["token_ttl", value]]),
+    } as const;
+    expect(compileAcl([policy], NO_IDENTITY).checkParameters(query, undefined).outcome).toBe(outcome);
+  });
+});

@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { PolicyParseError } from "./errors.ts";
 import { formatPolicy } from "./format-policy.ts";
 import { parsePolicy } from "./parse-policy.ts";
+import { GATE, rule } from "./testing/policies.ts";
 
 function problemOf(text: string): string {
   try {
@@ -200,5 +201,38 @@ path "/secret/+/{{ identity.entity.name }}/x*" {
       'path "a" {\n  capabilities = ["read"] // why\n}\n\npath "b" {\n  policy = "write"\n}\n',
     );
     expect(() => formatPolicy('path "a" { nothing = 1 }')).toThrow(PolicyParseError);
+  });
+});
+
+describe("the limits of a policy", () => {
+  const filter = (text: string) => `list_scan_response_keys_filter_path = ${JSON.stringify(text)}`;
+  const gated = (old: string, now: string) => rule("a", "read", GATE.replace(old, now));
+
+  it.each<[string, number, (size: number) => string]>([
+    ["at most 8192 characters", 8192, (size) => rule("a".repeat(size), "read")],
+    ["longer than 1024", 1024, (size) => rule("a", "list", filter("{{ .key }}".padEnd(size, "a")))],
+    ["less than min_wrapping_ttl", 5, (size) => rule("a", "read", `min_wrapping_ttl = ${size} max_wrapping_ttl = 5`)],
+    ["at most 30 days", 30 * 86_400, (size) => gated("factor", `self_auth_allowed = false ttl = ${size} factor`)],
+    ["from 1 to 32", 32, (size) => gated("1", `${size} group_ids = ["id"]`)],
+  ])("are exact: %s", (problem, most, text) => {
+    expect([problemOf(text(most)), problemOf(text(most + 1))]).toEqual(["no error", expect.stringContaining(problem)]);
+  });
+
+  it.each([
+    ["name = 1", "name must be a string"],
+    ["path = [1]", "needs a pattern and a block"],
+    [rule("a", "read", "comment = 1"), "comment must be a string"],
+    [rule("a", "read", "allowed_parameters = { a = [{ b = 1, b = 2 }] }"), '"b" is given twice'],
+    [rule("a", "read", "control_group = [{}, {}]"), "must be one block"],
+    [gated("approvals", "approvals = 2 approvals"), "approvals is given twice"],
+    [rule("a", "read", filter("{{ .key }}")), "needs the capability list"],
+    [rule("a", "list", filter("a")), "must depend on"],
+    [rule("a", "list", filter("{{")), "is invalid"],
+    ...["groups.ids..name", "groups.ids.a", "groups.ids.a.b", "entity.metadata.", "entity.aliases.a.b"].map((name) => [
+      rule(`{{identity.${name}}}`, "read"),
+      "do not support the template",
+    ]),
+  ])("refuse %j", (text, problem) => {
+    expect(problemOf(text)).toContain(problem);
   });
 });

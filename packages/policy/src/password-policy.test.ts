@@ -124,3 +124,20 @@ describe("randomBelow", () => {
     expect(draws).toEqual([]);
   });
 });
+
+describe("the rules of a password policy", () => {
+  const letters = (length: number) => String.fromCodePoint(...Array.from({ length }, (_, n) => 0x4e00 + n));
+  it.each([
+    ["no error", rule("a", 1).repeat(99) + rule(letters(4096))],
+    ["at most 100 rules", rule("a").repeat(101)],
+    ["1 to 4096 characters", rule(letters(4097))],
+    ["a rule is a block", "rule {}"],
+    ["a rule is a block", "rule { charset = 1 }"],
+    ['"charset" is given twice', 'rule "charset" { charset = "a" charset = "b" }'],
+    ['"min-chars" is given twice', 'rule "charset" { min-chars = 2 min-chars = 1 }'],
+    ['"other" is not known', 'rule "charset" { other = 1 }'],
+    ["must be a whole number", rule("a", 1.5)],
+  ])("are checked: %s", (problem, rules) => {
+    expect(problemOf(`length = 100\n${rules}`)).toContain(problem);
+  });
+});

@@ -1,5 +1,7 @@
+import { getEventListeners } from "node:events";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { VirtualTime } from "@strongroom/runtime/testing";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { Claims, LONGEST_CLAIM } from "./claims.ts";
 import { raiseClusterVersion } from "./cluster-version-row.ts";
 import { KEY_KIND } from "./keys.ts";
@@ -111,5 +113,54 @@ describe("the claim of a node that died", () => {
     await new Claims(leader).claim([HOT], { age: 0, attemptMs: 60_000 }, wait());
     await time.advanceUntil(write(leader, increment(HOT), 400));
     expect(time.monotonicMs()).toBe(200);
+  });
+});
+
+describe("the wait for a claim", () => {
+  const LONG = { age: 0, attemptMs: 60_000 };
+
+  it.each(["release", "abort"])("ends at its %s, and leaves no listener, timer or snapshot", async (event) => {
+    const { time, leader, wait } = await cluster();
+    const [claims, abort] = [new Claims(leader), new AbortController()];
+    const rows = await claims.claim([HOT], LONG, wait());
+    const ended = vi.fn();
+    vi.spyOn(leader, "onInvalidation").mockReturnValue(ended);
+    const options = { mode: "write", signal: abort.signal, ...wait() } as const;
+    const waiting = runTransaction(leader, increment(HOT), options).then(() => "release", String);
+    await nextTurn();
+    if (event === "release") await claims.release(rows);
+    else abort.abort(event);
+    expect(await Promise.race([waiting, nextTurn("still waits")])).toBe(event);
+    await claims.release(rows);
+    time.advance(10_000);
+    expect([ended.mock.calls.length, getEventListeners(abort.signal, "abort"), leader.openSnapshots]).toEqual([
+      1,
+      [],
+      0,
+    ]);
+  });
+
+  it("begins when the node has the claim's row, and respects the last 1,024 claims", async () => {
+    const { leader, wait } = await cluster();
+    const claims = new Claims(leader);
+    const isClaimed = () => claims.claimedForMs({ guards: [], mutations: [{ kind: "delete", key: HOT }] }, 1) > 0;
+    leader.lagBehind();
+    await claims.claim([HOT], LONG, wait());
+    expect(isClaimed()).toBe(false);
+    leader.catchUp();
+    await claims.claim(
+      Array.from({ length: 1023 }, (_, n) => Uint8Array.of(KEY_KIND.token, n >> 8, n)),
+      LONG,
+      wait(),
+    );
+    expect(isClaimed()).toBe(true);
+    await claims.claim([OTHER], LONG, wait());
+    expect(isClaimed()).toBe(false);
+  });
+
+  it("is skipped for a key that leaves no room for the claim's own bytes", async () => {
+    const { leader, wait } = await cluster();
+    const claim = (length: number) => new Claims(leader).claim([new Uint8Array(length)], LONG, wait());
+    expect([(await claim(2041)).length, (await claim(2042)).length, leader.commits]).toEqual([1, 0, 2]);
   });
 });

@@ -80,12 +80,12 @@ export function attachMac(bytes: Uint8Array, signature: { readonly keyId: number
 
 /** Decodes a command. Keys, values and MAC are views into `bytes`. Never throws. */
 export function decodeCommand(bytes: Uint8Array): Command | MalformedCommand {
-  if (bytes.length > LIMITS.commandBytes) return malformed("it exceeds the greatest size of a command");
   try {
+    if (bytes.length > LIMITS.commandBytes) refuse("it exceeds the greatest size of a command");
     return readCommand(new ByteReader(bytes));
   } catch (error) {
-    if (error instanceof BadCommand) return error.verdict;
-    if (error instanceof ShortInputError) return malformed(error.message);
+    if (error instanceof BadCommand || error instanceof ShortInputError)
+      return { malformed: error.message, unsupported: error instanceof UnsupportedCommand };
     throw error;
   }
 }
@@ -114,21 +114,11 @@ export function commandBytes(draft: CommandDraft): number {
 }
 
 /** Leaves `readCommand` early. Caught in this file. */
-class BadCommand extends Error {
-  readonly verdict: MalformedCommand;
-
-  constructor(verdict: MalformedCommand) {
-    super(verdict.malformed);
-    this.verdict = verdict;
-  }
-}
-
-function malformed(reason: string, unsupported = false): MalformedCommand {
-  return { malformed: reason, unsupported };
-}
+class BadCommand extends Error {}
+class UnsupportedCommand extends BadCommand {}
 
 function refuse(reason: string, unsupported = false): never {
-  throw new BadCommand(malformed(reason, unsupported));
+  throw unsupported ? new UnsupportedCommand(reason) : new BadCommand(reason);
 }
 
 function below(value: number, bound: number): number {

@@ -1,3 +1,4 @@
+import { getEventListeners } from "node:events";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { ConflictQueue, type Place } from "./conflict-queue.ts";
@@ -65,5 +66,17 @@ describe("ConflictQueue", () => {
     await expect(queue.enter(KEY, { deadlineMs: 500, signal: controller.signal })).rejects.toThrow("went away");
     first?.leave();
     expect(queue.size).toBe(0);
+  });
+
+  it("names its holder, and leaves no listener on the signal of a wait", async () => {
+    const time = new VirtualTime();
+    const queue = new ConflictQueue<string>({ clock: time, timers: time });
+    const wait = { deadlineMs: 100, signal: new AbortController().signal };
+    const [first, second] = [await queue.enter(KEY, wait, "first"), queue.enter(KEY, wait, "second")];
+    first?.leave();
+    await second;
+    expect([queue.holderAt(KEY), getEventListeners(wait.signal, "abort")]).toEqual(["second", []]);
+    time.advance(100);
+    await expect(Promise.race([queue.enter(KEY, wait, "late"), Promise.resolve()])).rejects.toThrow(NotCommittedError);
   });
 });

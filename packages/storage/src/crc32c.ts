@@ -5,7 +5,8 @@
  */
 const POLYNOMIAL = 0x82f63b78;
 
-const [t0, t1, t2, t3, t4, t5, t6, t7] = makeTables() as EightTables;
+const [t0, t1, t2, t3] = [table(0), table(1), table(2), table(3)];
+const [t4, t5, t6, t7] = [table(4), table(5), table(6), table(7)];
 
 /** The CRC of `bytes[start, end)`. `seed` is the CRC of the preceding bytes, 0 if there are none. Unsigned. */
 export function crc32c(bytes: Uint8Array, start = 0, end: number = bytes.length, seed = 0): number {
@@ -32,29 +33,11 @@ export function crc32c(bytes: Uint8Array, start = 0, end: number = bytes.length,
   return ~crc >>> 0;
 }
 
-type EightTables = readonly [
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-];
-
-/** `tables[k][b]`: the contribution of byte `b` if `k` more bytes follow it in the step. */
-function makeTables(): readonly Int32Array[] {
-  const first = new Int32Array(256);
-  for (let byte = 0; byte < 256; byte++) {
+/** Returns the contribution of each byte if `following` more bytes come after it in the step. */
+function table(following: number): Int32Array {
+  return Int32Array.from({ length: 256 }, (_, byte) => {
     let crc = byte;
-    for (let bit = 0; bit < 8; bit++) crc = (crc & 1) !== 0 ? (crc >>> 1) ^ POLYNOMIAL : crc >>> 1;
-    first[byte] = crc;
-  }
-  const tables = [first];
-  for (let k = 1; k < 8; k++) {
-    const previous = tables[k - 1] as Int32Array;
-    tables.push(previous.map((crc) => (first[crc & 0xff] as number) ^ (crc >>> 8)));
-  }
-  return tables;
+    for (let bit = 0; bit < 8 * (1 + following); bit++) crc = (crc & 1) !== 0 ? (crc >>> 1) ^ POLYNOMIAL : crc >>> 1;
+    return crc;
+  });
 }

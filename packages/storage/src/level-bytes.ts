@@ -36,17 +36,11 @@ export function readAt(
 
 /** True if the file has `expected` at `offset`. Reads in pieces of the size of `scratch`, whose content it replaces. */
 export function hasAt(path: string, offset: number, expected: Buffer, scratch: Buffer): boolean {
-  const file = openSync(path, "r");
-  try {
-    for (let at = 0; at < expected.length; at += scratch.length) {
-      const length = Math.min(scratch.length, expected.length - at);
-      if (readSync(file, scratch, 0, length, offset + at) < length) throw new FileDamage(`${path} is too short`);
-      if (scratch.compare(expected, at, at + length, 0, length) !== 0) return false;
-    }
-    return true;
-  } finally {
-    closeSync(file);
+  for (let at = 0; at < expected.length; at += scratch.length) {
+    const piece = expected.subarray(at, at + scratch.length);
+    if (!readAt(path, offset + at, piece.length, scratch).equals(piece)) return false;
   }
+  return true;
 }
 
 /** Throws `FileDamage` where the bytes end too early. */

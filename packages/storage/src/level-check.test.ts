@@ -12,10 +12,14 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
+import { VirtualTime } from "@strongroom/runtime/testing";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { TableReadError } from "./errors.ts";
-import { findTableDamage } from "./level-check.ts";
+import { keyAfter } from "./keys.ts";
+import { findTableDamage, LevelCheck } from "./level-check.ts";
+import { filterHash, LevelFile } from "./level-file.ts";
+import { LevelManifest } from "./level-manifest.ts";
 import { LevelTable } from "./level-table.ts";
 import type { TableOp } from "./table.ts";
 
@@ -162,5 +166,96 @@ describe("a table with damaged files", () => {
     rmSync(files[0] as string);
     expect(findTableDamage(directory)).toMatch(/ENOENT/);
     expect(findTableDamage(join(root, "nowhere"))).toMatch(/ENOENT/);
+  });
+});
+
+describe("LevelCheck", () => {
+  function checked(checksValues = false) {
+    const { directory, files } = copy();
+    const [time, reported] = [new VirtualTime(), [] as string[]];
+    const check = new LevelCheck(directory, { checksValues, onDamage: ({ message }) => reported.push(message) }, time);
+    const original = readFileSync(files[0] as string);
+    const damage = (text: string) => flip(files[0] as string, () => original.indexOf(text));
+    return { directory, files, time, reported, check, damage };
+  }
+
+  it.each(["old 302", "filter.leveldb"])("trusts a check of %j for 10 ms, and a damaged part never again", (text) => {
+    const { time, reported, check, damage } = checked();
+    const confirm = () => check.confirmRow(keyOf(302), false);
+    confirm();
+    damage(text);
+    time.advance(9);
+    confirm();
+    time.advance(1);
+    expect(confirm).toThrow(TableReadError);
+    damage(text);
+    expect(confirm).toThrow(TableReadError);
+    expect(reported).toHaveLength(2);
+    for (const n of [0, ROWS - 1]) {
+      if (text === "old 302") check.confirmRow(keyOf(n), false);
+      else expect(() => check.confirmRow(keyOf(n), false)).toThrow(TableReadError);
+    }
+  });
+
+  it("checks each block of a range, also if its last key is out of order", () => {
+    for (const [from, to] of [
+      [0, ROWS - 1],
+      [302, 0],
+    ] as const) {
+      const { check, damage } = checked();
+      damage("old 302");
+      expect(() => check.confirmRange(keyOf(from), keyOf(to))).toThrow("wrong checksum");
+    }
+  });
+
+  it("checks the oldest version of a row that is found only if values are not authenticated", () => {
+    const [trusting, strict] = [checked(), checked(true)];
+    for (const { damage } of [trusting, strict]) damage("old 302");
+    trusting.check.confirmRow(keyOf(302), true);
+    expect(() => strict.check.confirmRow(keyOf(302), true)).toThrow("wrong checksum");
+  });
+
+  it.each(["time has passed", "damage was met"])("checks only a sample before reads, until %s", (event) => {
+    const { time, check, damage, reported } = checked();
+    time.advance(1000);
+    for (let n = 0; n < 128; n++) check.precheck(keyOf(0));
+    damage("old 302");
+    check.failed("no descriptor", new Error("EMFILE"));
+    check.precheck(keyOf(302));
+    expect(reported).toEqual([]);
+    if (event === "time has passed") time.advance(20);
+    else
+      check.failed(
+        "corrupt",
+        new Error("read", { cause: Object.assign(new Error("block"), { code: "LEVEL_CORRUPTION" }) }),
+      );
+    expect(() => check.precheck(keyOf(302))).toThrow("wrong checksum");
+  });
+
+  it("reports a wrong footer and a missing manifest", () => {
+    for (const fromEnd of [1, 48]) {
+      const { directory, files, check } = checked();
+      flip(files[0] as string, ({ length }) => length - fromEnd);
+      expect(findTableDamage(directory)).toMatch(/the end of .* is wrong/);
+      rmSync(join(directory, "CURRENT"));
+      expect(() => check.precheck(keyOf(0))).toThrow("ENOENT");
+    }
+  });
+
+  it("finds the block of each key, and its filter knows few others", () => {
+    for (const listed of new LevelManifest(sound).files) {
+      const file = new LevelFile(listed);
+      const limits = Array.from({ length: file.blocks - 1 }, (_, block) => file.limitOf(block));
+      const keys = [
+        ...numbers.map(keyOf),
+        ...limits.flatMap((limit) => [limit, limit.subarray(0, -1), keyAfter(limit)]),
+      ];
+      expect(keys.map((key) => file.blockOf(key))).toEqual(
+        keys.map((key) => limits.filter((limit) => Buffer.compare(limit, key) < 0).length),
+      );
+      const held = (all: Uint8Array[]) => all.filter((key) => file.mayHold(file.blockOf(key), filterHash(key))).length;
+      const stored = numbers.filter((n) => n % 3 !== 2).map(keyOf);
+      expect([held(stored), held(stored.map(keyAfter)) < 20]).toEqual([stored.length, true]);
+    }
   });
 });

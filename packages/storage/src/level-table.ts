@@ -9,9 +9,9 @@
 import { readdir, rm, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { threadId } from "node:worker_threads";
-import { assert, compareBytes } from "@strongroom/runtime";
+import { assert, compareBytes, plainBytes } from "@strongroom/runtime";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
-import { type IteratorOptions, Level } from "level";
+import { type Iterator, Level } from "level";
 import { CompactionWatch } from "./compaction-watch.ts";
 import { TableOpenError, TablePoisonedError, TableWriteError } from "./errors.ts";
 import type { KeyRange } from "./keys.ts";
@@ -334,7 +334,7 @@ class LevelTableSnapshot implements TableSnapshot {
 }
 
 class LevelTableIterator implements TableIterator {
-  readonly #native: ReturnType<typeof openIterator>;
+  readonly #native: Iterator<Database, Uint8Array, Uint8Array>;
   readonly #check: LevelCheck;
   readonly #range: KeyRange;
   /** The next page begins at this key or above it. */
@@ -347,7 +347,7 @@ class LevelTableIterator implements TableIterator {
     this.#from = range.gte;
     this.#range = range;
     this.#ended = compareBytes(range.gte, range.lt) >= 0;
-    this.#native = openIterator(database, { ...options, ...range, fillCache: true, highWaterMarkBytes: PAGE_BYTES });
+    this.#native = database.iterator({ ...options, ...range, fillCache: true, highWaterMarkBytes: PAGE_BYTES });
   }
 
   async next(count: number): Promise<readonly TableEntry[]> {
@@ -363,7 +363,7 @@ class LevelTableIterator implements TableIterator {
     const reached = entries.at(-1)?.[0] ?? this.#range.lt;
     this.#check.confirmRange(this.#from, reached);
     this.#from = reached;
-    return entries.map(([key, value]) => ({ key: plainView(key), value: plainView(value) }));
+    return entries.map(([key, value]) => ({ key: plainBytes(key), value: plainBytes(value) }));
   }
 
   seek(key: Uint8Array): void {
@@ -376,13 +376,6 @@ class LevelTableIterator implements TableIterator {
   async close(): Promise<void> {
     await this.#native.close();
   }
-}
-
-function openIterator(
-  database: Database,
-  options: IteratorOptions<Uint8Array, Uint8Array>,
-): ReturnType<typeof database.iterator<Uint8Array, Uint8Array>> {
-  return database.iterator<Uint8Array, Uint8Array>(options);
 }
 
 function readSync(
@@ -399,12 +392,7 @@ function readSync(
     throw check.failed(`cannot read from a table: ${reasonOf(cause)}`, cause);
   }
   check.confirmRow(key, value !== undefined);
-  return value === undefined ? undefined : plainView(value);
-}
-
-/** The native side returns `Buffer`s, whose `slice` shares memory where a `Uint8Array`'s copies. */
-function plainView(bytes: Uint8Array): Uint8Array {
-  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  return value === undefined ? undefined : plainBytes(value);
 }
 
 function canCompact(database: Level<Uint8Array, Uint8Array>): database is Database {

@@ -1,19 +1,11 @@
 /** A table in memory, for tests, simulations and the development server. `flush` does nothing. */
 import { assert, compareBytes, copyBytes } from "@strongroom/runtime";
 import { type KeyRange, keyAfter } from "./keys.ts";
-import { EMPTY_MAP, mapGet, mapPut, mapRemove, mapSlice, type PersistentMap } from "./persistent-map.ts";
-import {
-  PAGE_BYTES,
-  type Table,
-  type TableEntry,
-  type TableImage,
-  type TableIterator,
-  type TableOp,
-  type TableSnapshot,
-} from "./table.ts";
+import { mapGet, mapPut, mapRemove, mapSlice, type PersistentMap } from "./persistent-map.ts";
+import type { Table, TableEntry, TableImage, TableIterator, TableOp, TableSnapshot } from "./table.ts";
 
 export class MemoryTable implements Table {
-  #map: PersistentMap = EMPTY_MAP;
+  #map: PersistentMap;
   #closed = false;
 
   getSync(key: Uint8Array): Uint8Array | undefined {
@@ -88,8 +80,6 @@ class MemoryIterator implements TableIterator {
   readonly #map: PersistentMap;
   readonly #range: KeyRange;
   #from: Uint8Array;
-  /** True if `#from` itself was already returned. */
-  #past = false;
   #closed = false;
 
   constructor(map: PersistentMap, range: KeyRange) {
@@ -101,26 +91,15 @@ class MemoryIterator implements TableIterator {
   async next(count: number): Promise<readonly TableEntry[]> {
     assert(!this.#closed, "a closed iterator is not read");
     assert(count > 0, "an iterator is asked for something");
-    const entries = mapSlice(
-      this.#map,
-      { gte: this.#past ? keyAfter(this.#from) : this.#from, lt: this.#range.lt },
-      {
-        count,
-        bytes: PAGE_BYTES,
-      },
-    );
+    const entries = mapSlice(this.#map, { gte: this.#from, lt: this.#range.lt }, count);
     const last = entries.at(-1);
-    if (last !== undefined) {
-      this.#from = last.key;
-      this.#past = true;
-    }
+    if (last !== undefined) this.#from = keyAfter(last.key);
     return entries;
   }
 
   seek(key: Uint8Array): void {
     assert(!this.#closed, "a closed iterator is not moved");
     this.#from = compareBytes(key, this.#range.gte) > 0 ? copyBytes(key) : this.#range.gte;
-    this.#past = false;
   }
 
   async close(): Promise<void> {

@@ -4,18 +4,16 @@
  * expected. Priorities are a hash of the key, so a map's shape depends only on its content.
  */
 import { compareBytes } from "@strongroom/runtime";
+import type { KeyRange } from "./keys.ts";
+import { PAGE_BYTES, type TableEntry } from "./table.ts";
 
-interface MapNode {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
+interface MapNode extends TableEntry {
   readonly priority: number;
   readonly left: MapNode | undefined;
   readonly right: MapNode | undefined;
 }
 
 export type PersistentMap = MapNode | undefined;
-
-export const EMPTY_MAP: PersistentMap = undefined;
 
 export function mapGet(map: PersistentMap, key: Uint8Array): Uint8Array | undefined {
   let node = map;
@@ -32,30 +30,21 @@ export function mapPut(map: PersistentMap, key: Uint8Array, value: Uint8Array): 
   return put(map, { key, value, priority: priorityOf(key), left: undefined, right: undefined });
 }
 
-/** The version without `key`, or the same one if the key is absent. */
+/** The version without `key`. */
 export function mapRemove(map: PersistentMap, key: Uint8Array): PersistentMap {
   if (map === undefined) return undefined;
   const order = compareBytes(key, map.key);
   if (order === 0) return merge(map.left, map.right);
-  if (order < 0) {
-    const left = mapRemove(map.left, key);
-    return left === map.left ? map : { ...map, left };
-  }
-  const right = mapRemove(map.right, key);
-  return right === map.right ? map : { ...map, right };
+  return order < 0 ? { ...map, left: mapRemove(map.left, key) } : { ...map, right: mapRemove(map.right, key) };
 }
 
-/** The entries `e` with `gte <= e.key < lt` in order: at most `count`, and up to the one that reaches `bytes`. */
-export function mapSlice(
-  map: PersistentMap,
-  range: { readonly gte: Uint8Array; readonly lt: Uint8Array },
-  limit: { readonly count: number; readonly bytes: number },
-): { readonly key: Uint8Array; readonly value: Uint8Array }[] {
-  const found: { key: Uint8Array; value: Uint8Array }[] = [];
+/** The first entries of `range` in order: at most `count`, and up to the one that reaches `PAGE_BYTES`. */
+export function mapSlice(map: PersistentMap, range: KeyRange, count: number): TableEntry[] {
+  const found: TableEntry[] = [];
   const path: MapNode[] = [];
   let node = map;
   let bytes = 0;
-  while (found.length < limit.count && bytes < limit.bytes) {
+  while (found.length < count && bytes < PAGE_BYTES) {
     while (node !== undefined) {
       if (compareBytes(node.key, range.gte) >= 0) {
         path.push(node);

@@ -14,10 +14,12 @@ import { ReadSet } from "./read-set.ts";
 import type { Revision } from "./revision.ts";
 import type { Passenger } from "./shared-commit.ts";
 import type { LeasedState, ReplicatedStore, SnapshotReader, WaitOptions } from "./store.ts";
-import { Transaction } from "./transaction.ts";
+import { Transaction, type TransactionKind } from "./transaction.ts";
 
 /** A body that takes this long would hold up the others in a shared commit. */
 const SLOW_RUN_MS = 1000;
+
+type Body<T> = (transaction: Transaction) => Promise<T> | T;
 
 export interface TransactionOptions extends WaitOptions {
   /** `read`: the body writes nothing and runs once, unless `byReadSet`. `write`: it may write and may run again. */
@@ -55,7 +57,7 @@ export interface TransactionResult<T> {
  */
 export async function runTransaction<T>(
   store: ReplicatedStore,
-  body: (transaction: Transaction) => Promise<T> | T,
+  body: Body<T>,
   options: TransactionOptions,
 ): Promise<TransactionResult<T>> {
   options.signal?.throwIfAborted();
@@ -70,11 +72,7 @@ export async function runTransaction<T>(
 }
 
 /** Runs a `body` that only reads on a snapshot of the caller, who has proven it fresh and still releases it. */
-export async function readSnapshot<T>(
-  snapshot: SnapshotReader,
-  body: (transaction: Transaction) => Promise<T> | T,
-  pacer?: TransactionPacer,
-): Promise<T> {
+export async function readSnapshot<T>(snapshot: SnapshotReader, body: Body<T>, pacer?: TransactionPacer): Promise<T> {
   snapshot.retain();
   return (await runOnce(snapshot, body, { readOnly: true, pacer })).give();
 }
@@ -96,11 +94,7 @@ interface View {
 }
 
 /** Runs on the local state, and again after each pending write that it meets. */
-async function runLeased<T>(
-  leased: LeasedState,
-  body: (transaction: Transaction) => Promise<T> | T,
-  pacer: TransactionPacer | undefined,
-): Promise<T> {
+async function runLeased<T>(leased: LeasedState, body: Body<T>, pacer: TransactionPacer | undefined): Promise<T> {
   const { pending } = leased;
   let { snapshot } = leased;
   for (let awaitedIndex = 0; ; ) {
@@ -122,7 +116,7 @@ async function runLeased<T>(
 
 async function runWrite<T>(
   store: ReplicatedStore,
-  body: (transaction: Transaction) => Promise<T> | T,
+  body: Body<T>,
   options: TransactionOptions,
 ): Promise<TransactionResult<T>> {
   const known = store.whenTimeKnown(options);
@@ -199,15 +193,11 @@ async function linearizableView(store: ReplicatedStore, options: WaitOptions): P
 }
 
 /** Runs the body on `snapshot` and releases it in any case. Throws errors that do not depend on the state. */
-async function runOnce<T>(
-  snapshot: SnapshotReader,
-  body: (transaction: Transaction) => Promise<T> | T,
-  kind: ConstructorParameters<typeof Transaction>[1],
-): Promise<Answer<T>> {
+async function runOnce<T>(snapshot: SnapshotReader, body: Body<T>, kind: TransactionKind): Promise<Answer<T>> {
   const { appliedIndex } = snapshot;
   const transaction = new Transaction(snapshot, kind);
   try {
-    const turn = kind?.pacer?.giveWay();
+    const turn = kind.pacer?.giveWay();
     if (turn !== undefined) await turn;
     const result = await body(transaction);
     const give = (): T => result;

@@ -1,13 +1,14 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { sleep } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { Claims } from "./claims.ts";
 import { raiseClusterVersion } from "./cluster-version-row.ts";
 import { EPOCH_KEY, prefixRange } from "./keys.ts";
 import { LIMITS } from "./limits.ts";
 import { UNPACED } from "./pacer.ts";
 import { runTransaction, type TransactionOptions } from "./run-transaction.ts";
+import { mayJoin } from "./shared-commit.ts";
 import { MemoryStore } from "./testing/memory-store.ts";
 import type { Transaction } from "./transaction.ts";
 
@@ -53,7 +54,7 @@ async function line(firstSignal?: AbortSignal) {
     expect(store.openSnapshots).toBe(0);
     return [...Map.groupBy(all, ({ at }) => at).values()].map((group) => group.map(({ end }) => end));
   };
-  return { time, store, alone, join, go };
+  return { time, store, alone, join, go, ends };
 }
 
 describe("writers that wait for one row", () => {
@@ -195,4 +196,37 @@ describe("writers that wait for one row", () => {
     await join((tx) => expect(tx.pacer).toBe(pacer), { pacer });
     expect(await go()).toEqual([[1, 2]]);
   });
+
+  it("spend at most a quarter of the time that is left on gathering", async () => {
+    const { time, join, go } = await line();
+    await join((tx) => tx.earlier && time.advance(100));
+    await join();
+    time.advance(9600);
+    expect(await go()).toEqual([[1, 2], [3]]);
+  });
+
+  it("can leave again after a read has failed during the gathering", async () => {
+    const { join, go, ends } = await line();
+    const abort = new AbortController();
+    using claimed = vi.spyOn(Claims.prototype, "claimedForMs");
+    const fail = (): never => {
+      abort.abort(new Error("left"));
+      throw new Error("damaged");
+    };
+    const order: string[] = [];
+    // The next in line waits, so only the abort can end the one behind it.
+    await join((tx) => !tx.earlier && abort.signal.aborted && nextTurn().then(() => order.push("next")));
+    await join((tx) => tx.earlier && claimed.mockImplementationOnce(fail), { signal: abort.signal });
+    void ends[2]?.then(() => order.push("left"));
+    expect([await go(), order]).toEqual([
+      [["damaged", "left"], [1]],
+      ["left", "next"],
+    ]);
+  });
+});
+
+it("lets a transaction join that has 0.7 to 1.4 times the first one's time left", () => {
+  const passenger = { age: 0, mayFollow: true, run: async () => undefined };
+  const joins = (leftMs: number) => mayJoin({ ...passenger, deadlineMs: 1000 + leftMs }, { deadlineMs: 1100 }, 1000);
+  expect([69, 70, 140, 141].filter(joins)).toEqual([70, 140]);
 });

@@ -24,7 +24,7 @@ import type { KeyedRow, RowIterator, SnapshotReader } from "./store.ts";
 export const KEPT_ROW_BYTES: number = 4 * LIMITS.rowBytes;
 const ROWS_A_PAGE = 256;
 
-interface TransactionKind {
+export interface TransactionKind {
   readonly readOnly?: boolean;
   readonly contended?: boolean;
   readonly pacer?: TransactionPacer | undefined;
@@ -346,9 +346,8 @@ class MergedIterator implements RowIterator {
   /** Rows read from the snapshot and not returned yet. */
   #ahead: KeyedRow[] = [];
   #baseEnded = false;
-  /** The current position: keys above it follow, or keys at or above it if `#inclusive`. */
+  /** The lowest `mapKey` that may still follow. The lowest one above a key is that key with a zero byte. */
   #place: string;
-  #inclusive = true;
 
   constructor(
     base: RowIterator,
@@ -385,13 +384,13 @@ class MergedIterator implements RowIterator {
       const storedId = stored === undefined ? undefined : mapKey(stored.key);
       if (written === undefined || (storedId !== undefined && storedId < written.id)) {
         this.#ahead.pop();
-        this.#advance(storedId as string);
+        this.#place = `${storedId}\0`;
         rows.push(stored as KeyedRow);
         continue;
       }
       own.pop();
       if (storedId === written.id) this.#ahead.pop();
-      this.#advance(written.id);
+      this.#place = `${written.id}\0`;
       const row = rowOf(written.mutation);
       if (row !== undefined) rows.push({ key: written.mutation.key, row });
     }
@@ -405,7 +404,6 @@ class MergedIterator implements RowIterator {
     this.#baseEnded = false;
     const id = mapKey(key);
     this.#place = id > this.#start ? id : this.#start;
-    this.#inclusive = true;
   }
 
   async close(): Promise<void> {
@@ -413,17 +411,11 @@ class MergedIterator implements RowIterator {
     await this.#base.close();
   }
 
-  #advance(id: string): void {
-    this.#place = id;
-    this.#inclusive = false;
-  }
-
   /** The remaining writes in this range, the next one last. */
   #ownWrites(): { readonly id: string; readonly mutation: Mutation }[] {
     const own: { id: string; mutation: Mutation }[] = [];
     for (const [id, mutation] of this.#writes) {
-      const reached = this.#inclusive ? id < this.#place : id <= this.#place;
-      if (!reached && id < this.#end) own.push({ id, mutation });
+      if (id >= this.#place && id < this.#end) own.push({ id, mutation });
     }
     return own.sort((a, b) => (a.id < b.id ? 1 : -1));
   }

@@ -5,9 +5,8 @@ import { join } from "node:path";
 import { serveNode } from "@strongroom/api/testing";
 import { type Result, type RunOptions, run } from "@strongroom/cli/testing";
 import { BACKENDS } from "@strongroom/server/testing";
-import { MemoryCluster } from "@strongroom/system/testing";
+import { MemoryCluster, memoryBackups } from "@strongroom/system/testing";
 import { onTestFinished } from "vitest";
-import { memoryBackups } from "../model/server/memory-backups.ts";
 
 /** Words that are separated by spaces, or the words themselves. */
 type Line = string | readonly string[];

@@ -1,7 +1,9 @@
+import type { LogicalResponse } from "@strongroom/logical";
 import type { MemoryCluster } from "@strongroom/system/testing";
 import { addTenant, setClusterVersion, tenantScene } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { LIST_FILTERS } from "../node/cluster-view.ts";
+import { filteredList } from "./filtered-list.ts";
 
 const listing = (pattern: string, filter = "{{ .path }}{{ .key }}") =>
   `path "${pattern}" { capabilities = ["list", "scan"] list_scan_response_keys_filter_path = ${JSON.stringify(filter)} }\n`;
@@ -109,5 +111,26 @@ describe("a policy with a filter", () => {
     await setClusterVersion(world.node, LIST_FILTERS - 1);
     await expect(tokenWith(listing("secret/*"))).rejects.toThrow("upgrade all members first");
     expect(await world.read("sys/policies/acl/p")).toBeUndefined();
+  });
+});
+
+describe("filteredList", () => {
+  const parts = { query: new Map(), limit: 1, shows: () => false, pacer: { step: () => undefined } };
+
+  it.each<LogicalResponse>([{ kind: "empty" }, { kind: "data", data: {} }, { kind: "data", data: { keys: [1] } }])(
+    "refuses %j, which has no names to hide",
+    async (response) => {
+      await expect(filteredList({ ...parts, list: () => response })).rejects.toThrow("cannot be filtered");
+    },
+  );
+
+  it("skips at most 100,000 keys for one page", async () => {
+    const limits: unknown[] = [];
+    const endless = (query: ReadonlyMap<string, unknown>): LogicalResponse => {
+      limits.push(query.get("limit"));
+      return { kind: "list", keys: Array(1000).fill("hidden") };
+    };
+    await expect(filteredList({ ...parts, list: endless })).rejects.toThrow("skips at most");
+    expect(limits).toEqual(Array(100).fill(["1000"]));
   });
 });

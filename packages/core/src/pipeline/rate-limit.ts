@@ -1,5 +1,5 @@
 /** Applies the rate limits to a request before anything else is done for it, and to a login once its role is known. */
-import { NamespaceSealedError } from "@strongroom/barrier";
+import { InvalidPathError, NamespaceSealedError } from "@strongroom/barrier";
 import { JsonError, LogicalError, UNAUTHENTICATED_JSON_LIMITS } from "@strongroom/logical";
 import { Transaction } from "@strongroom/storage";
 import { enterNamespace, ROOT_NAMESPACE } from "../common/namespace.ts";
@@ -112,9 +112,8 @@ function unlessRefused<T>(find: () => T): T | undefined {
   try {
     return find();
   } catch (error) {
-    const isRefusal =
-      error instanceof LogicalError || error instanceof JsonError || error instanceof NamespaceSealedError;
-    if (isRefusal) return undefined;
+    const refusals = [LogicalError, JsonError, InvalidPathError, NamespaceSealedError];
+    if (refusals.some((kind) => error instanceof kind)) return undefined;
     throw error;
   }
 }

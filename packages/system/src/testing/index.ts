@@ -11,6 +11,7 @@ export type { FillOptions } from "./fill-leases.ts";
 export { fillLeases, fillLog } from "./fill-leases.ts";
 export { leaseEngine, OutsideWorld } from "./lease-engine.ts";
 export { LeaseParts } from "./lease-parts.ts";
+export { memoryBackups } from "./memory-backups.ts";
 export {
   type ClusterOptions,
   type Grants,

@@ -4,6 +4,9 @@ import { type Api, RemoteError } from "@strongroom/client/commands";
 import { present } from "@strongroom/runtime";
 import { describe, expect, it } from "vitest";
 import { PacedApi } from "../paced-api.ts";
+import type { OldToken } from "../rows/old-tokens.ts";
+import type { RowContext } from "../rows/row-importer.ts";
+import { TokenGuard } from "../rows/token-guard.ts";
 import { compareAccess } from "./compare-access.ts";
 import type { Copies, Result } from "./copier.ts";
 import { Guard } from "./guard.ts";
@@ -12,7 +15,16 @@ import type { Inventory } from "./inventory.ts";
 import type { Body, Item, Kind } from "./kind.ts";
 import { kindsIn } from "./mount-kinds.ts";
 import { differences } from "./settings.ts";
-import { AUTH_MOUNTS, ENFORCEMENTS, ENTITIES, ENTITY_ALIASES, GROUPS, POLICY, TOKEN_KINDS } from "./system-kinds.ts";
+import {
+  AUTH_MOUNTS,
+  ENFORCEMENTS,
+  ENTITIES,
+  ENTITY_ALIASES,
+  GROUPS,
+  POLICY,
+  SHARES,
+  TOKEN_KINDS,
+} from "./system-kinds.ts";
 
 const USERS: Kind = { what: "users", path: "users/", stage: "login", policyFields: ["token_policies"] };
 const REVOCATIONS: Kind = { what: "revocation lists", path: "crls/", restricts: true };
@@ -180,6 +192,106 @@ describe("Guard", () => {
       "the alias of the entity app did not arrive",
       undefined,
     ]);
+  });
+});
+
+describe("the guard of identities", () => {
+  const BY_NAME = policy("own", rule("secret/{{identity.entity.name}}", "deny"));
+  const staff = (body: Body = {}) => item(GROUPS, "identity/", "staff", { name: "staff", ...body });
+  const member = staff({ member_entity_ids: ["app-id"] });
+  const mfa = item(ENFORCEMENTS, "identity/", "mfa", { identity_group_ids: ["staff-id"] });
+  const [wider, disabled] = [entity({ policies: ["wide"] }), entity({ disabled: true })];
+  type Ends = Parameters<typeof endsWith>;
+  const matching = (text: string | undefined) => text && expect.stringContaining(text);
+
+  it.each<[string | undefined, ...Ends]>([
+    [undefined, [ALIAS, BY_NAME, member, mfa], {}],
+    [undefined, [DENY], { there: [member, ALIAS] }],
+    [undefined, [ALIAS], { here: [entity({ disabled: true, policies: ["wide"] })] }],
+    [undefined, [ALIAS, disabled], {}],
+    ["entity app can log in, and it would gain access through", [ALIAS], { here: [wider] }],
+    ["without the policy", [ALIAS, DENY], { there: [entity({ policies: ["deny"] })] }],
+    ["denies by template", [ALIAS, BY_NAME], { there: [member] }],
+    ["denies by template", [ALIAS, BY_NAME], { here: [entity({ name: "other" })] }],
+    ["would not apply", [ALIAS, mfa], { there: [member] }],
+    ["did not arrive", [BY_NAME], { there: [ALIAS] }],
+    ["did not arrive", [member, mfa], { there: [ALIAS] }],
+    ["did not arrive", [], { there: [ALIAS], here: [disabled] }],
+    [undefined, [], { there: [item(ENFORCEMENTS, "identity/", "mfa", { auth_method_types: ["ldap"] })] }],
+  ])("closes the mount of an alias: %s (%#)", async (reason, same, only) => {
+    const guard = guardOf([MOUNT, READ_ALL, entity(), ...same], only);
+    await guard.closeLoopholes();
+    expect(await guard.objection(user())).toEqual(matching(reason));
+  });
+
+  it.each<[boolean, Body, Body]>([
+    [true, { policy: "not a policy" }, {}],
+    [true, {}, { policy: "not a policy" }],
+    [true, { expiration: "2030" }, { expiration: "2031" }],
+    [false, { expiration: "2030" }, { expiration: "2030" }],
+    [false, { policy: "not a policy" }, { policy: "not a policy" }],
+  ])("doubts a policy (%s) with %j there and %j here", async (doubts, there, here) => {
+    const own = (body: Body) => [item(POLICY, "sys/", "own", { policy: rule("a", "read"), ...body })];
+    const objection = await guardOf([], { there: own(there), here: own(here) }).objection(user("own"));
+    expect(objection !== undefined).toBe(doubts);
+  });
+
+  it("counts a disabled entity as restricted", async () => {
+    expect(await guardOf([], {}).isRestricted(disabled)).toBe(true);
+  });
+
+  const share = (role: string, folder: string, kind = "entity", id = "app") =>
+    item(SHARES, "sys/", folder + role, { role, folder, holder: { kind, id } });
+  const [editor, ofStaff] = [share("editor", "kv/a/"), share("viewer", "kv/", "group", "staff")];
+
+  it.each<[string | undefined, Item, ...Ends]>([
+    [undefined, editor, [], { there: [share("approver", "kv/b/"), share("viewer", "kv/a/")] }],
+    [undefined, share("viewer", "kv/a/"), [], { there: [share("approver", "kv/")] }],
+    ["kv/approver", editor, [], { there: [share("approver", "kv/")] }],
+    ["kv/a/b/approver", editor, [], { there: [share("approver", "kv/a/b/")] }],
+    ["without the policy", editor, [DENY], { there: [staff({ ...member.body, policies: ["deny"] })] }],
+    [undefined, editor, [DENY, disabled], { there: [staff({ ...member.body, policies: ["deny"] })] }],
+    ["group/id/inner", ofStaff, [staff({ member_group_ids: ["inner"] })], {}],
+    ["through the policy", ofStaff, [staff({ policies: ["deny"] })], { there: [DENY] }],
+    ["acl/deny", share("viewer", "kv/", "policy", "deny"), [], { there: [DENY] }],
+    ["could not be read", editor, [], { unread: "identity/group" }],
+  ])("withholds a share: %s (%#)", async (reason, given, same, only) => {
+    expect(await guardOf([entity(), ...same], only).objectionToShare(given)).toEqual(matching(reason));
+  });
+
+  const external = (...policies: string[]) => staff({ type: "external", login_members: ["app-id"], policies });
+
+  it("judges a complete move without the members that external groups have here, since it replaces them", async () => {
+    const { run, copies } = endsWith([entity()], { here: [external("wide")] });
+    expect(await new Guard(run, copies).hazardOf(entity())).toContain("acl/wide");
+    expect(
+      await new Guard({ ...run, snapshot: {} as RowContext["snapshot"] }, copies).hazardOf(entity()),
+    ).toBeUndefined();
+  });
+
+  it.each<[string | undefined, Partial<OldToken>, ...Ends]>([
+    [undefined, {}, [entity(), user(), external()], {}],
+    [undefined, { kind: "wrapping" }, [], { there: [entity()] }],
+    [undefined, {}, [entity()], { here: [entity({ disabled: true, policies: ["wide"] })] }],
+    ["inline policy", { isSpecial: true }, [entity()], {}],
+    ["users/app is not the same", {}, [entity()], { there: [user()] }],
+    ["acl/deny", { policies: ["deny"] }, [entity()], { there: [DENY] }],
+    ["entity is not here", {}, [], { there: [entity()] }],
+    ["enabled here", {}, [entity()], { here: [wider] }],
+    ["in the group staff", {}, [entity(), external()], { here: [external("wide")] }],
+  ])("leaves a token behind: %s (%#)", async (reason, fields, same, only) => {
+    const { run, copies } = endsWith(same, only);
+    const guard = new TokenGuard({ run, copier: copies, guard: new Guard(run, copies) } as RowContext);
+    const mount = { path: "auth/userpass/", namespace: { path: "" } } as OldToken["store"];
+    const token = {
+      kind: "plain",
+      roles: ["app"],
+      policies: [],
+      entityId: "app-id",
+      store: mount,
+      ...fields,
+    } as OldToken;
+    expect(await guard.objection(token, mount, guard.entityOf(token))).toEqual(matching(reason));
   });
 });
 

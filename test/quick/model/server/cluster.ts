@@ -4,11 +4,10 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Operation } from "@strongroom/logical";
 import { BACKENDS } from "@strongroom/server/testing";
 import type { CallOptions } from "@strongroom/system/testing";
-import { MemoryCluster } from "@strongroom/system/testing";
+import { MemoryCluster, memoryBackups } from "@strongroom/system/testing";
 import { Violation } from "../violation.ts";
 import { type Answer, answerTo } from "./answer.ts";
 import { AuditReader } from "./audit-reader.ts";
-import { memoryBackups } from "./memory-backups.ts";
 
 /** The tasks that end tokens, in the order in which they wait for each other. */
 const SWEEPS = ["lease-tasks", "mount-sweep", "lease-unpark", "lease-expiry", "token-sweep"];
