@@ -25,7 +25,7 @@ const OPTIONS = {
   rounds: [5, "on clusters that have rested"],
   "warm-up": [45, "seconds of deployments on Strongroom before its first rest"],
   rest: [45, "seconds without requests before a round; a node needs up to 30 to notice that it is idle"],
-  baseline: ["", "a commit, or a clone whose bundle is built; its figures are only printed"],
+  baseline: ["", "compares only CPU time and memory, with a commit or with a clone whose bundle is built"],
   json: ["bench/results/deployment.json", "where the figures are written"],
 } as const;
 
@@ -52,25 +52,26 @@ export async function deploymentBench(args: readonly string[]): Promise<void> {
     const figures = [instances / round.perSecond, round.serverCpuUs / 1000, round.idleMib, round.failures];
     print([process.uptime(), work, subject.name, ...figures, round.firstError ?? ""]);
   };
-  const afterRests = async (applications: readonly Application[]): Promise<void> => {
-    for (const application of applications) await application.warmUp(settings["warm-up"]);
-    // The order is fixed, so that each cluster rests during the turns of the others.
-    for (const application of Array.from({ length: rounds }, () => applications).flat()) {
-      await application.rest(rest);
-      await take(application, "rested");
+  const takeRound = async (applications: readonly Application[], work: State): Promise<void> => {
+    // A host's speed drifts by more than two releases differ, so those work at the same moment.
+    for (const together of launcher === undefined ? applications.map((one) => [one]) : [applications]) {
+      if (work === "rested") await Promise.all(together.map((one) => one.rest(rest)));
+      await Promise.all(together.map((one) => take(one, work)));
     }
   };
   for (let start = 1; start <= starts; start++) {
     await withProducts(async (subjects) => {
       const applications = subjects.map((subject) => new Application(subject, instances));
       await Promise.all(applications.map((application) => application.prepare()));
-      for (const each of start % 2 === 1 ? applications : applications.toReversed()) await take(each, "just started");
+      await takeRound(start % 2 === 1 ? applications : applications.toReversed(), "just started");
       if (start < starts) return;
-      await afterRests(applications);
-      const keyExchanges = await reportKeyExchanges(subjects.filter(({ name }) => name !== "baseline"));
-      const result = { ...settings, keyExchanges, rows: rowsOf(turns) };
-      saveResult(json, { ...result, rows: result.rows.filter(({ subject }) => subject !== "baseline") });
-      process.stdout.write(`\n${deploymentTable(result)}\n\n${besideBaseline(result.rows)}Written to ${json}\n`);
+      await Promise.all(applications.map((application) => application.warmUp(settings["warm-up"])));
+      // The order is fixed, so that each cluster rests during the turns of the others.
+      for (let round = 0; round < rounds; round++) await takeRound(applications, "rested");
+      if (launcher !== undefined) return void process.stdout.write(`\n${besideBaseline(rowsOf(turns))}`);
+      const result = { ...settings, keyExchanges: await reportKeyExchanges(subjects), rows: rowsOf(turns) };
+      saveResult(json, result);
+      process.stdout.write(`\n${deploymentTable(result)}\n\nWritten to ${json}\n`);
     }, launcher);
   }
   if (turns.some(({ round }) => round.failures > 0)) process.exitCode = 1;

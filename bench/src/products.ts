@@ -21,7 +21,7 @@ export function rerunWithPeers(): Promise<void> {
   return rerunInLoopback();
 }
 
-/** Runs `use` with a new cluster of each product. `baseline` is the launcher of another release, which then joins them. */
+/** Runs `use` with a new cluster of each product. `baseline` is the launcher of another release, which replaces the peers. */
 export async function withProducts(
   use: (subjects: readonly Subject[]) => Promise<void>,
   baseline?: string,
@@ -31,8 +31,7 @@ export async function withProducts(
   const launchers = Object.entries({ strongroom: builtPackage(), ...(baseline !== undefined && { baseline }) });
   const starts = [
     ...launchers.map(async ([name, launcher], i) => ({ ...(await startStrongroom({ ...place(i), launcher })), name })),
-    startBao(place(2)),
-    startVault(place(3)),
+    ...(baseline === undefined ? [startBao(place(2)), startVault(place(3))] : []),
   ];
   try {
     await use(await Promise.all(starts));
