@@ -4,6 +4,7 @@
  * or loses them, which ends the connection afterwards. A connection that is opened across a cut hangs.
  */
 import { readdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import type { LocalCluster } from "@strongroom/cli";
 import type { SeededRandom } from "@strongroom/runtime/testing";
@@ -12,6 +13,7 @@ import { type Network, type Ports, portsOf } from "./network.ts";
 const HOST = "127.0.0.1";
 
 interface Link {
+  /** Undefined for a process that is no node. */
   readonly dialler: number | undefined;
   readonly target: number;
   readonly inbound: Socket;
@@ -56,7 +58,7 @@ export class ProxyNetwork implements Network {
     const network = new ProxyNetwork(ports, pidOf, random);
     network.#distanceMs = options.distanceMs ?? 0;
     for (const [node, { proxy }] of ports.entries()) {
-      const server = createServer({ pauseOnConnect: true }, (socket) => network.#accept(node, socket));
+      const server = createServer({ pauseOnConnect: true }, (socket) => void network.#accept(node, socket));
       network.#servers.push(server);
       await new Promise<void>((resolve, reject) => {
         server.once("error", reject);
@@ -126,8 +128,10 @@ export class ProxyNetwork implements Network {
     return direction;
   }
 
-  #accept(target: number, inbound: Socket): void {
-    const dialler = this.#ports.findIndex((_, node) => ownsSocket(this.#pidOf(node), inbound.remotePort));
+  async #accept(target: number, inbound: Socket): Promise<void> {
+    const inode = await inodeOfOtherEnd(inbound);
+    if (!this.#servers[target]?.listening) return void inbound.destroy();
+    const dialler = this.#ports.findIndex((_, node) => ownsSocket(this.#pidOf(node), inode));
     const link: Link = {
       dialler: dialler < 0 ? undefined : dialler,
       target,
@@ -230,17 +234,17 @@ export function announceProxies(cluster: LocalCluster, network: Network): void {
   }
 }
 
-/** True if a process holds the loopback socket with this local port. */
-function ownsSocket(pid: number | undefined, port: number | undefined): boolean {
-  if (pid === undefined || port === undefined) return false;
-  const local = `0100007F:${port.toString(16).toUpperCase().padStart(4, "0")}`;
+/** The kernel lists its sockets slowly. Waiting for that in this thread would stall all links, and cause more connections. */
+async function inodeOfOtherEnd({ remotePort, localPort }: Socket): Promise<string | undefined> {
+  const [from, to] = [remotePort, localPort].map((port) => port?.toString(16).toUpperCase().padStart(4, "0"));
+  const table = await readFile("/proc/net/tcp", "utf8").catch(() => "");
+  const row = table.split("\n").find((line) => line.includes(`0100007F:${from} 0100007F:${to}`));
+  return row?.trim().split(/\s+/)[9];
+}
+
+function ownsSocket(pid: number | undefined, inode: string | undefined): boolean {
+  if (pid === undefined || inode === undefined) return false;
   try {
-    const row = readFileSync(`/proc/${pid}/net/tcp`, "utf8")
-      .split("\n")
-      .map((line) => line.trim().split(/\s+/))
-      .find((columns) => columns[1] === local);
-    const inode = row?.[9];
-    if (inode === undefined) return false;
     return readdirSync(`/proc/${pid}/fd`).some((fd) => {
       try {
         return readlinkSync(`/proc/${pid}/fd/${fd}`) === `socket:[${inode}]`;
