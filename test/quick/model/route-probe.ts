@@ -75,6 +75,7 @@ function attemptsAt(route: Route): Iterable<Attempt> {
 class Probe {
   readonly table: RouteTable;
   #wrappingToken = "";
+  #commitsWhenPlanted = 0;
 
   private constructor(table: RouteTable) {
     this.table = table;
@@ -94,7 +95,10 @@ class Probe {
     const given = JSON.parse(JSON.stringify(fields).replaceAll(`"${WRAPPED}"`, `"${this.#wrappingToken}"`));
     const { result, markers } = await this.#send(operation, path, given);
     if (result?.kind === "stream") return { hasValue: await this.#hasStreamed(result), isIntact: true };
-    if (result === undefined || !isWrite(operation)) return { hasValue: markers.length > 0, isIntact: true };
+    const { store, barrier } = this.table.node;
+    const isUnchanged = store.commits === this.#commitsWhenPlanted && !barrier.sealed;
+    if (result === undefined || !isWrite(operation) || isUnchanged)
+      return { hasValue: markers.length > 0, isIntact: true };
     return { hasValue: (await this.#hasArrived()) || markers.length > 0, isIntact: await this.#plant() };
   }
 
@@ -106,6 +110,7 @@ class Probe {
     const { result } = await answerTo(this.table.node.call("read", "kv/bait", { wrapTtlSeconds: 60 }));
     if (written.result === undefined || result?.kind !== "data") return false;
     this.#wrappingToken = wrapOf(result).token;
+    this.#commitsWhenPlanted = this.table.node.store.commits;
     return true;
   }
 

@@ -9,7 +9,7 @@ import { asError, present } from "@strongroom/runtime";
 import type { VirtualTime } from "@strongroom/runtime/testing";
 import { BACKENDS } from "@strongroom/server/testing";
 import { bodyOf, MemoryCluster, type TestNode, type TestNodeOptions } from "@strongroom/system/testing";
-import { SAMPLE_BODIES, SAMPLE_CAPTURES, SAMPLE_NAME } from "./samples.ts";
+import { SAMPLE_BODIES, SAMPLE_CAPTURES, SAMPLE_NAME, WALK_BODIES } from "./samples.ts";
 
 export interface Route {
   /** The mount's path, such as `pki/`, `auth/jwt/` or `sys/`. */
@@ -70,7 +70,7 @@ export class RouteTable {
   routes(mount: string): readonly Route[] {
     return this.backend(mount).paths.map((definition) => {
       const name = mount + definition.pattern;
-      return { mount, definition, name, sample: SAMPLE_BODIES[name] ?? {} };
+      return { mount, definition, name, sample: SAMPLE_BODIES[name] ?? WALK_BODIES[name] ?? {} };
     });
   }
 

@@ -164,6 +164,9 @@ export const SAMPLE_BODIES: Readonly<Record<string, Readonly<Record<string, unkn
   "auth/okta/groups/*name": {},
 };
 
+/** Samples that only the walks send. With an empty body, each write would generate an RSA key of 4096 bits. */
+export const WALK_BODIES: typeof SAMPLE_BODIES = { "ssh/issuers/import/:issuer_name": { key_type: "ed25519" } };
+
 /** Bodies in which `$` is a secret inside a text or a map, in each spelling that the route takes. They extend its sample. */
 export const SAMPLE_SECRETS: Readonly<Record<string, readonly Readonly<Record<string, unknown>>[]>> = {
   "sys/audit/*path": [

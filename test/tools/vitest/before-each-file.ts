@@ -1,5 +1,6 @@
 /** Runs before each test file. The files share a process. */
 import fc from "fast-check";
+import "./resolve-once.ts";
 
 // Property-based tests get the same cases in every run, so that a red build is explained by its change.
 fc.configureGlobal({ seed: Number(process.env["STRONGROOM_PROPERTY_SEED"] ?? 1) });

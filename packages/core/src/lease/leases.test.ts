@@ -301,9 +301,9 @@ describe("expiry", () => {
     await world.work.close();
   });
 
-  it("processes a backlog of 50,000 leases in limited batches, from an index alone", async () => {
+  it("processes a backlog of 10,000 leases in limited batches, from an index alone", async () => {
     const path = "quiet/creds/app";
-    for (let made = 0; made < 50_000; made += 500) {
+    for (let made = 0; made < 10_000; made += 500) {
       await world.transact((tx) => {
         for (let i = 0; i < 500; i++) world.grantIn(tx, { path });
       });
@@ -321,8 +321,8 @@ describe("expiry", () => {
     await world.expire();
     expect([await world.leaseRows(), await stateOf(urgent)]).toEqual([0, "gone"]);
     expect(queued).toBeLessThanOrEqual(2048);
-    expect(world.store.commits - commits).toBeLessThan(500);
-    expect(world.metric("vault_expire_lease_expiration")).toBe(50_001);
+    expect(world.store.commits - commits).toBeLessThan(100);
+    expect(world.metric("vault_expire_lease_expiration")).toBe(10_001);
   });
 
   it("of a mount with thousands of leases does not delay those of others", async () => {

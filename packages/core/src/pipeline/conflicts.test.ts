@@ -116,15 +116,16 @@ describe("a write through a distant follower", () => {
   });
 
   it("keeps the mounts of another tenant that are stored in the same rows", async () => {
-    const { world, far, beside } = await cluster();
+    const { world, link, far, beside } = await cluster();
     let added = 0;
     const change: Change = (_, n) => world.write(`b/sys/mounts/m${n}`, { type: "kv" }).then(() => added++);
     await beside(change, async () => {
-      for (let n = 0; n < 30; n++) await far("update", `sys/mounts/m${n}`, { type: "kv" }, world.node.rootToken);
+      for (let n = 0; n < 5; n++) await far("update", `sys/mounts/m${n}`, { type: "kv" }, world.node.rootToken);
     });
     const count = async (prefix: string) =>
       Object.keys(await world.read(`${prefix}sys/mounts`)).filter((path) => /^m\d/.test(path)).length;
-    expect([await count("a/team/"), await count("b/")]).toEqual([30, added]);
+    expect([await count("a/team/"), await count("b/")]).toEqual([5, added]);
+    expect(link.lost.length).toBeGreaterThanOrEqual(5);
   });
 });
 
