@@ -34,7 +34,7 @@ export function isProbed(file: string): boolean {
 
 /** Whether `file` is `path` or lies below it. */
 export function isWithin(file: string, path: string): boolean {
-  return path === "" || `${file}/`.startsWith(path.endsWith("/") ? path : `${path}/`);
+  return path === "" || (file.startsWith(path) && (path.endsWith("/") || (file[path.length] ?? "/") === "/"));
 }
 
 const texts = new Map<string, string>();

@@ -3,7 +3,7 @@
  * tree in which all of that is unchanged.
  */
 
-import { existsSync, globSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import type { Fault } from "../mutants/faults.ts";
 import {
   allFiles,
@@ -38,7 +38,7 @@ interface Stored extends Times {
 }
 
 /** Every test depends on these files. */
-const SETTINGS = ["vitest.config.ts", "test/tools/vitest/before-each-file.ts"];
+const SETTINGS = ["vitest.config.ts", "test/tools/vitest/before-each-file.ts", "test/tools/vitest/resolve-once.ts"];
 /** Each work tree and branch may need its own record of a test. */
 const RECORDS_A_TEST = 8;
 const MODULES_A_SECOND = 100;
@@ -153,9 +153,10 @@ export class Coverage {
   }
 
   #digest(test: string, uses: readonly string[]): string {
-    const imported = [...importsOf(test)].map(this.#importDigest).filter((digest) => digest !== "");
-    return digestOf([this.#settings, ...imported.sort(), ...uses.map(this.#useDigest)].join());
+    return digestOf([this.#settings, ...this.#importDigests(test), ...uses.map(this.#useDigest)].join());
   }
+
+  readonly #importDigests = memoized((test) => [...importsOf(test)].map(this.#importDigest).filter(Boolean).sort());
 
   readonly #importDigest = memoized((file) =>
     isProbed(file) ? this.#fingerprints.effects(file) : this.#codeDigest(file),
@@ -184,7 +185,8 @@ export class Coverage {
   /** Returns the paths of the test's records, newest first. */
   #paths(test: string): string[] {
     const cwd = this.#folder(test);
-    return globSync("*.json", { cwd })
+    return (existsSync(cwd) ? readdirSync(cwd) : [])
+      .filter((name) => name.endsWith(".json"))
       .sort()
       .reverse()
       .map((name) => `${cwd}/${name}`);

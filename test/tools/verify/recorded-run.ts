@@ -17,6 +17,7 @@ export async function runRecorded(tests: readonly string[], coverage: Coverage):
   const recorder: Reporter = {
     onTestModuleEnd(module) {
       const test = module.relativeModuleId;
+      if (module.state() === "failed") process.stdout.write(`\nFAILED: ${test}\n`);
       if (module.state() !== "passed") return;
       failed.delete(test);
       coverage.add(test, { ...timesOf(module), hits: hitsOf(journals.path, test) });
