@@ -197,7 +197,7 @@ describe("an entry of the listing cache", () => {
     });
     return {
       /** Adds or removes each of the names. */
-      toggle(index: number, changed: Iterable<string>): void {
+      toggle: (index: number, changed: Iterable<string>) => {
         for (const name of changed) if (!names.delete(name)) names.add(name);
         cache.onInvalidation({
           type: "keys",
@@ -205,7 +205,7 @@ describe("an entry of the listing cache", () => {
           keys: [...changed].map((name) => Buffer.concat([key, utf8(name)])),
         });
       },
-      async readsOfList(index: number): Promise<string> {
+      readsOfList: async (index: number) => {
         reads = [];
         expect(await cache.names(key, source(index))).toEqual([...names].sort());
         return reads.join();
