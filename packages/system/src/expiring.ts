@@ -5,12 +5,16 @@ import type { Entry } from "@strongroom/core/expiring";
 import { formatTimestamp, withWarnings } from "@strongroom/logical";
 import { expiringConditions } from "./expiring-conditions.ts";
 import { viewerOf } from "./policies/viewer.ts";
+import { findRestore } from "./raft/restore-row.ts";
+import { mayHideDueSecrets } from "./raft/task-list.ts";
 
 const DEFAULT_WITHIN_S = 720 * 3600;
 const MOST_ITEMS = 10_000;
+const RESTORED =
+  "Secrets that were marked as due may be missing since a restore. An operator must finish its tasks: strongroom operator raft hold status";
 
 export function expiringPath(
-  services: Pick<CoreServices, "expiring" | "mounts" | "namespaces" | "policies">,
+  services: Pick<CoreServices, "expiring" | "mounts" | "namespaceKeys" | "namespaces" | "policies">,
   systems: () => readonly SystemBackend[],
 ): SystemPath {
   return defineSystemPath({
@@ -29,6 +33,8 @@ export function expiringPath(
           const [add, warn] = [(entry: Entry) => entries.push(entry), (text: string) => warnings.push(text)];
           for (const source of services.expiring)
             await source.search({ tx, namespace, nowMs, untilMs, viewer, add, warn });
+          const restore = findRestore(services, tx);
+          if (restore && mayHideDueSecrets(restore.list)) warn(RESTORED);
           if (entries.length > MOST_ITEMS) warn(`Only the first ${MOST_ITEMS} of ${entries.length} items are shown.`);
           const items = entries
             .sort(byTime)

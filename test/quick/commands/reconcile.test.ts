@@ -1,55 +1,12 @@
 /** A node starts with the rows of a backup and a hold, and is reconciled with the audit records of the old one. */
-import { mkdtempSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { encodeHold, HOLD_KEY, runTransaction } from "@strongroom/storage";
 import { wrapOf } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
+import { asWritten, type Change, HOLD, restored, works } from "./restored-site.ts";
 import { Site } from "./site.ts";
 
-const MINUTE_MS = 60_000;
-const HOLD = "operator raft hold";
-
-type Change = (line: string) => string;
-const asWritten: Change = (line) => line;
 /** Release 0.3.0 records neither the status of a response nor what it has ended. */
 const ofOldRelease: Change = (line) =>
   line.replace(/,"status":"\w+"(?:,"kv_version":\d+)?(?:,"ended":\{[^}]*\})?(?=,"seq")/, "");
-
-/** Makes a backup at 00:10, runs `later` at 00:20, and restores the backup at 00:30. */
-async function restored(old: Site, later: () => Promise<unknown>) {
-  old.time.jumpWall(10 * MINUTE_MS);
-  const [snapshotMs, restore] = [old.time.wallMs(), await old.backUp()];
-  old.time.jumpWall(10 * MINUTE_MS);
-  await later();
-  old.time.jumpWall(10 * MINUTE_MS);
-  const site = await restore();
-  const hold = encodeHold({ snapshotMs, restoredMs: site.time.wallMs() });
-  const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
-  await runTransaction(site.node.store, (tx) => tx.put(HOLD_KEY, 0, hold), wait);
-  site.time.jumpWall(MINUTE_MS);
-  /** Writes the old node's records, with each line changed or dropped, and returns the folder. */
-  const records = (change = asWritten) => {
-    const folder = mkdtempSync(join(site.folder, "audit-"));
-    for (const [name, bytes] of old.node.auditDisk.files) {
-      const lines = bytes.toString().split(/(?<=\n)/);
-      writeFileSync(join(folder, name), lines.map(change).join(""));
-    }
-    return folder;
-  };
-  const reconcile = async (change = asWritten, flags = "", token = site.node.rootToken) =>
-    site.shown(await site.run({ line: `${HOLD} reconcile ${flags}${records(change)}`, token }));
-  const tasks = async () =>
-    (await site.read<{ tasks: Record<string, string>[] }>("sys/storage/raft/hold")).tasks.map(
-      ({ kind, path }) => `${kind} ${path}`,
-    );
-  return { site, records, reconcile, tasks };
-}
-
-const works = (request: Promise<unknown>) =>
-  request.then(
-    () => true,
-    () => false,
-  );
 
 describe("operator raft hold reconcile", () => {
   it.each([

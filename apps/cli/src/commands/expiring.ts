@@ -27,10 +27,10 @@ export const expiring: Command = defineCommand({
         [time?.replace(/\.\d{1,9}Z$/, "Z") ?? "never", kind, await names.of(name), detail].map((cell) => display(cell)),
       ),
     );
-    const text = (): string =>
-      rows.length === 0
-        ? `Nothing needs attention within ${within}.\n`
-        : escapedTable(["Time", "Kind", "Name", "Detail"], rows);
+    const nothing = body.warnings?.length
+      ? `Nothing was found within ${within}, but the list may be incomplete.\n`
+      : `Nothing needs attention within ${within}.\n`;
+    const text = (): string => (rows.length === 0 ? nothing : escapedTable(["Time", "Kind", "Name", "Detail"], rows));
     return print(context, format, { body, table: text });
   },
 });

@@ -1,7 +1,7 @@
 /** Collects from audit files what a cluster has done after its backup. */
 import { readStreams, type Silence, surveyFiles } from "@strongroom/audit";
 import { type LostWrite, lostWriteOf, type Renamable } from "./lost-writes.ts";
-import { isWrite, placeOf, type RequestRecord } from "./recorded-request.ts";
+import { isWrite, placeOf, type RequestRecord, wasHeld } from "./recorded-request.ts";
 import { isSweeping, type Revocation, revocationOf, spentToken } from "./revocations.ts";
 
 /** The clocks of the nodes differ from the log's, and repeating the revocation of one credential does no harm. */
@@ -83,7 +83,7 @@ class Collector {
     } else if (record.type === "response") {
       if (isWrite(record) && !this.#unanswered.delete(id)) this.#early.add(id);
       this.#note(spentToken(record));
-      if (mayHaveTakenEffect(record)) this.#add(record);
+      if (mayHaveTakenEffect(record) && !wasHeld(record)) this.#add(record);
     }
   }
 

@@ -27,6 +27,7 @@ export interface RequestRecord {
     readonly auth?: RecordedAuth;
     readonly data?: Data;
     readonly secret?: { readonly lease_id?: string };
+    readonly warnings?: readonly string[];
     readonly wrap_info?: { readonly token?: string; readonly accessor?: string };
   };
   readonly error?: string;
@@ -66,6 +67,14 @@ export function placeOf({ request = {} }: RequestRecord): Place {
     type: type.replace(/^ns_/, ""),
     inMount: path.slice(point.length),
   };
+}
+
+/**
+ * A gate answers with only a wrapping token and a warning. The record of a wrapped response also has its content, and
+ * that of a rewrap has no warning. The run of an approved request has records of its own.
+ */
+export function wasHeld({ response: { wrap_info, warnings, data, auth } = {} }: RequestRecord): boolean {
+  return wrap_info !== undefined && warnings !== undefined && data === undefined && auth === undefined;
 }
 
 export function isWrite({ request }: RequestRecord): boolean {

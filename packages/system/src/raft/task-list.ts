@@ -93,6 +93,11 @@ export function mayHideAccess({ tasks, unlisted }: TaskList): boolean {
   return unlisted > 0 && (last === undefined || concernsAccess(last));
 }
 
+/** Says whether an offboarding may be lost, or a password is still to be replaced. A reconciliation restores no due dates. */
+export function mayHideDueSecrets(list: TaskList): boolean {
+  return mayHideAccess(list) || listedTasks(list).some((task) => isUrgent(task) || concernsAccess(task));
+}
+
 export function withFindings(list: TaskList, findings: Findings): TaskList {
   const gone = new Set([...findings.settled, ...findings.tasks].map(keyOf));
   const found = new Map(findings.tasks.map((task) => [keyOf(task), task]));
