@@ -35,6 +35,12 @@ describe("the body of a request", () => {
     expect(await world.node.core.admitBody(request("auth/approle/login"))).toBe("login");
   });
 
+  it("is not read for a locked namespace, and the refusal is audited", async () => {
+    await world.fill({ "sys/namespaces/a": {}, "sys/namespaces/api-lock/lock/a": {} });
+    await expect(world.node.core.admitBody(request("a/cubbyhole/x"))).rejects.toThrow("locked");
+    expect(world.node.auditRecords().at(-1)).toMatchObject({ request: { path: "cubbyhole/x" } });
+  });
+
   it("is an object, or nothing", async () => {
     const send = (text: string) => world.node.core.handle(request("auth/token/create", { body: utf8(text) }));
     for (const text of [" \n", "null"]) expect(await send(text)).toHaveProperty("auth");
@@ -103,5 +109,31 @@ describe("a request", () => {
         world.node.core.handle(request("auth/approle/login", { body: utf8(text), answerHeaders })),
       ).rejects.toThrow(error);
     expect([waits, world.store.openSnapshots]).toEqual([[false, false, true], 0]);
+  });
+
+  it("is audited as a read of its source, although an outdated state has shown a gate", async () => {
+    await world.policy("p", `path "secret/*" { capabilities = ["create", "read", "update"] ${GATE} }`);
+    const { token } = await world.person("ann", ["p"]);
+    world.store.lagBehind();
+    await world.policy("p", { "secret/*": "create read update" });
+    await world.put("a");
+    await world.write("secret/copy/a", { destination: "secret/b" }, { token });
+    expect(world.node.auditRecords().map((record) => record["request"])).toContainEqual(
+      expect.objectContaining({ operation: "read", path: "secret/data/a" }),
+    );
+  });
+
+  it("finds a mount that its node has not applied yet", async () => {
+    world.store.lagBehind();
+    await world.call("delete", "sys/mounts/secret");
+    await world.write("sys/mounts/secret", { type: "kv" });
+    expect(await world.code("update", "secret/a", { body: { n: 1 } })).toBe("ok");
+  });
+
+  it("names the feature that the server lacks", async () => {
+    expect(await world.code("read", "sys/pprof")).toMatch(/^unsupported_path: no handler .* lacks the profiler/);
+    expect(await world.code("update", "sys/storage/raft/configuration")).toMatch(/^unsupported_operation: .* Use GET/);
+    for (const operation of ["read", "help"] as const)
+      expect(await world.code(operation, "none/a")).toMatch(/route entry not found.$/);
   });
 });

@@ -9,10 +9,13 @@ import {
   NoEffectError,
 } from "@strongroom/logical";
 import { fromUtf8, present, utf8 } from "@strongroom/runtime";
+import { UNPACED } from "@strongroom/storage";
 import type { MemoryCluster } from "@strongroom/system/testing";
-import { ROLES, sweepTokens, tokenScene, wrapOf } from "@strongroom/system/testing";
-import { beforeEach, describe, expect, it } from "vitest";
+import { ROLES, sweepTokens, tokenScene, withoutMount, wrapOf } from "@strongroom/system/testing";
+import { beforeEach, describe, expect, it, vi } from "vitest";
+import { ROOT_NAMESPACE } from "../common/namespace.ts";
 import type { CoreResult } from "../request/request.ts";
+import { requestCommands } from "./request-commands.ts";
 
 const DOWN = new LogicalError("external_error", "the directory is down");
 
@@ -151,8 +154,30 @@ describe.each(ROLES)("an effect, on the %s", (role) => {
     expect(directory.users.size).toBe(0);
   });
 
+  it("is not returned if its mount is disabled meanwhile", async () => {
+    // The route would wait for this lease, unless it had looked for leases just before.
+    const commands = requestCommands(world.store, ROOT_NAMESPACE, { deadlineMs: Infinity, pacer: UNPACED });
+    const disable = () =>
+      commands.write((tx) => world.node.services.mounts.change(tx, (all) => withoutMount(all, "people/")));
+    directory.create = async () => world.beforeNextCommit(disable);
+    expect(await world.code("read", "people/users/app")).toContain("was revoked while");
+  });
+
+  it("is undone once more if the leader has undone it before it was complete", async () => {
+    directory.create = async (name, effect) => {
+      vi.spyOn(world.time, "wallMs").mockReturnValue(world.time.wallMs() + 60_000);
+      await sweepTokens(world);
+      directory.users.add(name);
+      effect.amendLease({ name, id: "chosen" });
+    };
+    expect(await world.code("read", "people/users/app")).toContain("was revoked while");
+    await sweepTokens(world);
+    expect([directory.users.size, directory.revoked.at(-1)?.internal["id"]]).toEqual([0, "chosen"]);
+  });
+
   it("can be wrapped", async () => {
     const wrapped = wrapOf(await world.call("read", "people/users/app", { wrapTtlSeconds: 60 }));
+    expect(world.node.auditRecords().at(-1)).toHaveProperty("response.data.name");
     const result = await world.call("update", "sys/wrapping/unwrap", { body: { token: wrapped.token } });
     expect(result.kind === "raw" && fromUtf8(result.body)).toContain('"name":"user-1"');
     expect(directory.users.size).toBe(1);

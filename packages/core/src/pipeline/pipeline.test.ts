@@ -263,6 +263,19 @@ describe.each(ROLES)("on the %s", (role) => {
       expect(await renew()).toBe("invalid_request: past the max TTL, cannot renew");
     });
 
+    it("loses at its renewal the external groups that the method no longer reports", async () => {
+      await world.setVersion();
+      const { id } = await world.write("identity/group", { type: "external", policies: ["app"] });
+      const mount_accessor = await world.accessor("method");
+      await world.write("identity/group-alias", { name: "ops", canonical_id: id, mount_accessor });
+      method.grant = { ...GRANT, policies: [], groupAliases: ["ops"] };
+      const { token } = authOf(await login());
+      expect(await world.code("read", "secret/data/a", { token })).toBe("ok");
+      method.grant = { ...method.grant, groupAliases: [] };
+      await world.call("update", "auth/token/renew-self", { token });
+      expect(await world.code("read", "secret/data/a", { token })).toMatch(/^permission_denied/);
+    });
+
     it("is renewed by its token and its accessor, after the method's preparation", async () => {
       const { token, accessor } = authOf(await login());
       expect(await world.code("update", "auth/token/renew", { body: { token } })).toBe("ok");

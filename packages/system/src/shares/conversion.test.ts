@@ -79,6 +79,26 @@ describe("a former share", () => {
     expect(await upgrade()).toEqual({ shares: [], left: undefined });
   });
 
+  it("is left alone if its policy is rewritten during the conversion", async () => {
+    await world.setVersion();
+    world.beforeNextCommit(() => world.policy(NAME, RULE));
+    await world.runTasks("share-conversion");
+    expect(await upgrade()).toEqual({ shares: [], left: undefined });
+    expect(await world.read(POLICY)).toMatchObject({ policy: RULE });
+  });
+
+  it("stays if its holder would gain, because another share ends during the conversion", async () => {
+    const other = "sys/shares/kv/a/viewer:policy:narrower";
+    await world.setVersion();
+    await world.fill({ "identity/entity/name/ann": { policies: ["narrower"] }, [other]: {} });
+    world.beforeNextCommit(() => world.call("delete", other));
+    await world.runTasks("share-conversion");
+    expect(await upgrade()).toEqual({
+      shares: [],
+      left: { [NAME]: { reason: expect.stringContaining("could then") } },
+    });
+  });
+
   it("waits while its namespace is locked", async () => {
     const application = former({ to: { kind: "application", name: "web" } });
     await world.fill({ "sys/namespaces/a": {}, "a/sys/mounts/kv": { type: "kv" }, [`a/${POLICY}`]: application });

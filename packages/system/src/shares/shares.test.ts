@@ -131,12 +131,7 @@ describe("sys/shares", () => {
 
   it("commits no write through a share that ends meanwhile", async () => {
     await share("a/editor:ann");
-    const commit = world.store.commit.bind(world.store);
-    world.store.commit = async (...args) => {
-      world.store.commit = commit;
-      await world.call("delete", "sys/shares/secret/a/editor:ann");
-      return commit(...args);
-    };
+    world.beforeNextCommit(() => world.call("delete", "sys/shares/secret/a/editor:ann"));
     await expect(world.callAs("ann", "update", "secret/data/a/x", { body: { data: {} } })).rejects.toThrow(
       "permission denied",
     );

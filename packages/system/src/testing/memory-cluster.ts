@@ -247,6 +247,16 @@ export class MemoryCluster {
     return this.nodeAt(this.#turn++).call(operation, path, { token: this.tokenOf(person), ...options });
   }
 
+  /** Lets `rival` win a race: it runs after the next transaction has decided, and before that commits. */
+  beforeNextCommit(rival: () => Promise<unknown>): void {
+    const commit = this.store.commit.bind(this.store);
+    this.store.commit = async (...args) => {
+      this.store.commit = commit;
+      await rival();
+      return commit(...args);
+    };
+  }
+
   /** Runs background tasks on the leader, in order. */
   async runTasks(...tasks: readonly string[]): Promise<void> {
     for (const task of tasks) await this.leader.core.background.run(task);

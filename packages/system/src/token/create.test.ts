@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { type MemoryCluster, openCluster } from "../testing/memory-cluster.ts";
 
 let world: MemoryCluster;
@@ -95,5 +95,30 @@ describe("the routes of tokens", () => {
     const body = { accessor: "0123456789ab" };
     expect(await send("auth/token/revoke-accessor", body, token)).toContain("needs list and sudo");
     expect(await send("auth/token/lookup-accessor", body)).toContain("invalid accessor");
+  });
+
+  it("reveal nothing about a name to a client that loses that right during its request", async () => {
+    await world.person("ann");
+    const token = await world.token("p", { "auth/token/*": "update list sudo" });
+    const lookUp = () => send("auth/token/lookup-accessor", { accessor: "ann" }, token);
+    expect(await lookUp()).toContain("not one token");
+    vi.spyOn(world.store, "linearizableSnapshot").mockImplementationOnce(async () => {
+      const before = world.store.localSnapshot();
+      await world.policy("p", { "auth/token/*": "update" });
+      return before;
+    });
+    expect(await lookUp()).toContain("invalid accessor");
+  });
+
+  it("change no token of a namespace that is deleted meanwhile", async () => {
+    const { token } = await world.logIn("a/auth/token/create");
+    world.beforeNextCommit(() => world.call("delete", "sys/namespaces/a"));
+    expect(await send("auth/token/revoke", { token })).toContain("bad token");
+  });
+
+  it("renew no token of a namespace that is locked meanwhile", async () => {
+    const { token } = await world.logIn("a/auth/token/create");
+    world.beforeNextCommit(() => world.write("sys/namespaces/api-lock/lock/a"));
+    expect(await send("auth/token/renew", { token })).toContain("locked");
   });
 });
