@@ -73,15 +73,12 @@ export class AuditTrail {
     this.operation = incoming.operation;
   }
 
-  /**
-   * Records the request before it is executed. Nothing that it `changes` may take effect before `written`. Throws
-   * `AuditUnavailableError`.
-   */
-  request(settings: AuditSettings, changes: boolean): void {
+  /** Records the request before it is executed. Nothing may take effect before `written`. Throws `AuditUnavailableError`. */
+  request(settings: AuditSettings): void {
     if (this.#recorded !== undefined) return;
     this.#log.clearAccessors = settings.clearAccessors;
     this.#recorded = this.#log.request(this.#request(settings), this.#who(true));
-    if (changes) this.#written = this.#log.recorded();
+    this.#written = this.#log.recorded();
   }
 
   /**
@@ -111,10 +108,7 @@ export class AuditTrail {
     this.#written.catch(() => undefined);
   }
 
-  /**
-   * Resolves when the record of a request that changes something is written. Rejects with `AuditUnavailableError` if that
-   * failed.
-   */
+  /** Resolves when the request's record is written. Rejects with `AuditUnavailableError` if that failed. */
   written(): Promise<void> | undefined {
     return this.#written;
   }

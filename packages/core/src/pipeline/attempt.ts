@@ -80,7 +80,7 @@ async function serve(attempt: Attempt): Promise<Outcome> {
     Object.assign(state, { approval: undefined, isRehearsal: false });
   }
   await NEXT_STAGE;
-  state.trail.request(services.auditTable.settings(tx), state.changes);
+  state.trail.request(services.auditTable.settings(tx));
   const admitted = admit(attempt, resolved, permit);
   if (admitted === undefined) return answerWithoutHandler(attempt);
   const { target, asked, context } = admitted;

@@ -80,7 +80,7 @@ async function write(batch: Attempt, bearers: Bearers): Promise<CoreResult> {
   const resolved = resolve(attempt, "update");
   const permit = authorize(attempt, resolved);
   if (permit.kind === "gated") throw approvalRequired(permit.gate);
-  state.trail.request(services.auditTable.settings(tx), true);
+  state.trail.request(services.auditTable.settings(tx));
   const admitted = admit(attempt, resolved, permit);
   if (admitted === undefined) throw noHandler(state.request.path);
   const { target, asked, context } = admitted;

@@ -35,7 +35,7 @@ export function atGate(attempt: Attempt, resolved: Resolved, permit: Gated): Out
   if (request.approved !== undefined) return ending(attempt, services.gatekeeper.pass(gated, request.approved));
   if (attempt.preparing) return prepare(attempt, admitted);
   if (mode === "read") return MUST_WRITE;
-  state.trail.request(services.auditTable.settings(tx), true);
+  state.trail.request(services.auditTable.settings(tx));
   const stored = once?.stored(tx);
   if (stored !== undefined) return { kind: "answer", result: stored };
   // Throws for an unknown path or operation and for an invalid field, which no approval would help.
@@ -67,7 +67,7 @@ export async function refuseChanged(attempt: Attempt, target: Target, id: string
 /** Commits the end of a request together with its refusal. */
 function ending({ services, state, tx }: Attempt, error: LogicalError | undefined): Outcome | undefined {
   if (error === undefined) return undefined;
-  state.trail.request(services.auditTable.settings(tx), true);
+  state.trail.request(services.auditTable.settings(tx));
   return { kind: "refusal", error };
 }
 

@@ -151,11 +151,11 @@ describe("an effect", () => {
     expect(await world.code("update", "e/plain")).toMatch(/^audit_outcome_unknown/);
   });
 
-  it("does not begin if its write cannot be audited", async () => {
+  it.each(["update", "read"] as const)("does not begin if its %s cannot be audited", async (operation) => {
     const run = vi.fn(async () => DATA);
     handler.mockReturnValue({ kind: "effect", run, lease: LEASE });
     world.node.auditDisk.freeBytes = 0;
-    expect(await world.code("update", "e/plain")).toMatch(/^audit_unavailable/);
+    expect(await world.code(operation, "e/plain")).toMatch(/^audit_unavailable/);
     expect(run).not.toHaveBeenCalled();
   });
 });

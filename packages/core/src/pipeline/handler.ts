@@ -64,7 +64,7 @@ export function callHandler(attempt: Attempt, admitted: Admitted, call: Call): R
 
 /** Answers `?help=1`, which every valid token may request. */
 export function help({ services, state: { request, trail }, tx, target }: Attempt): Answer {
-  trail.request(services.auditTable.settings(tx), false);
+  trail.request(services.auditTable.settings(tx));
   const body = target && helpOf(target, services.dependencies.version);
   if (body === undefined) throw noHandler(request.path);
   return { kind: "answer", result: { kind: "plain", status: 200, body } };

@@ -28,7 +28,7 @@ export async function runOpenRequest(
   try {
     const { id, query, contentType, remoteAddress } = request;
     const body = changes ? new RequestBody(request.body).object(UNAUTHENTICATED_JSON_LIMITS) : undefined;
-    trail?.request(services.auditTable.latest, true);
+    trail?.request(services.auditTable.latest);
     await trail?.written();
     // Probes send `sys/health/` too. No policy applies here, so the slash cannot widen a grant.
     const path = operation === "list" ? target.below : target.below.replace(/\/$/, "");
