@@ -4,6 +4,7 @@ import { ClientOptionsError, ResponseError } from "../errors.ts";
 import { parseJson } from "../json.ts";
 import type { Session } from "../session/session.ts";
 import { ifFound } from "../transport/failure.ts";
+import { honorsKey } from "../transport/keyed-write.ts";
 import type { JsonObject, Lease, WriteOptions } from "../types.ts";
 import { jsonBytes, uint32 } from "./arguments.ts";
 
@@ -120,8 +121,8 @@ export class Logical {
       wrapTtlSeconds: uint32(options.wrapTtlSeconds, "wrapTtlSeconds"),
       ...(options.body && { body: jsonBytes(options.body) }),
     };
-    // Some system paths, such as sys/init and sys/step-down, ignore idempotency keys. A namespace may precede them.
-    const atMostOnce = /(?:^|\/)sys\//i.test(path) && options.requestId === undefined;
+    // Some system paths, such as sys/init and sys/step-down, ignore idempotency keys.
+    const atMostOnce = !honorsKey(`/${path}`) && options.requestId === undefined;
     const { status, contentType, headers, body } =
       operation === "read" || operation === "list"
         ? await session.call(execute, request, options)
