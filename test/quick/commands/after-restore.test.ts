@@ -48,5 +48,41 @@ it("keeps expiring from an all-clear until the secrets that a leaver knew are de
   await reconcile();
   expect(await expiring()).toMatch(doubt);
   await site.run(`${HOLD} done secret/data/db`);
-  expect(await expiring()).toBe("Nothing needs attention within 1s.");
+  expect(await expiring()).toBe("Nothing needs attention within 1s, among the objects that this token may read.");
+});
+
+it.each(["run", "refuse", "withdraw"])("does not revive a request that `approvals %s` has ended", async (step) => {
+  const old = await Site.open();
+  await old.put("db");
+  const gate = 'control_group = { factor "security" { identity { group_names = ["security"] approvals = 1 } } }';
+  await old.write("sys/policies/acl/gated", { policy: `path "secret/data/db" { capabilities = ["read"] ${gate} }` });
+  await old.policy("approver", { "sys/control-group/authorize": "update" });
+  const [ann, bob] = [await old.person("ann", ["gated"]), await old.person("bob", ["approver"])];
+  await old.write("identity/group", { name: "security", member_entity_ids: [bob.id] });
+  const ask = async (at: Site) => {
+    await at.run({ line: "kv get -approval-reason=test secret/db", token: ann.token });
+    const { requests } = await at.read<{ requests: { id: string }[] }>("sys/approvals", { token: bob.token });
+    return { accessor: requests[0]?.id };
+  };
+  const approved = await ask(old);
+  await old.write("sys/control-group/authorize", approved, { token: bob.token });
+  const pending = await ask(old);
+  const { token } = step === "refuse" ? bob : ann;
+  const { site, reconcile } = await restored(old, () => old.write(`sys/approvals/${step}`, approved, { token }));
+  await reconcile();
+  const ended = "has ended, because the cluster was restored";
+  await expect(site.write("sys/approvals/run", approved, { token: ann.token })).rejects.toThrow(ended);
+
+  await site.write("sys/control-group/authorize", pending, { token: bob.token });
+  expect(await works(site.write("sys/approvals/run", pending, { token: ann.token }))).toBe(true);
+});
+
+it("keeps expiring from an all-clear while a mark is lost", async () => {
+  const old = await Site.open();
+  await old.put("db");
+  const ann = await old.person("ann");
+  const { site, reconcile, tasks } = await restored(old, () => old.write("sys/expiring/mark/secret/data/db"));
+  await reconcile();
+  expect(site.shown(await site.run({ line: "expiring -within=1s", token: ann.token }))).toContain("may be incomplete");
+  expect(await tasks()).toContain("password sys/expiring/mark/secret/data/db");
 });

@@ -29,7 +29,7 @@ export const expiring: Command = defineCommand({
     );
     const nothing = body.warnings?.length
       ? `Nothing was found within ${within}, but the list may be incomplete.\n`
-      : `Nothing needs attention within ${within}.\n`;
+      : `Nothing needs attention within ${within}, among the objects that this token may read.\n`;
     const text = (): string => (rows.length === 0 ? nothing : escapedTable(["Time", "Kind", "Name", "Detail"], rows));
     return print(context, format, { body, table: text });
   },

@@ -30,6 +30,7 @@ type Loss = readonly [kind: string, remedy: string];
 const LOST: Loss = ["write", "The write is lost: make it again"];
 const BACK: Loss = ["deletion", "It is back: delete it again"];
 const LEASED: Loss = ["credential", "Its credentials have no lease here: remove them in their system"];
+const UNMARKED: Loss = ["password", "The secret is no longer due: mark it again, or replace its value"];
 const UNKNOWN: Loss = ["access", "This command does not know what the request does: see whether to repeat it"];
 
 /** Undefined if nothing is to be done. A revocation that has ended anything is repeated, and does not get here. */
@@ -62,6 +63,7 @@ export function lostWriteOf(record: RequestRecord): LostWrite | undefined {
   const effects = effectsOf(place, operation);
   const classes = effects.map((effect) => effect.class ?? "none");
   const losses = classes.map((each) => lossOf(each, deletes, hasLease)).filter((each) => each !== undefined);
+  if (place.path.startsWith("sys/expiring/mark/")) losses.push(UNMARKED);
   const [loss] = classes.length === 0 ? [hasLease ? LEASED : UNKNOWN] : losses.toSorted(byUrgency);
   if (loss === undefined) return undefined;
   const client = record.auth?.display_name;

@@ -11,7 +11,7 @@ import { checkedReason, describeNamed, requireApproved, requireEntity, requireOp
 import { type FoundRequest, HeldRequests } from "./held-requests.ts";
 import { heldWrite, isOutdated } from "./held-write.ts";
 import { notify } from "./notices.ts";
-import { changedGate, end, obstacleOfWrite } from "./obstacle.ts";
+import { changedGate, end, obstacleOfWrite, RESTORED, wasApprovedBeforeRestore } from "./obstacle.ts";
 import { type HeldRequest, PAYLOAD_ROW, PAYLOADS } from "./request-rows.ts";
 import { sealToken } from "./sealed-token.ts";
 import { shownParameters, shownPath } from "./shown-parameters.ts";
@@ -86,6 +86,7 @@ function pass(gated: GatedRequest<CoreServices>, id: string): LogicalError | und
   const found = requireRequest(requestsOf(gated), id);
   const { requests, request } = found;
   requireApproved(found);
+  if (wasApprovedBeforeRestore(gated.services, found)) return ended(found, RESTORED);
   if (request.subject.kind !== "call" || request.subject.operation !== gated.asked.operation)
     return ended(found, "the path was created or deleted since the request was made: make a new request");
   const missing = requests.missing(request, gated.gate.factors);

@@ -1,7 +1,7 @@
 /** A held write beside its stored object: what it would change now, and what an approval of it stands for. */
 import { createHash } from "node:crypto";
 import { inNamespaceAsync } from "@strongroom/core/common";
-import type { SystemBackend, SystemContext } from "@strongroom/core/endpoint";
+import type { CoreServices, SystemBackend, SystemContext } from "@strongroom/core/endpoint";
 import { CHECKS_AT_USE } from "@strongroom/core/node";
 import {
   atObject,
@@ -31,7 +31,7 @@ export interface HeldWrite extends InspectedWrite, Write {
 
 /** Who looks at a held write. */
 export interface Inspector {
-  readonly services: InspectorServices;
+  readonly services: InspectorServices & Pick<CoreServices, "namespaceKeys">;
   readonly systems: readonly SystemBackend[];
   readonly context: SystemContext;
 }

@@ -4,6 +4,7 @@ import { DEFAULT_JSON_LIMITS, type JsonNode, parseJson } from "@strongroom/logic
 import type { Factor } from "@strongroom/policy";
 import { utf8 } from "@strongroom/runtime";
 import { policyCheckOf } from "../policies/policy-body.ts";
+import { findRestore } from "../raft/restore-row.ts";
 import { obstacleOfAccess } from "./access.ts";
 import { awaitedOf } from "./awaited-people.ts";
 import { describeNamed } from "./checks.ts";
@@ -13,10 +14,23 @@ import { notify } from "./notices.ts";
 import type { HeldCall } from "./request-rows.ts";
 import { heldTarget } from "./shown-parameters.ts";
 
+export const RESTORED = "the cluster was restored after this request was approved: make a new request";
+
+/** The former cluster may have run or refused such a request after its backup. */
+export function wasApprovedBeforeRestore(
+  services: Inspector["services"],
+  { requests, request }: FoundRequest,
+): boolean {
+  const restoredMs = findRestore(services, requests.tx)?.list.restoredMs ?? 0;
+  const approvals = request.approvals.filter(({ timeMs }) => timeMs < restoredMs);
+  return approvals.length > 0 && requests.missing({ ...request, approvals }).length === 0;
+}
+
 /** Returns the reason why an open request can never run, if there is one. */
 export async function obstacleOf(inspector: Inspector, found: FoundRequest): Promise<string | undefined> {
   const { requests, request } = found;
   if (request.end !== undefined) return undefined;
+  if (wasApprovedBeforeRestore(inspector.services, found)) return RESTORED;
   const payload = requests.payloadOf(request);
   if (payload && !heldTarget(found, payload, inspector.systems)) return "no mount serves its path any more";
   const awaited = await awaitedOf(found);

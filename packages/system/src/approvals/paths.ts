@@ -9,7 +9,6 @@ import {
   type SystemContext,
   type SystemPath,
 } from "@strongroom/core/endpoint";
-import type { InspectorServices } from "@strongroom/core/pipeline";
 import type { JsonMembers } from "@strongroom/core/request";
 import { type DataResponse, invalidField, NEEDS_PREPARE, refused } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
@@ -37,7 +36,7 @@ import { runHeld } from "./run-held.ts";
 import { shownRequest } from "./shown-request.ts";
 import { approvalsWatchPath } from "./watch.ts";
 
-type Services = RequestServices & InspectorServices & Pick<CoreServices, "budgets" | "standing" | "streams">;
+type Services = RequestServices & Inspector["services"] & Pick<CoreServices, "budgets" | "standing" | "streams">;
 
 const OWN = { access: "authenticated", follows: "token" } as const;
 const ID = { accessor: { type: "string", description: "The ID of the request.", default: "" } } as const;
