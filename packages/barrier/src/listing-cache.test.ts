@@ -260,6 +260,15 @@ describe("an entry of the listing cache", () => {
     expect([await running, cache.bytes]).toEqual(["all", 0]);
   });
 
+  it("is not dropped by the failed read of an entry that it has replaced", async () => {
+    const cache = newCache();
+    const failing = expect(directory(cache, 1, "!").readsOfList(1)).rejects.toThrow("damaged");
+    cache.clear();
+    const { readsOfList } = directory(cache, 1, "ab");
+    await Promise.all([failing, readsOfList(1)]);
+    expect(await readsOfList(1)).toBe("");
+  });
+
   it("is brought up to date by one list at a time", async () => {
     const { toggle, readsOfList } = directory(newCache(), 1, "ab");
     await readsOfList(1);

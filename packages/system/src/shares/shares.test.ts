@@ -30,6 +30,17 @@ async function onCall(): Promise<string> {
 }
 
 describe("sys/shares", () => {
+  it("shortens a share that its holder has from a merged entity", async () => {
+    const former = await world.write<{ id: string }>("identity/entity", { name: "former" });
+    const { entity_id } = await world.read("auth/token/lookup-self", { token: world.tokenOf("ann") });
+    await share("a/viewer:former");
+    await world.write("identity/entity/merge", { from_entity_ids: [former.id], to_entity_id: entity_id });
+    expect(await reads()).toBe(true);
+    await share("a/viewer:ann", { ttl: 60 });
+    world.time.advance(61_000);
+    expect(await reads()).toBe(false);
+  });
+
   it("takes only a plain folder, an existing holder, and a lasting person or group as an approver", async () => {
     for (const [path, outcome, body] of [
       ["a*/viewer:ann", "wildcards"],

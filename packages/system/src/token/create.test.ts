@@ -1,3 +1,5 @@
+import { utf8 } from "@strongroom/runtime";
+import { readSnapshot } from "@strongroom/storage";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { type MemoryCluster, openCluster } from "../testing/memory-cluster.ts";
 
@@ -120,5 +122,28 @@ describe("the routes of tokens", () => {
     const { token } = await world.logIn("a/auth/token/create");
     world.beforeNextCommit(() => world.write("sys/namespaces/api-lock/lock/a"));
     expect(await send("auth/token/renew", { token })).toContain("locked");
+  });
+});
+
+describe("the origin of a child token", () => {
+  async function originOfChild(parent?: string) {
+    const { token } = await world.createToken({ policies: ["default"] }, parent ? { token: parent } : {});
+    const { store } = world.node.services.tokens;
+    return readSnapshot(
+      world.node.store.localSnapshot(),
+      (tx) => store.lookup(tx, store.hash(utf8(token)), "read")?.origin,
+    );
+  }
+
+  it("keeps the gates of a parent without sudo", async () => {
+    await world.policy("creator", { "auth/token/create": "update" });
+    const { token } = await world.createToken({ policies: ["creator"] });
+    expect(await originOfChild(token)).toMatchObject({ gates: [{ policies: ["creator", "default"] }] });
+    expect((await originOfChild())?.gates).toBeUndefined();
+  });
+
+  it("is stored from cluster version 9 on", async () => {
+    world = await openCluster({ clusterVersion: 9 });
+    expect(await originOfChild()).toMatchObject({ role: "" });
   });
 });
