@@ -57,6 +57,14 @@ describe("trimIdleHeap", () => {
     expect(heap.collections).toBe(2);
   });
 
+  it("returns the memory of a burst that directly follows a collection", () => {
+    const { heap, minutes } = trimmed();
+    minutes(0.25);
+    heap.bytes = 200 * MIB;
+    minutes(1);
+    expect(heap.collections).toBe(2);
+  });
+
   it("never interrupts a busy thread", () => {
     const { heap, minutes } = trimmed();
     heap.busy = 0.5;

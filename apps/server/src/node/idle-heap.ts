@@ -32,6 +32,8 @@ const USUAL_BUFFER_BYTES = 8 * 1024 * 1024;
 export function trimIdleHeap(timers: Timers, heap: ThreadHeap = threadHeap()): Cancel {
   /** Size when the heap was last trimmed. V8 releases most pages in the seconds after a collection. */
   let trimmedBytes: number | undefined = 0;
+  /** Size before that collection. Anything beyond it comes from a later burst. */
+  let untrimmedBytes = 0;
   let growthBytes = GROWTH_BYTES;
   let intervals = INTERVALS_WITH_WORK;
   return timers.every(INTERVAL_MS, () => {
@@ -40,10 +42,11 @@ export function trimIdleHeap(timers: Timers, heap: ThreadHeap = threadHeap()): C
     if (utilization > BUSY_UTILIZATION) return;
     const mayCollect = utilization <= IDLE_UTILIZATION || intervals >= INTERVALS_WITH_WORK;
     const bytes = heap.committedBytes();
-    if (trimmedBytes === undefined) trimmedBytes = bytes;
+    if (trimmedBytes === undefined) trimmedBytes = Math.min(bytes, untrimmedBytes);
     else if (mayCollect && bytes > trimmedBytes + growthBytes) {
       heap.collect();
       trimmedBytes = undefined;
+      untrimmedBytes = bytes;
       growthBytes = heap.growthBytes ?? GROWTH_BYTES;
       intervals = 0;
     }
