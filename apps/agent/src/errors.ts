@@ -13,12 +13,3 @@ export function orFail<T>(problem: string, work: () => T): T {
     throw new AgentError(`${problem}: ${asError(cause).message}`, { cause });
   }
 }
-
-/** Returns the result of `work`, or undefined if it throws. */
-export function attempt<T>(work: () => T): T | undefined {
-  try {
-    return work();
-  } catch {
-    return undefined;
-  }
-}

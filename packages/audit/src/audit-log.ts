@@ -7,8 +7,10 @@ import {
   asError,
   type Clock,
   type Entropy,
+  HOUR_MS,
   type Logger,
   type Metrics,
+  MIB,
   type NodeCondition,
   type RuntimeParts,
   type Timers,
@@ -91,8 +93,6 @@ export interface Refusal {
   readonly message: string;
 }
 
-const MIB = 1024 * 1024;
-const HOUR_MS = 3_600_000;
 const RETRY_MS = 100;
 /** The interval of the counts of refusals, and of signatures. */
 const TICK_MS = 1000;

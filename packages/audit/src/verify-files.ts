@@ -3,11 +3,10 @@ import { closeSync, createReadStream, openSync, readdirSync, readSync, statSync 
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { constants, createGunzip, gunzipSync } from "node:zlib";
-import { asError, StrongroomError } from "@strongroom/runtime";
+import { asError, LINE_FEED, StrongroomError } from "@strongroom/runtime";
 import { segmentsOf } from "./stream/names.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
-const LINE_BREAK = 0x0a;
 export const MAX_LINE_BYTES: number = 16 * 1024 * 1024;
 const RECORD_START = Buffer.from('{"time":"');
 const GZIP_MAGIC = Buffer.from([0x1f, 0x8b]);
@@ -74,7 +73,7 @@ class Lines {
     if (this.isOverlong) return;
     const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
     let start = 0;
-    for (let end = bytes.indexOf(LINE_BREAK); end >= 0; end = bytes.indexOf(LINE_BREAK, start)) {
+    for (let end = bytes.indexOf(LINE_FEED); end >= 0; end = bytes.indexOf(LINE_FEED, start)) {
       this.#reader.line(this.#file, ++this.#number, bytes.subarray(start, end));
       start = end + 1;
     }

@@ -5,6 +5,7 @@
  * that need the cluster's keys and heads.
  */
 import { lineHash, NO_RECORD, type ParsedLink, parseLink, parseRecord } from "./stream/chain.ts";
+import { numberOf } from "./stream/names.ts";
 import { addPiece, remember, type StreamPiece } from "./stream-pieces.ts";
 import { auditFilesOf, type LineReader, readLines, readLinesOrGzip } from "./verify-files.ts";
 import type { AuditProblem, VerifyOptions, VerifyReport } from "./verify-report.ts";
@@ -299,11 +300,6 @@ class Verifier implements LineReader {
     const { file, line, kind, stream, seq, message } = one;
     this.#problems.push({ file, line, kind, stream, seq, message });
   }
-}
-
-/** A node numbers its streams in order. */
-function numberOf(stream: string): number {
-  return Number.parseInt(stream, 10);
 }
 
 function problem(

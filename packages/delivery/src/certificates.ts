@@ -1,5 +1,6 @@
 /** Certificates in responses, and their lifetimes. */
 import { X509Certificate } from "node:crypto";
+import { orUndefined } from "@strongroom/runtime";
 import type { Certificate, Secret } from "./types.ts";
 
 export interface Validity {
@@ -71,9 +72,5 @@ export function datesOf({ certificate }: Certificate): Dates {
 
 /** Reads PEM, or DER in base64. */
 export function parseCertificate(text: string): X509Certificate | undefined {
-  try {
-    return new X509Certificate(text.includes("-----") ? text : Buffer.from(text, "base64"));
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => new X509Certificate(text.includes("-----") ? text : Buffer.from(text, "base64")));
 }

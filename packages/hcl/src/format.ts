@@ -16,7 +16,7 @@ export function formatHcl(source: string): string {
   parseHcl(source);
   const tokens = tokenize(source);
   if (tokens.find(({ type }) => type !== "comment")?.raw === "{") return formatJson(tokens);
-  const lines = itemLines(parseSyntax(source), "", true);
+  const lines = itemLines(parseSyntax(tokens), "", true);
   return lines.length === 0 ? "" : `${lines.join("\n")}\n`;
 }
 

@@ -48,6 +48,32 @@ export function tokenize(source: string): readonly Token[] {
   }
 }
 
+/** A parser's position in the tokens of a text. */
+export class TokenReader {
+  readonly #tokens: readonly Token[];
+  #next = 0;
+
+  constructor(tokens: readonly Token[]) {
+    this.#tokens = tokens;
+  }
+
+  peek(): Token {
+    // The last token is `end`, and only an error moves past it.
+    return this.#tokens[Math.min(this.#next, this.#tokens.length - 1)] as Token;
+  }
+
+  take(): Token {
+    const token = this.peek();
+    this.#next++;
+    return token;
+  }
+
+  isAt(punctuation: string): boolean {
+    const token = this.peek();
+    return token.type === "punctuation" && token.text === punctuation;
+  }
+}
+
 class Lexer {
   readonly #source: string;
   #offset: number;

@@ -2,7 +2,7 @@
  * Parses HCL 1 and JSON into a tree. A text whose first token is `{` is JSON, as in Vault. A block `listener "tcp" { …
  * }` gives the same tree as the JSON `{"listener": {"tcp": { … }}}`.
  */
-import { type Token, tokenize } from "./lexer.ts";
+import { type Token, TokenReader, tokenize } from "./lexer.ts";
 import { type HclEntry, HclError, type HclNode, type HclObject } from "./tree.ts";
 
 /** Nesting levels, with the labels of blocks. */
@@ -18,20 +18,14 @@ export function parseHcl(source: string): HclObject {
   return new Parser(tokenize(source).filter((token) => token.type !== "comment")).file();
 }
 
-class Parser {
-  readonly #tokens: readonly Token[];
-  #next = 0;
+class Parser extends TokenReader {
   #depth = 0;
 
-  constructor(tokens: readonly Token[]) {
-    this.#tokens = tokens;
-  }
-
   file(): HclObject {
-    const { at } = this.#peek();
-    if (this.#isPunctuation("{")) {
+    const { at } = this.peek();
+    if (this.isAt("{")) {
       const object = this.#jsonValue();
-      if (this.#peek().type !== "end") throw unexpected(this.#peek(), "the end of the file");
+      if (this.peek().type !== "end") throw unexpected(this.peek(), "the end of the file");
       return object as HclObject;
     }
     return { kind: "object", entries: this.#entries("end"), at };
@@ -40,27 +34,27 @@ class Parser {
   #entries(closing: "end" | "}"): HclEntry[] {
     const entries: HclEntry[] = [];
     for (;;) {
-      const token = this.#peek();
-      if (closing === "end" ? token.type === "end" : this.#isPunctuation("}")) return entries;
+      const token = this.peek();
+      if (closing === "end" ? token.type === "end" : this.isAt("}")) return entries;
       entries.push(this.#entry());
       // HCL allows a comma after each entry, also at the top level of a file.
-      if (this.#isPunctuation(",")) this.#next++;
+      if (this.isAt(",")) this.take();
     }
   }
 
   #entry(): HclEntry {
     const keys: Token[] = [];
-    while (this.#peek().type === "identifier" || isQuoted(this.#peek())) keys.push(this.#take());
+    while (this.peek().type === "identifier" || isQuoted(this.peek())) keys.push(this.take());
     const [first, ...labels] = keys;
-    if (first === undefined) throw unexpected(this.#peek(), "a name");
+    if (first === undefined) throw unexpected(this.peek(), "a name");
     if (this.#depth + keys.length > MAX_DEPTH) throw new HclError("the nesting is too deep", first.at);
     let value: HclNode;
-    if (this.#isPunctuation("=")) {
-      if (labels.length > 0) throw unexpected(this.#peek(), "{");
-      this.#next++;
+    if (this.isAt("=")) {
+      if (labels.length > 0) throw unexpected(this.peek(), "{");
+      this.take();
       value = this.#value();
     } else {
-      if (!this.#isPunctuation("{")) throw unexpected(this.#peek(), "= or {");
+      if (!this.isAt("{")) throw unexpected(this.peek(), "= or {");
       value = this.#object();
     }
     for (const label of labels.reverse()) {
@@ -70,36 +64,36 @@ class Parser {
   }
 
   #value(): HclNode {
-    if (this.#isPunctuation("[")) return this.#list(() => this.#value());
-    if (this.#isPunctuation("{")) return this.#object();
+    if (this.isAt("[")) return this.#list(() => this.#value());
+    if (this.isAt("{")) return this.#object();
     return this.#scalar();
   }
 
   #object(): HclObject {
-    const { at } = this.#take();
+    const { at } = this.take();
     return this.#nested(() => {
       const entries = this.#entries("}");
-      this.#next++;
+      this.take();
       return { kind: "object", entries, at };
     });
   }
 
   #list(item: () => HclNode): HclNode {
-    const { at } = this.#take();
+    const { at } = this.take();
     return this.#nested(() => {
       const items: HclNode[] = [];
-      while (!this.#isPunctuation("]")) {
+      while (!this.isAt("]")) {
         items.push(item());
-        if (this.#isPunctuation(",")) this.#next++;
-        else if (!this.#isPunctuation("]")) throw unexpected(this.#peek(), ", or ]");
+        if (this.isAt(",")) this.take();
+        else if (!this.isAt("]")) throw unexpected(this.peek(), ", or ]");
       }
-      this.#next++;
+      this.take();
       return { kind: "list", items, at };
     });
   }
 
   #scalar(): HclNode {
-    const token = this.#take();
+    const token = this.take();
     const { at } = token;
     if (token.type === "string") return { kind: "string", value: token.text, at };
     if (token.type === "number") return { kind: "number", value: token.value, at };
@@ -110,51 +104,35 @@ class Parser {
   }
 
   #jsonValue(): HclNode {
-    if (this.#isPunctuation("[")) return this.#list(() => this.#jsonValue());
-    if (!this.#isPunctuation("{")) {
-      const token = this.#peek();
+    if (this.isAt("[")) return this.#list(() => this.#jsonValue());
+    if (!this.isAt("{")) {
+      const token = this.peek();
       if (token.type === "string" && !isQuoted(token)) throw unexpected(token, "a value");
       return this.#scalar();
     }
-    const { at } = this.#take();
+    const { at } = this.take();
     return this.#nested(() => {
       const entries: HclEntry[] = [];
-      while (!this.#isPunctuation("}")) {
-        const key = this.#take();
+      while (!this.isAt("}")) {
+        const key = this.take();
         if (!isQuoted(key)) throw unexpected(key, "a name in quotes");
-        if (!this.#isPunctuation(":")) throw unexpected(this.#peek(), ":");
-        this.#next++;
+        if (!this.isAt(":")) throw unexpected(this.peek(), ":");
+        this.take();
         entries.push({ key: key.text, value: this.#jsonValue(), at: key.at });
-        if (this.#isPunctuation("}")) break;
-        if (!this.#isPunctuation(",")) throw unexpected(this.#peek(), ", or }");
-        this.#next++;
+        if (this.isAt("}")) break;
+        if (!this.isAt(",")) throw unexpected(this.peek(), ", or }");
+        this.take();
       }
-      this.#next++;
+      this.take();
       return { kind: "object", entries, at };
     });
   }
 
   #nested<T>(body: () => T): T {
-    if (++this.#depth > MAX_DEPTH) throw new HclError("the nesting is too deep", this.#peek().at);
+    if (++this.#depth > MAX_DEPTH) throw new HclError("the nesting is too deep", this.peek().at);
     const result = body();
     this.#depth--;
     return result;
-  }
-
-  #isPunctuation(text: string): boolean {
-    const token = this.#peek();
-    return token.type === "punctuation" && token.text === text;
-  }
-
-  #peek(): Token {
-    // The last token is `end`, and only an error moves past it.
-    return this.#tokens[Math.min(this.#next, this.#tokens.length - 1)] as Token;
-  }
-
-  #take(): Token {
-    const token = this.#peek();
-    this.#next++;
-    return token;
   }
 }
 

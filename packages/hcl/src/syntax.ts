@@ -1,5 +1,5 @@
 /** A text with its layout and comments, for the formatter. `parse.ts` returns its meaning. */
-import { type Token, tokenize } from "./lexer.ts";
+import { type Token, TokenReader } from "./lexer.ts";
 import { HclError } from "./tree.ts";
 
 export type Item = Comment | Entry;
@@ -31,30 +31,24 @@ export type ListItem =
   | Comment
   | { readonly kind: "value"; readonly value: Value; readonly trailing: readonly string[] };
 
-/** Parses a text that `parseHcl` accepts and that is not JSON into its items. Throws `HclError` for other text. */
-export function parseSyntax(source: string): readonly Item[] {
-  return new SyntaxParser(tokenize(source)).items();
+/** Parses the tokens of a text that `parseHcl` accepts and that is not JSON. Throws `HclError` for other text. */
+export function parseSyntax(tokens: readonly Token[]): readonly Item[] {
+  return new SyntaxParser(tokens).items();
 }
 
-class SyntaxParser {
-  readonly #tokens: readonly Token[];
-  #next = 0;
+class SyntaxParser extends TokenReader {
   /** Line of the last consumed token. */
   #lastLine = 0;
-
-  constructor(tokens: readonly Token[]) {
-    this.#tokens = tokens;
-  }
 
   items(): readonly Item[] {
     const items: Item[] = [];
     for (;;) {
-      while (this.#is(",")) this.#take();
-      const token = this.#peek();
-      if (token.type === "end" || this.#is("}")) return items;
+      while (this.isAt(",")) this.take();
+      const token = this.peek();
+      if (token.type === "end" || this.isAt("}")) return items;
       const apart = token.at.line > this.#lastLine + 1;
       if (token.type === "comment") {
-        items.push({ kind: "comment", text: this.#take().text, apart });
+        items.push({ kind: "comment", text: this.take().text, apart });
         continue;
       }
       items.push(...this.#entry(apart));
@@ -67,13 +61,13 @@ class SyntaxParser {
     const before: string[] = [];
     let assigned = false;
     for (;;) {
-      const token = this.#peek();
-      if (token.type === "comment") before.push(this.#take().text);
-      else if (this.#is("=")) {
-        this.#take();
+      const token = this.peek();
+      if (token.type === "comment") before.push(this.take().text);
+      else if (this.isAt("=")) {
+        this.take();
         assigned = true;
-      } else if (assigned || this.#is("{")) break;
-      else if (token.type === "identifier" || token.type === "string") keys.push(this.#take().raw);
+      } else if (assigned || this.isAt("{")) break;
+      else if (token.type === "identifier" || token.type === "string") keys.push(this.take().raw);
       else throw new HclError("expected a name", token.at);
     }
     const value = this.#value();
@@ -83,27 +77,27 @@ class SyntaxParser {
   }
 
   #value(): Value {
-    if (this.#is("{")) {
-      this.#take();
+    if (this.isAt("{")) {
+      this.take();
       const items = this.items();
-      this.#take();
+      this.take();
       return { kind: "object", items };
     }
-    if (!this.#is("[")) return { kind: "scalar", raw: this.#take().raw };
-    const from = this.#take().at.line;
+    if (!this.isAt("[")) return { kind: "scalar", raw: this.take().raw };
+    const from = this.take().at.line;
     const items = this.#listItems();
-    const to = this.#take().at.line;
+    const to = this.take().at.line;
     return { kind: "list", items, oneLine: from === to };
   }
 
   #listItems(): readonly ListItem[] {
     const items: ListItem[] = [];
     for (;;) {
-      while (this.#is(",")) this.#take();
-      const token = this.#peek();
-      if (this.#is("]") || token.type === "end") return items;
+      while (this.isAt(",")) this.take();
+      const token = this.peek();
+      if (this.isAt("]") || token.type === "end") return items;
       if (token.type === "comment") {
-        items.push({ kind: "comment", text: this.#take().text, apart: false });
+        items.push({ kind: "comment", text: this.take().text, apart: false });
         continue;
       }
       const value = this.#value();
@@ -116,26 +110,15 @@ class SyntaxParser {
   #trailing(): readonly string[] {
     const found: string[] = [];
     for (;;) {
-      if (this.#is(",")) this.#take();
-      const token = this.#peek();
+      if (this.isAt(",")) this.take();
+      const token = this.peek();
       if (token.type !== "comment" || token.at.line !== this.#lastLine) return found;
-      found.push(this.#take().text);
+      found.push(this.take().text);
     }
   }
 
-  #is(text: string): boolean {
-    const token = this.#peek();
-    return token.type === "punctuation" && token.text === text;
-  }
-
-  #peek(): Token {
-    // The last token is `end`.
-    return this.#tokens[Math.min(this.#next, this.#tokens.length - 1)] as Token;
-  }
-
-  #take(): Token {
-    const token = this.#peek();
-    this.#next++;
+  override take(): Token {
+    const token = super.take();
     this.#lastLine = token.at.line + (token.raw.match(/\n/g)?.length ?? 0);
     return token;
   }

@@ -14,6 +14,7 @@ import {
   type SettingsOf,
 } from "@strongroom/logical";
 import { type ClientTls, clientIdentity } from "@strongroom/network/tls";
+import { orUndefined } from "@strongroom/runtime";
 import { plainPem, usablePem } from "@strongroom/x509/pem";
 
 export const DEREFERENCING: Readonly<Record<string, "never" | "find" | "search" | "always">> = {
@@ -107,10 +108,13 @@ export function checkConnection(settings: ConnectionSettings, write?: RequestCon
     throw invalidField("tls_max_version is older than tls_min_version");
   }
   if ((cert === "") !== (key === "")) throw invalidField("both client_tls_cert and client_tls_key must be set");
-  if (certificate !== "" && fails(() => new X509Certificate(plainPem(usablePem(certificate, ["certificate"]))))) {
+  if (
+    certificate !== "" &&
+    !orUndefined(() => new X509Certificate(plainPem(usablePem(certificate, ["certificate"]))))
+  ) {
     throw invalidField("certificate must be a certificate in PEM");
   }
-  if (cert !== "" && fails(() => createSecureContext(clientIdentity(cert, key)))) {
+  if (cert !== "" && !orUndefined(() => createSecureContext(clientIdentity(cert, key)))) {
     throw invalidField("client_tls_cert and client_tls_key must be a certificate and its key in PEM");
   }
   // A member of release 0.5.0 would send only the lower 32 bits, and a page size of 0 finds no groups.
@@ -140,13 +144,4 @@ export function tlsOf(settings: ConnectionSettings): ClientTls {
     minVersion: TLS_VERSIONS[settings.tls_min_version],
     maxVersion: TLS_VERSIONS[settings.tls_max_version],
   };
-}
-
-function fails(parse: () => unknown): boolean {
-  try {
-    parse();
-    return false;
-  } catch {
-    return true;
-  }
 }

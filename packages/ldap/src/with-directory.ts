@@ -1,6 +1,6 @@
 /** Connects to the first server that answers. Connections are not shared, because a bind changes their identity. */
 import { type MountInfo, WAIT_LIMIT_MS, type Wait } from "@strongroom/logical";
-import { asError, Slots } from "@strongroom/runtime";
+import { asError, orUndefined, Slots } from "@strongroom/runtime";
 import { Channel } from "./channel.ts";
 import type { Directory } from "./directory.ts";
 import { DirectoryError } from "./directory-error.ts";
@@ -47,13 +47,9 @@ export function acceptsOnlyOld(
 /** True if `text` is a search filter (RFC 4515). Contacts no server. */
 export async function isFilter(text: string): Promise<boolean> {
   const { parseFilter } = await import("./directory.ts");
-  try {
-    parseFilter(text);
-    // The parser overlooks a missing parenthesis at the end.
-    return text.split("(").length === text.split(")").length;
-  } catch {
-    return false;
-  }
+  if (orUndefined(() => parseFilter(text)) === undefined) return false;
+  // The parser overlooks a missing parenthesis at the end.
+  return text.split("(").length === text.split(")").length;
 }
 
 async function onFirstServer<T>(

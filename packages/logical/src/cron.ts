@@ -1,5 +1,5 @@
 /** Schedules of cron with five fields (minute, hour, day, month, weekday), in UTC. */
-import { LogicalError } from "@strongroom/runtime";
+import { DAY_MS, HOUR_MS, LogicalError, MINUTE_MS } from "@strongroom/runtime";
 
 /** The allowed values of each field. */
 export interface Schedule {
@@ -16,9 +16,6 @@ export interface Schedule {
 
 const MONTHS = "jan feb mar apr may jun jul aug sep oct nov dec".split(" ");
 const WEEKDAYS = "sun mon tue wed thu fri sat".split(" ");
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
-const DAY_MS = 24 * HOUR_MS;
 /** Two leap days are at most eight years apart. */
 const SEARCHED_DAYS = 366 * 9;
 

@@ -50,3 +50,8 @@ export function addressWarnings(address: string, check: (address: string) => unk
   if (/[@?#]/.test(address)) check(address);
   return warningsOf("Connections", () => check(address));
 }
+
+/** Returns the error for a caller whom the stored state does not permit. */
+export function denied(reason: string): LogicalError {
+  return new LogicalError("permission_denied", `permission denied: ${reason}`, { fromState: true });
+}

@@ -18,6 +18,8 @@ export type { JsonKind, JsonLimits, JsonMember, JsonValue } from "@strongroom/ru
 export {
   DEFAULT_JSON_LIMITS,
   encodeJson,
+  isArray,
+  isMembers,
   JsonDocument,
   JsonError,
   JsonNode,
@@ -76,7 +78,7 @@ export { callOf, countsAsAbsent, dispatch, fieldsOf, resolveOperation, runCall }
 export type { EffectContext, EngineTransactions, RevokeContext } from "./effect.ts";
 export { NoEffectError } from "./effect.ts";
 export type { RefusalSubcode } from "./errors.ts";
-export { addressWarnings, invalid, invalidField, refused, refusedField, warningsOf } from "./errors.ts";
+export { addressWarnings, denied, invalid, invalidField, refused, refusedField, warningsOf } from "./errors.ts";
 export type { AgeSurvey, Authority, JobSubject } from "./expiring.ts";
 export type { Exposure, ExposureHooks, PastRead } from "./exposure.ts";
 export type {

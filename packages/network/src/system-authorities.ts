@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import tls from "node:tls";
+import { orUndefined } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { plainPem, usablePem } from "@strongroom/x509/pem";
 
@@ -50,18 +51,10 @@ function nodeAuthorities(): readonly string[] {
 }
 
 function filesIn(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory).map((name) => join(directory, name));
-  } catch {
-    return [];
-  }
+  return orUndefined(() => readdirSync(directory).map((name) => join(directory, name))) ?? [];
 }
 
 /** A file that cannot be read adds no authority, as in OpenSSL and Go. */
 function textOf(path: string): string {
-  try {
-    return statSync(path).isFile() ? readFileSync(path, "latin1") : "";
-  } catch {
-    return "";
-  }
+  return orUndefined(() => (statSync(path).isFile() ? readFileSync(path, "latin1") : "")) ?? "";
 }

@@ -100,6 +100,8 @@ interface Paths {
 
 export class CompiledAcl implements Acl {
   readonly root: boolean;
+  /** Leads from the namespace of the policies to that of the request. */
+  readonly prefix: string;
   /** The rules of the policies, one per pattern. */
   readonly rules: readonly MergedRule[];
   /** The rules that have a gate, with those of `withGatesOf` and `withShares`. */
@@ -107,7 +109,6 @@ export class CompiledAcl implements Acl {
   readonly #rules: RuleSet;
   readonly #shares: RuleSet | undefined;
   readonly #narrowing: NarrowingRules | undefined;
-  readonly #prefix: string;
   /** Cached decisions that depend only on the rule and the capability, which is nearly all of them. */
   readonly #granted = new Map<MergedRule, Map<Capability, Decision>>();
   /** The ACLs whose gates apply too. */
@@ -121,7 +122,7 @@ export class CompiledAcl implements Acl {
     narrowing?: NarrowingRules,
     base?: { readonly acl: CompiledAcl; readonly creator?: CompiledAcl; readonly shares?: RuleSet },
   ) {
-    this.#prefix = prefix;
+    this.prefix = prefix;
     this.root = rules === "root";
     this.rules = rules === "root" ? [] : rules;
     this.#rules = base === undefined ? new RuleSet(this.rules) : base.acl.#rules;
@@ -138,15 +139,10 @@ export class CompiledAcl implements Acl {
     if (this.root) return this;
     let derived = this.#derived.get(shares);
     if (derived === undefined) {
-      derived = new CompiledAcl(this.rules, this.#prefix, this.#narrowing, { acl: this, shares });
+      derived = new CompiledAcl(this.rules, this.prefix, this.#narrowing, { acl: this, shares });
       this.#derived.set(shares, derived);
     }
     return derived;
-  }
-
-  /** Leads from the namespace of the policies to that of the request. */
-  get prefix(): string {
-    return this.#prefix;
   }
 
   /** The rules of the policies and those of the shares. A pattern can occur in both. */
@@ -170,7 +166,7 @@ export class CompiledAcl implements Acl {
     if (creator.gated.length === 0 || creator === this || this.root) return this;
     let derived = this.#derived.get(creator);
     if (derived === undefined) {
-      derived = new CompiledAcl(this.rules, this.#prefix, this.#narrowing, { acl: this, creator });
+      derived = new CompiledAcl(this.rules, this.prefix, this.#narrowing, { acl: this, creator });
       this.#derived.set(creator, derived);
     }
     return derived;
@@ -198,7 +194,7 @@ export class CompiledAcl implements Acl {
     if (this.root) return ["root"];
     const listing = CAPABILITY_BIT.list | CAPABILITY_BIT.scan;
     const maskFor = (operation: AclOperation): CapabilityMask => {
-      const masks = this.deciding({ path, canonicalPath, spelling, operation }, this.#prefix, "policies").map(
+      const masks = this.deciding({ path, canonicalPath, spelling, operation }, this.prefix, "policies").map(
         ({ mask }) => mask,
       );
       return masks.reduce((common, mask) => common & mask, masks[0] ?? 0);
@@ -229,7 +225,7 @@ export class CompiledAcl implements Acl {
   reaches(mountPath: string): boolean {
     const granted = this.capabilities(mountPath);
     if (granted[0] !== "deny") return true;
-    return this.allRules.some((rule) => rule.grantsSomething && liesBelow(rule, this.#prefix + mountPath));
+    return this.allRules.some((rule) => rule.grantsSomething && liesBelow(rule, this.prefix + mountPath));
   }
 
   /**
@@ -238,12 +234,12 @@ export class CompiledAcl implements Acl {
    * there are all overruled.
    */
   readsBelow(folder: string): boolean {
-    const depth = (this.#prefix + folder).split("/").length - 1;
+    const depth = (this.prefix + folder).split("/").length - 1;
     const suggestsReadable = ({ pattern }: MergedRule): boolean => {
       const path = folder + (pattern.key.split("/").slice(depth).join("/") || "*");
       return this.checkParameters({ path, operation: "read" }, undefined).outcome === "allowed";
     };
-    const below = this.#prefix + folder;
+    const below = this.prefix + folder;
     const mayGrant = (rule: MergedRule): boolean =>
       rule.grants("read") && (liesBelow(rule, below) || rule.matches(`${below}*`));
     return this.root || this.allRules.filter(mayGrant).slice(0, SUGGESTIONS_MAX).some(suggestsReadable);
@@ -256,7 +252,7 @@ export class CompiledAcl implements Acl {
   }
 
   /** The rules that decide. All of them must grant the request. `prefix` leads from the policies to the path. */
-  deciding(asked: AskedPath, prefix: string = this.#prefix, only?: "policies"): readonly MergedRule[] {
+  deciding(asked: AskedPath, prefix: string = this.prefix, only?: "policies"): readonly MergedRule[] {
     const { operation } = asked;
     const { spelling, written, canonical } = this.#pathsOf(asked, prefix);
     const rules = spelling === undefined ? this.#rules : this.#rules.spelledAs(spelling);
@@ -298,7 +294,7 @@ export class CompiledAcl implements Acl {
 
   /** All matching rules, including those that do not apply. */
   matching(asked: AskedPath): readonly MergedRule[] {
-    const { spelling, written, canonical } = this.#pathsOf(asked, this.#prefix);
+    const { spelling, written, canonical } = this.#pathsOf(asked, this.prefix);
     const { rules } = spelling === undefined ? this.#rules : this.#rules.spelledAs(spelling);
     const paths = [written, canonical].flatMap((each) => (each.endsWith("/") ? [each, each.slice(0, -1)] : each));
     return rules.concat(this.#shares?.rules ?? []).filter((rule) => paths.some((each) => rule.matches(each)));

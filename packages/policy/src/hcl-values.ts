@@ -1,7 +1,37 @@
 /** Reads the values in the text of a policy. The functions throw `PolicyParseError` for a value of another type. */
-import type { HclEntry, HclNode, HclObject, Position } from "@strongroom/hcl";
+import { type HclEntry, HclError, type HclNode, type HclObject, type Position } from "@strongroom/hcl";
 import { parseDuration } from "@strongroom/runtime/duration";
 import { PolicyParseError } from "./errors.ts";
+
+/** Runs `read`, and throws a mistake in the syntax as a `Refusal`. */
+export function readHcl<T>(read: () => T, Refusal: new (problem: string, at: Position) => Error): T {
+  try {
+    return read();
+  } catch (error) {
+    throw error instanceof HclError ? new Refusal(error.problem, error.at) : error;
+  }
+}
+
+/** Returns a block's members by key. Throws for unknown and repeated keys. */
+export function membersOf(
+  where: string,
+  entries: readonly HclEntry[],
+  known: readonly string[],
+  notEnforced: readonly string[] = [],
+): ReadonlyMap<string, HclEntry> {
+  const members = new Map<string, HclEntry>();
+  for (const entry of entries) {
+    const { key, at } = entry;
+    const refusal = (problem: string): Error => new PolicyParseError(`${where}: ${problem}`, at);
+    if (notEnforced.includes(key)) {
+      throw refusal(`this server does not enforce ${key}, so the rule would grant more than intended`);
+    }
+    if (!known.includes(key)) throw refusal(`unknown key ${quote(key)}; use ${known.join(", ")}`);
+    if (members.has(key)) throw refusal(`${key} is given twice`);
+    members.set(key, entry);
+  }
+  return members;
+}
 
 export function objectsOf(node: HclNode, wanted: string): readonly HclObject[] {
   if (node.kind === "object") return [node];

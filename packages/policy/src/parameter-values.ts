@@ -12,6 +12,7 @@ import {
   parseJson,
   STORED_JSON_LIMITS,
 } from "@strongroom/logical";
+import { orUndefined } from "@strongroom/runtime";
 import type { ParameterValue } from "./policy.ts";
 
 export const ANY = "*";
@@ -126,11 +127,7 @@ function convert(values: Values, schema: FieldSchema): ConvertedValues {
 
 /** Undefined for a value that no body can contain, such as one that is nested too deeply. */
 function asJson(value: ParameterValue): JsonNode | undefined {
-  try {
-    return parseJson(encodeJson(value), STORED_JSON_LIMITS).root;
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => parseJson(encodeJson(value), STORED_JSON_LIMITS).root);
 }
 
 /** Inside a list or a map, `*` is an ordinary character. */

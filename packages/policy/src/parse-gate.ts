@@ -1,7 +1,7 @@
 /** Parses the block `control_group` of a rule. It refuses every gate that could be passed without another person. */
 import type { HclEntry, HclObject } from "@strongroom/hcl";
 import { PolicyParseError } from "./errors.ts";
-import { objectsOf, quote, secondsOf, stringsOf } from "./hcl-values.ts";
+import { membersOf, objectsOf, quote, secondsOf, stringsOf } from "./hcl-values.ts";
 import type { Capability, Factor, Gate } from "./policy.ts";
 
 const DAY_SECONDS = 86_400;
@@ -60,23 +60,6 @@ function blockOf({ key, value }: HclEntry): HclObject {
   const [block, other] = objectsOf(value, wanted);
   if (block === undefined || other !== undefined) throw new PolicyParseError(wanted, value.at);
   return block;
-}
-
-function membersOf(
-  where: string,
-  entries: readonly HclEntry[],
-  known: readonly string[],
-): ReadonlyMap<string, HclEntry> {
-  const members = new Map<string, HclEntry>();
-  for (const entry of entries) {
-    const { key, at } = entry;
-    if (!known.includes(key)) {
-      throw new PolicyParseError(`${where}: unknown key ${quote(key)}; use ${known.join(", ")}`, at);
-    }
-    if (members.has(key)) throw new PolicyParseError(`${where}: ${key} is given twice`, at);
-    members.set(key, entry);
-  }
-  return members;
 }
 
 function textsOf(entry: HclEntry | undefined): readonly string[] {

@@ -4,10 +4,10 @@
  * this one would not enforce.
  */
 
-import { type HclEntry, HclError, type HclNode, type HclObject, type Position, parseHcl } from "@strongroom/hcl";
+import { type HclEntry, type HclNode, type HclObject, type Position, parseHcl } from "@strongroom/hcl";
 import { asciiLowerCase } from "./ascii.ts";
 import { PolicyParseError } from "./errors.ts";
-import { objectsOf, quote, secondsOf, stringsOf, textOf } from "./hcl-values.ts";
+import { membersOf, objectsOf, quote, readHcl, secondsOf, stringsOf, textOf } from "./hcl-values.ts";
 import type { ListFilter } from "./list-filter.ts";
 import { LIST_FILTER_KEY } from "./list-filter-key.ts";
 import { parseGate } from "./parse-gate.ts";
@@ -18,8 +18,6 @@ const MAX_RULES = 10_000;
 /** Twice the maximum length of a request's path. */
 const MAX_PATTERN_LENGTH = 8192;
 
-const KNOWN_CAPABILITIES: ReadonlySet<string> = new Set(CAPABILITIES);
-
 /** Vault's shorthand from before capabilities existed. */
 const OLD_POLICIES: ReadonlyMap<string, readonly Capability[]> = new Map([
   ["deny", ["deny"]],
@@ -29,9 +27,9 @@ const OLD_POLICIES: ReadonlyMap<string, readonly Capability[]> = new Map([
 ]);
 
 /** Restrictions of other servers that this one does not enforce. */
-const NOT_ENFORCED: ReadonlySet<string> = new Set(["expiration", "mfa_methods", "pagination_limit"]);
+const NOT_ENFORCED = ["expiration", "mfa_methods", "pagination_limit"];
 
-const RULE_KEYS: ReadonlySet<string> = new Set([
+const RULE_KEYS = [
   "allowed_parameters",
   "capabilities",
   "comment",
@@ -43,7 +41,7 @@ const RULE_KEYS: ReadonlySet<string> = new Set([
   "policy",
   "required_parameters",
   "subscribe_event_types",
-]);
+];
 
 /** Compiles the list filter of the rule for `pattern`. The caller provides it, since templates do not run in a browser. */
 type FilterOf = (filter: { readonly text: string; readonly at: Position }, pattern: string) => ListFilter | undefined;
@@ -51,7 +49,7 @@ type FilterOf = (filter: { readonly text: string; readonly at: Position }, patte
 /** Parses HCL or JSON. `name` is only the policy's name; a `name` in the text is ignored. Throws `PolicyParseError`. */
 export function parseRules(name: string, text: string, filterOf: FilterOf): readonly PathRule[] {
   const rules: PathRule[] = [];
-  for (const entry of hclOf(text).entries) {
+  for (const entry of readHcl(() => parseHcl(text), PolicyParseError).entries) {
     if (entry.key === "name") {
       textOf(entry);
       continue;
@@ -68,15 +66,6 @@ export function parseRules(name: string, text: string, filterOf: FilterOf): read
     }
   }
   return rules;
-}
-
-function hclOf(text: string): HclObject {
-  try {
-    return parseHcl(text);
-  } catch (error) {
-    if (error instanceof HclError) throw new PolicyParseError(error.problem, error.at);
-    throw error;
-  }
 }
 
 /** `path "a" { … }`; in JSON also `{"path": {"a": { … }}}`, where lists of objects can stand for repeated blocks. */
@@ -103,7 +92,7 @@ function readRule(policy: string, written: string, body: HclObject, at: Position
   }
   const template = parseTemplate(pattern);
   if (!template.ok) throw new PolicyParseError(`path ${quote(written)}: ${template.problem}`, at);
-  const members = membersOf(body, `path ${quote(written)}`);
+  const members = membersOf(`path ${quote(written)}`, body.entries, RULE_KEYS, NOT_ENFORCED);
   const minWrappingTtlSeconds = secondsOf(members.get("min_wrapping_ttl"));
   const maxWrappingTtlSeconds = secondsOf(members.get("max_wrapping_ttl"));
   if (maxWrappingTtlSeconds !== 0 && maxWrappingTtlSeconds < minWrappingTtlSeconds) {
@@ -132,35 +121,16 @@ function readRule(policy: string, written: string, body: HclObject, at: Position
   };
 }
 
-/** A rule's members by key. Throws for unknown and repeated keys. */
-function membersOf(body: HclObject, where: string): ReadonlyMap<string, HclEntry> {
-  const members = new Map<string, HclEntry>();
-  for (const entry of body.entries) {
-    const { key, at } = entry;
-    if (NOT_ENFORCED.has(key)) {
-      throw new PolicyParseError(
-        `${where}: this server does not enforce ${key}, so the rule would grant more than intended`,
-        at,
-      );
-    }
-    if (!RULE_KEYS.has(key)) {
-      throw new PolicyParseError(`${where}: unknown key ${quote(key)}; use ${[...RULE_KEYS].join(", ")}`, at);
-    }
-    if (members.has(key)) throw new PolicyParseError(`${where}: ${key} is given twice`, at);
-    members.set(key, entry);
-  }
-  return members;
-}
-
 function readCapabilities(members: ReadonlyMap<string, HclEntry>): ReadonlySet<Capability> {
   const granted = new Set<Capability>();
   const list = members.get("capabilities");
   if (list !== undefined) {
     for (const { value, at } of stringsOf(list)) {
-      if (!isCapability(value)) {
+      const capability = CAPABILITIES.find((each) => each === value);
+      if (capability === undefined) {
         throw new PolicyParseError(`invalid capability ${quote(value)}; use ${CAPABILITIES.join(", ")}`, at);
       }
-      granted.add(value);
+      granted.add(capability);
     }
   }
   const old = members.get("policy");
@@ -185,10 +155,6 @@ function readListFilter(
     throw new PolicyParseError(`${LIST_FILTER_KEY} needs the capability list or scan`, entry.at);
   }
   return filterOf({ text: textOf(entry), at: entry.value.at }, pattern);
-}
-
-function isCapability(text: string): text is Capability {
-  return KNOWN_CAPABILITIES.has(text);
 }
 
 function readParameters(entry: HclEntry | undefined): ParameterValues | undefined {

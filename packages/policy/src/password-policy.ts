@@ -6,9 +6,10 @@
  *     rule "charset" { charset = "abcdefghijklmnopqrstuvwxyz" min-chars = 1 }
  */
 
-import { type HclEntry, HclError, type HclObject, type Position, parseHcl } from "@strongroom/hcl";
+import { type HclEntry, type HclObject, type Position, parseHcl } from "@strongroom/hcl";
 import type { Entropy } from "@strongroom/runtime";
 import { randomBelow, StrongroomError } from "@strongroom/runtime";
+import { readHcl } from "./hcl-values.ts";
 
 const LENGTHS = { min: 4, max: 100 } as const;
 const MAX_CHARSET = 4_096;
@@ -40,7 +41,7 @@ export class PasswordPolicyError extends StrongroomError {
 
 /** HCL or JSON. Throws `PasswordPolicyError`. */
 export function parsePasswordPolicy(text: string): PasswordPolicy {
-  const root = hclOf(text);
+  const root = readHcl(() => parseHcl(text), PasswordPolicyError);
   let length: number | undefined;
   const rules: CharsetRule[] = [];
   for (const entry of root.entries) {
@@ -88,15 +89,6 @@ export function generatePassword(policy: PasswordPolicy, entropy: Entropy): read
     drawn[j] = held;
   }
   return drawn;
-}
-
-function hclOf(text: string): HclObject {
-  try {
-    return parseHcl(text);
-  } catch (error) {
-    if (error instanceof HclError) throw new PasswordPolicyError(error.problem, error.at);
-    throw error;
-  }
 }
 
 /** `rule "charset" { … }`; in JSON also lists of such objects. */

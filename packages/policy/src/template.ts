@@ -34,9 +34,9 @@ export function parseTemplate(text: string): ParsedTemplate {
     const close = text.indexOf("}}", open + 2);
     if (close < 0) return { ok: false, problem: "a {{ without its }}" };
     const name = text.slice(open + 2, close).trim();
-    const selector = parseSelector(name);
-    if (selector === undefined) return { ok: false, problem: `policies do not support the template {{${name}}}` };
-    parts.push(selector);
+    const resolve = selectorOf(name);
+    if (resolve === undefined) return { ok: false, problem: `policies do not support the template {{${name}}}` };
+    parts.push({ text: name, resolve });
     at = close + 2;
   }
 }
@@ -86,11 +86,6 @@ export function resolveSelector(selector: TemplateSelector, context: TemplateCon
 /** True for a part of one segment: not empty, and without wildcards, slashes, braces and unprintable characters. */
 function isPlain(value: string): boolean {
   return value !== "" && !/[*+/{}\\\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u.test(value) && value !== "." && value !== "..";
-}
-
-function parseSelector(text: string): TemplateSelector | undefined {
-  const resolve = selectorOf(text);
-  return resolve === undefined ? undefined : { text, resolve };
 }
 
 function selectorOf(text: string): TemplateSelector["resolve"] | undefined {

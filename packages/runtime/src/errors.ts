@@ -16,3 +16,12 @@ export abstract class StrongroomError extends Error {
 export function asError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }
+
+/** Returns the result of `work`, or undefined if it throws. It does not catch the rejection of a promise. */
+export function orUndefined<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch {
+    return undefined;
+  }
+}

@@ -17,7 +17,9 @@ export {
   fromHex,
   fromUtf8,
   latin1,
+  NO_BYTES,
   plainBytes,
+  toBase64,
   toHex,
   toUuid,
   utf8,
@@ -38,7 +40,7 @@ export {
 export { type DerElement, element, elementIn, elementsOf } from "./der-elements.ts";
 export { formatDuration, parseDuration, parseDurationMs, parseNanoseconds } from "./duration.ts";
 export { type Entropy, randomUuid } from "./entropy.ts";
-export { asError, StrongroomError } from "./errors.ts";
+export { asError, orUndefined, StrongroomError } from "./errors.ts";
 export { canonicalJson, exactSource, parseExactly } from "./exact-json.ts";
 export { parseInteger } from "./integer.ts";
 export type { LogLevel } from "./log-level.ts";
@@ -60,7 +62,7 @@ export { NEAR_END_MAX_MS, nearEndMs } from "./near-end.ts";
 export { nearest } from "./nearest.ts";
 export { Networks } from "./networks.ts";
 export { PeriodicDuty, type PeriodicDutyOptions } from "./periodic-duty.ts";
-export { endpointOf, ProxyError, proxyFor } from "./proxy-choice.ts";
+export { endpointOf, ProxyError, proxyFor, withoutBrackets } from "./proxy-choice.ts";
 export type { Random } from "./random.ts";
 export { randomBelow } from "./random-below.ts";
 export { SecretBytes } from "./redacted.ts";
@@ -70,8 +72,9 @@ export { slabBytes, slabCopy } from "./slab.ts";
 export { sleep } from "./sleep.ts";
 export { Slots } from "./slots.ts";
 export { Cohort, NEXT_STAGE } from "./stages.ts";
-export { decodeText, TextEncodingError } from "./text.ts";
+export { decodeText, LINE_FEED, TextEncodingError } from "./text.ts";
 export type { Cancel, Timers } from "./timers.ts";
 export { trimAround, trimEnd } from "./trim.ts";
+export { DAY_MS, HOUR_MS, MIB, MINUTE_MS } from "./units.ts";
 export { type Verdict, verdictOf } from "./verdict.ts";
 export { BUILD_DATE, VERSION } from "./version.ts";

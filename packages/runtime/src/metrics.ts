@@ -45,6 +45,11 @@ interface Series {
   sum: number;
 }
 
+interface SeriesSnapshot extends Readonly<Omit<Series, "buckets">> {
+  readonly labels: string;
+  readonly buckets: readonly number[];
+}
+
 /** All metrics of one thread at one moment, as plain data that can be posted to another thread. */
 export interface MetricsSnapshot {
   readonly conditions?: readonly ConditionState[];
@@ -56,13 +61,7 @@ export interface MetricsSnapshot {
     readonly name: string;
     readonly kind: "counter" | "gauge" | "histogram";
     readonly help: string;
-    readonly series: readonly {
-      readonly labels: string;
-      readonly value: number;
-      readonly sum: number;
-      readonly bounds: readonly number[];
-      readonly buckets: readonly number[];
-    }[];
+    readonly series: readonly SeriesSnapshot[];
   }[];
 }
 
@@ -122,19 +121,13 @@ export class MetricsRegistry implements Metrics {
   }
 
   #series(kind: Kind, name: string, help: string, labels: Labels, bounds: readonly number[]): Series {
-    let family = this.#families.get(name);
-    if (family === undefined) {
-      family = { kind, help, series: new Map() };
-      this.#families.set(name, family);
-    }
+    const family: Family = this.#families.get(name) ?? { kind, help, series: new Map() };
+    this.#families.set(name, family);
     const key = Object.entries(labels)
       .map(([label, value]) => `${label}="${value.replaceAll(/[\\"\n]/g, (c) => (c === "\n" ? "\\n" : `\\${c}`))}"`)
       .join(",");
-    let series = family.series.get(key);
-    if (series === undefined) {
-      series = { value: 0, bounds, buckets: bounds.map(() => 0), sum: 0 };
-      family.series.set(key, series);
-    }
+    const series = family.series.get(key) ?? { value: 0, bounds, buckets: bounds.map(() => 0), sum: 0 };
+    family.series.set(key, series);
     return series;
   }
 }
@@ -165,10 +158,7 @@ export function mergeSnapshots(snapshots: readonly MetricsSnapshot[]): readonly 
   return [...merged].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-function added(
-  a: Series | undefined,
-  b: Readonly<Omit<Series, "buckets">> & { readonly buckets: readonly number[] },
-): Series {
+function added(a: Series | undefined, b: SeriesSnapshot): Series {
   if (a === undefined) return { ...b, buckets: [...b.buckets] };
   const buckets = a.buckets.map((count, index) => count + (b.buckets[index] ?? 0));
   return { value: a.value + b.value, sum: a.sum + b.sum, bounds: a.bounds, buckets };

@@ -56,19 +56,11 @@ export class Networks {
   }
 
   #add(text: string): boolean {
-    const slash = text.indexOf("/");
-    const address = plainAddress(slash < 0 ? text : text.slice(0, slash));
-    const family = isIP(address);
-    if (family === 0) return false;
-    const type = family === 4 ? "ipv4" : "ipv6";
-    if (slash < 0) {
-      this.#blocks.addAddress(address, type);
-      return true;
-    }
-    const digits = text.slice(slash + 1);
-    const bits = Number(digits);
-    if (!/^(?:0|[1-9][0-9]{0,2})$/.test(digits) || bits > (family === 4 ? 32 : 128)) return false;
-    this.#blocks.addSubnet(address, bits, type);
+    if (!/^[^/]*(?:\/(?:0|[1-9][0-9]{0,2}))?$/.test(text)) return false;
+    const { address, family, bits } = blockOf(text);
+    if (isIP(address) === 0 || bits > (family === "ipv4" ? 32 : 128)) return false;
+    if (text.includes("/")) this.#blocks.addSubnet(address, bits, family);
+    else this.#blocks.addAddress(address, family);
     return true;
   }
 }

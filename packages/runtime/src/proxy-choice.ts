@@ -49,6 +49,6 @@ function isInNetwork(address: string, { network }: { readonly network: string })
   return list.check(address, familyOf(address));
 }
 
-function withoutBrackets(host: string): string {
+export function withoutBrackets(host: string): string {
   return host.replace(/^\[|\]$/g, "");
 }

@@ -1,12 +1,12 @@
 /** Text as editors and shells save it: UTF-8, or UTF-16 with a byte-order mark. */
-import { StrongroomError } from "./errors.ts";
+import { orUndefined, StrongroomError } from "./errors.ts";
 
 /** The bytes are not text. The message names the place and never quotes the content, which may be a secret. */
 export class TextEncodingError extends StrongroomError {
   readonly code = "text_encoding";
 }
 
-const LINE_FEED = 0x0a;
+export const LINE_FEED = 0x0a;
 
 /** Decodes without the byte-order mark. Throws `TextEncodingError` for every other encoding, and for binary data. */
 export function decodeText(bytes: Uint8Array): string {
@@ -36,13 +36,7 @@ function firstBadLine(bytes: Uint8Array): number {
   const decoder = new TextDecoder("utf-8", { fatal: true });
   for (let line = 1, start = 0; ; line++) {
     const found = bytes.indexOf(LINE_FEED, start);
-    const end = found < 0 ? bytes.length : found;
-    try {
-      decoder.decode(bytes.subarray(start, end));
-    } catch {
-      return line;
-    }
-    if (found < 0) return line;
-    start = end + 1;
+    if (found < 0 || orUndefined(() => decoder.decode(bytes.subarray(start, found))) === undefined) return line;
+    start = found + 1;
   }
 }

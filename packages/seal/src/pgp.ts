@@ -2,7 +2,7 @@
  * Encrypts shares and root tokens to custodians' OpenPGP keys, in the format of Vault's commands. The library is loaded
  * with the first key.
  */
-import { present, type SecretBytes, trimEnd } from "@strongroom/runtime";
+import { asError, present, type SecretBytes, trimEnd } from "@strongroom/runtime";
 import type { Key } from "openpgp";
 import { InvalidPgpKeyError } from "./errors.ts";
 import { hexText } from "./share-text.ts";
@@ -37,7 +37,7 @@ export async function parsePgpKey(text: string): Promise<PgpKey> {
   try {
     await publicKey.getEncryptionKey();
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = asError(cause).message;
     throw new InvalidPgpKeyError(`nothing can be encrypted to the PGP key ${key.getFingerprint()}: ${reason}`, {
       cause,
     });

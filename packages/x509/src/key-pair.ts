@@ -13,7 +13,7 @@ import {
   verify,
 } from "node:crypto";
 import { promisify } from "node:util";
-import { element, present } from "@strongroom/runtime";
+import { element, orUndefined, present } from "@strongroom/runtime";
 import { bits, DER_TAG, explicit, integer, oid, sequence } from "./asn1.ts";
 import { memberOf } from "./der-values.ts";
 import { invalid } from "./errors.ts";
@@ -125,11 +125,7 @@ export function publicKeyOf(key: KeyObject): PublicKey {
 /** Decides by a signature: an encoded private key states its public key, and nothing checks that statement. */
 export function isPrivateKeyOf(key: KeyObject, spki: Uint8Array): boolean {
   const digest = specOf(key).type === "ed25519" ? null : "sha256";
-  try {
-    return verify(digest, spki, publicObjectOf(spki), sign(digest, spki, key));
-  } catch {
-    return false;
-  }
+  return orUndefined(() => verify(digest, spki, publicObjectOf(spki), sign(digest, spki, key))) ?? false;
 }
 
 export function publicObjectOf(spki: Uint8Array): KeyObject {

@@ -135,7 +135,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
     name: "state-switched-too-early",
     breaks: "a received state replaces the old one while batches are being written to it",
     file: `${CLUSTER}/replica/storage-driver.ts`,
-    find: "if (message.snapshot !== undefined && !this.#applies.isIdle) return false;",
+    find: "if (message.snapshot !== undefined && !this.applies.isIdle) return false;",
     replace: "if (message.snapshot !== undefined && this.#appends.peek() === undefined) return false;",
     tests: ["replica/guarantees"],
   },

@@ -1,9 +1,10 @@
 /** Turns the `method` block into a login of `delivery`. */
 import { readFileSync } from "node:fs";
 import { type LoginMethod, loginOf } from "@strongroom/delivery";
+import { orUndefined } from "@strongroom/runtime";
 import type { ClusterConfig } from "../config/agent-config.ts";
 import type { AutoAuthConfig, Environment, MethodConfig } from "../config/auto-auth-config.ts";
-import { AgentError, attempt } from "../errors.ts";
+import { AgentError } from "../errors.ts";
 
 /**
  * A restarted agent may have used and removed its only secret ID or JWT. The first login then takes the token that the
@@ -47,5 +48,5 @@ export function credentialChanges({ credentials }: MethodConfig, cluster: Cluste
 }
 
 function textIn(path: string): string | undefined {
-  return attempt(() => readFileSync(path, "utf8").trim()) || undefined;
+  return orUndefined(() => readFileSync(path, "utf8").trim()) || undefined;
 }

@@ -6,8 +6,8 @@ import { createHash } from "node:crypto";
 import { lstatSync, type Stats } from "node:fs";
 import { resolve } from "node:path";
 import { parseObject } from "@strongroom/delivery";
-import { asError, concatBytes, type Logger } from "@strongroom/runtime";
-import { AgentError, attempt } from "../errors.ts";
+import { asError, concatBytes, type Logger, orUndefined } from "@strongroom/runtime";
+import { AgentError } from "../errors.ts";
 import { distinctOutputs, MODE_BITS, type OutputFile, readOutput, writeOutputs } from "./output-file.ts";
 import type { SavedText } from "./persistent-cache.ts";
 
@@ -158,7 +158,7 @@ function look({ path, appended }: OutputFile): string {
 
 /** Undefined unless the path is a regular file. */
 function statsOf(path: string): Stats | undefined {
-  const stats = attempt(() => lstatSync(path));
+  const stats = orUndefined(() => lstatSync(path));
   return stats?.isFile() ? stats : undefined;
 }
 

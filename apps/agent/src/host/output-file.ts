@@ -14,9 +14,9 @@ import {
   statSync,
 } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { asError } from "@strongroom/runtime";
+import { asError, orUndefined } from "@strongroom/runtime";
 import { replaceFile, type StagedFile, stageFile } from "@strongroom/runtime/files";
-import { AgentError, attempt } from "../errors.ts";
+import { AgentError } from "../errors.ts";
 import { idOf } from "./owners.ts";
 
 /** A mode, user or group that is not given stays that of the existing file. */
@@ -100,7 +100,7 @@ export function readOutput(path: string): Buffer | undefined {
 }
 
 function openOutput(path: string): number | undefined {
-  return attempt(() => openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK));
+  return orUndefined(() => openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK));
 }
 
 function explained<T>({ path }: OutputFile, step: () => T): T {

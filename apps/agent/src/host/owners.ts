@@ -1,7 +1,8 @@
 /** Finds the ids of users and groups. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { AgentError, attempt } from "../errors.ts";
+import { orUndefined } from "@strongroom/runtime";
+import { AgentError } from "../errors.ts";
 
 const LOOKUP_TIMEOUT_MS = 5000;
 
@@ -20,7 +21,7 @@ export function idOf(database: "passwd" | "group", name: string | undefined): nu
 }
 
 function findId(name: string, table: () => string): number | undefined {
-  const rows = attempt(table)?.split("\n");
+  const rows = orUndefined(table)?.split("\n");
   const row = rows?.find((line) => line.startsWith(`${name}:`));
   return row === undefined ? undefined : Number(row.split(":")[2]);
 }

@@ -1,8 +1,8 @@
 /** Puts together the certificate of an earlier run from the files that hold its parts. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { Certificate, JsonObject } from "@strongroom/delivery";
+import { orUndefined } from "@strongroom/runtime";
 import { usablePem } from "@strongroom/x509/pem";
-import { attempt } from "../errors.ts";
 import { readInput } from "./host-functions.ts";
 import { certificatesIn, keysIn } from "./pem-blocks.ts";
 
@@ -22,10 +22,10 @@ export async function findCertificate(
 ): Promise<Certificate | undefined> {
   const contents = await Promise.all(paths.map((path) => readInput(path).catch(() => "")));
   const text = contents.join("\n");
-  const all = [...new Set(certificatesIn(text))].flatMap((pem) => attempt(() => [new X509Certificate(pem)]) ?? []);
+  const all = [...new Set(certificatesIn(text))].flatMap((pem) => orUndefined(() => [new X509Certificate(pem)]) ?? []);
   const [leaf, ...others] = all.filter((certificate) => !certificate.ca && hasNames(certificate, parameters));
   if (leaf === undefined || others.length > 0) return undefined;
-  const privateKey = keysIn(text).find((pem) => attempt(() => leaf.checkPrivateKey(createPrivateKey(pem))));
+  const privateKey = keysIn(text).find((pem) => orUndefined(() => leaf.checkPrivateKey(createPrivateKey(pem))));
   const { csr } = parameters;
   if (typeof csr === "string" ? !isForRequest(leaf, csr) : privateKey === undefined) return undefined;
   const caChain = chainOf(leaf, all).map(String);
@@ -60,7 +60,7 @@ function hasNames(certificate: X509Certificate, parameters: JsonObject): boolean
     present.size === wanted.size &&
     [...wanted].every((name) => present.has(name)) &&
     addresses.size === (certificate.subjectAltName?.match(/IP Address:/g)?.length ?? 0) &&
-    [...addresses].every((address) => attempt(() => certificate.checkIP(address)) !== undefined)
+    [...addresses].every((address) => orUndefined(() => certificate.checkIP(address)) !== undefined)
   );
 }
 

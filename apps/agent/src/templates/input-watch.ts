@@ -1,13 +1,12 @@
 /** Notices changes of the files that a template reads. It polls, because mounted volumes are replaced through links. */
 import { statSync } from "node:fs";
-import type { Cancel, Timers } from "@strongroom/runtime";
-import { attempt } from "../errors.ts";
+import { type Cancel, orUndefined, type Timers } from "@strongroom/runtime";
 
 const POLL_MS = 2000;
 
 /** Returns a text that changes whenever the file does. */
 export function stampOf(path: string): string {
-  const stats = attempt(() => statSync(path));
+  const stats = orUndefined(() => statSync(path));
   return stats === undefined ? "" : `${stats.ino} ${stats.size} ${stats.ctimeMs}`;
 }
 

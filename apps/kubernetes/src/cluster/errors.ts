@@ -1,5 +1,5 @@
 import { KubernetesError } from "@strongroom/cloud/kubernetes";
-import { StrongroomError } from "@strongroom/runtime";
+import { asError, StrongroomError } from "@strongroom/runtime";
 
 /** A fault in an object or a setting that its author must correct. The message contains no secret's value. */
 export class SetupError extends StrongroomError {
@@ -16,4 +16,13 @@ export function ignoring(...statuses: readonly number[]): (error: unknown) => un
   return (error) => {
     if (!statuses.includes(statusOf(error) ?? 0)) throw error;
   };
+}
+
+/** Returns the result of `work`. If that throws, throws a `SetupError` whose message begins with `problem`. */
+export function orFail<Result>(problem: string, work: () => Result): Result {
+  try {
+    return work();
+  } catch (cause) {
+    throw new SetupError(`${problem}: ${asError(cause).message}`, { cause });
+  }
 }

@@ -33,7 +33,9 @@ export class NoAccessError extends SetupError {}
 /** external-secrets has this class unless it is given another. */
 const DEFAULT_CLASS = "default";
 const CHECK_MS = 60_000;
-const SOURCE_KINDS = [SECRET_STORES, CLUSTER_SECRET_STORES, GENERATORS, PASSWORDS].map(({ resource }) => resource.kind);
+export const SOURCE_KINDS: readonly string[] = [SECRET_STORES, CLUSTER_SECRET_STORES, GENERATORS, PASSWORDS].map(
+  ({ resource }) => resource.kind,
+);
 
 export class Catalog {
   /** The informers of the sources, by their kinds. */

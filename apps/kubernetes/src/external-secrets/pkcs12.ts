@@ -175,28 +175,25 @@ function derive(password: string, { digest, salt, iterations, purpose, bytes }: 
 }
 
 function only(bytes: Uint8Array): DerElement {
-  const [first] = elementsOf(bytes, 1) ?? [];
-  if (first === undefined) throw damaged();
-  return first;
+  return required(elementsOf(bytes, 1)?.[0]);
 }
 
 function inside(parent: DerElement): readonly DerElement[] {
-  const children = elementsOf(parent.contents);
-  if (children === undefined) throw damaged();
-  return children;
+  return required(elementsOf(parent.contents));
 }
 
 /** Descends by the positions of the children. */
 function part(parent: DerElement, ...positions: readonly number[]): DerElement {
-  return positions.reduce((current, position) => {
-    const child = inside(current)[position];
-    if (child === undefined) throw damaged();
-    return child;
-  }, parent);
+  return positions.reduce((current, position) => required(inside(current)[position]), parent);
 }
 
 function oidOf(parent: DerElement): string {
   return toHex(part(parent, 0).contents);
+}
+
+function required<Found>(found: Found | undefined): Found {
+  if (found === undefined) throw damaged();
+  return found;
 }
 
 function damaged(): FunctionError {

@@ -3,6 +3,7 @@
  * edited. So a value that was generated, or that a template drew at random, stays even if only the Secret still has it.
  */
 import { isDeepStrictEqual } from "node:util";
+import { orUndefined } from "@strongroom/runtime";
 import { toJson, type World } from "@strongroom/template";
 import { SetupError } from "../cluster/errors.ts";
 import { later } from "../cluster/later.ts";
@@ -181,11 +182,9 @@ export class Revision {
   #renderOtherwise(values: Values, keys: readonly string[], world: World): Values | undefined {
     const other = new Map([...values].map(([key, value]) => [key, keys.includes(key) ? `~${value}~` : value]));
     const template = this.#template;
-    try {
-      return template ? applyTemplate({ template, pieces: this.#inputs.pieces }, other, world).data : other;
-    } catch {
-      return undefined;
-    }
+    return orUndefined(() =>
+      template ? applyTemplate({ template, pieces: this.#inputs.pieces }, other, world).data : other,
+    );
   }
 
   #stable(): Values {

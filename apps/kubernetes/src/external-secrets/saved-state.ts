@@ -4,6 +4,7 @@
  */
 import { createHmac } from "node:crypto";
 import { gunzipSync, gzipSync } from "node:zlib";
+import { orUndefined } from "@strongroom/runtime";
 import { ignoring } from "../cluster/errors.ts";
 import { Informer } from "../cluster/informer.ts";
 import { type KubeSecret, keyOf, SECRETS } from "../cluster/objects.ts";
@@ -39,11 +40,7 @@ export class SavedState {
   /** A state that is damaged counts as absent. */
   read(id: string): string | undefined {
     const packed = this.#informer.get(keyOf(this.#target(id)))?.data?.["state"];
-    try {
-      return packed && gunzipSync(Buffer.from(packed, "base64")).toString();
-    } catch {
-      return undefined;
-    }
+    return orUndefined(() => packed && gunzipSync(Buffer.from(packed, "base64")).toString());
   }
 
   async write(id: string, state: string): Promise<void> {

@@ -7,6 +7,7 @@
  */
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { coversHost, dateProblem } from "@strongroom/network/listener-tls";
+import { orUndefined } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
 import { createIdentity, type Identity } from "../cluster/identity.ts";
 import type { KubeApi } from "../cluster/kube-api.ts";
@@ -124,13 +125,9 @@ function renewalMsOf({ cert, key }: Identity, hosts: readonly string[], nowMs: n
 
 /** Leaves out all that is no certificate, such as a placeholder. */
 function certificatesIn(bundle: string): X509Certificate[] {
-  return bundle.split(/(?=-----BEGIN CERTIFICATE-----)/).flatMap((pem) => {
-    try {
-      return [new X509Certificate(pem)];
-    } catch {
-      return [];
-    }
-  });
+  return bundle
+    .split(/(?=-----BEGIN CERTIFICATE-----)/)
+    .flatMap((pem) => orUndefined(() => new X509Certificate(pem)) ?? []);
 }
 
 function decode(base64 = ""): string {

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { asError, sleep } from "@strongroom/runtime";
 import { type AccessOptions, findAccess } from "../cluster/access.ts";
-import { SetupError, statusOf } from "../cluster/errors.ts";
+import { orFail, SetupError, statusOf } from "../cluster/errors.ts";
 import { KubeApi } from "../cluster/kube-api.ts";
 import { listen } from "../cluster/listener.ts";
 import { type Program, type ProgramOptions, runProgram } from "../cluster/program.ts";
@@ -85,12 +85,7 @@ async function keepCertificate(keeper: CertificateKeeper, roundMs: number, progr
 
 function readCa({ caCertFile }: InjectorOptions): string | undefined {
   if (caCertFile === undefined) return undefined;
-  let text: string;
-  try {
-    text = readFileSync(caCertFile, "utf8");
-  } catch (cause) {
-    throw new SetupError(`the injector cannot read its -ca-cert: ${asError(cause).message}`, { cause });
-  }
+  const text = orFail("the injector cannot read its -ca-cert", () => readFileSync(caCertFile, "utf8"));
   // The text is copied into every pod.
   if (!text.includes("BEGIN CERTIFICATE") || text.includes("PRIVATE KEY")) {
     throw new SetupError(`${caCertFile} must contain certificates in PEM, and no key`);

@@ -2,7 +2,7 @@
 import { resourceOf, type TextMap } from "../cluster/objects.ts";
 import { choice, type Definition, list, object, TEXT, TEXT_MAP } from "../cluster/schema.ts";
 import { LABEL_SELECTOR, TEMPLATE } from "../external-secrets/definitions.ts";
-import type { TemplateSpec } from "../external-secrets/specs.ts";
+import type { SourceReference, TemplateSpec } from "../external-secrets/specs.ts";
 
 export interface PushItem {
   readonly match: {
@@ -15,9 +15,7 @@ export interface PushItem {
   };
 }
 
-export interface StoreChoice {
-  readonly kind?: string;
-  readonly name?: string;
+export interface StoreChoice extends SourceReference {
   readonly labelSelector?: object;
 }
 

@@ -8,13 +8,11 @@ import { at } from "../external-secrets/limits.ts";
 import { checkedPath, kvPath } from "../external-secrets/paths.ts";
 import type { Custom, SourceReference } from "../external-secrets/specs.ts";
 import { PUSH_SECRETS, type PushItem, type PushSpec, type StoreChoice } from "./definition.ts";
+import type { Pushed } from "./record.ts";
 
 /** A secret in a store, or one property of it. */
-export interface Place {
+export interface Place extends Pushed {
   readonly source: Source;
-  /** `KIND/NAME` of the store. */
-  readonly store: string;
-  readonly item: PushItem;
   readonly path: string;
   /** Empty for the whole secret. */
   readonly property: string;

@@ -1,6 +1,9 @@
 /** Writes and removes the value of one place. A namespace changes only the secrets that it has pushed itself. */
-import { parseJson, type Value } from "@strongroom/template";
+
+import { orUndefined } from "@strongroom/runtime";
+import { parseJson } from "@strongroom/template";
 import { SetupError } from "../cluster/errors.ts";
+import { sorted } from "../external-secrets/receipt.ts";
 import type { Values } from "../external-secrets/values.ts";
 import { overlaps, type Place, sharesProperty } from "./plan.ts";
 import { isSame, type Members, type RemoteSecret } from "./remote-secret.ts";
@@ -92,19 +95,15 @@ function dataOf({ item, property }: Place, given: Values, existing: Members | un
   }
   const text = values.get(secretKey) ?? "";
   if (property !== "") {
-    const all = JSON.stringify(Object.fromEntries([...values].sort(([a], [b]) => (a < b ? -1 : 1))));
+    const all = JSON.stringify(Object.fromEntries(sorted(values)));
     return new Map([...(existing ?? []), [property, secretKey === "" ? all : text]]);
   }
   return secretKey === "" ? values : objectIn(text, secretKey);
 }
 
 function objectIn(text: string, key: string): Members {
-  let parsed: Value | undefined;
-  try {
-    parsed = parseJson(text);
-  } catch {
-    // The parser's message may quote the value.
-  }
+  // The parser's message may quote the value.
+  const parsed = orUndefined(() => parseJson(text));
   if (parsed instanceof Map) return parsed;
   throw new SetupError(`the key "${key}" is not a JSON object: set remoteRef.property`);
 }

@@ -1,4 +1,6 @@
 /** Finds the objects that a push would fight with. */
+
+import { orUndefined } from "@strongroom/runtime";
 import { type KubeSecret, keyOf } from "../cluster/objects.ts";
 import { claimsOf } from "../cluster/secret-claims.ts";
 import type { Catalog } from "../external-secrets/catalog.ts";
@@ -18,8 +20,9 @@ export function placesOfOthers(
   const others = [...all].filter(
     ({ metadata: one }) => one.namespace === namespace && one.uid !== uid && !one.deletionTimestamp,
   );
+  // An invalid object writes nothing, and reports its fault itself.
   return others.flatMap((owner) =>
-    (valid(() => pushPlanOf(owner, catalog))?.places ?? []).map((place) => ({ ...place, owner })),
+    (orUndefined(() => pushPlanOf(owner, catalog))?.places ?? []).map((place) => ({ ...place, owner })),
   );
 }
 
@@ -45,16 +48,7 @@ export function readerOf(place: Place, secret: KubeSecret, { catalog, externalSe
   const names = [...claimsOf(secret).keys()].flatMap((writer) => /^ExternalSecret\/(.*)$/s.exec(writer)?.[1] ?? []);
   return names.find((name) => {
     const object = externalSecrets.get(keyOf({ namespace, name }));
-    const plan = object && valid(() => planOf(object));
-    return plan?.refresh === "always" && plan.entries.some((entry) => valid(() => reads(entry)));
+    const plan = object && orUndefined(() => planOf(object));
+    return plan?.refresh === "always" && plan.entries.some((entry) => orUndefined(() => reads(entry)));
   });
-}
-
-/** An invalid object writes nothing, and reports its fault itself. */
-function valid<Result>(work: () => Result): Result | undefined {
-  try {
-    return work();
-  } catch {
-    return undefined;
-  }
 }

@@ -3,7 +3,7 @@
  * the value under AES-256-GCM. A session key is used once, so the nonce is zero.
  */
 import { constants, createCipheriv, createDecipheriv, publicEncrypt } from "node:crypto";
-import type { Entropy } from "@strongroom/runtime";
+import { type Entropy, orUndefined } from "@strongroom/runtime";
 
 export interface Envelope {
   readonly wrappedKey: Buffer;
@@ -30,11 +30,7 @@ export function parseEnvelope(text: string): Envelope | undefined {
 export function openEnvelope({ sealed }: Envelope, sessionKey: Uint8Array): Buffer | undefined {
   if (sessionKey.length !== KEY_BYTES) return undefined;
   const decipher = createDecipheriv("aes-256-gcm", sessionKey, NONCE).setAuthTag(sealed.subarray(-TAG_BYTES));
-  try {
-    return Buffer.concat([decipher.update(sealed.subarray(0, -TAG_BYTES)), decipher.final()]);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => Buffer.concat([decipher.update(sealed.subarray(0, -TAG_BYTES)), decipher.final()]));
 }
 
 /** `publicKey` is in PEM. */

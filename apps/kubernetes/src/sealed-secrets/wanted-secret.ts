@@ -1,10 +1,9 @@
 /** The Secret that a SealedSecret describes. */
 import { createHmac } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { asError } from "@strongroom/runtime";
 import { bytesOf, parseTemplate, renderText, StringMap, textOf, type World } from "@strongroom/template";
 import type { WithStatus } from "../cluster/conditions.ts";
-import { SetupError } from "../cluster/errors.ts";
+import { orFail, SetupError } from "../cluster/errors.ts";
 import { later } from "../cluster/later.ts";
 import { type KubeSecret, memberOf } from "../cluster/objects.ts";
 import type { WantedSecret } from "../cluster/owned-secrets.ts";
@@ -71,14 +70,11 @@ type Sources = readonly (readonly [key: string, text: string])[];
 function render(sources: Sources, { values }: Unsealed, world: World): Data {
   const data = new StringMap([...sources, ...[...values].map(([key, value]) => [key, textOf(value)] as const)]);
   const budget = newBudget();
-  const renderOne = ([name, text]: Sources[number]): [string, Uint8Array] => {
-    try {
+  const renderOne = ([name, text]: Sources[number]): [string, Uint8Array] =>
+    orFail(`spec.template.data.${name}`, () => {
       const template = parseTemplate(text, { name, functions: CONTROLLER_SPRIG });
       return [name, bytesOf(renderText(template, data, { context: world, budget }))];
-    } catch (cause) {
-      throw new SetupError(`spec.template.data.${name}: ${asError(cause).message}`, { cause });
-    }
-  };
+    });
   return new Map(sources.map(renderOne));
 }
 

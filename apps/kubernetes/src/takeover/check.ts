@@ -3,6 +3,7 @@ import { Slots } from "@strongroom/runtime";
 import type { KubeApi } from "../cluster/kube-api.ts";
 import { type KubeSecret, keyOf } from "../cluster/objects.ts";
 import { whyOutside } from "../cluster/reconciler.ts";
+import { SOURCE_KINDS } from "../external-secrets/catalog.ts";
 import { EXTERNAL_SECRETS } from "../external-secrets/definitions.ts";
 import { checkExternalSecret } from "./external-secrets.ts";
 import { type Finding, findingOf, type Verdict } from "./finding.ts";
@@ -35,7 +36,6 @@ export interface Report {
 }
 
 const OBJECTS_AT_ONCE = 128;
-const SOURCE_KINDS = ["SecretStore", "ClusterSecretStore", "VaultDynamicSecret", "Password"];
 const SERVED_VERSIONS = [EXTERNAL_SECRETS.resource.apiVersion, ...(EXTERNAL_SECRETS.olderApiVersions ?? [])];
 
 /** `cluster` is asked for the ConfigMaps of templates. Throws `SetupError` for invalid options. */

@@ -3,6 +3,7 @@ import { asError } from "@strongroom/runtime";
 import { statusOf } from "../cluster/errors.ts";
 import type { KubeApi, Selection } from "../cluster/kube-api.ts";
 import { NAMESPACES, type Resource, SECRETS } from "../cluster/objects.ts";
+import { SOURCE_KINDS } from "../external-secrets/catalog.ts";
 import { EXTERNAL_SECRETS_GROUPS, Inventory, type Item, isCustomKind } from "./inventory.ts";
 import { asksForAgent, POD_KINDS } from "./pods.ts";
 
@@ -22,14 +23,7 @@ interface Kinds {
   readonly resources: readonly { readonly name: string; readonly kind: string; readonly namespaced: boolean }[];
 }
 
-const LOOKED_UP = [
-  "ExternalSecret",
-  "SealedSecret",
-  "SecretStore",
-  "ClusterSecretStore",
-  "VaultDynamicSecret",
-  "Password",
-];
+const LOOKED_UP = ["ExternalSecret", "SealedSecret", ...SOURCE_KINDS];
 const GROUPS = [...EXTERNAL_SECRETS_GROUPS, "bitnami.com", "secrets-store.csi.x-k8s.io"];
 
 /**

@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { isRecord } from "@strongroom/cloud/kubernetes";
-import { asError, decodeText } from "@strongroom/runtime";
+import { decodeText, orUndefined } from "@strongroom/runtime";
 import { parseAllDocuments } from "yaml";
-import { SetupError } from "../cluster/errors.ts";
+import { orFail, SetupError } from "../cluster/errors.ts";
 import { groupOf, Inventory, type Item, isCustomKind, memberAt } from "./inventory.ts";
 import { asksForAgent } from "./pods.ts";
 
@@ -31,13 +31,11 @@ export function readManifests({ paths, input, namespace }: Manifests): Inventory
     if (!MENTIONS.test(text)) return;
     for (const manifest of manifestsIn(file, text, inventory.gaps)) add(inventory, manifest, { file, namespace });
   };
-  try {
+  orFail("cannot read the manifests", () => {
     const files = paths.flatMap(filesAt);
     if (files.length === 0 && input === undefined) throw new Error("there is no file in YAML or JSON");
     for (const file of new Set(files)) read(file, textOf(readFileSync(file)).replaceAll("\0", ""));
-  } catch (cause) {
-    throw new SetupError(`cannot read the manifests: ${asError(cause).message}`, { cause });
-  }
+  });
   if (input !== undefined) read("standard input", input);
   // A failed `helm template` leaves nothing in its pipe or file, which must not pass as a clean check.
   if (isEmpty) throw new SetupError("cannot read the manifests: they are empty");
@@ -46,11 +44,7 @@ export function readManifests({ paths, input, namespace }: Manifests): Inventory
 
 /** PowerShell saves UTF-16, which kubectl reads. In another encoding, the ASCII can still be read, perhaps between NULs. */
 function textOf(bytes: Buffer): string {
-  try {
-    return decodeText(bytes);
-  } catch {
-    return bytes.toString();
-  }
+  return orUndefined(() => decodeText(bytes)) ?? bytes.toString();
 }
 
 /** Hidden folders, such as .git, are left out. Links to folders are not followed, since they may form a circle. */

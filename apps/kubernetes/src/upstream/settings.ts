@@ -3,8 +3,8 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { Delivery, type HttpConnection, type LoginMethod, loginOf } from "@strongroom/delivery";
 import { parseHttpUrl } from "@strongroom/network/http";
-import { asError, type Logger } from "@strongroom/runtime";
-import { SetupError } from "../cluster/errors.ts";
+import type { Logger } from "@strongroom/runtime";
+import { orFail, SetupError } from "../cluster/errors.ts";
 
 export interface ServerSettings {
   readonly addresses: readonly string[];
@@ -90,7 +90,7 @@ function needsFlag({ method }: LoginSettings, flag: string): SetupError {
 
 /** The author of a SecretProviderClass chooses the path, so only regular files of a bounded size are read. */
 function readPemFiles(path: string): string {
-  try {
+  return orFail(`cannot use ${path}`, () => {
     const files = statSync(path).isDirectory() ? readdirSync(path).map((name) => join(path, name)) : [path];
     if (files.length > MAX_CA_FILES) throw new Error(`it has more than ${MAX_CA_FILES} entries`);
     const texts = files.flatMap((file) => {
@@ -100,7 +100,5 @@ function readPemFiles(path: string): string {
     const pem = texts.filter((text) => text.includes("-----BEGIN ")).join("\n");
     if (pem === "") throw new Error("it contains no PEM");
     return pem;
-  } catch (cause) {
-    throw new SetupError(`cannot use ${path}: ${asError(cause).message}`, { cause });
-  }
+  });
 }

@@ -1,8 +1,8 @@
 /** The block `limits`: how much of each resource the clients of one worker share. */
 import { type BudgetLimits, RESOURCES } from "@strongroom/core/budget-limits";
 import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
+import { MIB } from "@strongroom/runtime";
 
-const MIB = 1024 * 1024;
 /** With less, a lone client could not read a whole batch, or follow the audit records. */
 const LEAST: BudgetLimits = {
   responses: 16 * MIB,

@@ -4,12 +4,10 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { formatHostPort } from "@strongroom/cluster/node";
 import { coversHost, dateProblem } from "@strongroom/network/listener-tls";
-import { asError, nearEndMs } from "@strongroom/runtime";
+import { asError, DAY_MS, nearEndMs } from "@strongroom/runtime";
 import type { ListenerConfig, ServerConfig } from "../config/index.ts";
 import { readTlsFiles } from "../settings/listener-tls.ts";
 import { type Finding, finding } from "./finding.ts";
-
-const DAY_MS = 86_400_000;
 
 export function certificateFindings(config: ServerConfig, nowMs: number): readonly Finding[] {
   return [...config.listeners, ...config.grpcListeners].map((listener) => listenerFinding(listener, config, nowMs));

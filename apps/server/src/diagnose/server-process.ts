@@ -1,6 +1,7 @@
 /** The server that runs on a data directory, and the limits that the system gives it. Known on Linux only. */
 import { readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { orUndefined } from "@strongroom/runtime";
 import { type Finding, finding } from "./finding.ts";
 
 const OPEN_FILES_MIN = 16_384;
@@ -94,9 +95,5 @@ function swapFinding(pid: number | undefined, swappedKb: number): Finding {
 }
 
 function read(path: string): string | undefined {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => readFileSync(path, "utf8"));
 }

@@ -1,6 +1,7 @@
 /** Asks the other nodes of `retry_join` about their cluster, so that this node does not restore or found a second one. */
 import { HttpClient } from "@strongroom/network/http";
-import { fromUtf8, type MetricsSnapshot, StrongroomError, statesIn } from "@strongroom/runtime";
+import { fromUtf8, type MetricsSnapshot, statesIn } from "@strongroom/runtime";
+import { UnavailableError } from "@strongroom/storage";
 import type { RetryJoinConfig } from "../config/index.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { NOT_ADMITTED } from "./admission-conditions.ts";
@@ -14,10 +15,6 @@ export interface PeerAnswer {
   readonly status: number | undefined;
   /** The body, if the status is 200 and it is JSON. */
   readonly json: Readonly<Record<string, unknown>> | undefined;
-}
-
-class PeerStateError extends StrongroomError {
-  readonly code = "unavailable";
 }
 
 const PEER_TIMEOUT_MS = 5_000;
@@ -44,7 +41,7 @@ export async function initialisedPeer(peers: PeerList): Promise<string | undefin
   const found = answers.find(isInitialised);
   const unclear = answers.find(({ status, json }) => status !== undefined && json === undefined);
   if (found !== undefined || unclear === undefined) return found?.address;
-  throw new PeerStateError(`Cannot tell whether ${unclear.address} is initialised: it answers ${unclear.status}.`);
+  throw new UnavailableError(`Cannot tell whether ${unclear.address} is initialised: it answers ${unclear.status}.`);
 }
 
 /** Returns the sign that this node's cluster exists. A peer that is down now counts if the node has seen it initialised. */

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { getHeapStatistics, type HeapInfo } from "node:v8";
 import type { Worker } from "node:worker_threads";
-import { MetricsRegistry, type MetricsSnapshot } from "@strongroom/runtime";
+import { MetricsRegistry, type MetricsSnapshot, orUndefined } from "@strongroom/runtime";
 
 /** `threads`: all besides the calling one. */
 export async function processMetrics(threads: readonly Worker[]): Promise<MetricsSnapshot> {
@@ -46,9 +46,5 @@ function openDescriptors(): { readonly open: number; readonly limit: number } | 
 
 /** A chroot without `/proc` tells only the peak. */
 function residentSize(): number {
-  try {
-    return process.memoryUsage.rss();
-  } catch {
-    return process.resourceUsage().maxRSS * 1024;
-  }
+  return orUndefined(() => process.memoryUsage.rss()) ?? process.resourceUsage().maxRSS * 1024;
 }

@@ -106,7 +106,7 @@ export class ReplicaHost {
    * Recovers the node from its disk. With an empty disk, creates a cluster of one node or joins that of the join token.
    */
   static async open(parts: ReplicaHostParts): Promise<ReplicaHost> {
-    const { settings, clock, timers, random, metrics, keys } = parts;
+    const { settings, clock, timers, random, keys } = parts;
     let knownMembers: Parameters<typeof withMemberNames>[1] = () => [];
     const logger = withMemberNames(parts.logger, () => knownMembers());
     const directory = settings.dataDirectory;
@@ -143,11 +143,8 @@ export class ReplicaHost {
         disk: { ...settings.disk, intervalMs: DISK_INTERVAL_MS },
       },
       {
-        clock,
-        timers,
-        random,
+        ...parts,
         logger,
-        metrics,
         wal,
         openWal: (contents, events) => parts.openWal(walDirectory, contents, events),
         generations,
@@ -305,21 +302,9 @@ async function joinByToken(parts: BeginParts): ReturnType<typeof joinCluster> {
       `${settings.dataDirectory} has the identity of a member but no log. Remove that member from the cluster, empty the directory, and start with a new join token.`,
     );
   }
-  const { name, clusterAddress, apiAddress, grpcAddress, nonVoter } = settings;
-  const joined = await joinCluster(
-    {
-      token: settings.joinToken,
-      identity,
-      name,
-      clusterAddress,
-      apiAddress,
-      grpcAddress,
-      nonVoter,
-      timeoutMs: JOIN_TIMEOUT_MS,
-      roundTripMs: timingsFor(settings.pace).timings.roundTripMs,
-    },
-    parts,
-  );
+  const { roundTripMs } = timingsFor(settings.pace).timings;
+  const options = { ...settings, token: settings.joinToken, identity, timeoutMs: JOIN_TIMEOUT_MS, roundTripMs };
+  const joined = await joinCluster(options, parts);
   identity.adopt(joined.membership);
   logger.info("this node has joined the cluster", {
     nodeId: joined.membership.nodeId,

@@ -24,7 +24,7 @@ import {
   StrongroomError,
   sleep,
 } from "@strongroom/runtime";
-import { runTransaction } from "@strongroom/storage";
+import { runTransaction, UnavailableError } from "@strongroom/storage";
 import type { NodeDirectory } from "../wiring/node-directory.ts";
 import { createRootKeyRequest, sealRootKey, verifyRootKeyRequest } from "./root-key-request.ts";
 
@@ -50,11 +50,6 @@ class NotOpeningError extends StrongroomError {
   constructor() {
     super("this join token does not allow unsealing; unseal the node with key shares");
   }
-}
-
-/** Another member, or the same one later, may respond differently. */
-class NotYetError extends StrongroomError {
-  readonly code = "unavailable";
 }
 
 const PURPOSE = "strongroom open at join v1";
@@ -110,10 +105,10 @@ export class JoinOpening {
 
   async #give(payload: Uint8Array, caller: ServedCaller): Promise<Uint8Array> {
     const { barrier, nodes, entropy, logger } = this.#parts;
-    if (barrier.sealed) throw new NotYetError("this member is sealed itself; ask another");
+    if (barrier.sealed) throw new UnavailableError("this member is sealed itself; ask another");
     if (payload.length < TOKEN_BYTES || caller.nodeId === undefined) throw new NotOpeningError();
     const node = nodes.nodes.find(({ nodeId }) => nodeId === caller.nodeId);
-    if (node === undefined) throw new NotYetError("this member does not know the node yet; try again");
+    if (node === undefined) throw new UnavailableError("this member does not know the node yet; try again");
     const requester = { ...node, purpose: PURPOSE };
     const publicKey = verifyRootKeyRequest(requester, payload.subarray(TOKEN_BYTES));
     if (publicKey === undefined) throw new NotOpeningError();

@@ -60,6 +60,7 @@ import {
   localRow,
   SEAL_RECORD_KEY,
   type TimeLimit,
+  UnavailableError,
 } from "@strongroom/storage";
 import type { NodeDirectory } from "../wiring/node-directory.ts";
 import { callServed } from "./call-served.ts";
@@ -117,10 +118,6 @@ export interface OwnCeremonyStatus {
   readonly problem?: string | undefined;
   /** The reason why a share did not replace the seal. */
   readonly migration?: string | undefined;
-}
-
-class StateMissingError extends StrongroomError {
-  readonly code = "unavailable";
 }
 
 class ForeignCallerError extends StrongroomError {
@@ -328,7 +325,7 @@ export class SealHost {
       }
       await sleep(timers, PAUSE_MS);
     }
-    throw new StateMissingError(
+    throw new UnavailableError(
       "this node has joined the cluster but does not have its state yet; submit the key shares again in a moment",
     );
   }

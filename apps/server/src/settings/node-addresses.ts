@@ -4,6 +4,7 @@
  */
 import { hostname, networkInterfaces } from "node:os";
 import { formatHostPort, type HostPort, isWildcardHost } from "@strongroom/cluster/node";
+import { withoutBrackets } from "@strongroom/runtime";
 import type { ListenerConfig, ServerConfig } from "../config/index.ts";
 import { SettingsError } from "./settings-error.ts";
 
@@ -30,7 +31,7 @@ export function nodeAddresses(config: ServerConfig, first: ListenerConfig): Node
       : parse("cluster_address", first.clusterAddress);
   const port = listen.port ?? first.port + 1;
   const isBoundToOne = first.clusterAddress !== undefined && !isWildcardHost(listen.host);
-  const derived = formatHostPort({ host: isBoundToOne ? listen.host : unbracketed(apiHost), port });
+  const derived = formatHostPort({ host: isBoundToOne ? listen.host : withoutBrackets(apiHost), port });
   return {
     apiAddress,
     apiHost,
@@ -54,7 +55,7 @@ function announced(text: string, defaultPort: number): string {
 
 /** Peers that connect to such an address would reach themselves. */
 function requireHost(key: string, text: string, host: string): void {
-  if (!isWildcardHost(unbracketed(host))) return;
+  if (!isWildcardHost(withoutBrackets(host))) return;
   throw new SettingsError(
     `${key} is ${JSON.stringify(text)}, which means all interfaces, so other nodes cannot use it: set the host at which they reach this node`,
   );
@@ -68,8 +69,4 @@ function parse(key: string, address: string): { readonly host: string; readonly 
       `${key} ${JSON.stringify(address)} is not host:port, such as 10.0.0.1:8201 or [fd00::1]:8201`,
     );
   return { host: match[1] ?? match[2] ?? "", port };
-}
-
-function unbracketed(host: string): string {
-  return host.replace(/^\[|\]$/g, "");
 }

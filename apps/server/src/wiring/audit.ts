@@ -46,15 +46,9 @@ export function openAudit(parts: WorkerAuditParts): WorkerAudit {
   const { audit, dataDirectory } = settings;
   const disk = new NodeAuditDisk(audit.directory, settings.disk.lowBytes);
   const salt = new AuditSalt(barrier);
+  const shareBytes = shareBytesOf({ ...audit, workers: settings.workers });
   const log = new AuditLog(
-    {
-      node: settings.name,
-      worker: `worker-${parts.index}`,
-      segmentBytes: audit.segmentBytes,
-      segmentAgeMs: audit.segmentAgeMs,
-      shareBytes: shareBytesOf({ ...audit, workers: settings.workers }),
-      fsync: audit.fsync,
-    },
+    { ...audit, node: settings.name, worker: `worker-${parts.index}`, shareBytes },
     { disk, salt, keys: barrier, clock, timers, entropy, logger, metrics },
   );
   const own = [dataDirectory, audit.directory].map((directory) => realpathSync(directory));

@@ -1,6 +1,6 @@
 /** `KvService`: each method is one request to the corresponding path of the HTTP API. */
 import type { CoreResult } from "@strongroom/core";
-import { DEFAULT_JSON_LIMITS, type JsonValue, LogicalError, parseJson, RawJson } from "@strongroom/logical";
+import { DEFAULT_JSON_LIMITS, isMembers, type JsonValue, LogicalError, parseJson, RawJson } from "@strongroom/logical";
 import {
   create,
   type GetError,
@@ -23,7 +23,6 @@ import {
   dataOf,
   entriesOf,
   flagMember,
-  isMembers,
   listMember,
   type Members,
   numberMember,

@@ -2,6 +2,7 @@
 import { LiveStream, type ResponseHold, releaseAll } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
 import { type ExecuteRequest, type LogicalService, Operation } from "@strongroom/proto";
+import { NO_BYTES } from "@strongroom/runtime";
 import { parseQuery } from "../http/request-target.ts";
 import { type Reply, resultReply } from "../http/response-body.ts";
 import type { Call, CoreCaller, RequestParts } from "./core-caller.ts";
@@ -20,7 +21,6 @@ const OPERATIONS = new Map<Operation, RequestParts["operation"]>([
 
 /** Well below the 4 MiB that gRPC clients accept by default. */
 const CHUNK_BYTES = 1024 * 1024;
-const NO_BODY = new Uint8Array(0);
 
 export function logicalHandlers(core: CoreCaller): Handlers<typeof LogicalService> {
   async function send(call: Call, request: RequestParts): Promise<Reply> {
@@ -33,7 +33,7 @@ export function logicalHandlers(core: CoreCaller): Handlers<typeof LogicalServic
     async execute(request, call) {
       const added: [string, string][] = [];
       const reply = await send(call, { ...requestParts(request), answerHeaders: (headers) => added.push(...headers) });
-      const { status, contentType = "", body = NO_BODY, headers = [], stream } = reply;
+      const { status, contentType = "", body = NO_BYTES, headers = [], stream } = reply;
       if (stream !== undefined) {
         await stream[Symbol.asyncIterator]().return?.();
         throw new LogicalError("invalid_request", "this path returns a stream: use the method Download");
@@ -45,7 +45,7 @@ export function logicalHandlers(core: CoreCaller): Handlers<typeof LogicalServic
       const holds: ResponseHold[] = [];
       try {
         const asked = { operation: "read", path: checkedPath(path), query: parseQuery(query), holds } as const;
-        const { status, stream, body = NO_BODY } = await send(call, asked);
+        const { status, stream, body = NO_BYTES } = await send(call, asked);
         if (status >= 400) {
           throw new LogicalError("invalid_request", `this path returned status ${status}: use the method Execute`);
         }

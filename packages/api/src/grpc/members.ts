@@ -3,7 +3,7 @@
  */
 
 import type { CoreResult } from "@strongroom/core";
-import { type JsonValue, RawJson } from "@strongroom/logical";
+import { isMembers, type JsonValue, RawJson } from "@strongroom/logical";
 import { timestampFromMs } from "@strongroom/proto";
 import { assert, fromUtf8 } from "@strongroom/runtime";
 
@@ -93,14 +93,4 @@ export function entriesOf(members: Members, name: string): readonly (readonly [s
   if (value instanceof Map) return [...(value as ReadonlyMap<string, JsonValue>)];
   assert(isMembers(value), `${name} is an object`);
   return Object.entries(value);
-}
-
-export function isMembers(value: JsonValue | undefined): value is Members {
-  return (
-    typeof value === "object" &&
-    value !== null &&
-    !Array.isArray(value) &&
-    !(value instanceof RawJson) &&
-    !(value instanceof Map)
-  );
 }

@@ -1,5 +1,6 @@
 /** `TransitService`: each method is one request to the transit engine, which takes bytes in base64. */
 import type { SignatureOptions, TransitService } from "@strongroom/proto";
+import { toBase64 } from "@strongroom/runtime";
 import type { Call, CoreCaller } from "./core-caller.ts";
 import type { Handlers } from "./dispatcher.ts";
 import { jsonBody, nonZero } from "./json-body.ts";
@@ -23,7 +24,7 @@ export function transitHandlers(core: CoreCaller): Handlers<typeof TransitServic
 
   return {
     async encrypt(request, call) {
-      const fields = { plaintext: base64(request.plaintext), ...cipherFields(request) };
+      const fields = { plaintext: toBase64(request.plaintext), ...cipherFields(request) };
       return encrypted(await send(call, "encrypt", request, fields));
     },
 
@@ -38,26 +39,26 @@ export function transitHandlers(core: CoreCaller): Handlers<typeof TransitServic
     },
 
     async sign(request, call) {
-      const fields = { input: base64(request.input), ...signatureFields(request.options) };
+      const fields = { input: toBase64(request.input), ...signatureFields(request.options) };
       const data = await send(call, "sign", request, fields);
       return { signature: textMember(data, "signature"), keyVersion: numberMember(data, "key_version") };
     },
 
     async hmac(request, call) {
-      const fields = { input: base64(request.input), ...nonZero({ algorithm: request.hashAlgorithm }) };
+      const fields = { input: toBase64(request.input), ...nonZero({ algorithm: request.hashAlgorithm }) };
       return { hmac: textMember(await send(call, "hmac", request, fields), "hmac") };
     },
 
     async verify(request, call) {
       const { input, options, proof } = request;
-      const fields = { input: base64(input), ...signatureFields(options), [proof.case ?? "signature"]: proof.value };
+      const fields = { input: toBase64(input), ...signatureFields(options), [proof.case ?? "signature"]: proof.value };
       return { valid: flagMember(await send(call, "verify", request, fields), "valid") };
     },
   };
 }
 
 function cipherFields(request: { readonly context: Uint8Array; readonly associatedData: Uint8Array }): Fields {
-  return nonZero({ context: base64(request.context), associated_data: base64(request.associatedData) });
+  return nonZero({ context: toBase64(request.context), associated_data: toBase64(request.associatedData) });
 }
 
 function signatureFields(options: SignatureOptions | undefined): Fields {
@@ -67,14 +68,10 @@ function signatureFields(options: SignatureOptions | undefined): Fields {
     signature_algorithm: options.signatureAlgorithm,
     marshaling_algorithm: options.marshalingAlgorithm,
     prehashed: options.prehashed,
-    context: base64(options.context),
+    context: toBase64(options.context),
   });
 }
 
 function encrypted(data: Members): { ciphertext: string; keyVersion: number } {
   return { ciphertext: textMember(data, "ciphertext"), keyVersion: numberMember(data, "key_version") };
-}
-
-function base64({ buffer, byteOffset, length }: Uint8Array): string {
-  return Buffer.from(buffer, byteOffset, length).toString("base64");
 }

@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage } from "node:http";
 import { LogicalError } from "@strongroom/logical";
-import { asError, type Cancel, copyBytes, plainBytes, type Timers } from "@strongroom/runtime";
+import { asError, type Cancel, copyBytes, NO_BYTES, plainBytes, type Timers } from "@strongroom/runtime";
 import { type BodyHold, bodiesFull } from "../body-memory.ts";
 import { ClientGoneError, ListenerRefusalError, UnsupportedEncodingError } from "./errors.ts";
 import type { RequestHeaders } from "./headers.ts";
@@ -183,8 +183,6 @@ class BodyReader {
 function pages(length: number): ArrayBuffer {
   return new ArrayBuffer(length, { maxByteLength: length });
 }
-
-const NO_BYTES = new Uint8Array(0);
 
 function closedEarly(): ClientGoneError {
   return new ClientGoneError("the connection closed before the request was complete");

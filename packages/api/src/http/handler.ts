@@ -8,7 +8,7 @@ import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { type Core, type CoreRequest, LiveStream, randomUuid, releaseAll } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
-import { asError, Cohort, type Entropy, latin1, type Metrics, type RuntimeParts } from "@strongroom/runtime";
+import { asError, Cohort, type Entropy, latin1, type Metrics, NO_BYTES, type RuntimeParts } from "@strongroom/runtime";
 import type { BodyHold, BodyMemory } from "../body-memory.ts";
 import { clientAddress } from "../client-address.ts";
 import type { ForwardedFor } from "../forwarded-for.ts";
@@ -300,7 +300,7 @@ export class HttpHandler {
     headers: RequestHeaders,
     { coreRequest, incoming, hold }: { coreRequest: MutableCoreRequest; incoming: Incoming; hold: BodyHold },
   ): Promise<Uint8Array> {
-    if (!hasBody(headers)) return NO_BODY;
+    if (!hasBody(headers)) return NO_BYTES;
     const rule = this.#parts.core.bodyRule(coreRequest.path);
     if (rule === "streamed") {
       coreRequest.upload = uploadOf(request, {
@@ -308,7 +308,7 @@ export class HttpHandler {
         timers: this.#parts.timers,
       });
     }
-    if (rule === "ignored" || rule === "streamed") return NO_BODY;
+    if (rule === "ignored" || rule === "streamed") return NO_BYTES;
     let admitted: Promise<number> | undefined;
     const maxBytes = (): Promise<number> => {
       admitted ??= rule === "public" ? Promise.resolve(SMALL_BODY_BYTES) : this.#admit(coreRequest, incoming, hold);
@@ -444,8 +444,6 @@ const LINGER_MS = 500;
 
 /** Longest body that is copied to be sent together with the headers. */
 const MAX_JOINED_BYTES = 64 * 1024;
-
-const NO_BODY = new Uint8Array(0);
 
 /** Returns a signal that is aborted when the response has been sent or its client has gone. */
 function endOf(response: ServerResponse): AbortSignal {

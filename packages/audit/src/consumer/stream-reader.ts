@@ -4,6 +4,8 @@
  * the next round, so that a busy node's records travel in large batches. So does one that has had many batches in this
  * round, so that a flood in it holds up no other stream.
  */
+
+import { LINE_FEED, NO_BYTES } from "@strongroom/runtime";
 import type { AuditDisk } from "../stream/disk.ts";
 import { type SegmentName, segmentFile, segmentsOf } from "../stream/names.ts";
 import type { Position, Positions } from "./position.ts";
@@ -23,8 +25,6 @@ const CHUNK_BYTES = 256 * 1024;
 const LARGE_BATCH_BYTES = CHUNK_BYTES / 2;
 const BATCHES_A_ROUND = 64;
 const MAX_LINE_BYTES = 64 * 1024 * 1024;
-const LINE_BREAK = 0x0a;
-const NOTHING = new Uint8Array(0);
 
 export class StreamReader {
   readonly #disk: AuditDisk;
@@ -90,14 +90,14 @@ export class StreamReader {
 
   #wholeLinesAt(name: string, offset: number): Uint8Array {
     const stat = this.#disk.stat(name);
-    if (stat === undefined || stat.bytes <= offset) return NOTHING;
+    if (stat === undefined || stat.bytes <= offset) return NO_BYTES;
     this.#buffer ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
     let bytes = this.#disk.read(name, offset, CHUNK_BYTES, this.#buffer);
-    let end = bytes.lastIndexOf(LINE_BREAK);
+    let end = bytes.lastIndexOf(LINE_FEED);
     // A line longer than a chunk.
     while (end < 0 && bytes.length < Math.min(stat.bytes - offset, MAX_LINE_BYTES)) {
       bytes = this.#disk.read(name, offset, bytes.length + CHUNK_BYTES);
-      end = bytes.lastIndexOf(LINE_BREAK);
+      end = bytes.lastIndexOf(LINE_FEED);
     }
     return bytes.subarray(0, end + 1);
   }
@@ -107,7 +107,7 @@ export class StreamReader {
 export function wholeLines(bytes: Uint8Array): Uint8Array[] {
   const lines: Uint8Array[] = [];
   let start = 0;
-  for (let end = bytes.indexOf(LINE_BREAK); end >= 0; end = bytes.indexOf(LINE_BREAK, start)) {
+  for (let end = bytes.indexOf(LINE_FEED); end >= 0; end = bytes.indexOf(LINE_FEED, start)) {
     lines.push(bytes.subarray(start, end + 1));
     start = end + 1;
   }

@@ -1,22 +1,17 @@
 /** A stream connection that is opened when needed, with writes that have a time limit. */
-import { connect, type Socket } from "node:net";
-import { checkedLookup, isLinkLocal } from "@strongroom/network";
+import { connect, type NetConnectOpts, type Socket } from "node:net";
 import type { Timers } from "@strongroom/runtime";
 import { DeviceFailedError } from "../errors.ts";
 import { inTime } from "./in-time.ts";
 
-export type ConnectionTarget =
-  | { readonly kind: "tcp"; readonly host: string; readonly port: number }
-  | { readonly kind: "unix"; readonly path: string };
-
 export class Connection {
-  readonly #target: ConnectionTarget;
+  readonly #target: NetConnectOpts;
   readonly #timeoutMs: number;
   readonly #timers: Timers;
   #socket: Socket | undefined;
   #failure: Error | undefined;
 
-  constructor(target: ConnectionTarget, timeoutMs: number, timers: Timers) {
+  constructor(target: NetConnectOpts, timeoutMs: number, timers: Timers) {
     this.#target = target;
     this.#timeoutMs = timeoutMs;
     this.#timers = timers;
@@ -48,17 +43,7 @@ export class Connection {
   }
 
   #connect(): Promise<Socket> {
-    const target = this.#target;
-    const socket =
-      target.kind === "unix"
-        ? connect({ path: target.path })
-        : connect({
-            host: target.host,
-            port: target.port,
-            noDelay: true,
-            keepAlive: true,
-            lookup: checkedLookup(isLinkLocal),
-          });
+    const socket = connect(this.#target);
     this.#socket = socket;
     // Incoming data is read and ignored, so that the connection's end is noticed.
     socket.resume();

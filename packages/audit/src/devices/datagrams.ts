@@ -3,61 +3,50 @@ import { createSocket, type Socket } from "node:dgram";
 import { isIP, isIPv6 } from "node:net";
 import { checkedLookup, isLinkLocal } from "@strongroom/network";
 import type { Timers } from "@strongroom/runtime";
+import type { AuditDevice } from "./device.ts";
 import { inTime } from "./in-time.ts";
 
 /** The UDP maximum: 65,535 minus the headers of IP and UDP. */
-export const MAX_DATAGRAM_BYTES = 65_507;
+const MAX_DATAGRAM_BYTES = 65_507;
 
-export class Datagrams {
-  readonly #host: string;
-  readonly #port: number;
-  readonly #timeoutMs: number;
-  readonly #timers: Timers;
-  #socket: Socket | undefined;
+export function udpDevice(
+  { host, port }: { readonly host: string; readonly port: number },
+  limit: { readonly timeoutMs: number; readonly timers: Timers },
+): AuditDevice {
+  let current: Socket | undefined;
+  const drop = (): void => {
+    current?.close();
+    current = undefined;
+  };
+  return {
+    maxLineBytes: MAX_DATAGRAM_BYTES,
+    settleMs: 0,
+    async write(messages, signal) {
+      current ??= openSocket(host);
+      const socket = current;
+      const send = (message: Uint8Array): Promise<void> =>
+        new Promise((resolve, reject) => {
+          socket.send(message, port, host, (error) => (error === null ? resolve() : reject(error)));
+        });
+      for (const message of messages) await inTime(() => send(message), { ...limit, signal });
+    },
+    reopen: drop,
+    close: async () => drop(),
+  };
+}
 
-  constructor(
-    { host, port }: { readonly host: string; readonly port: number },
-    { timeoutMs, timers }: { readonly timeoutMs: number; readonly timers: Timers },
-  ) {
-    this.#host = host;
-    this.#port = port;
-    this.#timeoutMs = timeoutMs;
-    this.#timers = timers;
-  }
-
-  async send(messages: readonly Uint8Array[], signal: AbortSignal): Promise<void> {
-    const socket = this.#open();
-    const send = (message: Uint8Array): Promise<void> =>
-      new Promise((resolve, reject) => {
-        socket.send(message, this.#port, this.#host, (error) => (error === null ? resolve() : reject(error)));
-      });
-    for (const message of messages) {
-      await inTime(() => send(message), { timers: this.#timers, timeoutMs: this.#timeoutMs, signal });
-    }
-  }
-
-  drop(): void {
-    this.#socket?.close();
-    this.#socket = undefined;
-  }
-
-  #open(): Socket {
-    if (this.#socket === undefined) {
-      const socket = createSocket({
-        type: isIPv6(this.#host) ? "udp6" : "udp4",
-        // Node also resolves the local address, which may be any.
-        lookup: (name, options, callback) =>
-          isIP(name) === 0
-            ? checkedLookup(isLinkLocal)(name, { ...options, all: false }, (error, address, family) =>
-                callback(error, typeof address === "string" ? address : "", family ?? 4),
-              )
-            : callback(null, name, isIP(name)),
-      });
-      // The next send reports it as well.
-      socket.on("error", () => undefined);
-      socket.unref();
-      this.#socket = socket;
-    }
-    return this.#socket;
-  }
+function openSocket(host: string): Socket {
+  const socket = createSocket({
+    type: isIPv6(host) ? "udp6" : "udp4",
+    // Node also resolves the local address, which may be any.
+    lookup: (name, options, callback) =>
+      isIP(name) === 0
+        ? checkedLookup(isLinkLocal)(name, { ...options, all: false }, (error, address, family) =>
+            callback(error, typeof address === "string" ? address : "", family ?? 4),
+          )
+        : callback(null, name, isIP(name)),
+  });
+  // The next send reports it as well.
+  socket.on("error", () => undefined);
+  return socket.unref();
 }

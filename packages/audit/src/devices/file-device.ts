@@ -6,7 +6,7 @@
 import { constants } from "node:fs";
 import { type FileHandle, open, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import type { Clock, Slots } from "@strongroom/runtime";
+import { type Clock, LINE_FEED, type Slots } from "@strongroom/runtime";
 import { diskLevel, mebibytes, sharesDisk, spareBytes } from "@strongroom/storage";
 import { DeviceFailedError, DevicePausedError } from "../errors.ts";
 import type { AuditDevice } from "./device.ts";
@@ -27,7 +27,6 @@ const CHECK_INTERVAL_MS = 1000;
 /** A paused device resumes once this part of `min_free_bytes` is spare. */
 const RESUME_SHARE = 1 / 4;
 const FIRST_BYTES = '{"time":"';
-const LINE_BREAK = 0x0a;
 
 interface OpenFile {
   readonly handle: FileHandle;
@@ -122,7 +121,7 @@ export class FileDevice implements AuditDevice {
           throw new DeviceFailedError(`${this.#path} contains something other than audit records`);
         }
         const { buffer: last } = await handle.read(Buffer.alloc(1), 0, 1, size - 1);
-        if (last[0] !== LINE_BREAK) await handle.write("\n");
+        if (last[0] !== LINE_FEED) await handle.write("\n");
       }
       if (this.#mode !== undefined && (mode & 0o7777) !== this.#mode) await handle.chmod(this.#mode);
       this.sharedFile = (await sharesDisk(directory, this.#parts.ownDirectories)) ? this.#path : undefined;

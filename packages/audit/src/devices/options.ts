@@ -7,6 +7,7 @@
 import { isAbsolute, normalize, sep } from "node:path";
 import { isLinkLocal } from "@strongroom/network";
 import { DeviceOptionError } from "../errors.ts";
+import { parseRecord } from "../stream/chain.ts";
 
 export type DeviceTarget =
   | { readonly type: "file"; readonly path: string; readonly mode: number | undefined }
@@ -36,16 +37,16 @@ export interface ParsedDevice {
 }
 
 const COMMON = new Set(["format", "hmac_accessor", "log_raw", "elide_list_responses", "prefix", "skip_test"]);
-const OWN: Readonly<Record<string, ReadonlySet<string>>> = {
-  file: new Set(["file_path", "path", "mode"]),
-  socket: new Set(["address", "socket_type", "write_timeout"]),
-  syslog: new Set(["facility", "tag", "address", "socket_type", "write_timeout"]),
-  http: new Set(["uri", "headers"]),
-};
+const TYPES = new Map([
+  ["file", { names: ["file_path", "path", "mode"], targetOf: fileTarget }],
+  ["socket", { names: ["address", "socket_type", "write_timeout"], targetOf: socketTarget }],
+  ["syslog", { names: ["facility", "tag", "address", "socket_type", "write_timeout"], targetOf: syslogTarget }],
+  ["http", { names: ["uri", "headers"], targetOf: httpTarget }],
+]);
 
 /** The options whose values are no secrets: all but the headers of `http`. */
 export const PUBLIC_OPTIONS: ReadonlySet<string> = new Set(
-  [COMMON, ...Object.values(OWN)].flatMap((names) => [...names]).filter((name) => name !== "headers"),
+  [...COMMON, ...[...TYPES.values()].flatMap(({ names }) => names)].filter((name) => name !== "headers"),
 );
 
 /** RFC 5424 §6.2.1. */
@@ -95,12 +96,12 @@ const HEADER_VALUE = /^[\x20-\x7e\x80-\xff]{0,4096}$/;
 
 /** Parses the options of an audit device. Throws `DeviceOptionError` for an invalid type or option. */
 export function parseDevice(type: string, options: Readonly<Record<string, string>>): ParsedDevice {
-  const own = Object.hasOwn(OWN, type) ? OWN[type] : undefined;
+  const own = TYPES.get(type);
   if (own === undefined) {
     throw new DeviceOptionError(`unknown audit device type ${JSON.stringify(type)}; use file, socket, syslog or http`);
   }
   for (const name of Object.keys(options)) {
-    if (!COMMON.has(name) && !own.has(name)) {
+    if (!COMMON.has(name) && !own.names.includes(name)) {
       throw new DeviceOptionError(`an audit device of type ${type} has no option ${JSON.stringify(name)}`);
     }
   }
@@ -112,7 +113,7 @@ export function parseDevice(type: string, options: Readonly<Record<string, strin
     throw new DeviceOptionError("prefix is not supported: each line is exactly one record");
   boolean(options, "skip_test", false);
   return {
-    target: targetOf(type, options),
+    target: own.targetOf(options),
     hmacAccessor: boolean(options, "hmac_accessor", true),
     elideListResponses: boolean(options, "elide_list_responses", false),
   };
@@ -144,19 +145,6 @@ export function checkFilePath(
     throw new DeviceOptionError(
       `${file} cannot be below ${system}; list the allowed directories as file_directories in audit_stream of the configuration`,
     );
-  }
-}
-
-function targetOf(type: string, options: Readonly<Record<string, string>>): DeviceTarget {
-  switch (type) {
-    case "file":
-      return fileTarget(options);
-    case "socket":
-      return socketTarget(options);
-    case "syslog":
-      return syslogTarget(options);
-    default:
-      return httpTarget(options);
   }
 }
 
@@ -249,13 +237,8 @@ function httpTarget(options: Readonly<Record<string, string>>): DeviceTarget {
 
 function httpHeaders(text: string | undefined): Readonly<Record<string, string>> {
   if (text === undefined || text === "") return {};
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(text);
-  } catch {
-    parsed = undefined;
-  }
-  if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) {
+  const parsed = parseRecord(text);
+  if (parsed === undefined || Array.isArray(parsed)) {
     throw new DeviceOptionError('headers must be a JSON object such as {"Authorization":"Bearer …"}');
   }
   const headers: Record<string, string> = {};

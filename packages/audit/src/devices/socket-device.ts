@@ -1,7 +1,8 @@
 /** The device `socket`: lines over TCP or a Unix socket, or one line for each UDP datagram. */
+import { checkedLookup, isLinkLocal } from "@strongroom/network";
 import type { Timers } from "@strongroom/runtime";
 import { Connection } from "./connection.ts";
-import { Datagrams, MAX_DATAGRAM_BYTES } from "./datagrams.ts";
+import { udpDevice } from "./datagrams.ts";
 import type { AuditDevice } from "./device.ts";
 import { type DeviceTarget, splitHostPort } from "./options.ts";
 
@@ -12,10 +13,11 @@ type SocketTarget = Extract<DeviceTarget, { readonly type: "socket" }>;
 
 export function socketDevice(target: SocketTarget, timers: Timers): AuditDevice {
   const { socketType, address, writeTimeoutMs: timeoutMs } = target;
-  if (socketType === "unix") return streamDevice(new Connection({ kind: "unix", path: address }, timeoutMs, timers));
+  if (socketType === "unix") return streamDevice(new Connection({ path: address }, timeoutMs, timers));
   const peer = splitHostPort(address);
-  if (socketType === "udp") return udpDevice(new Datagrams(peer, { timeoutMs, timers }));
-  return streamDevice(new Connection({ kind: "tcp", ...peer }, timeoutMs, timers));
+  if (socketType === "udp") return udpDevice(peer, { timeoutMs, timers });
+  const options = { ...peer, noDelay: true, keepAlive: true, lookup: checkedLookup(isLinkLocal) };
+  return streamDevice(new Connection(options, timeoutMs, timers));
 }
 
 function streamDevice(connection: Connection): AuditDevice {
@@ -26,15 +28,5 @@ function streamDevice(connection: Connection): AuditDevice {
     takeFailure: () => connection.takeFailure(),
     reopen: () => connection.drop(),
     close: async () => connection.drop(),
-  };
-}
-
-function udpDevice(datagrams: Datagrams): AuditDevice {
-  return {
-    maxLineBytes: MAX_DATAGRAM_BYTES,
-    settleMs: 0,
-    write: (lines, signal) => datagrams.send(lines, signal),
-    reopen: () => datagrams.drop(),
-    close: async () => datagrams.drop(),
   };
 }

@@ -3,7 +3,7 @@
  * under "password", which logins accept. Keys, other numbers, booleans and null stay. A client's JSON was validated on
  * arrival, so one pass over its bytes finds the strings without parsing it again.
  */
-import { encodeJson, type JsonValue, RawJson } from "@strongroom/logical";
+import { encodeJson, isArray, type JsonValue, RawJson } from "@strongroom/logical";
 import { assert } from "@strongroom/runtime";
 import type { AuditSalt } from "../salt.ts";
 import { onOneLine, quote } from "./quote.ts";
@@ -212,8 +212,4 @@ const TIMESTAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d
 
 function isTimestamp(text: string): boolean {
   return text.length >= 20 && text.length <= 35 && text[4] === "-" && TIMESTAMP.test(text);
-}
-
-function isArray(value: object): value is readonly JsonValue[] {
-  return Array.isArray(value);
 }

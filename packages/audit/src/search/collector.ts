@@ -2,6 +2,7 @@
  * Collects one page of requests from the lines of audit files, in memory that depends only on the size of the page. A
  * request is listed by the record of its response. The record of the request itself is kept until that one appears.
  */
+import { LINE_FEED } from "@strongroom/runtime";
 import { summaryOf } from "../tail/record-filter.ts";
 import type { SearchedRecord } from "./found-request.ts";
 import { firstPage, positionOf, TIME_LENGTH } from "./page.ts";
@@ -12,7 +13,6 @@ export const RECORD_START = '{"time":"';
 const TIME_END = RECORD_START.length + TIME_LENGTH;
 const TYPE_START = TIME_END + '","type":"'.length;
 const ID = '"request":{"id":"';
-const LINE_BREAK = 0x0a;
 const LAST_TIME = "9999-01-01T00:00:00.000Z";
 /** The most records that are kept while they wait for the other record of their request. */
 const UNPAIRED_MAX = 50_000;
@@ -86,8 +86,8 @@ export class Collector {
         hit = Math.min(hit, search.at);
       }
       if (hit === lines.length) return;
-      const start = hit === from ? from : lines.lastIndexOf(LINE_BREAK, hit) + 1;
-      from = lines.indexOf(LINE_BREAK, hit) + 1 || lines.length;
+      const start = hit === from ? from : lines.lastIndexOf(LINE_FEED, hit) + 1;
+      from = lines.indexOf(LINE_FEED, hit) + 1 || lines.length;
       this.#line(lines.subarray(start, from));
     }
   }

@@ -1,4 +1,5 @@
 /** Finds the records that a set of files lacks, by the numbers of those that it has, in any order. */
+import { LINE_FEED } from "@strongroom/runtime";
 import { parseLink } from "../stream/chain.ts";
 import { RECORD_START } from "./collector.ts";
 import { TIME_LENGTH } from "./page.ts";
@@ -14,7 +15,6 @@ interface Run {
 
 /** The members of the chain fit in this many bytes at the end of a line. */
 const LINK_BYTES = 256;
-const LINE_BREAK = 0x0a;
 const GAPS_NAMED = 100;
 
 export class Coverage {
@@ -26,7 +26,7 @@ export class Coverage {
 
   /** Reads whole lines, each with its line break. */
   read(lines: Buffer): void {
-    for (let [start, end] = [0, lines.indexOf(LINE_BREAK)]; end >= 0; end = lines.indexOf(LINE_BREAK, start)) {
+    for (let [start, end] = [0, lines.indexOf(LINE_FEED)]; end >= 0; end = lines.indexOf(LINE_FEED, start)) {
       const link = parseLink(lines.toString("latin1", Math.max(start, end - LINK_BYTES), end));
       const at = start + RECORD_START.length;
       if (link !== undefined) this.#add(link, lines.toString("latin1", at, at + TIME_LENGTH));

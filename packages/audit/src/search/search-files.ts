@@ -4,7 +4,7 @@ import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
-import { asError, StrongroomError } from "@strongroom/runtime";
+import { asError, LINE_FEED, StrongroomError } from "@strongroom/runtime";
 import { OTHER_COMPRESSION } from "../verify-files.ts";
 import { Collector, RECORD_START } from "./collector.ts";
 import { Coverage } from "./coverage.ts";
@@ -17,7 +17,6 @@ class AuditFileError extends StrongroomError {
 
 const CHUNK_BYTES = 256 * 1024;
 const LINE_BYTES_MAX = 16 * 1024 * 1024;
-const LINE_BREAK = 0x0a;
 const GZIP_START = "\u001f\u008b";
 
 /** `paths` are files, plain or gzipped, and directories of them, in any order. Throws `AuditFileError` and Node's errors. */
@@ -69,7 +68,7 @@ async function readFile(file: string, onLines: (lines: Buffer) => void): Promise
     let rest: Buffer = Buffer.alloc(0);
     for await (const chunk of chunks) {
       const bytes = Buffer.concat([rest, chunk]);
-      const end = bytes.lastIndexOf(LINE_BREAK) + 1;
+      const end = bytes.lastIndexOf(LINE_FEED) + 1;
       onLines(bytes.subarray(0, end));
       rest = bytes.subarray(end);
       if (rest.length > LINE_BYTES_MAX) throw new Error("a line is too long for an audit record");

@@ -1,4 +1,5 @@
 /** Searches the audit directory of a node. It blocks its thread, so a server gives it one of its own. */
+import { LINE_FEED } from "@strongroom/runtime";
 import { wholeLines } from "../consumer/stream-reader.ts";
 import type { AuditDisk } from "../stream/disk.ts";
 import { type SegmentName, segmentsOf } from "../stream/names.ts";
@@ -9,7 +10,6 @@ import type { SearchPage, SearchQuery } from "./types.ts";
 
 /** Small enough to stay in the processor's cache between the read and the search. */
 const CHUNK_BYTES = 256 * 1024;
-const LINE_BREAK = 0x0a;
 /** The times in a stream only rise, unless the node's clock is set back. Steps up to this size hide no record. */
 const CLOCK_STEP_MS = 5_000;
 /** The search looks this far beyond its period for the responses of the requests in it. */
@@ -64,7 +64,7 @@ function readSegment(disk: AuditDisk, name: string, collector: Collector, offset
     const bytes = readIfPresent(disk, name, offset, length, chunk);
     if (bytes === undefined) return false;
     if (isPast(collector, timeMsOf(bytes))) break;
-    const end = bytes.lastIndexOf(LINE_BREAK) + 1;
+    const end = bytes.lastIndexOf(LINE_FEED) + 1;
     if (end === 0 && bytes.length < length) break;
     collector.read(bytes.subarray(0, end));
     offset += end;

@@ -3,6 +3,7 @@
  * record (docs/formats/audit.md), so changing, removing, inserting or moving a line breaks the next link.
  */
 import { hash } from "node:crypto";
+import { orUndefined } from "@strongroom/runtime";
 
 /** `prev` of a stream's first record. */
 export const NO_RECORD: string = "0".repeat(64);
@@ -40,10 +41,6 @@ export function parseLink(line: string): ParsedLink | undefined {
 
 /** Returns undefined unless `text` is a JSON object. */
 export function parseRecord(text: string): Record<string, unknown> | undefined {
-  try {
-    const record: unknown = JSON.parse(text);
-    return typeof record === "object" && record !== null ? (record as Record<string, unknown>) : undefined;
-  } catch {
-    return undefined;
-  }
+  const record: unknown = orUndefined(() => JSON.parse(text));
+  return typeof record === "object" && record !== null ? (record as Record<string, unknown>) : undefined;
 }

@@ -37,3 +37,8 @@ export function segmentsOf(names: readonly string[]): SegmentName[] {
       (a, b) => a.number - b.number || (a.stream < b.stream ? -1 : a.stream > b.stream ? 1 : a.segment - b.segment),
     );
 }
+
+/** A node numbers its streams in order. */
+export function numberOf(stream: string): number {
+  return Number.parseInt(stream, 10);
+}

@@ -3,7 +3,7 @@
  * can cut off what a failed write left and continue the chain from the last whole record. It abandons a stream only if
  * cutting fails too; the next stream begins with the position of the abandoned one.
  */
-import type { Clock, Entropy } from "@strongroom/runtime";
+import { type Clock, type Entropy, LINE_FEED } from "@strongroom/runtime";
 import { spareBytes } from "@strongroom/storage";
 import type { SignHead } from "../signing/signature.ts";
 import { closeLine, lineHash, NO_RECORD } from "./chain.ts";
@@ -48,7 +48,6 @@ const BATCH_BYTES_MAX = 8 * 1024 * 1024;
 const MEASURE_EVERY_BYTES = 1024 * 1024;
 /** The part of `min_free_bytes` that a segment may take once retention needs space. */
 const SHORT_SEGMENT_SHARE = 1 / 16;
-const LINE_BREAK = 0x0a;
 const NAMED_ENDS = 16;
 const NAME_ATTEMPTS = 100;
 
@@ -137,7 +136,7 @@ export class StreamWriter {
       const line = closeLine(typeof open === "string" ? open : open(this.time(), link), link);
       const end = this.#room(at, line.length) + this.#batch.write(line, at);
       prev = lineHash(this.#batch.subarray(at, end));
-      this.#batch[end] = LINE_BREAK;
+      this.#batch[end] = LINE_FEED;
       at = end + 1;
     }
     const bytes = this.#batch.subarray(0, at);

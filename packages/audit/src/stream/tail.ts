@@ -1,4 +1,5 @@
 /** The end of a stream's files: the last whole record, and what a crash left behind it. */
+import { LINE_FEED } from "@strongroom/runtime";
 import { lineHash, type ParsedLink, parseLink, parseRecord } from "./chain.ts";
 import type { AuditDisk } from "./disk.ts";
 import type { SegmentName } from "./names.ts";
@@ -25,7 +26,6 @@ export interface SegmentTail {
 }
 
 const STEP_BYTES = 64 * 1024;
-const LINE_BREAK = 0x0a;
 const ENDED = /"type":"stream","event":"end"(,"reason":"recovered")?/;
 
 /** The end of `segments`, which are one stream's in order; undefined if it has no record. */
@@ -52,16 +52,16 @@ export function segmentTail(disk: AuditDisk, name: string): SegmentTail {
       head: found.head,
       endOffset: start + found.end,
       tornBytes: bytes.length - found.end,
-      midLine: bytes.at(-1) !== LINE_BREAK,
+      midLine: bytes.at(-1) !== LINE_FEED,
     };
   }
-  return { head: undefined, endOffset: 0, tornBytes: size, midLine: size > 0 && bytes.at(-1) !== LINE_BREAK };
+  return { head: undefined, endOffset: 0, tornBytes: size, midLine: size > 0 && bytes.at(-1) !== LINE_FEED };
 }
 
 function lastRecord(bytes: Uint8Array, whole: boolean): { head: StreamHead; end: number } | undefined {
-  let end = bytes.lastIndexOf(LINE_BREAK);
+  let end = bytes.lastIndexOf(LINE_FEED);
   while (end >= 0) {
-    const before = end === 0 ? -1 : bytes.lastIndexOf(LINE_BREAK, end - 1);
+    const before = end === 0 ? -1 : bytes.lastIndexOf(LINE_FEED, end - 1);
     if (before < 0 && !whole) return undefined;
     const line = bytes.subarray(before + 1, end);
     const head = headOf(line);

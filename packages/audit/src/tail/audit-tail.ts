@@ -8,7 +8,7 @@ import { Rewriter } from "../consumer/rewrite.ts";
 import { type Batch, StreamReader } from "../consumer/stream-reader.ts";
 import type { AuditSalt } from "../salt.ts";
 import type { AuditDisk } from "../stream/disk.ts";
-import { type SegmentName, segmentsOf } from "../stream/names.ts";
+import { numberOf, type SegmentName, segmentsOf } from "../stream/names.ts";
 import { lastRecords, type TailBudget } from "./last-records.ts";
 import { type RecordFilter, selects, summaryOf } from "./record-filter.ts";
 import { endOf, seek } from "./seek.ts";
@@ -150,8 +150,4 @@ export class AuditTail {
     const named = Number.isFinite(oldest) ? all.filter(([stream]) => numberOf(stream) >= oldest) : all;
     return { type: "bookmark", cursor: formatTailCursor(new Map(named)) };
   }
-}
-
-function numberOf(stream: string): number {
-  return Number.parseInt(stream, 10);
 }

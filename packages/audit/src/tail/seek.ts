@@ -1,4 +1,5 @@
 /** Finds places in the segments of a stream without reading all of them. */
+import { LINE_FEED } from "@strongroom/runtime";
 import type { Position } from "../consumer/position.ts";
 import { wholeLines } from "../consumer/stream-reader.ts";
 import type { AuditDisk } from "../stream/disk.ts";
@@ -7,7 +8,6 @@ import { segmentTail } from "../stream/tail.ts";
 import { summaryOf } from "./record-filter.ts";
 
 const CHUNK_BYTES = 64 * 1024;
-const LINE_BREAK = 0x0a;
 
 interface Lines {
   /** The offset of the first line. */
@@ -45,7 +45,7 @@ export function linesBefore(disk: AuditDisk, name: string, end: number): Lines {
   for (let length = CHUNK_BYTES; ; length *= 2) {
     const from = Math.max(0, end - length);
     const bytes = disk.read(name, from, end - from);
-    const first = from === 0 ? 0 : bytes.indexOf(LINE_BREAK) + 1;
+    const first = from === 0 ? 0 : bytes.indexOf(LINE_FEED) + 1;
     const lines = wholeLines(bytes.subarray(first));
     if (lines.length > 0 || from === 0) return { start: from + first, lines };
   }

@@ -1,6 +1,7 @@
 /** The keys that verify tokens, as an operator gives them: public keys and certificates in PEM. */
 import { createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readPemField } from "@strongroom/logical";
+import { orUndefined } from "@strongroom/runtime";
 import { plainPem, usablePem } from "@strongroom/x509/pem";
 
 const KINDS = ["public key", "certificate"] as const;
@@ -18,7 +19,7 @@ export function arePublicKeys(field: string, texts: readonly string[]): boolean 
   return lists.every(
     (blocks) =>
       (hasComments || blocks.length > 0) &&
-      blocks.every((block) => attempt(createPublicKey, plainPem([block])).length > 0),
+      blocks.every((block) => orUndefined(() => createPublicKey(plainPem([block]))) !== undefined),
   );
 }
 
@@ -26,16 +27,10 @@ export function arePublicKeys(field: string, texts: readonly string[]): boolean 
 export function parsePublicKeys(text: string): readonly KeyObject[] {
   const blocks = usablePem(text, KINDS);
   const pems = (kind: string): string[] => blocks.filter((block) => block.kind === kind).map((one) => plainPem([one]));
-  const certificates = pems("certificate").flatMap((pem) => attempt((one) => new X509Certificate(one), pem));
+  const certificates = pems("certificate").flatMap((pem) => orUndefined(() => new X509Certificate(pem)) ?? []);
   const issuers = new Set(certificates.filter(({ issuer, subject }) => issuer !== subject).map(({ issuer }) => issuer));
   const signers = certificates.filter(({ subject }, i) => i === 0 || !issuers.has(subject));
-  return [...pems("public key"), ...signers.map(String)].flatMap((pem) => attempt(createPublicKey, pem));
-}
-
-function attempt<T>(parse: (pem: string) => T, pem: string): T[] {
-  try {
-    return [parse(pem)];
-  } catch {
-    return [];
-  }
+  return [...pems("public key"), ...signers.map(String)].flatMap(
+    (pem) => orUndefined(() => createPublicKey(pem)) ?? [],
+  );
 }

@@ -1,5 +1,6 @@
 /** Reads the keys of a service from a keytab in MIT's format 0x502, which ktutil, kadmin and ktpass write. */
 import { invalidField, LogicalError } from "@strongroom/logical";
+import { ByteReader } from "@strongroom/runtime";
 import { isSupported, type Key } from "./encryption.ts";
 import type { KerberosSettings } from "./rows.ts";
 
@@ -28,15 +29,14 @@ export function serviceKeys(settings: KerberosSettings): readonly ServiceKey[] {
 function parseKeytab(bytes: Buffer): readonly ServiceKey[] {
   const keys: ServiceKey[] = [];
   try {
-    const take = cursor(bytes);
-    if (take(2).readUInt16BE() !== FORMAT) throw new RangeError("unknown format");
-    for (let left = bytes.length - 2; left > 0; ) {
-      const size = take(4).readInt32BE();
+    const reader = new ByteReader(bytes);
+    if (reader.u16() !== FORMAT) throw new RangeError("unknown format");
+    while (reader.remaining > 0) {
+      const size = reader.u32() | 0; // Signed.
       if (size === 0) break;
       // A negative size marks a deleted entry.
-      const entry = take(Math.abs(size));
-      if (size > 0) keys.push(parseEntry(entry));
-      left -= 4 + entry.length;
+      const entry = reader.raw(Math.abs(size));
+      if (size > 0) keys.push(parseEntry(new ByteReader(entry)));
     }
   } catch (cause) {
     throw new LogicalError("invalid_field", "invalid keytab: expected a keytab file in base64", { cause });
@@ -44,22 +44,11 @@ function parseKeytab(bytes: Buffer): readonly ServiceKey[] {
   return keys;
 }
 
-function parseEntry(entry: Buffer): ServiceKey {
-  const take = cursor(entry);
-  const number = (): number => take(2).readUInt16BE();
-  const components = number();
-  const realm = take(number()).toString();
-  const name = Array.from({ length: components }, () => take(number()).toString());
-  take(SKIPPED_BYTES);
-  return { realm, name, type: number(), bytes: take(number()) };
-}
-
-/** A function that returns the next bytes, and throws `RangeError` past the end. */
-function cursor(bytes: Buffer): (count: number) => Buffer {
-  let at = 0;
-  return (count) => {
-    at += count;
-    if (at > bytes.length) throw new RangeError("the keytab is cut off");
-    return bytes.subarray(at - count, at);
-  };
+function parseEntry(entry: ByteReader): ServiceKey {
+  const text = (): string => Buffer.from(entry.raw(entry.u16())).toString();
+  const components = entry.u16();
+  const realm = text();
+  const name = Array.from({ length: components }, text);
+  entry.raw(SKIPPED_BYTES);
+  return { realm, name, type: entry.u16(), bytes: entry.raw(entry.u16()) };
 }

@@ -2,8 +2,8 @@
 
 import { callApi } from "@strongroom/cloud/engines";
 import { type ApiServer, KubernetesError } from "@strongroom/cloud/kubernetes";
-import type { JsonNode } from "@strongroom/logical";
-import { denied, type ServiceAccount } from "./account-token.ts";
+import { denied, type JsonNode } from "@strongroom/logical";
+import type { ServiceAccount } from "./account-token.ts";
 
 const UNCHECKED = "the service account cannot be checked";
 const METADATA_PREFIX = "vault.hashicorp.com/alias-metadata-";

@@ -1,5 +1,6 @@
 /** The claims of a service account's token. They prove nothing until the API server has reviewed the token. */
-import { type JsonNode, LogicalError, parseJson } from "@strongroom/logical";
+import { denied, type JsonNode, parseJson } from "@strongroom/logical";
+import { orUndefined } from "@strongroom/runtime";
 
 export type ServiceAccount = {
   readonly namespace: string;
@@ -46,16 +47,8 @@ export function parseAccountToken(jwt: string): AccountToken {
   };
 }
 
-export function denied(reason: string): LogicalError {
-  return new LogicalError("permission_denied", `permission denied: ${reason}`, { fromState: true });
-}
-
 function claimsOf(jwt: string): JsonNode | undefined {
   if (jwt.length > MAX_JWT_LENGTH) return undefined;
   const [, payload = ""] = /^[\w-]+\.([\w-]+)\.[\w-]+$/.exec(jwt) ?? [];
-  try {
-    return parseJson(Buffer.from(payload, "base64url")).object();
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => parseJson(Buffer.from(payload, "base64url")).object());
 }

@@ -6,6 +6,7 @@ import type { ApiServer } from "@strongroom/cloud/kubernetes";
 import {
   boundedWait,
   definePath,
+  denied,
   type HeldLogin,
   invalid,
   type MovedLogin,
@@ -26,7 +27,7 @@ import { parsePublicKeys } from "../common/public-keys.ts";
 import { verifiedClaims } from "../common/signed-jwt.ts";
 import { grantOf, hasPolicies, loginSettings } from "../common/token-settings.ts";
 import { annotatedMetadata, checkAccountExists } from "./account-check.ts";
-import { type AccountToken, denied, parseAccountToken, type ServiceAccount } from "./account-token.ts";
+import { type AccountToken, parseAccountToken, type ServiceAccount } from "./account-token.ts";
 import { CONFIG, type ConfigRow } from "./config-row.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import { reviewToken } from "./token-review.ts";

@@ -2,7 +2,8 @@
 
 import { callApi } from "@strongroom/cloud/engines";
 import { type ApiServer, KubernetesError } from "@strongroom/cloud/kubernetes";
-import { type AccountToken, denied } from "./account-token.ts";
+import { denied } from "@strongroom/logical";
+import type { AccountToken } from "./account-token.ts";
 
 /** Resolves if the token is that of the account in its claims, for one of its audiences. Throws `LogicalError`. */
 export async function reviewToken(

@@ -13,7 +13,7 @@ import {
 import { IMPORTED_FROM } from "@strongroom/logical/bridge";
 import { nameOf } from "../common/names.ts";
 import { givenHash, PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "../common/password-field.ts";
-import { changedPolicies } from "../common/token-settings.ts";
+import { changedPolicies, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { USERS, type UserRow } from "./user-row.ts";
 
 const USERNAME = { type: "string", description: "The user's name." } as const;
@@ -60,13 +60,8 @@ export const pathUserPassword: PathDefinition = definePath({
 
 const POLICY_FIELDS = {
   username: USERNAME,
-  token_policies: {
-    type: "comma-string-slice",
-    aliases: ["policies"],
-    namesPolicies: true,
-    description: "Policies of the user's tokens.",
-  },
-  policies: { type: "comma-string-slice", namesPolicies: true, description: "Older name of token_policies." },
+  token_policies: { ...TOKEN_FIELDS.token_policies, description: "Policies of the user's tokens." },
+  policies: TOKEN_FIELDS.policies,
 } as const satisfies FieldSchemas;
 
 export const pathUserPolicies: PathDefinition = definePath({

@@ -7,7 +7,7 @@ import { boundedWait, LogicalError, OutsideChange, refused, type SingleRow } fro
 import { isLinkLocal } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
 import { type AccessToken, type Json, objectsOf, type ProviderApi, textOf } from "@strongroom/network/provider";
-import { asError } from "@strongroom/runtime";
+import { asError, orUndefined } from "@strongroom/runtime";
 import {
   algorithmFor,
   commonNameSubject,
@@ -214,9 +214,5 @@ function keyIdOf(key: Json): string {
 }
 
 function subjectOf(base64: string): string | undefined {
-  try {
-    return new X509Certificate(Buffer.from(base64, "base64")).subject;
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => new X509Certificate(Buffer.from(base64, "base64")).subject);
 }

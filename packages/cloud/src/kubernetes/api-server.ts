@@ -2,7 +2,7 @@
 
 import type { HttpRequest } from "@strongroom/network/http";
 import type { ClientTls } from "@strongroom/network/tls";
-import { LogicalError } from "@strongroom/runtime";
+import { LogicalError, orUndefined } from "@strongroom/runtime";
 import { type JsonNode, parseJson } from "@strongroom/runtime/json";
 import { serverUrl } from "../server-url.ts";
 
@@ -85,9 +85,5 @@ export function apiFailure({ token }: ApiServer, status: number, body: Uint8Arra
 }
 
 export function objectOf(body: Uint8Array): JsonNode | undefined {
-  try {
-    return parseJson(body).object();
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => parseJson(body).object());
 }

@@ -4,6 +4,8 @@
  * recovers, with some hysteresis, when the reserve is complete again; space gained by releasing the reserve therefore
  * does not count.
  */
+
+import { MIB } from "@strongroom/runtime";
 import { lowBytesOf } from "@strongroom/storage";
 import type { DiskRoom } from "./disk-space.ts";
 
@@ -16,8 +18,6 @@ export interface DiskThresholds {
   /** Target size of the reserve, at most a quarter of the low threshold. */
   readonly reserveBytes: number;
 }
-
-const MIB = 1024 * 1024;
 
 export const DEFAULT_DISK: DiskThresholds = { lowBytes: 256 * MIB, reserveBytes: 64 * MIB };
 

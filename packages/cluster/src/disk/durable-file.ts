@@ -1,5 +1,5 @@
 /** Small files that must be complete or absent after a power cut: keys, certificates, the node's identity. */
-import { closeSync, fsyncSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { syncDirectory } from "@strongroom/storage";
 
@@ -10,14 +10,7 @@ import { syncDirectory } from "@strongroom/storage";
  */
 export function writeFileDurably(path: string, contents: string | Uint8Array): void {
   const temporary = `${path}.tmp`;
-  const file = openSync(temporary, "w", 0o600);
-  try {
-    const bytes = typeof contents === "string" ? Buffer.from(contents, "utf8") : contents;
-    for (let written = 0; written < bytes.length; ) written += writeSync(file, bytes, written);
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
+  writeFileSync(temporary, contents, { mode: 0o600, flush: true });
   renameSync(temporary, path);
   syncDirectory(dirname(path));
 }

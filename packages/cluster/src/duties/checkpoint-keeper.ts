@@ -5,16 +5,11 @@
  * previous one, and the state machine rejects one that is not later. If a node dies half-way, another finishes at its
  * next check.
  */
-import { type Cancel, type Logger, PeriodicDuty, type Timers } from "@strongroom/runtime";
-import {
-  LeadershipLostError,
-  localRow,
-  NotCommittedError,
-  type ReplicatedStore,
-  runTransaction,
-} from "@strongroom/storage";
+import { type Cancel, PeriodicDuty } from "@strongroom/runtime";
+import { LeadershipLostError, localRow, NotCommittedError, runTransaction } from "@strongroom/storage";
 import type { ClusterClient } from "../port/cluster-client.ts";
 import type { ClusterStatus } from "../port/cluster-status.ts";
+import { commandWait, type DutyParts } from "../port/duty-parts.ts";
 import type { CommandSigner } from "../state/authenticator.ts";
 import { CHECKPOINT_KEY, checkpointMacInput, decodeCheckpoint, encodeCheckpoint } from "../state/checkpoint.ts";
 import { CLUSTER_VERSION_KEY, decodeClusterVersion, VERSION_OF } from "../state/cluster-version.ts";
@@ -29,17 +24,12 @@ export interface CheckpointKeeperOptions {
 
 export const DEFAULT_CHECKPOINTS: CheckpointKeeperOptions = { intervalMs: 1_000 };
 
-export interface CheckpointKeeperParts {
-  readonly store: ReplicatedStore;
+export interface CheckpointKeeperParts extends DutyParts {
   readonly client: Pick<ClusterClient, "status" | "agreedMilestone">;
   /** Signs checkpoints; used only while the node is unsealed. */
   readonly signer: CommandSigner;
-  readonly isOpen: () => boolean;
-  readonly timers: Timers;
-  readonly logger: Logger;
 }
 
-const COMMAND_TIMEOUT_MS = 5_000;
 /** The interval of the checks while a milestone has no checkpoint. */
 const UNSIGNED_MS = 100;
 
@@ -114,7 +104,7 @@ export class CheckpointKeeper extends PeriodicDuty {
         const newest = row === undefined ? undefined : decodeCheckpoint(row.value);
         if (newest === undefined || newest.index < milestone.index) tx.put(CHECKPOINT_KEY, 0, value);
       },
-      { mode: "write", deadlineMs: store.clock.monotonicMs() + COMMAND_TIMEOUT_MS, signal: this.signal },
+      { mode: "write", ...commandWait(store, this.signal) },
     );
   }
 }

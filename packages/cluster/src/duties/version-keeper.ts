@@ -3,18 +3,18 @@
  * included, is online and reports support for a newer version. The command is guarded by the membership that was
  * checked, so that no node with older software can join in between.
  */
-import { type Logger, PeriodicDuty, type Timers } from "@strongroom/runtime";
+import { PeriodicDuty } from "@strongroom/runtime";
 import {
   equalRevisions,
   LeadershipLostError,
   NotCommittedError,
-  type ReplicatedStore,
   type Revision,
   raiseClusterVersion,
   runTransaction,
 } from "@strongroom/storage";
 import type { ClusterClient } from "../port/cluster-client.ts";
 import type { ClusterStatus } from "../port/cluster-status.ts";
+import { commandWait, type DutyParts } from "../port/duty-parts.ts";
 import { CLUSTER_VERSION_KEY, decodeClusterVersion } from "../state/cluster-version.ts";
 import { MEMBERSHIP_KEY } from "../state/keys.ts";
 
@@ -24,18 +24,12 @@ export interface VersionKeeperOptions {
 
 export const DEFAULT_VERSION_KEEPING: VersionKeeperOptions = { intervalMs: 1_000 };
 
-export interface VersionKeeperParts {
-  readonly store: ReplicatedStore;
+export interface VersionKeeperParts extends DutyParts {
   readonly client: Pick<ClusterClient, "status">;
-  readonly isOpen: () => boolean;
-  readonly timers: Timers;
-  readonly logger: Logger;
 }
 
 /** The membership changed after it was checked. */
 class MembershipChanged extends Error {}
-
-const COMMAND_TIMEOUT_MS = 5_000;
 
 export class VersionKeeper extends PeriodicDuty {
   readonly #parts: VersionKeeperParts;
@@ -84,7 +78,7 @@ export class VersionKeeper extends PeriodicDuty {
         if (!same) throw new MembershipChanged();
         raiseClusterVersion(tx, version);
       },
-      { mode: "write", deadlineMs: store.clock.monotonicMs() + COMMAND_TIMEOUT_MS, signal: this.signal },
+      { mode: "write", ...commandWait(store, this.signal) },
     );
   }
 }

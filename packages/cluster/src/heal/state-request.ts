@@ -4,17 +4,14 @@
  * snapshot, or 0 to ask only whether the member could send it.
  */
 import type { NodeId } from "@strongroom/raft";
-import { ByteReader, ByteWriter, StrongroomError } from "@strongroom/runtime";
+import { ByteReader, ByteWriter } from "@strongroom/runtime";
+import { UnavailableError } from "@strongroom/storage";
 import type { ClusterStatus } from "../port/cluster-status.ts";
 import type { PeerTransport } from "../transport/transport.ts";
 
 export interface StateRequest {
   readonly leastIndex: number;
   readonly sends: boolean;
-}
-
-class StateRefusedError extends StrongroomError {
-  readonly code = "unavailable";
 }
 
 const METHOD = "state.request";
@@ -41,9 +38,9 @@ export function serveStateRequests(
     const reader = new ByteReader(payload);
     const { dataDamaged, appliedIndex, members, term } = replica.status();
     if (nodeId === undefined || !members.some((member) => member.nodeId === nodeId))
-      throw new StateRefusedError("only members get the state");
-    if (dataDamaged) throw new StateRefusedError("its table is damaged too");
-    if (appliedIndex < reader.u64()) throw new StateRefusedError("its state is too old");
+      throw new UnavailableError("only members get the state");
+    if (dataDamaged) throw new UnavailableError("its table is damaged too");
+    if (appliedIndex < reader.u64()) throw new UnavailableError("its state is too old");
     if (reader.u8() === 1) replica.sendSnapshot(nodeId, term);
     return new Uint8Array(0);
   });

@@ -6,7 +6,7 @@
 import { createPrivateKey } from "node:crypto";
 import { isIP } from "node:net";
 import { join } from "node:path";
-import type { Clock, Entropy } from "@strongroom/runtime";
+import { type Clock, DAY_MS, type Entropy } from "@strongroom/runtime";
 import { makePrivateDirectory } from "@strongroom/storage";
 import { readTextIfPresent, writeFileDurably } from "../disk/durable-file.ts";
 import {
@@ -24,7 +24,6 @@ export const FILES: Readonly<Record<"certPem" | "keyPem" | "caPem" | "caKeyPem",
   caPem: "https-ca.crt",
   caKeyPem: "https-ca.key",
 };
-const DAY_MS = 86_400_000;
 const RENEW_BEFORE_MS = (SERVER_CERTIFICATE_DAYS / 3) * DAY_MS;
 /** Earlier versions created certificates for ten years. A new one is valid from the day before it is created. */
 const LIFETIME_MS_MAX = (SERVER_CERTIFICATE_DAYS + 2) * DAY_MS;
@@ -53,16 +52,17 @@ export interface ServerCertificateOptions {
 export function createServerCertificates(options: ServerCertificateOptions): StoredServerCertificates {
   const { directory, hosts, clock, entropy, caKeyFile = FILES.caKeyPem } = options;
   makePrivateDirectory(directory);
-  const stored = readStored(directory, caKeyFile);
+  const storedCa = readPems(directory, { caPem: FILES.caPem, caKeyPem: caKeyFile });
+  const server = readPems(directory, { certPem: FILES.certPem, keyPem: FILES.keyPem });
   const nowMs = clock.wallMs();
-  const ca = options.ca ?? (stored.ca !== undefined && endOf(stored.ca.caPem) > nowMs ? stored.ca : undefined);
+  const ca = options.ca ?? (storedCa !== undefined && endOf(storedCa.caPem) > nowMs ? storedCa : undefined);
   const paths = {
     certFile: join(directory, FILES.certPem),
     keyFile: join(directory, FILES.keyPem),
     caFile: join(directory, FILES.caPem),
   };
-  if (ca !== undefined && stored.server !== undefined && isUsable(stored.server, { hosts, nowMs, caPem: ca.caPem }))
-    return { ...ca, ...stored.server, ...paths, fingerprint: caFingerprint(parseCertificate(ca.caPem).raw) };
+  if (ca !== undefined && server !== undefined && isUsable(server, { hosts, nowMs, caPem: ca.caPem }))
+    return { ...ca, ...server, ...paths, fingerprint: caFingerprint(parseCertificate(ca.caPem).raw) };
   const made = makeServerCertificates({ hosts, nowMs, entropy, ca });
   if (options.ca === undefined) writeFileDurably(join(directory, caKeyFile), made.caKeyPem);
   writeFileDurably(paths.caFile, made.caPem);
@@ -71,20 +71,13 @@ export function createServerCertificates(options: ServerCertificateOptions): Sto
   return { ...made, ...paths };
 }
 
-interface StoredFiles {
-  readonly ca: HttpsCa | undefined;
-  readonly server: { readonly certPem: string; readonly keyPem: string } | undefined;
-}
-
-function readStored(directory: string, caKeyFile: string): StoredFiles {
-  const caPem = readTextIfPresent(directory, FILES.caPem);
-  const caKeyPem = readTextIfPresent(directory, caKeyFile);
-  const certPem = readTextIfPresent(directory, FILES.certPem);
-  const keyPem = readTextIfPresent(directory, FILES.keyPem);
-  return {
-    ca: caPem === undefined || caKeyPem === undefined ? undefined : { caPem, caKeyPem },
-    server: certPem === undefined || keyPem === undefined ? undefined : { certPem, keyPem },
-  };
+/** Reads PEM files of `directory` under the keys of `names`. Undefined if one is missing. */
+export function readPems<Key extends string>(
+  directory: string,
+  names: Record<Key, string>,
+): Record<Key, string> | undefined {
+  const pems = Object.entries<string>(names).map(([key, name]) => [key, readTextIfPresent(directory, name)] as const);
+  return pems.every(([, pem]) => pem !== undefined) ? (Object.fromEntries(pems) as Record<Key, string>) : undefined;
 }
 
 /** True if the certificate is valid for all hosts, fits its key, and need not be renewed yet. */

@@ -19,7 +19,7 @@ import {
 } from "node:crypto";
 import { isIP } from "node:net";
 import type { Entropy } from "@strongroom/runtime";
-import { assert, StrongroomError, toHex } from "@strongroom/runtime";
+import { assert, DAY_MS, StrongroomError, toHex } from "@strongroom/runtime";
 import {
   type AltNames,
   algorithmNamed,
@@ -166,7 +166,6 @@ export interface ServerCertificates {
   readonly fingerprint: string;
 }
 
-const DAY_MS = 86_400_000;
 /** Clients keep the CA, so it lives long. */
 const HTTPS_CA_DAYS = 3650;
 /** Nodes renew it automatically. Some clients reject server certificates that are valid for more than 825 days. */

@@ -12,19 +12,15 @@ import type { Entropy } from "@strongroom/runtime";
 import { assert, StrongroomError } from "@strongroom/runtime";
 import { makePrivateDirectory } from "@strongroom/storage";
 import { readTextIfPresent, writeFileDurably } from "../disk/durable-file.ts";
+import type { NodeContact } from "../state/node-record.ts";
 import { certificatePem, parseCertificate, parseIdentityKey, verifyNodeCertificate } from "./certificates.ts";
 
 /** A node's membership in a cluster. All of it is public. */
-export interface NodeMembership {
+export interface NodeMembership extends NodeContact {
   readonly clusterId: string;
   readonly nodeId: number;
-  /** The name that operators see. */
-  readonly name: string;
   readonly certificateDer: Uint8Array;
   readonly caCertificateDer: Uint8Array;
-  readonly clusterAddress: string;
-  readonly apiAddress: string;
-  readonly grpcAddress: string;
 }
 
 /** The identity files of a data directory are inconsistent or cannot be read. */

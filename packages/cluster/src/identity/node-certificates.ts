@@ -10,10 +10,11 @@ import { join } from "node:path";
 import { type Clock, type Entropy, present } from "@strongroom/runtime";
 import { readTextIfPresent, writeFileDurably } from "../disk/durable-file.ts";
 import { caFingerprint, type HttpsCa, parseCertificate, type ServerCertificates } from "./certificates.ts";
-import { createServerCertificates, FILES, isUsable } from "./certificates-files.ts";
+import { createServerCertificates, FILES, isUsable, readPems } from "./certificates-files.ts";
 
 /** The key of a CA that the cluster has not taken over yet. */
 const FOUNDING_KEY = "https-ca.founding.key";
+const LISTENER_FILES = { certPem: FILES.certPem, keyPem: FILES.keyPem, caPem: FILES.caPem };
 
 /**
  * Who signs the node's certificate: `own`, its CA from before there was one for the cluster; `founding`, its CA until the
@@ -39,17 +40,13 @@ export function readNodeCertificate(
     const caKeyFile = source === "own" ? FILES.caKeyPem : FOUNDING_KEY;
     return createServerCertificates({ directory, hosts, caKeyFile, ...world });
   }
-  const [certPem, keyPem, caPem] = [FILES.certPem, FILES.keyPem, FILES.caPem].map((name) =>
-    present(readTextIfPresent(directory, name), "a node with a certificate of its cluster has all files"),
-  ) as [string, string, string];
-  return { certPem, keyPem, caPem, fingerprint: caFingerprint(parseCertificate(caPem).raw) };
+  const pems = present(readPems(directory, LISTENER_FILES), "a node with a certificate of its cluster has all files");
+  return { ...pems, fingerprint: caFingerprint(parseCertificate(pems.caPem).raw) };
 }
 
 export function certificateSource(directory: string): CertificateSource {
   if (readTextIfPresent(directory, FILES.caKeyPem) !== undefined) return "own";
-  const isComplete = [FILES.certPem, FILES.keyPem, FILES.caPem].every(
-    (name) => readTextIfPresent(directory, name) !== undefined,
-  );
+  const isComplete = readPems(directory, LISTENER_FILES) !== undefined;
   return isComplete && readTextIfPresent(directory, FOUNDING_KEY) === undefined ? "cluster" : "founding";
 }
 
@@ -73,11 +70,8 @@ export function ownHttpsCa(directory: string): HttpsCa | undefined {
 
 /** True if a member must certify the node's key anew. */
 export function needsCertificate({ directory, hosts }: Hosts, nowMs: number): boolean {
-  const [certPem, keyPem, caPem] = [FILES.certPem, FILES.keyPem, FILES.caPem].map((name) =>
-    readTextIfPresent(directory, name),
-  );
-  if (certPem === undefined || keyPem === undefined || caPem === undefined) return true;
-  return !isUsable({ certPem, keyPem }, { hosts, nowMs, caPem });
+  const pems = readPems(directory, LISTENER_FILES);
+  return pems === undefined || !isUsable(pems, { hosts, nowMs, caPem: pems.caPem });
 }
 
 /** The public key that a member certifies (SubjectPublicKeyInfo). It stays when the certificate is renewed. */

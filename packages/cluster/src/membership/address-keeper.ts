@@ -3,24 +3,20 @@
  * the node itself as soon as it connects to them; nodes read the row when they start, and clients get the addresses
  * from it. Runs in one worker of each node.
  */
-import { type Logger, PeriodicDuty, type Timers } from "@strongroom/runtime";
+import { PeriodicDuty } from "@strongroom/runtime";
 import { localRow, NotCommittedError, runTransaction, UnavailableError } from "@strongroom/storage";
+import { commandWait, type DutyParts } from "../port/duty-parts.ts";
 import type { WorkerStore } from "../port/worker-store.ts";
 import { decodeNodeRecord, encodeNodeRecord, type NodeRecord, nodeKey } from "../state/node-record.ts";
 
 type NodeAddresses = Pick<NodeRecord, "clusterAddress" | "apiAddress" | "grpcAddress">;
 
-export interface AddressKeeperParts {
+export interface AddressKeeperParts extends DutyParts {
   readonly store: WorkerStore;
   readonly addresses: NodeAddresses;
-  /** True if this node has keys to sign a command with. */
-  readonly isOpen: () => boolean;
-  readonly timers: Timers;
-  readonly logger: Logger;
 }
 
 const LOOK_MS = 1_000;
-const COMMAND_TIMEOUT_MS = 5_000;
 
 export class AddressKeeper extends PeriodicDuty {
   readonly #parts: AddressKeeperParts;
@@ -42,7 +38,7 @@ export class AddressKeeper extends PeriodicDuty {
         const record = changed(tx.get(key)?.value, addresses);
         if (record !== undefined) tx.put(key, 0, encodeNodeRecord(record));
       },
-      { mode: "write", deadlineMs: store.clock.monotonicMs() + COMMAND_TIMEOUT_MS, signal: this.signal },
+      { mode: "write", ...commandWait(store, this.signal) },
     );
     logger.info("the cluster has recorded this node's new addresses", { ...addresses });
   }

@@ -15,12 +15,12 @@ import {
   fromHex,
   fromUtf8,
   Networks,
-  ShortInputError,
   StrongroomError,
   toHex,
   utf8,
 } from "@strongroom/runtime";
 import { KEY_KIND, makeKey } from "@strongroom/storage";
+import { decodeIfValid } from "../state/private-row.ts";
 import { parseHostPort } from "../transport/address.ts";
 
 /** The string is not a join token, or is damaged. The message never quotes it. */
@@ -134,16 +134,13 @@ export function encodeJoinTokenRow(row: JoinTokenRow): Uint8Array {
 
 /** Undefined if the bytes are not such a row of a known version. */
 export function decodeJoinTokenRow(bytes: Uint8Array): JoinTokenRow | undefined {
-  try {
-    const reader = new ByteReader(bytes);
-    if (reader.u8() !== VERSION) return undefined;
+  return decodeIfValid(bytes, VERSION, (reader) => {
     const expiresAtMs = reader.u48();
     const open = reader.u8() === 1;
     const name = fromUtf8(reader.bytes());
     const cidr = fromUtf8(reader.bytes());
     const nodeId = reader.u64();
     const publicKeySpki = copyBytes(reader.bytes());
-    if (reader.remaining !== 0) return undefined;
     return {
       expiresAtMs,
       open,
@@ -151,10 +148,7 @@ export function decodeJoinTokenRow(bytes: Uint8Array): JoinTokenRow | undefined 
       ...(cidr === "" ? {} : { cidr }),
       ...(nodeId === 0 ? {} : { used: { nodeId, publicKeySpki } }),
     };
-  } catch (error) {
-    if (error instanceof ShortInputError || error instanceof TypeError) return undefined;
-    throw error;
-  }
+  });
 }
 
 export interface JoinTokenOptions {

@@ -5,7 +5,7 @@
  */
 import { type ConfChangeType, toNodeId } from "@strongroom/raft";
 import { type Clock, StrongroomError, sleep, type Timers } from "@strongroom/runtime";
-import type { CommandDraft, Guard, Verdict, WaitOptions } from "@strongroom/storage";
+import type { CommandDraft, Guard, Revision, Verdict, WaitOptions } from "@strongroom/storage";
 import type { ClusterClient } from "../port/cluster-client.ts";
 import type { ClusterMember, ClusterStatus } from "../port/cluster-status.ts";
 import type { WorkerStore } from "../port/worker-store.ts";
@@ -123,8 +123,8 @@ export class MembershipManager {
     const member = members.find((each) => each.nodeId === nodeId);
     // The status of a node that does not lead has no match.
     if (member?.match !== 0 || member.voter || member.permanentNonVoter === true) return false;
-    const { index } = await this.#read(nodeId, options);
-    if (leadsSinceIndex === undefined || index <= leadsSinceIndex) return false;
+    const { revision } = await this.#read(nodeId, options);
+    if (leadsSinceIndex === undefined || (revision?.index ?? 0) <= leadsSinceIndex) return false;
     await this.#remove(nodeId, draft, options);
     return true;
   }
@@ -213,29 +213,23 @@ export class MembershipManager {
 
   /** Guards for a command that applies only while the node's row is unchanged. */
   async #unchanged(nodeId: number, options: WaitOptions): Promise<readonly Guard[]> {
-    const snapshot = await this.#parts.store.linearizableSnapshot(options);
-    try {
-      const row = snapshot.get(nodeKey(nodeId));
-      const key = nodeKey(nodeId);
-      // The first node did not join, so it has no record.
-      const guard: Guard = row === undefined ? { kind: "absent", key } : { kind: "point", key, revision: row.revision };
-      return [guard];
-    } finally {
-      snapshot.release();
-    }
+    const { revision } = await this.#read(nodeId, options);
+    const key = nodeKey(nodeId);
+    // The first node did not join, so it has no record.
+    return [revision === undefined ? { kind: "absent", key } : { kind: "point", key, revision }];
   }
 
   async #read(
     nodeId: number,
     options: WaitOptions,
-  ): Promise<{ removed: boolean; record: NodeRecord | undefined; index: number }> {
+  ): Promise<{ removed: boolean; record: NodeRecord | undefined; revision: Revision | undefined }> {
     const snapshot = await this.#parts.store.linearizableSnapshot(options);
     try {
       const row = snapshot.get(nodeKey(nodeId));
       return {
         removed: snapshot.get(removedNodeKey(nodeId)) !== undefined,
         record: row === undefined ? undefined : decodeNodeRecord(row.value),
-        index: row?.revision.index ?? 0,
+        revision: row?.revision,
       };
     } finally {
       snapshot.release();

@@ -66,7 +66,9 @@ class LocalEnd<In, Out> implements Channel<In, Out> {
 
   close(): void {
     if (this.#closed) return;
-    this.#end();
+    this.#closed = true;
+    this.#inbox.length = 0;
+    if (this.#onClose !== undefined) this.#timers.immediate(this.#onClose);
     this.peer?.close();
   }
 
@@ -74,12 +76,6 @@ class LocalEnd<In, Out> implements Channel<In, Out> {
     if (this.#closed) return;
     this.#inbox.push(message);
     this.#schedule();
-  }
-
-  #end(): void {
-    this.#closed = true;
-    this.#inbox.length = 0;
-    if (this.#onClose !== undefined) this.#timers.immediate(this.#onClose);
   }
 
   #schedule(): void {

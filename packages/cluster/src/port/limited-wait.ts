@@ -8,6 +8,13 @@ export interface LimitedWait {
   close(): boolean;
 }
 
+/** Starts a wait of the store. Undefined if it was rejected at once. */
+export type Limit = (
+  options: WaitOptions,
+  reject: WaitEnds["reject"],
+  atDeadline: () => Error,
+) => LimitedWait | undefined;
+
 export interface WaitEnds {
   /** Called once, at the deadline: cleans up and returns the error for the waiting caller. */
   readonly atDeadline: () => Error;

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { PendingCommits, SEQUENCE_WINDOW, type Waiting } from "./pending-commits.ts";
+import { SEQUENCE_WINDOW } from "../state/proposer-table.ts";
+import { PendingCommits, type Waiting } from "./pending-commits.ts";
 
 function listener(): { readonly heard: string[]; readonly waiting: Waiting } {
   const heard: string[] = [];

@@ -5,10 +5,8 @@
  */
 import { assert } from "@strongroom/runtime";
 import type { Verdict } from "@strongroom/storage";
+import { SEQUENCE_WINDOW } from "../state/proposer-table.ts";
 import type { NotCommittedReason } from "./messages.ts";
-
-/** The state machine keeps this many verdicts of a proposer, so no more sequences may be open. */
-export const SEQUENCE_WINDOW = 1_024;
 
 export interface Waiting {
   verdict(verdict: Verdict): void;

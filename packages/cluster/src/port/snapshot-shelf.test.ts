@@ -3,7 +3,7 @@ import { localRow, MemoryTable, type SnapshotReader, TableOpenError } from "@str
 import { describe, expect, it } from "vitest";
 import { REPLICA_STATE_KEY } from "../state/keys.ts";
 import { encodeReplicaState, initialReplicaState } from "../state/replica-state.ts";
-import { readAppliedIndex, SnapshotShelf } from "./snapshot-shelf.ts";
+import { SnapshotShelf } from "./snapshot-shelf.ts";
 
 function apply(table: MemoryTable, index: number): void {
   const value = encodeReplicaState({ ...initialReplicaState(), appliedIndex: toIndex(index) });
@@ -13,7 +13,7 @@ function apply(table: MemoryTable, index: number): void {
 function shelfAt(index: number): { readonly table: MemoryTable; readonly shelf: SnapshotShelf } {
   const table = new MemoryTable();
   apply(table, index);
-  return { table, shelf: new SnapshotShelf(table, readAppliedIndex) };
+  return { table, shelf: new SnapshotShelf(table) };
 }
 
 function indexOf(snapshot: SnapshotReader): number {

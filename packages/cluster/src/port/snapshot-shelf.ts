@@ -18,15 +18,6 @@ import {
 import { REPLICA_STATE_KEY } from "../state/keys.ts";
 import { decodeAppliedIndex } from "../state/replica-state.ts";
 
-/** Reads the applied index from a snapshot of the table. */
-export type ReadAppliedIndex = (getSync: (key: Uint8Array) => Uint8Array | undefined) => number;
-
-/** Reads the applied index, for tables that a replica maintains. */
-export const readAppliedIndex: ReadAppliedIndex = (getSync) => {
-  const row = getSync(REPLICA_STATE_KEY);
-  return row === undefined ? 0 : decodeAppliedIndex(row);
-};
-
 interface Waiter {
   readonly index: number;
   readonly ready: (snapshot: SnapshotReader) => void;
@@ -42,11 +33,11 @@ class OpenTable {
     this.table = table;
   }
 
-  snapshot(readAppliedIndex: ReadAppliedIndex): SnapshotReader {
+  snapshot(): SnapshotReader {
     const snapshot = this.whole();
     try {
-      const appliedIndex = readAppliedIndex((key) => snapshot.getSync(key));
-      return openSnapshotReader(snapshot, appliedIndex);
+      const row = snapshot.getSync(REPLICA_STATE_KEY);
+      return openSnapshotReader(snapshot, row === undefined ? 0 : decodeAppliedIndex(row));
     } catch (error) {
       snapshot.close();
       throw error;
@@ -100,7 +91,6 @@ class OpenTable {
 }
 
 export class SnapshotShelf {
-  readonly #readAppliedIndex: ReadAppliedIndex;
   #open: OpenTable;
   #delivered = 0;
   #usable: SnapshotReader;
@@ -108,9 +98,8 @@ export class SnapshotShelf {
   #waiters: Waiter[] = [];
 
   /** Nothing is cached yet, so the first snapshot is usable at once. */
-  constructor(table: Table, readAppliedIndex: ReadAppliedIndex) {
+  constructor(table: Table) {
     this.#open = new OpenTable(table);
-    this.#readAppliedIndex = readAppliedIndex;
     this.#usable = this.#first();
   }
 
@@ -189,7 +178,7 @@ export class SnapshotShelf {
   #refresh(): void {
     if (this.#candidate !== undefined) return;
     if (this.#usable.appliedIndex >= this.#delivered) return;
-    const snapshot = this.#open.snapshot(this.#readAppliedIndex);
+    const snapshot = this.#open.snapshot();
     assert(snapshot.appliedIndex >= this.#usable.appliedIndex, "a table never moves back");
     this.#candidate = snapshot;
     this.#promote();
@@ -203,7 +192,7 @@ export class SnapshotShelf {
   }
 
   #first(): SnapshotReader {
-    const first = this.#open.snapshot(this.#readAppliedIndex);
+    const first = this.#open.snapshot();
     this.#delivered = Math.max(this.#delivered, first.appliedIndex);
     return first;
   }

@@ -3,7 +3,7 @@ import type { Clock } from "@strongroom/runtime";
 import { type LeasedState, type SnapshotReader, UnavailableError, type WaitOptions } from "@strongroom/storage";
 import type { LeaderContact } from "./cluster-status.ts";
 import { noLeader } from "./commit-errors.ts";
-import type { LimitedWait } from "./limited-wait.ts";
+import type { Limit } from "./limited-wait.ts";
 import { PendingReads } from "./pending-reads.ts";
 import type { SharedReadLease } from "./shared-read-lease.ts";
 import type { SnapshotShelf } from "./snapshot-shelf.ts";
@@ -14,11 +14,7 @@ interface WorkerReadsParts {
   readonly clock: Clock;
   readonly shelf: SnapshotShelf;
   readonly lease: SharedReadLease;
-  readonly limit: (
-    options: WaitOptions,
-    reject: (error: unknown) => void,
-    atDeadline: () => Error,
-  ) => LimitedWait | undefined;
+  readonly limit: Limit;
 }
 
 export class WorkerReads {

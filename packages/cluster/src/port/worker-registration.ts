@@ -2,30 +2,15 @@
  * Registers a worker as a proposer. The state machine rejects unknown proposers, so a worker's first write waits for
  * its registration. The registration is signed like every command, so it has to wait until the node is unsealed.
  */
-import type { Clock } from "@strongroom/runtime";
-import {
-  attachMac,
-  commandMacInput,
-  encodeCommand,
-  UnavailableError,
-  type Verdict,
-  type WaitOptions,
-} from "@strongroom/storage";
+import { UnavailableError, type Verdict, type WaitOptions } from "@strongroom/storage";
 import { IncarnationFileError } from "../disk/incarnations.ts";
-import type { CommandSigner } from "../state/authenticator.ts";
-import { INCARNATION_REUSED, REGISTRATION_SEQUENCE, registrationMutation } from "../state/registration.ts";
-import type { LimitedWait } from "./limited-wait.ts";
+import { INCARNATION_REUSED } from "../state/registration.ts";
+import type { Limit } from "./limited-wait.ts";
 
 export interface WorkerRegistrationParts {
-  readonly worker: { readonly nodeId: number; readonly incarnation: number; readonly alive: readonly number[] };
-  readonly signer: CommandSigner;
-  readonly clock: Clock;
-  readonly send: (command: Uint8Array, deadlineMs: number) => void;
-  readonly limit: (
-    options: WaitOptions,
-    reject: (error: unknown) => void,
-    atDeadline: () => Error,
-  ) => LimitedWait | undefined;
+  /** Proposes the registration. Throws while the node is sealed. */
+  readonly send: (timeoutMs: number) => void;
+  readonly limit: Limit;
   /** Called when this worker can never write. */
   readonly onFatal: (error: Error) => void;
 }
@@ -46,7 +31,10 @@ export class WorkerRegistration {
   /** Undefined once the worker is registered. */
   wait(options: WaitOptions): Promise<void> | undefined {
     if (this.#state === "done") return undefined;
-    if (this.#state === "none") this.#register();
+    if (this.#state === "none") {
+      this.#parts.send(TIMEOUT_MS);
+      this.#state = "asked";
+    }
     if (this.#noLeader !== undefined) return Promise.reject(this.#noLeader);
     return new Promise((resolve, reject) => {
       const end = this.#parts.limit(
@@ -91,24 +79,5 @@ export class WorkerRegistration {
   ended(error: Error | undefined): void {
     this.#state = error === undefined ? "done" : "none";
     for (const notify of this.#waiters.splice(0)) notify(error);
-  }
-
-  #register(): void {
-    const { worker, signer, clock, send } = this.#parts;
-    const { nodeId, incarnation, alive } = worker;
-    const command = encodeCommand({
-      version: 1,
-      proposer: { node: nodeId, incarnation },
-      sequence: REGISTRATION_SEQUENCE,
-      floor: 0,
-      proposerTimeMs: Math.max(0, Math.floor(clock.wallMs())),
-      guards: [],
-      mutations: [registrationMutation(nodeId, alive)],
-      keyId: 0,
-      mac: new Uint8Array(0),
-    });
-    attachMac(command, signer.sign(commandMacInput(command)));
-    this.#state = "asked";
-    send(command, clock.monotonicMs() + TIMEOUT_MS);
   }
 }

@@ -25,7 +25,7 @@ import {
   type WaitOptions,
 } from "@strongroom/storage";
 import type { CommandSigner } from "../state/authenticator.ts";
-import { REGISTRATION_SEQUENCE } from "../state/registration.ts";
+import { REGISTRATION_SEQUENCE, registrationMutation } from "../state/registration.ts";
 import type { LeaderContact } from "./cluster-status.ts";
 import { noLeader, noRoom, notCommitted, timeUnknown, unknownOutcome } from "./commit-errors.ts";
 import { type LimitedWait, limitWait } from "./limited-wait.ts";
@@ -35,7 +35,7 @@ import { unpackKeys } from "./packed.ts";
 import { passFloor } from "./pass-floor.ts";
 import { PendingCommits } from "./pending-commits.ts";
 import { SharedReadLease } from "./shared-read-lease.ts";
-import { readAppliedIndex, SnapshotShelf } from "./snapshot-shelf.ts";
+import { SnapshotShelf } from "./snapshot-shelf.ts";
 import type { WorkerPort } from "./worker-port.ts";
 import { WorkerReads } from "./worker-reads.ts";
 import { WorkerRegistration } from "./worker-registration.ts";
@@ -87,7 +87,7 @@ export class WorkerStore implements ReplicatedStore {
     this.#time = new WorkerTime(parts.clock);
     this.#attached = attached;
     this.#lease = new SharedReadLease(attached.readLease);
-    this.#shelf = new SnapshotShelf(table, readAppliedIndex);
+    this.#shelf = new SnapshotShelf(table);
     this.#reads = new WorkerReads({
       port: parts.port,
       clock: parts.clock,
@@ -96,10 +96,11 @@ export class WorkerStore implements ReplicatedStore {
       limit: this.#limit.bind(this),
     });
     this.#registration = new WorkerRegistration({
-      worker: attached,
-      signer: parts.signer,
-      clock: parts.clock,
-      send: (command, deadlineMs) => this.#send(REGISTRATION_SEQUENCE, command, deadlineMs),
+      send: (timeoutMs) => {
+        const draft = { guards: [], mutations: [registrationMutation(attached.nodeId, attached.alive)] };
+        const command = this.#encode(draft, REGISTRATION_SEQUENCE, true);
+        this.#send(REGISTRATION_SEQUENCE, command, this.clock.monotonicMs() + timeoutMs);
+      },
       limit: (options, reject, atDeadline) => this.#limit(options, reject, atDeadline),
       onFatal: parts.onFatal,
     });
@@ -303,7 +304,7 @@ export class WorkerStore implements ReplicatedStore {
       version: 1,
       proposer: { node: nodeId, incarnation },
       sequence,
-      floor: this.#commits.floor,
+      floor: sequence === REGISTRATION_SEQUENCE ? 0 : this.#commits.floor,
       proposerTimeMs: Math.max(0, Math.floor(this.clock.wallMs())),
       guards: draft.guards,
       mutations: draft.mutations,

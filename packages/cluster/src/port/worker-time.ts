@@ -1,21 +1,19 @@
 /** The log time in a worker: the replica's latest report plus the time since then by this thread's monotonic clock. */
 import type { Clock } from "@strongroom/runtime";
-import { SKEW_LIMIT_MS } from "../state/log-clock.ts";
+import { type Instant, SKEW_LIMIT_MS } from "../state/log-clock.ts";
 import type { LimitedWait } from "./limited-wait.ts";
 import type { ReplicaToWorker } from "./messages.ts";
 
-interface Report {
+interface Report extends Instant {
   readonly logTimeMs: number;
   readonly aheadMs: number;
-  readonly monotonicMs: number;
-  readonly wallMs: number;
 }
 
 export class WorkerTime {
   readonly #clock: Clock;
   #report: Report | undefined;
   #latestMs = 0;
-  #waiting: ((error: Error | undefined) => void)[] = [];
+  readonly #waiting: ((error: Error | undefined) => void)[] = [];
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -37,9 +35,7 @@ export class WorkerTime {
 
   /** With an error: the time will not be known soon. */
   endWaits(error: Error | undefined): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const notify of waiting) notify(error);
+    for (const notify of this.#waiting.splice(0)) notify(error);
   }
 
   /** Undefined if the time is known; otherwise resolves when it is, unless the wait that `limit` returns ends first. */

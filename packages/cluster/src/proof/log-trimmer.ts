@@ -3,10 +3,10 @@
  * checkpoints sign milestones, which come at fixed distances. With large values, hundreds of mebibytes can be between
  * two of them, so the leader's worker proposes empty commands up to the next milestone.
  */
-import { type Logger, PeriodicDuty, type Timers } from "@strongroom/runtime";
-import type { ReplicatedStore } from "@strongroom/storage";
+import { PeriodicDuty } from "@strongroom/runtime";
 import type { ClusterClient } from "../port/cluster-client.ts";
 import type { ClusterStatus } from "../port/cluster-status.ts";
+import { commandWait, type DutyParts } from "../port/duty-parts.ts";
 import { MILESTONE_EVERY } from "../state/milestones.ts";
 
 export interface LogTrimmerOptions {
@@ -17,15 +17,9 @@ export interface LogTrimmerOptions {
 
 export const DEFAULT_LOG_TRIMMING: LogTrimmerOptions = { intervalMs: 1_000 };
 
-export interface LogTrimmerParts {
-  readonly store: ReplicatedStore;
+export interface LogTrimmerParts extends DutyParts {
   readonly client: Pick<ClusterClient, "status">;
-  readonly isOpen: () => boolean;
-  readonly timers: Timers;
-  readonly logger: Logger;
 }
-
-const COMMAND_TIMEOUT_MS = 5_000;
 
 export class LogTrimmer extends PeriodicDuty {
   readonly #milestoneEvery: number;
@@ -60,8 +54,7 @@ export class LogTrimmer extends PeriodicDuty {
     const { store } = this.#parts;
     const milestone = Math.ceil((from + 1) / this.#milestoneEvery) * this.#milestoneEvery;
     for (let index = from; index < milestone; ) {
-      const deadlineMs = store.clock.monotonicMs() + COMMAND_TIMEOUT_MS;
-      const verdict = await store.commit({ guards: [], mutations: [] }, { deadlineMs, signal: this.signal });
+      const verdict = await store.commit({ guards: [], mutations: [] }, commandWait(store, this.signal));
       if (verdict.outcome !== "applied") return;
       index = verdict.revision.index;
     }

@@ -5,7 +5,8 @@
  * trailer.
  */
 import { toNodeId } from "@strongroom/raft";
-import { ByteReader, ByteWriter, StrongroomError, utf8 } from "@strongroom/runtime";
+import { ByteReader, ByteWriter, utf8 } from "@strongroom/runtime";
+import { UnavailableError } from "@strongroom/storage";
 import type { ClusterClient } from "../port/cluster-client.ts";
 import type { WorkerStore } from "../port/worker-store.ts";
 import { decodeHeader, decodeTrailer, encodeHeader, encodeTrailer } from "../snapshot/payload.ts";
@@ -19,11 +20,6 @@ export const STATE_ATTESTATION_METHOD = "state.testimony";
 export interface Attestation {
   readonly header: SnapshotHeader;
   readonly trailer: SnapshotTrailer;
-}
-
-/** A sealed member cannot sign; a busy or lagging one says so. */
-class NoAttestationError extends StrongroomError {
-  readonly code = "unavailable";
 }
 
 export interface AttestationParts {
@@ -40,15 +36,15 @@ const WAIT_TIMEOUT_MS = 10_000;
 export function serveAttestations({ store, client, signer }: AttestationParts): void {
   let busy = false;
   client.serve(STATE_ATTESTATION_METHOD, async (payload, caller) => {
-    if (caller.nodeId === undefined) throw new NoAttestationError("only members can request an attestation");
-    if (busy) throw new NoAttestationError("this member is busy with another attestation; try again");
+    if (caller.nodeId === undefined) throw new UnavailableError("only members can request an attestation");
+    if (busy) throw new UnavailableError("this member is busy with another attestation; try again");
     busy = true;
     try {
       const leastIndex = decodeAttestationRequest(payload);
       const view = await store.stateAt(leastIndex, { deadlineMs: store.clock.monotonicMs() + WAIT_TIMEOUT_MS });
       const source = new SnapshotSource(view, { clusterId: utf8(""), nodeId: toNodeId(store.nodeId), signer });
       const trailer = await source.sums();
-      if (trailer.keyId === 0) throw new NoAttestationError("this member is sealed too; use another one");
+      if (trailer.keyId === 0) throw new UnavailableError("this member is sealed too; use another one");
       return encodeAttestation({ header: source.header, trailer });
     } finally {
       busy = false;
@@ -78,6 +74,6 @@ function versioned(bytes: Uint8Array): ByteReader {
   const reader = new ByteReader(bytes);
   const version = reader.u8();
   if (version !== VERSION)
-    throw new NoAttestationError(`the message has version ${version}; this member supports ${VERSION}`);
+    throw new UnavailableError(`the message has version ${version}; this member supports ${VERSION}`);
   return reader;
 }

@@ -6,7 +6,7 @@
  * the signatures of all commands above that, which the log keeps for this purpose. The entry chain ties them together:
  * it shows that the entries read now are those that were applied.
  */
-import { decodeConfChangeV2, type Entry } from "@strongroom/raft";
+import type { Entry } from "@strongroom/raft";
 import { equalBytes, present } from "@strongroom/runtime";
 import {
   commandMacInput,
@@ -21,6 +21,7 @@ import type { Authenticity } from "../state/authenticator.ts";
 import { CHECKPOINT_KEY, checkpointMacInput, decodeCheckpoint, sameMilestone } from "../state/checkpoint.ts";
 import { CHAIN_START, nextLink } from "../state/entry-chain.ts";
 import { MILESTONES_KEY, REPLICA_STATE_KEY } from "../state/keys.ts";
+import { readConfChange } from "../state/membership-change.ts";
 import { decodeMilestones } from "../state/milestones.ts";
 import { decodeOrigin, ORIGIN_KEY, type Origin } from "../state/origin.ts";
 import { decodeReplicaState, type ReplicaState } from "../state/replica-state.ts";
@@ -128,7 +129,8 @@ function proveEntries(footing: Footing, state: ReplicaState, { log, authenticato
 
 /** The state machine skipped malformed commands, so they need no signature. */
 function proveEntry(entry: Entry, authenticator: ProofAuthenticator): void {
-  const body = decodeEntryBody(entry.type === "EntryNormal" ? entry.data : contextOf(entry));
+  const data = entry.type === "EntryNormal" ? entry.data : readConfChange(entry.data)?.context;
+  const body = decodeEntryBody(data ?? new Uint8Array(0));
   if (body.kind === "empty" || body.kind === "malformed") return;
   for (const bytes of body.commands) {
     const command = decodeCommand(bytes);
@@ -136,25 +138,13 @@ function proveEntry(entry: Entry, authenticator: ProofAuthenticator): void {
     // The only command without a MAC that the state machine accepts is the first init; any other was rejected when it
     // was applied.
     if (command.keyId === 0) {
-      const init = command.guards.some(({ kind, ...guard }) => kind === "absent" && isSealRecord(guard));
+      const init = command.guards.some((guard) => guard.kind === "absent" && equalBytes(guard.key, SEAL_RECORD_KEY));
       if (init || command.mutations.length === 0) continue;
       throw new Verdict("wrong", `entry ${entry.index} of its log contains an unsigned command`);
     }
     const authenticity = authenticator.verify(command.keyId, commandMacInput(bytes), command.mac, "command");
     if (authenticity === "ok") continue;
     throw new Verdict("wrong", `entry ${entry.index} of its log contains a command that no unsealed member signed`);
-  }
-}
-
-function isSealRecord(guard: object): boolean {
-  return "key" in guard && guard.key instanceof Uint8Array && equalBytes(guard.key, SEAL_RECORD_KEY);
-}
-
-function contextOf(entry: Entry): Uint8Array {
-  try {
-    return decodeConfChangeV2(entry.data).context;
-  } catch {
-    return new Uint8Array(0);
   }
 }
 

@@ -35,18 +35,11 @@ export interface ControlParts {
   readonly storage: StorageDriver;
   readonly leadership: Leadership;
   readonly reads: Reads;
-  readonly agreement: () => StateAgreement;
+  readonly agreement: StateAgreement;
   readonly emit: (effect: Effect) => void;
 }
 
 type AuthenticatorRequest = Extract<ControlRequest, { type: "authenticator" }>;
-
-/** The values that change from turn to turn. */
-export interface ControlView {
-  readonly state: AppliedState;
-  readonly writtenIndex: number;
-  readonly now: Instant;
-}
 
 const STATE_NAMES = {
   StateLeader: "leader",
@@ -76,25 +69,26 @@ export class Control {
     this.#parts = parts;
   }
 
-  answer(worker: number, request: ControlRequest, view: ControlView): ControlReply {
+  answer(worker: number, request: ControlRequest, now: Instant): ControlReply {
+    const { state } = this.#parts.storage;
     switch (request.type) {
       case "status":
-        return { ok: true, status: this.status(view) };
+        return { ok: true, status: this.status(now) };
       case "transfer-leadership":
-        return this.#transfer(request.to, view.now.monotonicMs);
+        return this.#transfer(request.to, now.monotonicMs);
       case "digest": {
-        const milestone = view.state.milestone();
+        const milestone = state.milestone();
         return { ok: true, digest: { index: milestone.index, sha256: milestoneDigest(milestone) } };
       }
       case "milestone": {
-        const milestone = this.#parts.agreement().agreed;
+        const milestone = this.#parts.agreement.agreed;
         return { ok: true, ...(milestone === undefined ? {} : { milestone }) };
       }
       case "quarantine":
-        this.#parts.emit({ type: "quarantine", index: view.state.appliedIndex, reason: request.reason });
+        this.#parts.emit({ type: "quarantine", index: state.appliedIndex, reason: request.reason });
         return { ok: true };
       case "authenticator":
-        return this.#authenticator(worker, request, view.state);
+        return this.#authenticator(worker, request, state);
     }
   }
 
@@ -111,8 +105,8 @@ export class Control {
     if (this.#prover === worker) this.#endProof();
   }
 
-  status(view: ControlView): ClusterStatus {
-    const { options, raft, peers, disk, clock, leadership } = this.#parts;
+  status(now: Instant): ClusterStatus {
+    const { options, raft, peers, disk, clock, leadership, storage } = this.#parts;
     const { id } = options;
     const { leaderId, contact, tenure } = leadership;
     const clusterId = options.clusterId();
@@ -120,11 +114,11 @@ export class Control {
     const before = this.#faultsSinceMs;
     this.#faultsSinceMs = new Map();
     const startOf = (fault: string): number => {
-      const sinceMs = before.get(fault) ?? view.now.wallMs;
+      const sinceMs = before.get(fault) ?? now.wallMs;
       this.#faultsSinceMs.set(fault, sinceMs);
       return sinceMs;
     };
-    const offsetMs = this.#parts.clocks.isWrong(id, view.now) ? clock.offsetMs(id, view.now) : undefined;
+    const offsetMs = this.#parts.clocks.isWrong(id, now) ? clock.offsetMs(id, now) : undefined;
     return {
       nodeId: id,
       ...(clusterId === undefined ? {} : { clusterId }),
@@ -136,19 +130,19 @@ export class Control {
       term: status.term,
       state: STATE_NAMES[status.state],
       commitIndex: status.commit,
-      appliedIndex: view.writtenIndex,
-      logTimeMs: clock.nowMs(view.now),
-      logTimeAheadMs: clock.aheadMs(view.now),
-      clusterVersion: view.state.clusterVersion,
-      dataDamaged: this.#parts.agreement().isDoubted,
+      appliedIndex: storage.written.index,
+      logTimeMs: clock.nowMs(now),
+      logTimeAheadMs: clock.aheadMs(now),
+      clusterVersion: storage.state.clusterVersion,
+      dataDamaged: this.#parts.agreement.isDoubted,
       diskLow: disk.isLow,
       refusesGrowth: disk.refusesGrowth,
       readLeases: this.#parts.reads.status(),
       members: peers
-        .members({ ...status, lead: toNodeId(leaderId) }, view.now.monotonicMs, this.#nodeStatus())
+        .members({ ...status, lead: toNodeId(leaderId) }, now.monotonicMs, this.#nodeStatus())
         .map((known) => {
           const { nodeId } = known;
-          const clockOffsetMs = clock.offsetMs(nodeId, view.now);
+          const clockOffsetMs = clock.offsetMs(nodeId, now);
           const roundTripMs = options.roundTripMsTo?.(toNodeId(nodeId));
           const isTooDistant = roundTripMs !== undefined && roundTripMs > options.timings.roundTripMs;
           return {
@@ -171,7 +165,7 @@ export class Control {
 
   #nodeStatus(): NodeStatusMessage {
     const { options, gate, storage } = this.#parts;
-    const { newest } = this.#parts.agreement();
+    const { newest } = this.#parts.agreement;
     return {
       type: "node-status",
       clusterAddress: options.clusterAddress,
@@ -201,7 +195,7 @@ export class Control {
     const isClockWrong = clocks.isWrong(options.id, now);
     const reason = !gate.isOpen
       ? "sealed"
-      : this.#parts.agreement().isUnfit
+      : this.#parts.agreement.isUnfit
         ? "damaged"
         : disk.isLow
           ? "disk"
@@ -262,7 +256,7 @@ export class Control {
     switch (request.state) {
       case "proving":
         this.#prover = worker;
-        return { ok: true, index: this.#parts.storage.hold(request.upTo) };
+        return { ok: true, index: this.#parts.storage.applies.hold(request.upTo) };
       case "unproven":
         this.#endProof();
         return { ok: true };
@@ -271,7 +265,7 @@ export class Control {
       case "sealed":
         this.#parts.gate.close();
         this.#endProof();
-        this.#parts.storage.resume(Number.POSITIVE_INFINITY);
+        this.#parts.storage.applies.resume(Number.POSITIVE_INFINITY);
         return { ok: true };
     }
   }
@@ -295,12 +289,12 @@ export class Control {
     gate.open();
     if (origin !== undefined) emit({ type: "write-local", op: { type: "put", key: ORIGIN_KEY, value: origin } });
     this.#endProof();
-    storage.resume(keyringIndex);
+    storage.applies.resume(keyringIndex);
     return { ok: true };
   }
 
   #endProof(): void {
     this.#prover = undefined;
-    this.#parts.storage.release();
+    this.#parts.storage.applies.release();
   }
 }

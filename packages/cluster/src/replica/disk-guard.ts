@@ -11,25 +11,17 @@ export interface DiskGuardParts {
 
 export class DiskGuard {
   readonly #parts: DiskGuardParts;
-  #isLow = false;
+  /** True if this node's own disk is low. */
+  isLow = false;
 
   constructor(parts: DiskGuardParts) {
     this.#parts = parts;
   }
 
-  /** True if this node's own disk is low. */
-  get isLow(): boolean {
-    return this.#isLow;
-  }
-
-  looked(isLow: boolean): void {
-    this.#isLow = isLow;
-  }
-
   /** True if a leader must reject commands that grow the store. */
   get refusesGrowth(): boolean {
     const { id, voters, isPeerLow } = this.#parts;
-    if (this.#isLow) return true;
+    if (this.isLow) return true;
     const all = voters();
     const withRoom = all.filter((voter) => voter === id || !isPeerLow(voter));
     return withRoom.length <= all.length / 2;

@@ -48,7 +48,6 @@ export class LogTail implements LogStorage {
   #baseIndex: number;
   #baseTerm: Term;
   #bytes = 0;
-  #hardState: HardState;
   #written: SnapshotMetadata;
 
   /** `written` describes the state in the table: the minimum that a snapshot sent now would contain. */
@@ -58,7 +57,6 @@ export class LogTail implements LogStorage {
     this.#entries = [...start.entries];
     this.#baseIndex = start.base.index;
     this.#baseTerm = start.base.term;
-    this.#hardState = start.hardState;
     this.#written = written;
     for (const entry of start.entries) this.#bytes += cost(entry);
     assert(
@@ -69,10 +67,6 @@ export class LogTail implements LogStorage {
 
   initialState(): { readonly hardState: HardState; readonly confState: ConfState } {
     return { hardState: this.#start.hardState, confState: this.#start.confState };
-  }
-
-  get hardState(): HardState {
-    return this.#hardState;
   }
 
   get bytes(): number {
@@ -117,10 +111,6 @@ export class LogTail implements LogStorage {
   /** The table now includes everything up to here. */
   setWritten(written: SnapshotMetadata): void {
     this.#written = written;
-  }
-
-  setHardState(hardState: HardState): void {
-    this.#hardState = hardState;
   }
 
   /** Adds durable entries; they replace all from their first index on. */

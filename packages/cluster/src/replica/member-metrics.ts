@@ -3,11 +3,11 @@ import type { Gauge, Metrics } from "@strongroom/runtime";
 import type { ClusterMember, ClusterStatus } from "../port/cluster-status.ts";
 
 interface MemberSeries {
-  readonly info?: Gauge;
-  readonly name: string;
-  readonly unsealed: Gauge;
-  readonly clockOffset?: Gauge;
-  readonly lag?: Gauge;
+  info?: Gauge;
+  name?: string;
+  unsealed?: Gauge;
+  clockOffset?: Gauge;
+  lag?: Gauge;
 }
 
 export class MemberMetrics {
@@ -24,7 +24,7 @@ export class MemberMetrics {
       const series = this.#seriesOf(member, nodeId === self);
       this.#members.set(nodeId, series);
       series.info?.set(1);
-      series.unsealed.set(online && sealed === false ? 1 : 0);
+      series.unsealed?.set(online && sealed === false ? 1 : 0);
       if (clockOffsetMs !== undefined) series.clockOffset?.set(clockOffsetMs / 1000);
       // Only the leader knows it; on a node that no longer leads, the gauge goes back to 0.
       series.lag?.set(match === undefined ? 0 : Math.max(0, commitIndex - match));
@@ -40,30 +40,23 @@ export class MemberMetrics {
   /** Creates the gauges whose values are known. */
   #seriesOf({ nodeId, name, clockOffsetMs, match }: ClusterMember, isSelf: boolean): MemberSeries {
     const node = String(nodeId);
-    const before = this.#members.get(nodeId);
-    let info = before?.info;
-    if (name !== "" && name !== before?.name) {
-      info?.remove();
+    const series: MemberSeries = this.#members.get(nodeId) ?? {};
+    if (name !== "" && name !== series.name) {
+      series.info?.remove();
+      series.name = name;
       const help = "Always 1; relates the id of a member to its name.";
-      info = this.#metrics.gauge("strongroom_member_info", help, { node, name });
+      series.info = this.#metrics.gauge("strongroom_member_info", help, { node, name });
     }
-    let { clockOffset, lag } = before ?? {};
     if (clockOffsetMs !== undefined) {
       const help = "How far the node's clock is ahead of most voters' clocks, negative if it is behind.";
-      clockOffset ??= this.#metrics.gauge("strongroom_clock_offset_seconds", help, { node });
+      series.clockOffset ??= this.#metrics.gauge("strongroom_clock_offset_seconds", help, { node });
     }
     if (match !== undefined && !isSelf) {
       const help = "Committed entries that the peer's log may lack; only reported by the leader.";
-      lag ??= this.#metrics.gauge("strongroom_raft_peer_lag", help, { peer: node });
+      series.lag ??= this.#metrics.gauge("strongroom_raft_peer_lag", help, { peer: node });
     }
     const help = "1 if the member is online and unsealed, as this node sees it, else 0.";
-    const unsealed = before?.unsealed ?? this.#metrics.gauge("strongroom_member_unsealed", help, { node });
-    return {
-      name: name === "" ? (before?.name ?? "") : name,
-      unsealed,
-      ...(info === undefined ? {} : { info }),
-      ...(clockOffset === undefined ? {} : { clockOffset }),
-      ...(lag === undefined ? {} : { lag }),
-    };
+    series.unsealed ??= this.#metrics.gauge("strongroom_member_unsealed", help, { node });
+    return series;
   }
 }

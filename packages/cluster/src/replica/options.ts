@@ -1,6 +1,6 @@
 /** The parts of a replica and their defaults. */
 import type { LogStorage, NodeId, RaftConfig } from "@strongroom/raft";
-import type { Random } from "@strongroom/runtime";
+import { MIB, type Random } from "@strongroom/runtime";
 import type { ClusterTimings } from "@strongroom/storage";
 import type { Peer } from "../transport/transport.ts";
 import type { AppliedState } from "./applied-state.ts";
@@ -118,8 +118,6 @@ export interface ReplicaParts {
   readonly gate: AuthenticatorGate;
   readonly random: Random;
 }
-
-const MIB = 1024 * 1024;
 
 /**
  * PreVote, CheckQuorum and StepDownOnRemoval are not configurable: a cluster that mixes or lacks them loses its leader.

@@ -14,6 +14,7 @@ import { assert } from "@strongroom/runtime";
 import { encodeEntryBody, LIMITS } from "@strongroom/storage";
 import type { WorkerToReplica } from "../port/messages.ts";
 import type { Instant, LogClock } from "../state/log-clock.ts";
+import { readConfChange } from "../state/membership-change.ts";
 import type { AppliedVerdict } from "../state/types.ts";
 import type { DropReason, PeerMessage, ProposalId } from "../transport/message.ts";
 import type { AppliedState } from "./applied-state.ts";
@@ -33,13 +34,6 @@ export interface ProposalsParts {
   readonly post: (to: NodeId, message: PeerMessage) => void;
   /** Disks are nearly full: only commands that do not grow the store are accepted. */
   readonly refusesGrowth: () => boolean;
-}
-
-/** The applied state that stamping needs. */
-export interface StampingState {
-  readonly appliedTerm: number;
-  /** For estimating growth. */
-  get(key: Uint8Array): Uint8Array | undefined;
 }
 
 type PeerProposal = Extract<PeerMessage, { type: "propose" | "propose-membership" }>;
@@ -104,7 +98,7 @@ export class Proposals {
     const forged: ProposalId[] = [];
     const early: ProposalId[] = [];
     for (const payload of payloads) {
-      const command = kind === "commands" ? payload : commandOfChange(payload);
+      const command = kind === "commands" ? payload : readConfChange(payload)?.context;
       const judged = command === undefined ? undefined : judgeCommand(command, this.#parts.rules);
       // Malformed bytes and another node's command get no answer.
       if (judged?.command?.proposer.node !== from) continue;
@@ -143,7 +137,7 @@ export class Proposals {
   }
 
   /** Packs the waiting proposals into the log, or answers that they were dropped if this node does not lead. */
-  append(state: StampingState, now: Instant): void {
+  append(state: AppliedState, now: Instant): void {
     if (this.#intake.isEmpty) return;
     const status = this.#parts.raft.basicStatus();
     if (status.state !== "StateLeader") {
@@ -203,7 +197,7 @@ export class Proposals {
   }
 
   /** Membership changes are accepted: a node with a full disk is replaced by them. */
-  #withoutGrowth(intakes: readonly Intake[], state: StampingState): readonly Intake[] {
+  #withoutGrowth(intakes: readonly Intake[], state: AppliedState): readonly Intake[] {
     return intakes.flatMap((intake) => {
       if (intake.kind === "membership") return [intake];
       const taken = intake.payloads.map((payload) => this.#growth.takes(payload, (key) => state.get(key)));
@@ -244,7 +238,7 @@ export class Proposals {
    */
   #offerOwn(intake: Intake): void {
     const unsigned = (payload: Uint8Array) => {
-      const command = intake.kind === "commands" ? payload : commandOfChange(payload);
+      const command = intake.kind === "commands" ? payload : readConfChange(payload)?.context;
       return (
         command === undefined || (isUnsigned(command) && judgeCommand(command, this.#parts.rules).authenticity !== "ok")
       );
@@ -284,13 +278,4 @@ function proposeMessage({ batch, kind, payloads }: Sending): PeerMessage {
   const [change] = payloads;
   assert(change !== undefined, "a membership sending has one change");
   return { type: "propose-membership", batch, change };
-}
-
-/** The command inside an encoded configuration change; undefined if the bytes are malformed. */
-function commandOfChange(payload: Uint8Array): Uint8Array | undefined {
-  try {
-    return decodeConfChangeV2(payload).context;
-  } catch {
-    return undefined;
-  }
 }

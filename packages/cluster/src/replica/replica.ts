@@ -25,7 +25,7 @@ import { isDriverMessage, type PeerMessage } from "../transport/message.ts";
 import type { ReceivedGeneration } from "./applied-state.ts";
 import { ClockWatch } from "./clock-watch.ts";
 import { CommitNotices } from "./commit-notices.ts";
-import { Control, type ControlView } from "./control.ts";
+import { Control } from "./control.ts";
 import { DiskGuard } from "./disk-guard.ts";
 import type { Effect } from "./effects.ts";
 import { Leadership } from "./leadership.ts";
@@ -125,51 +125,21 @@ export class Replica {
       broadcast: (message) => this.#workers.broadcast(message),
       log: (level, text, fields) => this.#log(level, text, fields),
     });
-    this.#proposals = new Proposals(timings, {
+    const shared = {
       id,
       raft: this.#raft,
       clock: this.#clock,
-      rules: this.#rules,
+      storage: this.#storage,
+      leadership: this.#leadership,
       workers: this.#workers,
-      post: (to, message) => this.#outbox.post(to, message),
+      post: (to: NodeId, message: PeerMessage) => this.#outbox.post(to, message),
+    };
+    this.#proposals = new Proposals(timings, {
+      ...shared,
+      rules: this.#rules,
       refusesGrowth: () => this.#disk.refusesGrowth,
     });
-    this.#reads = new Reads(timings, {
-      id,
-      raft: this.#raft,
-      leadership: this.#leadership,
-      workers: this.#workers,
-      random: parts.random,
-      state: () => this.#storage.state,
-      post: (to, message) => this.#outbox.post(to, message),
-    });
-    this.#control = new Control({
-      options,
-      raft: this.#raft,
-      peers: this.#peers,
-      gate: parts.gate,
-      disk: this.#disk,
-      clock: this.#clock,
-      clocks: this.#clocks,
-      storage: this.#storage,
-      leadership: this.#leadership,
-      reads: this.#reads,
-      agreement: () => this.#agreement,
-      emit: (effect) => this.#effects.push(effect),
-    });
-    this.#workerInput = new WorkerInput({
-      id,
-      timings,
-      workers: this.#workers,
-      proposals: this.#proposals,
-      reads: this.#reads,
-      control: this.#control,
-      storage: this.#storage,
-      time: this.#time,
-      leadership: this.#leadership,
-      view: () => this.#view(),
-      onStatusChange: () => (this.#statusDue = true),
-    });
+    this.#reads = new Reads(timings, { ...shared, random: parts.random, state: () => this.#storage.state });
     this.#agreement = new StateAgreement(
       { patienceTicks: timings.electionTicks },
       {
@@ -181,6 +151,26 @@ export class Replica {
         alarm: (text, fields) => this.#log("error", text, fields),
       },
     );
+    this.#control = new Control({
+      ...shared,
+      options,
+      peers: this.#peers,
+      gate: parts.gate,
+      disk: this.#disk,
+      clocks: this.#clocks,
+      reads: this.#reads,
+      agreement: this.#agreement,
+      emit: (effect) => this.#effects.push(effect),
+    });
+    this.#workerInput = new WorkerInput({
+      ...shared,
+      timings,
+      proposals: this.#proposals,
+      reads: this.#reads,
+      control: this.#control,
+      time: this.#time,
+      onStatusChange: () => (this.#statusDue = true),
+    });
     this.#agreement.passed(parts.state.milestones);
   }
 
@@ -197,7 +187,7 @@ export class Replica {
 
   fromWorker(worker: number, messages: readonly WorkerToReplica[]): void {
     this.#inbox.push(() => {
-      for (const message of messages) this.#workerInput.handle(worker, message, this.#now.monotonicMs);
+      for (const message of messages) this.#workerInput.handle(worker, message, this.#now);
     });
   }
 
@@ -254,7 +244,7 @@ export class Replica {
   diskLooked(isLow: boolean): void {
     this.#inbox.push(() => {
       this.#statusDue ||= isLow !== this.#disk.isLow;
-      this.#disk.looked(isLow);
+      this.#disk.isLow = isLow;
     });
   }
 
@@ -317,7 +307,7 @@ export class Replica {
   }
 
   status(): ClusterStatus {
-    return this.#control.status(this.#view());
+    return this.#control.status(this.#now);
   }
 
   /** Asks the most advanced follower to take over leadership, as before a stop. False if there is none to ask. */
@@ -385,10 +375,6 @@ export class Replica {
     if (this.#ticks % timings.handoverTicks !== 0) return;
     this.#clocks.look(this.#now);
     this.#control.handOverIfUnfit(this.#now);
-  }
-
-  #view(): ControlView {
-    return { state: this.#storage.state, writtenIndex: this.#storage.written.index, now: this.#now };
   }
 
   // Raft's work

@@ -50,10 +50,10 @@ export interface StorageDriverParts {
 const NO_BYTES = new Uint8Array(0);
 
 export class StorageDriver {
+  readonly applies: ApplyPipeline;
   readonly #options: StorageDriverOptions;
   readonly #parts: StorageDriverParts;
   readonly #appends: AppendQueue;
-  readonly #applies: ApplyPipeline;
   #state: AppliedState;
   #generation: string;
   #written: SnapshotMetadata;
@@ -73,8 +73,8 @@ export class StorageDriver {
   constructor(options: StorageDriverOptions, parts: StorageDriverParts) {
     this.#options = options;
     this.#parts = parts;
-    this.#appends = new AppendQueue(parts.tail.hardState);
-    this.#applies = new ApplyPipeline(parts.state, {
+    this.#appends = new AppendQueue(parts.tail.initialState().hardState);
+    this.applies = new ApplyPipeline(parts.state, {
       applyConfChange: (change) => parts.raft.applyConfChange(change),
       takeVerified: (entry) => parts.verified.take(entry),
     });
@@ -117,7 +117,7 @@ export class StorageDriver {
   }
 
   apply(message: MsgStorageApply): void {
-    this.#applies.enqueue(message);
+    this.applies.enqueue(message);
   }
 
   synced(token: number): void {
@@ -126,7 +126,7 @@ export class StorageDriver {
   }
 
   batchWritten(token: number): void {
-    const { result, responses } = this.#applies.written(token);
+    const { result, responses } = this.applies.written(token);
     const index = result.appliedIndex;
     const confState = result.membership.at(-1)?.confState ?? this.#written.confState;
     this.#written = { index, term: this.#parts.tail.term(index), confState };
@@ -134,19 +134,6 @@ export class StorageDriver {
     this.#parts.tail.setWritten(this.#written);
     this.#parts.onWritten(result);
     this.#parts.deliver(responses);
-  }
-
-  resume(keyringIndex: number): void {
-    this.#applies.resume(keyringIndex);
-  }
-
-  /** Applies up to `index`, or only as far as it already has, and then pauses. Returns the index of the pause. */
-  hold(index: number): number {
-    return this.#applies.hold(index);
-  }
-
-  release(): void {
-    this.#applies.release();
   }
 
   /** True while a snapshot is replacing the state. */
@@ -225,18 +212,17 @@ export class StorageDriver {
   #finishAppend(): boolean {
     const message = this.#appends.peek();
     if (message === undefined) return false;
-    if (message.snapshot !== undefined && !this.#applies.isIdle) return false;
+    if (message.snapshot !== undefined && !this.applies.isIdle) return false;
     this.#appends.shift();
     if (message.snapshot !== undefined) this.#switch(message.snapshot.metadata);
     const { tail, deliver } = this.#parts;
     tail.append(message.entries);
-    if (message.hardState !== undefined) tail.setHardState(message.hardState);
     deliver(message.responses);
     return true;
   }
 
   #startBatch(): boolean {
-    const started = this.#applies.start(this.#parts.gate.isOpen);
+    const started = this.applies.start(this.#parts.gate.isOpen);
     if (started === undefined) return false;
     this.#parts.onApplied(started.result);
     this.#parts.emit({ type: "write", token: started.token, ops: started.result.writes });
@@ -248,7 +234,7 @@ export class StorageDriver {
     assert(received !== undefined && received.metadata.index === metadata.index, "one snapshot at a time");
     this.#installing = undefined;
     this.#parts.tail.reset(metadata);
-    const responses = this.#applies.reset(received.state);
+    const responses = this.applies.reset(received.state);
     this.#state = received.state;
     this.#generation = received.generation;
     this.#written = metadata;

@@ -4,14 +4,7 @@
  * into the log, even if it is compromised and leads. A sealed node cannot verify commands, so it stores them; its state
  * is proven when it is unsealed.
  */
-import {
-  decodeConfChangeV2,
-  type Entry,
-  isLocalMessage,
-  type Message,
-  type MsgApp,
-  type NodeId,
-} from "@strongroom/raft";
+import { type Entry, isLocalMessage, type Message, type MsgApp, type NodeId } from "@strongroom/raft";
 import {
   type Command,
   commandMacInput,
@@ -21,6 +14,7 @@ import {
   MAC_BYTES,
 } from "@strongroom/storage";
 import type { Authenticity, CommandAuthenticator } from "../state/authenticator.ts";
+import { readConfChange } from "../state/membership-change.ts";
 import type { VerifiedEntries } from "./verified-entries.ts";
 
 export interface VerificationRules {
@@ -120,10 +114,6 @@ function judgeEntry(entry: Entry, rules: VerificationRules, verified: VerifiedEn
 /** The body in a configuration change's context; empty for Raft's own leave-joint entry, which changes nothing else. */
 function membershipBody(entry: Entry): Uint8Array | undefined {
   if (entry.type !== "EntryConfChangeV2") return undefined;
-  try {
-    const change = decodeConfChangeV2(entry.data);
-    return change.context.length === 0 && change.changes.length > 0 ? undefined : change.context;
-  } catch {
-    return undefined;
-  }
+  const change = readConfChange(entry.data);
+  return change?.context.length === 0 && change.changes.length > 0 ? undefined : change?.context;
 }

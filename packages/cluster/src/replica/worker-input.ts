@@ -3,7 +3,7 @@ import type { NodeId } from "@strongroom/raft";
 import type { ClusterTimings } from "@strongroom/storage";
 import type { WorkerToReplica } from "../port/messages.ts";
 import type { Instant } from "../state/log-clock.ts";
-import type { Control, ControlView } from "./control.ts";
+import type { Control } from "./control.ts";
 import type { Leadership } from "./leadership.ts";
 import type { Proposals } from "./proposals.ts";
 import type { Reads } from "./reads.ts";
@@ -21,7 +21,6 @@ export interface WorkerInputParts {
   readonly storage: StorageDriver;
   readonly time: TimeKeeper;
   readonly leadership: Leadership;
-  readonly view: () => ControlView;
   /** Peers must get this node's status at once. */
   readonly onStatusChange: () => void;
 }
@@ -56,17 +55,17 @@ export class WorkerInput {
   }
 
   /** Ignores the message of a worker that is gone. */
-  handle(worker: number, message: WorkerToReplica, nowMs: number): void {
-    const { workers, proposals, reads, control, view, onStatusChange } = this.#parts;
+  handle(worker: number, message: WorkerToReplica, now: Instant): void {
+    const { workers, proposals, reads, control, onStatusChange } = this.#parts;
     const incarnation = workers.incarnationOf(worker);
     if (incarnation === undefined) return;
     switch (message.type) {
       case "propose":
       case "propose-membership":
-        proposals.fromWorker(incarnation, message, nowMs);
+        proposals.fromWorker(incarnation, message, now.monotonicMs);
         return;
       case "read":
-        reads.fromWorker({ worker, id: message.id, isFallback: message.isFallback }, nowMs);
+        reads.fromWorker({ worker, id: message.id, isFallback: message.isFallback }, now.monotonicMs);
         return;
       case "watching":
         // The end of a watch can wait for the next regular status.
@@ -76,7 +75,7 @@ export class WorkerInput {
         workers.post(worker, {
           type: "control-reply",
           id: message.id,
-          reply: control.answer(worker, message.request, view()),
+          reply: control.answer(worker, message.request, now),
         });
         if (message.request.type === "authenticator") onStatusChange();
         return;

@@ -25,10 +25,6 @@ export class WorkerRegistry {
     return this.#workers.get(worker)?.incarnation;
   }
 
-  ids(): Iterable<number> {
-    return this.#workers.keys();
-  }
-
   /** Ignored if the worker is gone. */
   post(worker: number, message: ReplicaToWorker): void {
     this.#workers.get(worker)?.outbox.push(message);

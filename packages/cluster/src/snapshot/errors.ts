@@ -14,3 +14,7 @@ export class SnapshotRefusedError extends StrongroomError {
 export class SnapshotEmptyError extends StrongroomError {
   readonly code = "snapshot_empty";
 }
+
+export function damaged(what: string, cause?: unknown): SnapshotDamagedError {
+  return new SnapshotDamagedError(`The snapshot is damaged: ${what}. Fetch it again.`, { cause });
+}

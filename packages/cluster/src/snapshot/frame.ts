@@ -4,7 +4,7 @@
  */
 import { assert, concatBytes, copyBytes, equalBytes, utf8 } from "@strongroom/runtime";
 import { crc32c } from "@strongroom/storage";
-import { SnapshotDamagedError, SnapshotRefusedError } from "./errors.ts";
+import { damaged, SnapshotRefusedError } from "./errors.ts";
 
 /** The last byte is the version of the rest. */
 export const SNAPSHOT_MAGIC: Uint8Array = concatBytes([utf8("SRSNAP\0"), Uint8Array.of(1)]);
@@ -86,8 +86,8 @@ export class FrameReader {
     return { type: type as FrameType, payload: buffer.subarray(FRAME_HEADER_BYTES, end) };
   }
 
-  #damage(what: string): SnapshotDamagedError {
-    return new SnapshotDamagedError(`The snapshot is damaged: its frame ${this.#sequence} ${what}. Fetch it again.`);
+  #damage(what: string): Error {
+    return damaged(`its frame ${this.#sequence} ${what}`);
   }
 }
 

@@ -10,11 +10,10 @@ import { CorruptRowError, decodeRow, FIRST_REPLICATED_KIND, LIMITS, ROW_HEADER_B
 import { REPLICA_STATE_KEY } from "../state/keys.ts";
 import type { SnapshotTrailer } from "../state/origin.ts";
 import { isLocalKey } from "../state/origin.ts";
-import { decodeReplicaState } from "../state/replica-state.ts";
 import { hashRow, RowDigest } from "../state/row-digest.ts";
-import { SnapshotDamagedError } from "./errors.ts";
+import { damaged } from "./errors.ts";
 import { FRAME_TYPE, FrameReader, type SnapshotFrame } from "./frame.ts";
-import { decodeHeader, decodeTrailer, encodeHeader } from "./payload.ts";
+import { decodeHeader, decodeTrailer, encodeHeader, headerOf } from "./payload.ts";
 import type { SnapshotHeader } from "./types.ts";
 
 export interface SnapshotRow {
@@ -110,16 +109,7 @@ export class SnapshotParser {
   #checkState(header: SnapshotHeader): void {
     const row = this.#stateRow;
     if (row === undefined) throw damaged("the row with its replica's position is missing");
-    const { appliedIndex: index, appliedTerm: term, confState, logTimeMs, chain, digest } = decodeReplicaState(row);
-    const { clusterId, nodeId } = header;
-    const expected = encodeHeader({
-      clusterId,
-      nodeId,
-      metadata: { index, term, confState },
-      logTimeMs,
-      chain,
-      digest,
-    });
+    const expected = encodeHeader(headerOf(row, header));
     if (!equalBytes(expected, encodeHeader(header))) throw damaged("its header does not match its rows");
   }
 }
@@ -145,8 +135,4 @@ function parsed<T>(read: () => T): T {
     if (bad || error instanceof RaftInvariantError) throw damaged(error.message);
     throw error;
   }
-}
-
-function damaged(what: string): SnapshotDamagedError {
-  return new SnapshotDamagedError(`The snapshot is damaged: ${what}. Fetch it again.`);
 }

@@ -3,8 +3,16 @@ import { toIndex, toNodeId, toTerm } from "@strongroom/raft";
 import { ByteReader, ByteWriter, ShortInputError, utf8 } from "@strongroom/runtime";
 import { readConfState, writeConfState } from "../state/conf-state.ts";
 import { readTrailer, type SnapshotTrailer } from "../state/origin.ts";
+import { decodeReplicaState } from "../state/replica-state.ts";
 import { HASH_BYTES } from "../state/row-digest.ts";
 import type { SnapshotHeader } from "./types.ts";
+
+/** The header of a node's snapshot, from the row with its replica's position. Throws like `decodeReplicaState`. */
+export function headerOf(row: Uint8Array, node: Pick<SnapshotHeader, "clusterId" | "nodeId">): SnapshotHeader {
+  const { appliedIndex: index, appliedTerm: term, confState, logTimeMs, chain, digest } = decodeReplicaState(row);
+  const { clusterId, nodeId } = node;
+  return { clusterId, nodeId, metadata: { index, term, confState }, logTimeMs, chain, digest };
+}
 
 export function encodeHeader(header: SnapshotHeader): Uint8Array {
   const { metadata } = header;

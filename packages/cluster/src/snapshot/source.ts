@@ -9,11 +9,10 @@ import type { KeyRange, TableEntry, TableImage, TableSnapshot } from "@strongroo
 import { REPLICA_STATE_KEY } from "../state/keys.ts";
 import type { SnapshotTrailer } from "../state/origin.ts";
 import { isLocalKey } from "../state/origin.ts";
-import { decodeReplicaState } from "../state/replica-state.ts";
 import { HASH_BYTES } from "../state/row-digest.ts";
 import { SnapshotEmptyError } from "./errors.ts";
 import { encodeFrame, FRAME_HEADER_BYTES, FRAME_TYPE, MAX_FRAME_PAYLOAD_BYTES, SNAPSHOT_MAGIC } from "./frame.ts";
-import { decodeTrailer, encodeHeader, encodeTrailer, snapshotMacInput } from "./payload.ts";
+import { decodeTrailer, encodeHeader, encodeTrailer, headerOf, snapshotMacInput } from "./payload.ts";
 import type { SnapshotHeader, SnapshotSigner } from "./types.ts";
 
 export interface SnapshotSourceOptions {
@@ -74,7 +73,8 @@ export class SnapshotSource {
       }
       const rest = chunk.rest();
       if (rest.length > 0) yield encodeFrame(FRAME_TYPE.rows, sequence++, rest);
-      yield encodeFrame(FRAME_TYPE.trailer, sequence, this.#trailer(chunk, sha256));
+      const sums = { rows: chunk.rows, contentBytes: chunk.bytes, contentHash: sha256.digest() };
+      yield encodeFrame(FRAME_TYPE.trailer, sequence, this.#encodeTrailer(sums));
     } finally {
       await iterator.close();
       this.#snapshot.close();
@@ -111,10 +111,6 @@ export class SnapshotSource {
     this.#started = true;
   }
 
-  #trailer(chunk: Chunk, sha256: Hash): Uint8Array {
-    return this.#encodeTrailer({ rows: chunk.rows, contentBytes: chunk.bytes, contentHash: sha256.digest() });
-  }
-
   #encodeTrailer(sums: Pick<SnapshotTrailer, "rows" | "contentBytes" | "contentHash">): Uint8Array {
     const signature = this.#signer?.sign(snapshotMacInput(sums));
     return encodeTrailer({ ...sums, keyId: signature?.keyId ?? 0, mac: signature?.mac ?? new Uint8Array(0) });
@@ -124,15 +120,7 @@ export class SnapshotSource {
 function readHeader(snapshot: SourceRows, options: SnapshotSourceOptions): SnapshotHeader {
   const row = snapshot.getSync(REPLICA_STATE_KEY);
   if (row === undefined) throw new SnapshotEmptyError("This node has not applied anything yet, so it has no snapshot.");
-  const state = decodeReplicaState(row);
-  return {
-    clusterId: options.clusterId,
-    nodeId: options.nodeId,
-    metadata: { index: state.appliedIndex, term: state.appliedTerm, confState: state.confState },
-    logTimeMs: state.logTimeMs,
-    chain: state.chain,
-    digest: state.digest,
-  };
+  return headerOf(row, options);
 }
 
 /** Concatenates rows and returns them in pieces of one size, regardless of row boundaries. */

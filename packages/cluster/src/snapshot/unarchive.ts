@@ -5,7 +5,7 @@ import { createGunzip } from "node:zlib";
 import { concatBytes } from "@strongroom/runtime";
 import { decodeTarHeader, TAR_BLOCK_BYTES, tarPadding } from "@strongroom/runtime/tar";
 import { ARCHIVE_FILE } from "./archive.ts";
-import { SnapshotDamagedError, SnapshotRefusedError } from "./errors.ts";
+import { damaged, SnapshotRefusedError } from "./errors.ts";
 
 const GZIP_MAGIC = [0x1f, 0x8b] as const;
 /** Limit for every file but the state; the files that Strongroom writes have a few hundred bytes. */
@@ -130,10 +130,6 @@ class Input {
   async close(): Promise<void> {
     await this.#iterator.return?.();
   }
-}
-
-function damaged(what: string, cause?: unknown): SnapshotDamagedError {
-  return new SnapshotDamagedError(`The snapshot is damaged: ${what}. Fetch it again.`, { cause });
 }
 
 function foreign(): SnapshotRefusedError {

@@ -3,10 +3,10 @@
  * one. A sealed node could not verify the entries that it applied; if it computed the same values as the checkpoint, it
  * applied the same entries as the unsealed nodes. `docs/formats/snapshot.md` has every byte.
  */
-import { toIndex } from "@strongroom/raft";
-import { ByteReader, ByteWriter, equalBytes, ShortInputError, utf8 } from "@strongroom/runtime";
+import { ByteWriter, equalBytes, utf8 } from "@strongroom/runtime";
 import { type Command, KEY_KIND, MAC_BYTES, makeKey } from "@strongroom/storage";
-import { readHash } from "./milestones.ts";
+import { readMilestone, writeMilestone } from "./milestones.ts";
+import { decodeIfValid } from "./private-row.ts";
 import type { Milestone } from "./types.ts";
 
 export const CHECKPOINT_KEY: Uint8Array = makeKey(KEY_KIND.checkpoint);
@@ -21,30 +21,21 @@ const MAC_CONTEXT = utf8("strongroom checkpoint 1\0");
 
 /** The value of the checkpoint's row. */
 export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
-  const { index, chain, digest, proposersHash, keyId, mac } = checkpoint;
-  const writer = new ByteWriter(144).u8(VERSION).u64(index).raw(chain).raw(digest).raw(proposersHash);
-  return writer.u32(keyId).raw(mac).finish();
+  return writeMilestone(new ByteWriter(144).u8(VERSION), checkpoint).u32(checkpoint.keyId).raw(checkpoint.mac).finish();
 }
 
 /** Undefined if the bytes are not a checkpoint of this version. */
 export function decodeCheckpoint(bytes: Uint8Array): Checkpoint | undefined {
-  try {
-    const reader = new ByteReader(bytes);
-    if (reader.u8() !== VERSION) return undefined;
-    const index = toIndex(reader.u64());
-    const [chain, digest, proposersHash] = [readHash(reader), readHash(reader), readHash(reader)];
-    const keyId = reader.u32();
-    const mac = Uint8Array.from(reader.raw(MAC_BYTES));
-    return reader.remaining === 0 ? { index, chain, digest, proposersHash, keyId, mac } : undefined;
-  } catch (error) {
-    if (error instanceof ShortInputError) return undefined;
-    throw error;
-  }
+  return decodeIfValid(bytes, VERSION, (reader) => ({
+    ...readMilestone(reader),
+    keyId: reader.u32(),
+    mac: Uint8Array.from(reader.raw(MAC_BYTES)),
+  }));
 }
 
 /** The input of the MAC. Its text prefix keeps the MAC from being valid for anything else. */
-export function checkpointMacInput({ index, chain, digest, proposersHash }: Milestone): Uint8Array {
-  return new ByteWriter(160).raw(MAC_CONTEXT).u64(index).raw(chain).raw(digest).raw(proposersHash).finish();
+export function checkpointMacInput(milestone: Milestone): Uint8Array {
+  return writeMilestone(new ByteWriter(160).raw(MAC_CONTEXT), milestone).finish();
 }
 
 export function sameMilestone(a: Milestone, b: Milestone): boolean {

@@ -25,8 +25,5 @@ export function readConfState(reader: ByteReader): ConfState {
 }
 
 function readIds(reader: ByteReader): NodeId[] {
-  const count = reader.u16();
-  const ids: NodeId[] = [];
-  for (let i = 0; i < count; i++) ids.push(toNodeId(reader.u64()));
-  return ids;
+  return Array.from({ length: reader.u16() }, () => toNodeId(reader.u64()));
 }

@@ -3,7 +3,7 @@
  * command therefore writes the change as the row under `MEMBERSHIP_KEY`, and a different change is rejected. Without
  * this, a leader could wrap a genuine command in a change of its own.
  */
-import { type ConfChangeV2, encodeConfChangeV2 } from "@strongroom/raft";
+import { ConfChangeError, type ConfChangeV2, decodeConfChangeV2, encodeConfChangeV2 } from "@strongroom/raft";
 import { equalBytes } from "@strongroom/runtime";
 import type { Command, Mutation } from "@strongroom/storage";
 import { MEMBERSHIP_KEY } from "./keys.ts";
@@ -33,6 +33,16 @@ export function refuseMembership(
     }
   }
   return undefined;
+}
+
+/** Undefined if the bytes are malformed. */
+export function readConfChange(bytes: Uint8Array): ConfChangeV2 | undefined {
+  try {
+    return decodeConfChangeV2(bytes);
+  } catch (error) {
+    if (error instanceof ConfChangeError) return undefined;
+    throw error;
+  }
 }
 
 function encodeWithoutContext(change: Pick<ConfChangeV2, "transition" | "changes">): Uint8Array {

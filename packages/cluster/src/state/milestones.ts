@@ -25,25 +25,20 @@ export function keepMilestones(milestones: readonly Milestone[], checkpointIndex
 
 export function encodeMilestones(milestones: readonly Milestone[]): Uint8Array {
   const writer = new ByteWriter(8 + 104 * milestones.length).u8(VERSION).u16(milestones.length);
-  for (const { index, chain, digest, proposersHash } of milestones) {
-    writer.u64(index).raw(chain).raw(digest).raw(proposersHash);
-  }
+  for (const milestone of milestones) writeMilestone(writer, milestone);
   return writer.finish();
 }
 
 /** Decodes the row of milestones. Throws `ReplicaFatalError` if it is unreadable. */
 export function decodeMilestones(bytes: Uint8Array): readonly Milestone[] {
-  return decodePrivateRow(bytes, FORMAT, (reader) => {
-    const milestones: Milestone[] = [];
-    for (let left = reader.u16(); left > 0; left--) {
-      const index = toIndex(reader.u64());
-      const [chain, digest, proposersHash] = [readHash(reader), readHash(reader), readHash(reader)];
-      milestones.push({ index, chain, digest, proposersHash });
-    }
-    return milestones;
-  });
+  return decodePrivateRow(bytes, FORMAT, (reader) => Array.from({ length: reader.u16() }, () => readMilestone(reader)));
 }
 
-export function readHash(reader: ByteReader): Uint8Array {
-  return Uint8Array.from(reader.raw(HASH_BYTES));
+export function writeMilestone(writer: ByteWriter, { index, chain, digest, proposersHash }: Milestone): ByteWriter {
+  return writer.u64(index).raw(chain).raw(digest).raw(proposersHash);
+}
+
+export function readMilestone(reader: ByteReader): Milestone {
+  const hash = () => Uint8Array.from(reader.raw(HASH_BYTES));
+  return { index: toIndex(reader.u64()), chain: hash(), digest: hash(), proposersHash: hash() };
 }

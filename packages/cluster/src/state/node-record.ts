@@ -3,8 +3,9 @@
  * the node. Every node, sealed or not, reads it to find its peers. Addresses are `host:port`.
  */
 
-import { ByteReader, ByteWriter, fromUtf8, ShortInputError, utf8 } from "@strongroom/runtime";
+import { ByteReader, ByteWriter, fromUtf8, utf8 } from "@strongroom/runtime";
 import { KEY_KIND } from "@strongroom/storage";
+import { decodeIfValid } from "./private-row.ts";
 
 /** The name that operators see, and the addresses of a node. */
 export interface NodeContact {
@@ -52,20 +53,14 @@ export function encodeNodeRecord(record: NodeRecord): Uint8Array {
 
 /** Undefined if the bytes are not a node record of a known version. */
 export function decodeNodeRecord(bytes: Uint8Array): NodeRecord | undefined {
-  try {
-    const reader = new ByteReader(bytes);
-    if (reader.u8() !== VERSION) return undefined;
+  return decodeIfValid(bytes, VERSION, (reader) => {
     const text = () => fromUtf8(reader.bytes());
-    const record: NodeRecord = {
+    return {
       name: text(),
       clusterAddress: text(),
       apiAddress: text(),
       grpcAddress: text(),
       identityPublicKey: Uint8Array.from(reader.bytes()),
     };
-    return reader.remaining === 0 ? record : undefined;
-  } catch (error) {
-    if (error instanceof ShortInputError || error instanceof TypeError) return undefined;
-    throw error;
-  }
+  });
 }

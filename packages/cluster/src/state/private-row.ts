@@ -19,3 +19,16 @@ export function decodePrivateRow<T>(
     throw new ReplicaFatalError(`${subject} is damaged, or a newer server wrote it. ${REPLACE_NODE}`, { cause });
   }
 }
+
+/** Decodes a value of a command that begins with its version. Undefined if it is malformed or has another version. */
+export function decodeIfValid<T>(bytes: Uint8Array, version: number, read: (reader: ByteReader) => T): T | undefined {
+  try {
+    const reader = new ByteReader(bytes);
+    if (reader.u8() !== version) return undefined;
+    const value = read(reader);
+    return reader.remaining === 0 ? value : undefined;
+  } catch (error) {
+    if (error instanceof ShortInputError || error instanceof TypeError) return undefined;
+    throw error;
+  }
+}

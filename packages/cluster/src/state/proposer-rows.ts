@@ -57,17 +57,13 @@ export function encodeProposerIndex(nodes: readonly NodeProposers[]): Uint8Array
 
 /** Decodes the index of proposers. Throws `ReplicaFatalError` if it is unreadable. */
 export function decodeProposerIndex(bytes: Uint8Array): readonly NodeProposers[] {
-  return decodePrivateRow(bytes, FORMAT, (reader) => {
-    const nodes: NodeProposers[] = [];
-    for (let left = reader.u16(); left > 0; left--) {
-      const node = reader.u64();
-      const highestRemoved = reader.u64();
-      const incarnations: number[] = [];
-      for (let more = reader.u16(); more > 0; more--) incarnations.push(reader.u64());
-      nodes.push({ node, highestRemoved, incarnations });
-    }
-    return nodes;
-  });
+  return decodePrivateRow(bytes, FORMAT, (reader) =>
+    Array.from({ length: reader.u16() }, () => ({
+      node: reader.u64(),
+      highestRemoved: reader.u64(),
+      incarnations: Array.from({ length: reader.u16() }, () => reader.u64()),
+    })),
+  );
 }
 
 function writeVerdict(writer: ByteWriter, verdict: Verdict): void {

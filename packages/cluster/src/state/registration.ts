@@ -6,9 +6,10 @@
  * It has a MAC like every command: a worker registers once its node is unsealed, and before that proposes nothing but
  * the init.
  */
-import { ByteReader, ByteWriter, compareBytes, ShortInputError } from "@strongroom/runtime";
+import { ByteWriter, compareBytes } from "@strongroom/runtime";
 import type { Command, Mutation } from "@strongroom/storage";
 import { registrationKey } from "./keys.ts";
+import { decodeIfValid } from "./private-row.ts";
 
 export const REGISTRATION_SEQUENCE = 0;
 /** Rejection reason for a registration whose incarnation belonged to an earlier worker. */
@@ -30,19 +31,5 @@ export function readRegistration(command: Command): readonly number[] | undefine
   if (sequence !== REGISTRATION_SEQUENCE || floor !== 0 || guards.length > 0 || mutations.length !== 1)
     return undefined;
   if (mutation?.kind !== "put" || compareBytes(mutation.key, registrationKey(proposer.node)) !== 0) return undefined;
-  return readIncarnations(mutation.value);
-}
-
-function readIncarnations(value: Uint8Array): readonly number[] | undefined {
-  try {
-    const reader = new ByteReader(value);
-    if (reader.u8() !== VERSION) return undefined;
-    const count = reader.u16();
-    const incarnations: number[] = [];
-    for (let i = 0; i < count; i++) incarnations.push(reader.u64());
-    return reader.remaining === 0 ? incarnations : undefined;
-  } catch (error) {
-    if (error instanceof ShortInputError) return undefined;
-    throw error;
-  }
+  return decodeIfValid(mutation.value, VERSION, (reader) => Array.from({ length: reader.u16() }, () => reader.u64()));
 }

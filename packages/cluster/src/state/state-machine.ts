@@ -8,7 +8,6 @@ import {
   ConfChangeError,
   type ConfChangeV2,
   type ConfState,
-  decodeConfChangeV2,
   type Entry,
   type Index,
   NO_NODE,
@@ -46,7 +45,7 @@ import { nextLink } from "./entry-chain.ts";
 import { ReplicaFatalError } from "./errors.ts";
 import { KeyFilter, type KeyScan } from "./key-filter.ts";
 import { MILESTONES_KEY, REPLICA_STATE_KEY } from "./keys.ts";
-import { refuseMembership } from "./membership-change.ts";
+import { readConfChange, refuseMembership } from "./membership-change.ts";
 import { decodeMilestones, encodeMilestones, keepMilestones, MILESTONE_EVERY } from "./milestones.ts";
 import { removedNodeKey } from "./node-record.ts";
 import { ProposerTable } from "./proposer-table.ts";
@@ -210,6 +209,7 @@ export class StateMachine {
     return this.#proposers.verdict(proposer, sequence);
   }
 
+  /** Below it no command runs and no verdict is kept. It is above every sequence for an unknown proposer. */
   floor(proposer: ProposerId): number {
     return this.#proposers.floor(proposer);
   }
@@ -300,7 +300,7 @@ export class StateMachine {
   }
 
   #applyMembership(entry: Entry, context: ApplyContext, gathered: Gathered): void {
-    const change = readConfChange(entry);
+    const change = readConfChange(entry.data);
     let accepted = false;
     if (change !== undefined && isLeaveJoint(change)) {
       accepted = this.#putInForce(change, context);
@@ -469,15 +469,6 @@ function newerVersion(entry: Entry, what: string): ReplicaFatalError {
   return new ReplicaFatalError(
     `This server cannot apply entry ${entry.index}: ${what}. Start a server that supports it.`,
   );
-}
-
-function readConfChange(entry: Entry): ConfChangeV2 | undefined {
-  try {
-    return decodeConfChangeV2(entry.data);
-  } catch (error) {
-    if (error instanceof ConfChangeError) return undefined;
-    throw error;
-  }
 }
 
 /** Raft's own entry, which changes nothing that a command must authorize. */

@@ -22,7 +22,7 @@ import type {
 import { isLocalTarget } from "@strongroom/raft";
 import {
   assert,
-  type ByteReader,
+  ByteReader,
   type ByteWriter,
   fromUtf8,
   ShortInputError,
@@ -142,6 +142,14 @@ export function decodeMessage(reader: ByteReader, route: Route): PeerMessage {
     if (cause instanceof ShortInputError) throw new PeerCodecError("a message is cut short", { cause });
     throw cause;
   }
+}
+
+/** Reads all messages of `bytes`, and keeps views into them. Throws like `decodeMessage`. */
+export function decodeMessages(bytes: Uint8Array, route: Route): PeerMessage[] {
+  const reader = new ByteReader(bytes);
+  const messages: PeerMessage[] = [];
+  while (reader.remaining > 0) messages.push(decodeMessage(reader, route));
+  return messages;
 }
 
 type WireRaftMessage = Extract<Message, { readonly type: WireType }>;

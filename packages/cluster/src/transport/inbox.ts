@@ -1,6 +1,6 @@
 /** The input from one peer: a greeting that must agree with its certificate, then messages, whole or in parts. */
 import { ByteReader } from "@strongroom/runtime";
-import { decodeMessage, type Route } from "./codec.ts";
+import { decodeMessages, type Route } from "./codec.ts";
 import { decodeHello, type Frame, FrameError, MAX_MESSAGE_BYTES } from "./frame.ts";
 import type { PeerMessage } from "./message.ts";
 
@@ -33,7 +33,7 @@ export class Inbox {
     switch (frame.kind) {
       case "batch":
         // One copy for all its messages, since the frame's own bytes belong to the socket.
-        this.#deliverAll(frame.wallMs, new Uint8Array(frame.payload));
+        this.#context.deliver(frame.wallMs, decodeMessages(new Uint8Array(frame.payload), this.#context.route));
         return;
       case "first-part":
         this.#begin(frame.payload);
@@ -62,14 +62,6 @@ export class Inbox {
     this.#greeted = true;
   }
 
-  /** The messages keep views into `bytes`. */
-  #deliverAll(senderWallMs: number, bytes: Uint8Array): void {
-    const reader = new ByteReader(bytes);
-    const messages: PeerMessage[] = [];
-    while (reader.remaining > 0) messages.push(decodeMessage(reader, this.#context.route));
-    this.#context.deliver(senderWallMs, messages);
-  }
-
   #begin(payload: Uint8Array): void {
     if (this.#large !== undefined) throw new FrameError("a large message inside another");
     const reader = new ByteReader(payload);
@@ -91,6 +83,6 @@ export class Inbox {
     if (this.#large === undefined || this.#filled < this.#large.length) return;
     const bytes = this.#large;
     this.#large = undefined;
-    this.#deliverAll(senderWallMs, bytes);
+    this.#context.deliver(senderWallMs, decodeMessages(bytes, this.#context.route));
   }
 }

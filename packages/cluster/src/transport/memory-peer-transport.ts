@@ -6,8 +6,8 @@
 import { PassThrough, type Writable } from "node:stream";
 import type { NodeId } from "@strongroom/raft";
 import type { Clock, Random, Timers } from "@strongroom/runtime";
-import { asError, assert, ByteReader, ByteWriter, copyBytes, StrongroomError } from "@strongroom/runtime";
-import { decodeMessage, encodeMessage } from "./codec.ts";
+import { asError, assert, ByteWriter, copyBytes, StrongroomError } from "@strongroom/runtime";
+import { decodeMessages, encodeMessage } from "./codec.ts";
 import { ControlError } from "./control-server.ts";
 import type { PeerMessage } from "./message.ts";
 import {
@@ -117,7 +117,7 @@ export class MemoryNetwork {
     for (const message of kept) encodeMessage(writer, message, route);
     const bytes = writer.finish();
     const sentMs = clock.wallMs();
-    const arrive = () => this.#nodes.get(to)?.receive(from, sentMs, decodeAll(bytes, route));
+    const arrive = () => this.#nodes.get(to)?.receive(from, sentMs, decodeMessages(bytes, route));
     if (maxDelayMs === 0) {
       timers.immediate(arrive);
       return;
@@ -132,13 +132,6 @@ export class MemoryNetwork {
 
 function direction(from: NodeId, to: NodeId): string {
   return `${from}>${to}`;
-}
-
-function decodeAll(bytes: Uint8Array, route: { readonly from: NodeId; readonly to: NodeId }): PeerMessage[] {
-  const reader = new ByteReader(bytes);
-  const messages: PeerMessage[] = [];
-  while (reader.remaining > 0) messages.push(decodeMessage(reader, route));
-  return messages;
 }
 
 /** One node's connection to the network; created by `MemoryNetwork.connect`. */

@@ -62,8 +62,7 @@ export class TlsPeerTransport implements PeerTransport {
   readonly #listen: HostPort;
   readonly #timing: PeerLinkTiming;
   readonly #limits: ListenerLimits & OutboxLimits;
-  readonly #dependencies: TlsPeerTransportDependencies;
-  readonly #lookup = new PeerLookup();
+  readonly #dependencies: TlsPeerTransportDependencies & { readonly lookup: PeerLookup };
   readonly #controlServer: ControlServer;
   readonly #links = new Map<NodeId, PeerLink>();
   #peers: readonly Peer[] = [];
@@ -76,7 +75,7 @@ export class TlsPeerTransport implements PeerTransport {
     this.#listen = options.listen;
     this.#timing = { ...TIMING, ...options.timing };
     this.#limits = { ...DEFAULT_LISTENER_LIMITS, ...DEFAULT_OUTBOX_LIMITS, ...options.limits };
-    this.#dependencies = dependencies;
+    this.#dependencies = { ...dependencies, lookup: new PeerLookup() };
     this.#controlServer = new ControlServer(dependencies.logger);
   }
 
@@ -106,7 +105,7 @@ export class TlsPeerTransport implements PeerTransport {
       await listener.close();
       return;
     }
-    const control = new ControlClient(tls, { clock, timers, lookup: this.#lookup });
+    const control = new ControlClient(tls, this.#dependencies);
     this.#running = { identity: tls, listener, control };
     listener.setRemoved(this.#removed);
     this.setPeers(this.#peers);
@@ -127,7 +126,8 @@ export class TlsPeerTransport implements PeerTransport {
       if (peer.id !== identity.nodeId && !this.#removed.includes(peer.id)) wanted.set(peer.id, peer);
     for (const [id, link] of this.#links)
       if (wanted.get(id)?.address !== link.peer.address) {
-        this.#closeLink(link);
+        this.#links.delete(id);
+        link.close();
         control.forget(id);
       }
     for (const [id, peer] of wanted) if (!this.#links.has(id)) this.#links.set(id, this.#dial(identity, peer));
@@ -160,9 +160,7 @@ export class TlsPeerTransport implements PeerTransport {
     payload: Uint8Array,
     options: CallOptions,
   ): Promise<Uint8Array> {
-    const { clock, timers } = this.#dependencies;
-    if (typeof to === "object")
-      return callPinned(to, method, payload, options, { clock, timers, lookup: this.#lookup });
+    if (typeof to === "object") return callPinned(to, method, payload, options, this.#dependencies);
     const running = this.#running;
     if (running === undefined) throw new PeerCallError("peer_unavailable", "this node is not part of a cluster yet");
     if (to === running.identity.nodeId)
@@ -183,7 +181,6 @@ export class TlsPeerTransport implements PeerTransport {
     return openSnapshotStream(this.#links.get(to)?.peer, {
       ...this.#dependencies,
       identity,
-      lookup: this.#lookup,
       handshakeTimeoutMs,
       stallMs: SNAPSHOT_STALL_MS,
     });
@@ -202,7 +199,6 @@ export class TlsPeerTransport implements PeerTransport {
     return new PeerLink(peer, {
       ...this.#dependencies,
       identity,
-      lookup: this.#lookup,
       timing: this.#timing,
       limits: this.#limits,
       onUp: (id) => this.#events?.onPeerUp(id),
@@ -211,11 +207,6 @@ export class TlsPeerTransport implements PeerTransport {
       },
       onRemoved: () => this.#events?.onRemoved(),
     });
-  }
-
-  #closeLink(link: PeerLink): void {
-    this.#links.delete(link.peer.id);
-    link.close();
   }
 
   #accepted(identity: TlsIdentity, { socket, nodeId, protocol }: Accepted): void {

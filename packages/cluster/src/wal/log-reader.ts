@@ -6,7 +6,7 @@
 import type { Entry } from "@strongroom/raft";
 import { decodeEntries, decodeHead, decodeInstalled, type EntriesPayload } from "./payload.ts";
 import { RECORD_TYPE, type RecordFrame, readRecord } from "./record.ts";
-import { segmentName, segmentSequence } from "./segment.ts";
+import { segmentName, segmentSequences } from "./segment.ts";
 import type { WalDisk } from "./wal-disk.ts";
 
 export type LogFiles = Pick<WalDisk, "list" | "read">;
@@ -94,13 +94,8 @@ class PendingEntries {
 
 /** Names of the segments that can contain entries from `from` on, oldest first. */
 function segmentsFrom(disk: LogFiles, from: number): readonly string[] {
-  const sequences = disk
-    .list()
-    .map(segmentSequence)
-    .filter((sequence) => sequence !== undefined)
-    .sort((a, b) => b - a);
   const names: string[] = [];
-  for (const sequence of sequences) {
+  for (const sequence of segmentSequences(disk.list()).reverse()) {
     const name = segmentName(sequence);
     names.unshift(name);
     const head = readRecord(disk.read(name), 0);

@@ -11,6 +11,7 @@ import {
   writeSync,
 } from "node:fs";
 import { join } from "node:path";
+import { plainBytes } from "@strongroom/runtime";
 import { makePrivateDirectory, syncDirectory } from "@strongroom/storage";
 import type { WalDisk } from "./wal-disk.ts";
 
@@ -30,9 +31,7 @@ export class NodeWalDisk implements WalDisk {
   }
 
   read(name: string): Uint8Array {
-    const bytes = readFileSync(this.#path(name));
-    // Avoids a `Buffer`, whose `slice` would be a view.
-    return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+    return plainBytes(readFileSync(this.#path(name)));
   }
 
   write(name: string, offset: number, bytes: Uint8Array): void {

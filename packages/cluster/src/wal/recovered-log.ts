@@ -2,38 +2,32 @@
  * Rebuilds the log from its records, one after the other. Each method checks an invariant of a valid log, so that a
  * record with a correct checksum in a wrong place is also detected. Throws `WalDamage`.
  */
-import { EMPTY_HARD_STATE, type Entry, type HardState, toIndex, toTerm } from "@strongroom/raft";
+import { EMPTY_HARD_STATE, type Entry, type HardState, type Index, toIndex, toTerm } from "@strongroom/raft";
+import { present } from "@strongroom/runtime";
 import type { EntriesPayload, HeadPayload, InstalledPayload } from "./payload.ts";
-import type { InstalledSnapshot, WalBase, WalIdentity } from "./types.ts";
+import type { InstalledSnapshot, WalBase, WalContents, WalIdentity } from "./types.ts";
 
 /** The reason why the log is invalid. Becomes the `reason` of a recovery; never leaves it as an error. */
 export class WalDamage extends Error {}
+
+export const EMPTY_BASE: WalBase = { index: toIndex(0), term: toTerm(0) };
 
 export class RecoveredLog {
   #identity: WalIdentity | undefined;
   #hardState: HardState = EMPTY_HARD_STATE;
   #installed: InstalledSnapshot | undefined;
-  #base: WalBase = { index: toIndex(0), term: toTerm(0) };
+  #base = EMPTY_BASE;
   #entries: Entry[] = [];
 
-  get identity(): WalIdentity | undefined {
-    return this.#identity;
-  }
-
-  get hardState(): HardState {
-    return this.#hardState;
-  }
-
-  get installed(): InstalledSnapshot | undefined {
-    return this.#installed;
-  }
-
-  get base(): WalBase {
-    return this.#base;
-  }
-
-  get entries(): readonly Entry[] {
-    return this.#entries;
+  contents(): Omit<WalContents, "status" | "tornBytes" | "resume"> {
+    return {
+      identity: present(this.#identity, "a head was read"),
+      hardState: this.#hardState,
+      entries: this.#entries,
+      firstIndex: (this.#base.index + 1) as Index,
+      base: this.#base,
+      ...(this.#installed === undefined ? {} : { installed: this.#installed }),
+    };
   }
 
   get lastIndex(): number {

@@ -6,13 +6,20 @@
  * One gap remains: damage in the records written since the sync before the last one, which no later record confirms.
  */
 
-import { RaftInvariantError } from "@strongroom/raft";
+import { EMPTY_HARD_STATE, RaftInvariantError } from "@strongroom/raft";
 import { asError, assert, ShortInputError } from "@strongroom/runtime";
 import { executeOperations } from "./operations.ts";
 import { decodeEntries, decodeHardState, decodeHead, decodeInstalled } from "./payload.ts";
 import { RECORD_TYPE, type RecordFrame, readRecord } from "./record.ts";
-import { RecoveredLog, WalDamage } from "./recovered-log.ts";
-import { encodeHeadRecord, makeSegment, NEXT_SEGMENT, SEGMENT_BYTES, segmentName, segmentSequence } from "./segment.ts";
+import { EMPTY_BASE, RecoveredLog, WalDamage } from "./recovered-log.ts";
+import {
+  encodeHeadRecord,
+  makeSegment,
+  NEXT_SEGMENT,
+  SEGMENT_BYTES,
+  segmentName,
+  segmentSequences,
+} from "./segment.ts";
 import type { InstalledSnapshot, WalContents, WalIdentity, WalRecovery, WalSegment } from "./types.ts";
 import type { WalDisk } from "./wal-disk.ts";
 
@@ -23,14 +30,13 @@ export function createWal(
   options: { readonly installed?: InstalledSnapshot; readonly segmentBytes?: number } = {},
 ): WalContents {
   const { installed } = options;
-  const log = new RecoveredLog();
-  const base = installed?.metadata ?? log.base;
+  const base = installed?.metadata ?? EMPTY_BASE;
   const head = encodeHeadRecord(
     {
       identity,
       sequence: 1,
       base: { index: base.index, term: base.term },
-      hardState: { ...log.hardState, term: base.term, commit: base.index },
+      hardState: { ...EMPTY_HARD_STATE, term: base.term, commit: base.index },
       installed,
     },
     { chain: 0, position: 0 },
@@ -45,11 +51,7 @@ export function createWal(
 
 /** Reads the log and removes the traces of a crash. Changes nothing if the log is damaged. Throws disk errors. */
 export function recoverWal(disk: WalDisk): WalRecovery {
-  const sequences = disk
-    .list()
-    .map(segmentSequence)
-    .filter((sequence) => sequence !== undefined)
-    .sort((a, b) => a - b);
+  const sequences = segmentSequences(disk.list());
   if (sequences.length === 0) return { status: "empty" };
   try {
     const scan = new Scan(disk);
@@ -95,16 +97,9 @@ class Scan {
     this.#refuseDamage(end);
     const tornBytes = this.#cutTornTail(end);
     this.#disk.remove(NEXT_SEGMENT);
-    const log = this.#log;
-    assert(log.identity !== undefined, "a head was read");
     return {
       status: "ok",
-      identity: log.identity,
-      hardState: log.hardState,
-      entries: log.entries,
-      firstIndex: (log.base.index + 1) as WalContents["firstIndex"],
-      base: log.base,
-      ...(log.installed === undefined ? {} : { installed: log.installed }),
+      ...this.#log.contents(),
       tornBytes,
       resume: {
         segments: this.#segments,

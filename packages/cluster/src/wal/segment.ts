@@ -18,10 +18,10 @@ export function segmentName(sequence: number): string {
   return `${sequence.toString(16).padStart(16, "0")}.wal`;
 }
 
-/** The sequence in a segment's name, or undefined if the name is not one. */
-export function segmentSequence(name: string): number | undefined {
-  const match = NAME.exec(name);
-  return match === null ? undefined : Number.parseInt(match[1] as string, 16);
+/** The sequences of the segments among `names`, ascending. */
+export function segmentSequences(names: readonly string[]): number[] {
+  const digits = names.flatMap((name) => NAME.exec(name)?.[1] ?? []);
+  return digits.map((hex) => Number.parseInt(hex, 16)).sort((a, b) => a - b);
 }
 
 /** The first record of a segment. All earlier records are durable when it is written, and it says so. */

@@ -6,7 +6,7 @@
  * The cluster's epoch stands for everything, and is guarded together with every other one. Before cluster version 7 it
  * is the only one that is raised, because older members know no other.
  */
-import { latin1 } from "@strongroom/runtime";
+import { latin1, NO_BYTES } from "@strongroom/runtime";
 import {
   clusterVersionOf,
   EPOCH_KEY,
@@ -50,7 +50,6 @@ export const LEASE_QUOTAS_EPOCH: Epoch = epoch(TOPIC.leaseQuotas, 0);
 /** A change of more epochs raises the cluster's instead, so that its command stays small. */
 const MAX_RAISED = 1024;
 const CACHED_EPOCHS = 16_384;
-const NOTHING = new Uint8Array(0);
 
 /** Stands for the existence, the lock and the seal of a namespace. The root namespace has none of them. */
 export function namespaceEpoch(namespaceId: string): Epoch {
@@ -100,7 +99,7 @@ export function hasNarrowEpochs(tx: Transaction): boolean {
 /** Makes every write fail that guards one of `epochs` and has not seen this transaction. */
 export function raiseEpochs(tx: Transaction, epochs: readonly Epoch[]): void {
   const raised = hasNarrowEpochs(tx) && epochs.length <= MAX_RAISED ? epochs : [CLUSTER_EPOCH];
-  for (const each of raised) tx.put(latin1(each), 0, NOTHING);
+  for (const each of raised) tx.put(latin1(each), 0, NO_BYTES);
 }
 
 /** True if the settings that `epoch` stands for have changed, or may have. */

@@ -56,11 +56,15 @@ export class SystemContext implements RequestContext {
   showsKey: ((key: string) => boolean) | undefined;
   /** Set if the request has passed a gate. */
   approval: Approval | undefined;
+  /** A token in the response, besides its data. */
+  auth: AuthInfo | undefined;
+  /** A wrapping in the response, besides its data. */
+  wrap: WrapInfo | undefined;
+  /** A lease in the response, besides its data. */
+  lease: LeaseInfo | undefined;
+  /** Runs after the transaction's commit and before the response; if it fails, so does the request. */
+  afterCommit: AfterCommit | undefined;
   #sudo = false;
-  #auth: AuthInfo | undefined;
-  #wrap: WrapInfo | undefined;
-  #lease: LeaseInfo | undefined;
-  #afterCommit: AfterCommit | undefined;
 
   constructor(parts: {
     readonly nowMs: number;
@@ -139,40 +143,20 @@ export class SystemContext implements RequestContext {
     this.#sudo = true;
   }
 
-  /** A token in the response, besides its data. */
-  get auth(): AuthInfo | undefined {
-    return this.#auth;
-  }
-
   answerAuth(auth: AuthInfo): void {
-    this.#auth = auth;
-  }
-
-  /** A wrapping in the response, besides its data. */
-  get wrap(): WrapInfo | undefined {
-    return this.#wrap;
+    this.auth = auth;
   }
 
   answerWrap(wrap: WrapInfo): void {
-    this.#wrap = wrap;
-  }
-
-  /** A lease in the response, besides its data. */
-  get lease(): LeaseInfo | undefined {
-    return this.#lease;
+    this.wrap = wrap;
   }
 
   answerLease(lease: LeaseInfo): void {
-    this.#lease = lease;
-  }
-
-  /** Runs after the transaction's commit and before the response; if it fails, so does the request. */
-  get afterCommit(): AfterCommit | undefined {
-    return this.#afterCommit;
+    this.lease = lease;
   }
 
   doAfterCommit(work: AfterCommit): void {
-    this.#afterCommit = work;
+    this.afterCommit = work;
   }
 }
 

@@ -136,7 +136,6 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
     Pick<
       PathDefinition<S>,
       | "pattern"
-      | "fields"
       | "synopsis"
       | "description"
       | "takesArbitraryInput"
@@ -149,6 +148,7 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
       PathDefinition<S>,
       "names" | "caseless" | "keepsSpelling" | "requestHeaders" | "emptyIsAbsent" | "form" | "task"
     > {
+  readonly fields?: S;
   /** What the operations do to objects, as in `PathDefinition`. It is unrelated to `run`. */
   readonly effect?: DeclaredEffect<S, SystemTouchContext>;
   /** The default is `transaction`. */
@@ -163,14 +163,16 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
 }
 
 /** Defines an endpoint of the server's own, and type-checks its fields against its handlers. */
-export function defineSystemPath<const S extends FieldSchemas, const R extends Run = "transaction">(
-  definition: SystemPathDefinition<S, R>,
-): SystemPath {
+export function defineSystemPath<
+  const S extends FieldSchemas = Record<never, never>,
+  const R extends Run = "transaction",
+>(definition: SystemPathDefinition<S, R>): SystemPath {
   // The router's `access` is that of engines, and has other values.
-  const { access: _access, existence, ...declared } = definition;
+  const { access: _access, fields = {} as S, existence, ...declared } = definition;
   const operations = Object.entries(definition.operations).map(([name, operation]) => [name, forRouter(operation)]);
   const path = definePath<S>({
     ...declared,
+    fields,
     operations: Object.fromEntries(operations),
     ...(existence && {
       existence: (context, _request, captures) => existence(SystemContext.of(context), captures),

@@ -1,11 +1,10 @@
 /** Counts the entries of `sys/expiring` in all namespaces. Only the leader reports them, so that values can be added up. */
-import type { Gauge, Metrics } from "@strongroom/runtime";
+import { type Gauge, HOUR_MS, type Metrics } from "@strongroom/runtime";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { ROOT_NAMESPACE } from "../common/namespace.ts";
 import { type Entry, type EntryKind, OPERATOR, type Source } from "./entry.ts";
 
-const HOUR_MS = 3_600_000;
 const WINDOWS_H = [0, 168, 720];
 /** A source rests for a multiple of the time that its search took, so a large cluster counts less often. */
 const REST_FACTOR = 200;

@@ -5,7 +5,7 @@
  * request with the same idempotency key; with a plain hash of the request, short secrets could be guessed.
  */
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, timingSafeEqual } from "node:crypto";
-import { assert, ByteReader, ByteWriter, concatBytes, type Entropy, utf8 } from "@strongroom/runtime";
+import { assert, ByteReader, ByteWriter, concatBytes, type Entropy, NO_BYTES, utf8 } from "@strongroom/runtime";
 import type { CoreRequest } from "../request/request.ts";
 
 const FORMAT = 1;
@@ -131,5 +131,3 @@ export class AnswerSeal {
     };
   }
 }
-
-const NO_BYTES = new Uint8Array(0);

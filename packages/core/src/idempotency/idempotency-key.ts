@@ -3,11 +3,10 @@
  * needs no index. The minute is part of the idempotency key, since a UUIDv7 begins with the time. `30 ‖ ff…ff ‖ slot`
  * are the sweep's fences.
  */
-import { assert, ByteReader, ByteWriter, fromHex } from "@strongroom/runtime";
+import { assert, ByteReader, ByteWriter, fromHex, MINUTE_MS } from "@strongroom/runtime";
 import { KEY_KIND, type KeyRange, makeKey } from "@strongroom/storage";
 
 const UUID_V7 = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/i;
-const MINUTE_MS = 60_000;
 /** Above every minute that an idempotency key can contain: 2^48 milliseconds are fewer minutes. */
 const FENCES = 2 ** 48 - 1;
 const BUCKET_MINUTES = 10;

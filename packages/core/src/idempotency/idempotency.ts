@@ -9,18 +9,11 @@
  * clock; clocks only decide how long to wait.
  */
 import type { Barrier } from "@strongroom/barrier";
-import { assert, ByteReader, ByteWriter, type Entropy, StrongroomError, utf8 } from "@strongroom/runtime";
+import { assert, ByteReader, ByteWriter, type Entropy, NO_BYTES, StrongroomError, utf8 } from "@strongroom/runtime";
 import type { ReplicatedStore, Transaction } from "@strongroom/storage";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import { AnswerSeal, digestRequest, type ResolvedRequest } from "./answer-seal.ts";
-import {
-  bucketOf,
-  fenceKey,
-  type IdempotencyKey,
-  idempotencyRowKey,
-  minuteOf,
-  parseIdempotencyKey,
-} from "./idempotency-key.ts";
+import { bucketOf, fenceKey, idempotencyRowKey, minuteOf, parseIdempotencyKey } from "./idempotency-key.ts";
 import { decodeAnswer, encodeAnswer } from "./stored-answer.ts";
 
 /** Maximum difference between the time in an idempotency key and most voters' clocks, in either direction. */
@@ -30,7 +23,6 @@ const ROW_PURPOSE = "request-id";
 const FENCE_PURPOSE = "request-id-fence";
 const FENCE_FORMAT = 1;
 const MAC_LABEL = utf8("strongroom request id v1");
-const NO_TOKEN = new Uint8Array(0);
 
 type IdempotencyKeyErrorCode = "idempotency_key_invalid" | "idempotency_key_reused" | "idempotency_key_expired";
 
@@ -73,12 +65,13 @@ export class Idempotency {
         "an Idempotency-Key (over gRPC: request_id) must be a UUIDv7, a new one for each write",
       );
     }
-    this.#checkTime(id);
-    const { barrier, entropy } = this.#parts;
+    const { store, barrier, entropy } = this.#parts;
+    // Uses the clocks instead of the log time, which stays ahead of correct clients after the clocks were set back.
+    if (Math.abs(id.timeMs - store.presentMs()) > KEY_WINDOW_MS) throw expired();
     const mac = barrier.hashTokenId(
       new ByteWriter()
         .bytes(MAC_LABEL)
-        .bytes(request.token ?? NO_TOKEN)
+        .bytes(request.token ?? NO_BYTES)
         .bytes(id.bytes)
         .finish(),
     );
@@ -86,11 +79,6 @@ export class Idempotency {
     const sealOf: SealOf = (resolved) =>
       new AnswerSeal({ id: id.bytes, digest: digestRequest(request, resolved), rowKey, entropy });
     return new OnceOnly({ barrier, rowKey, bucket: bucketOf(minuteOf(id.timeMs)), sealOf });
-  }
-
-  /** Uses the clocks instead of the log time, which stays ahead of correct clients after the clocks were set back. */
-  #checkTime({ timeMs }: IdempotencyKey): void {
-    if (Math.abs(timeMs - this.#parts.store.presentMs()) > KEY_WINDOW_MS) throw expired();
   }
 }
 

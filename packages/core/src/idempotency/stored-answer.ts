@@ -3,14 +3,13 @@
  * first time. The bytes are kept encrypted in rows that exist for minutes; docs/formats/idempotency-key.md has the
  * format.
  */
-import { type JsonValue, RawJson } from "@strongroom/logical";
-import { assert, ByteReader, ByteWriter, fromUtf8, utf8 } from "@strongroom/runtime";
-import type { CoreResult, JsonMembers } from "../request/request.ts";
+import { isArray, isMembers, type JsonValue, RawJson } from "@strongroom/logical";
+import { assert, ByteReader, ByteWriter, fromUtf8, NO_BYTES, utf8 } from "@strongroom/runtime";
+import type { CoreResult } from "../request/request.ts";
 
 /** Format 1 had neither leases nor tokens. */
 const OLD_FORMAT = 1;
 const FORMAT = 2;
-const NO_BYTES = new Uint8Array(0);
 const KIND = { data: 1, empty: 2, notFound: 3, plain: 4, raw: 5 } as const;
 const VALUE = { null: 0, false: 1, true: 2, number: 3, text: 4, raw: 5, array: 6, object: 7, map: 8 } as const;
 
@@ -181,18 +180,4 @@ function readValue(reader: ByteReader): JsonValue {
       return tag === VALUE.map ? new Map(entries) : Object.fromEntries(entries);
     }
   }
-}
-
-function isArray(value: object): value is readonly JsonValue[] {
-  return Array.isArray(value);
-}
-
-function isMembers(value: JsonValue): value is JsonMembers {
-  return (
-    typeof value === "object" &&
-    value !== null &&
-    !Array.isArray(value) &&
-    !(value instanceof RawJson) &&
-    !(value instanceof Map)
-  );
 }

@@ -4,6 +4,7 @@
  */
 
 import { type LogicalError, refused } from "@strongroom/logical";
+import { NO_BYTES } from "@strongroom/runtime";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { ORIGINS } from "../node/cluster-view.ts";
 import { AliasNames, type BindingCheck, checkBinding, type ReportedName } from "./alias-names.ts";
@@ -108,7 +109,7 @@ export class EntityStore {
     this.#saveAliases(tx, id, before?.aliases ?? [], after?.aliases ?? []);
     const groups = difference(before?.groupIds ?? [], after?.groupIds ?? []);
     for (const group of groups.removed) view.delete(memberPath(group, id));
-    for (const group of groups.added) view.put(memberPath(group, id), NOTHING);
+    for (const group of groups.added) view.put(memberPath(group, id), NO_BYTES);
     for (const group of Object.keys({ ...before?.groupEndsMs, ...after?.groupEndsMs })) {
       const endMs = after?.groupEndsMs?.[group];
       if (endMs === before?.groupEndsMs?.[group]) continue;
@@ -146,8 +147,6 @@ export class EntityStore {
     }
   }
 }
-
-const NOTHING = new Uint8Array(0);
 
 /** The ids of a group's members are the names below this directory. */
 export function membersDirectory(groupId: string): string {

@@ -4,12 +4,11 @@
  */
 
 import { expiringRows } from "@strongroom/logical";
-import { type Entropy, toHex } from "@strongroom/runtime";
+import { type Entropy, MINUTE_MS, toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 import { type IdentityRows, readJson, writeJson } from "./identity-rows.ts";
 
-const MINUTE_MS = 60_000;
 const TIME_DIGITS = 12;
 const RANDOM_BYTES = 16;
 const DIRECTORY = "expiring/";

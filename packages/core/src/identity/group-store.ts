@@ -5,6 +5,7 @@
  */
 
 import { refused } from "@strongroom/logical";
+import { NO_BYTES } from "@strongroom/runtime";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { groupsEpoch, hasNarrowEpochs, raiseEpochs } from "../common/epochs.ts";
 import { namespaceOf } from "../common/namespace.ts";
@@ -145,7 +146,7 @@ export class GroupStore {
     }
     for (const id of children.added) this.#change(tx, id, (child) => ({ parentIds: [...child.parentIds, group.id] }));
     if (hasNarrowEpochs(tx)) raiseEpochs(tx, [groupsEpoch(namespaceOf(tx).id)]);
-    else tx.put(GROUPS_KEY, 0, NOTHING);
+    else tx.put(GROUPS_KEY, 0, NO_BYTES);
     if (after !== undefined) {
       writeJson(view, groupPath(after.id), after);
       return;
@@ -154,7 +155,7 @@ export class GroupStore {
       this.#change(tx, id, (parent) => ({ memberGroupIds: parent.memberGroupIds.filter((each) => each !== group.id) }));
     }
     view.delete(groupPath(group.id));
-    view.put(DELETED + group.id, NOTHING);
+    view.put(DELETED + group.id, NO_BYTES);
   }
 
   /**
@@ -251,8 +252,6 @@ export class GroupStore {
     if (group !== undefined) writeJson(this.#rows.view(tx), groupPath(id), { ...group, ...change(group) });
   }
 }
-
-const NOTHING = new Uint8Array(0);
 
 function storedGrants(tx: Transaction, grants: NonNullable<Entity["groupGrants"]>): Entity["groupGrants"] {
   const given = Object.entries(grants).filter(([, { length }]) => length > 0);

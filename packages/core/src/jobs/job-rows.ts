@@ -4,7 +4,7 @@
  */
 import type { Barrier } from "@strongroom/barrier";
 import { JsonRow } from "@strongroom/logical";
-import { fromHex, fromUtf8, present, toHex, utf8 } from "@strongroom/runtime";
+import { fromHex, fromUtf8, NO_BYTES, present, toHex, utf8 } from "@strongroom/runtime";
 import { mapKey, prefixRange, type Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
@@ -45,7 +45,6 @@ type Stored = JobState & { readonly path?: { readonly term: number; readonly val
 const PURPOSE = "job";
 const PATH_PURPOSE = "job-path";
 const ROW = new JsonRow<Stored>("a job's row", { version: 1 });
-const NOTHING = new Uint8Array(0);
 const JOBS_PER_COMMAND = 256;
 
 export class JobRows {
@@ -88,8 +87,8 @@ export class JobRows {
     const stored = { ...state, path: before?.path ?? (path === undefined ? undefined : this.#seal(tx, id, path)) };
     this.#barrier.rows(tx, PURPOSE).put(jobKey(id), ROW.encode(stored));
     if (before !== undefined) this.#unindex(tx, id, before);
-    tx.put(DUE_JOBS.key(dueMs, id), 0, NOTHING);
-    if (failures > 0) tx.put(failingKey(id), 0, NOTHING);
+    tx.put(DUE_JOBS.key(dueMs, id), 0, NO_BYTES);
+    if (failures > 0) tx.put(failingKey(id), 0, NO_BYTES);
   }
 
   /** Removing an absent job is no error. */

@@ -23,30 +23,26 @@ import type { LeaseTasks } from "./lease-tasks.ts";
 /** Their reads and commits share round trips, and one command removes them from the table. */
 const MOUNTS_AT_A_TIME = 32;
 
+interface MountSweeperParts {
+  readonly mounts: Mounts;
+  readonly jobs: JobRows;
+  readonly leases: Pick<LeaseTasks, "endAll" | "hasLeases">;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+}
+
 export class MountSweeper implements BackgroundTask {
   readonly name = "mount-sweep";
   readonly everyMs = 60_000;
-  readonly #mounts: Mounts;
-  readonly #jobs: JobRows;
-  readonly #leases: Pick<LeaseTasks, "endAll" | "hasLeases">;
-  readonly #logger: Logger;
+  readonly #parts: MountSweeperParts;
   readonly #closing: Gauge;
   /** UUIDs of mounts whose leases are being revoked. */
   readonly #waiting = new Set<string>();
   /** True while an auth method is closing: its leases are deleted with their tokens, not by the expiry worker. */
   #waitsForTokens = false;
 
-  constructor(parts: {
-    readonly mounts: Mounts;
-    readonly jobs: JobRows;
-    readonly leases: Pick<LeaseTasks, "endAll" | "hasLeases">;
-    readonly logger: Logger;
-    readonly metrics: Metrics;
-  }) {
-    this.#mounts = parts.mounts;
-    this.#jobs = parts.jobs;
-    this.#leases = parts.leases;
-    this.#logger = parts.logger;
+  constructor(parts: MountSweeperParts) {
+    this.#parts = parts;
     this.#closing = closingMounts(parts.metrics);
   }
 
@@ -62,7 +58,7 @@ export class MountSweeper implements BackgroundTask {
 
   /** Sweeps all mounts that are closing now. */
   async run(store: LeaderStore): Promise<void> {
-    const closing = await store.read((tx) => this.#mounts.all(tx, "read").entries.closing);
+    const closing = await store.read((tx) => this.#parts.mounts.all(tx, "read").entries.closing);
     this.#waitsForTokens = closing.some(isAuthMount);
     let open = closing.length;
     let failure: unknown;
@@ -74,7 +70,7 @@ export class MountSweeper implements BackgroundTask {
         closing.slice(at, at + MOUNTS_AT_A_TIME).map((mount) => this.#sweep(store, mount)),
       );
       const emptied = swept.flatMap((result) => (result.status === "fulfilled" ? (result.value ?? []) : []));
-      if (emptied.length > 0) await store.write((tx) => this.#mounts.remove(tx, emptied));
+      if (emptied.length > 0) await store.write((tx) => this.#parts.mounts.remove(tx, emptied));
       open -= emptied.length;
       this.#closing.set(open);
       // A mount that fails does not stop the others.
@@ -93,12 +89,12 @@ export class MountSweeper implements BackgroundTask {
     const { uuid } = mount;
     // Added before the check: leases that are revoked from here on request another pass.
     this.#waiting.add(uuid);
-    if (await this.#leases.hasLeases(store, mount)) {
-      await this.#leases.endAll(store, mount);
-      if (await this.#leases.hasLeases(store, mount)) return undefined;
+    if (await this.#parts.leases.hasLeases(store, mount)) {
+      await this.#parts.leases.endAll(store, mount);
+      if (await this.#parts.leases.hasLeases(store, mount)) return undefined;
     }
-    const deleted = await this.#jobs.deleteWithRows(store, scopeKey(scopeOf(mount)));
-    this.#logger.info("deleted the data of a disabled mount", { mount: uuid, rows: deleted });
+    const deleted = await this.#parts.jobs.deleteWithRows(store, scopeKey(scopeOf(mount)));
+    this.#parts.logger.info("deleted the data of a disabled mount", { mount: uuid, rows: deleted });
     return uuid;
   }
 }

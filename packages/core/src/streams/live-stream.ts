@@ -3,7 +3,7 @@
  * holds no resources before the first read.
  */
 import { encodeJson } from "@strongroom/logical";
-import { concatBytes, utf8 } from "@strongroom/runtime";
+import { concatBytes, LINE_FEED, utf8 } from "@strongroom/runtime";
 import type { CoreResult, JsonMembers } from "../request/request.ts";
 
 /** A JSON object, or one line of text without its line break. */
@@ -12,7 +12,6 @@ export type LiveMessage = JsonMembers | string;
 /** Produces the messages, and ends soon after `signal` is aborted. */
 export type LiveSource = (signal: AbortSignal) => AsyncIterable<LiveMessage>;
 
-const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
 const SPACE = 0x20;
 const LINE_END = Uint8Array.of(LINE_FEED);

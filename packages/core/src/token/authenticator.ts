@@ -114,21 +114,17 @@ export class Authenticator {
 export function callerOf({ entry, hash }: Pick<Bearer, "entry" | "hash">): Caller {
   let caller = callers.get(entry);
   if (caller === undefined) {
-    caller = newCaller(entry, hash);
+    caller = {
+      accessor: entry.accessor,
+      displayName: entry.displayName,
+      policies: entry.policies,
+      entityId: entry.entityId,
+      metadata: new Map(Object.entries(entry.meta)),
+      tokenHash: hash,
+    };
     callers.set(entry, caller);
   }
   return caller;
-}
-
-function newCaller(entry: TokenEntry, hash: Uint8Array): Caller {
-  return {
-    accessor: entry.accessor,
-    displayName: entry.displayName,
-    policies: entry.policies,
-    entityId: entry.entityId,
-    metadata: new Map(Object.entries(entry.meta)),
-    tokenHash: hash,
-  };
 }
 
 /** By the entry, which the token store's cache keeps as one object. */

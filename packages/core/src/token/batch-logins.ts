@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { expiringRows, type TokenCreators } from "@strongroom/logical";
+import { NO_BYTES } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
@@ -87,7 +88,8 @@ export class BatchLogins implements BackgroundTask {
       for (const { path } of page) {
         const row = view.get(path);
         const batch = row && decodeTokenEntry(row);
-        if (batch && this.#parts.authenticator.find(tx, { hash: NO_HASH, batch }, "read", nowMs)) yield batch;
+        // A batch token is not found by its hash.
+        if (batch && this.#parts.authenticator.find(tx, { hash: NO_BYTES, batch }, "read", nowMs)) yield batch;
         await tx.pacer.step();
       }
     }
@@ -120,8 +122,5 @@ export class BatchLogins implements BackgroundTask {
     return readJson<{ readonly sinceMs: number }>(this.#parts.barrier.view(tx, SYSTEM_SCOPE), SINCE_PATH)?.sinceMs;
   }
 }
-
-/** A batch token is not found by its hash. */
-const NO_HASH = new Uint8Array(0);
 
 export const BATCH_LOGIN_JOBS: CoreJobKind = expiringRows(DIRECTORY, (_id, row) => decodeTokenEntry(row).expireTimeMs);

@@ -96,7 +96,7 @@ function admit(
       passcodes,
     });
     if (name instanceof MfaQuestion) return name;
-    return name === undefined ? issue(tx, services, { grant, identity, request }) : new MfaRefusal("permission denied");
+    return name === undefined ? issue(tx, services, { grant, identity, request }) : denial("permission denied");
   }
   const { aliasMetadata: _reported, metadata, ...rest } = grant;
   const pending: PendingLogin = {
@@ -148,7 +148,7 @@ export function completeLogin(
   if (name !== undefined) {
     if (tries + 1 >= MAX_TRIES) identities.expiring.delete(tx, id);
     else identities.expiring.put(tx, id, { ...pending, tries: tries + 1 });
-    return new MfaRefusal(`failed to satisfy enforcement ${name}. error: MFA credentials not supplied or incorrect`);
+    return denial(`failed to satisfy enforcement ${name}. error: MFA credentials not supplied or incorrect`);
   }
   identities.expiring.delete(tx, id);
   const grant: TokenGrant = { ...pending.grant, metadata: new Map(Object.entries(pending.grant.metadata)) };
@@ -184,17 +184,14 @@ function roleDigest(tx: Transaction, { mounts }: LoginServices, { mountUuid, gra
   return hash.digest("base64url");
 }
 
-/** A wrong or missing code. */
-class MfaRefusal extends LogicalError {
-  constructor(message: string) {
-    super("permission_denied", message, { fromState: true });
-  }
+function denial(message: string): LogicalError {
+  return new LogicalError("permission_denied", message, { fromState: true });
 }
 
 function requireEnabled(identities: Identities, tx: Transaction, entityId: string): Identity {
   const identity = identities.of(tx, entityId);
   if (identity !== undefined) return identity;
-  throw new LogicalError("permission_denied", "permission denied", { fromState: true });
+  throw denial("permission denied");
 }
 
 function issue(

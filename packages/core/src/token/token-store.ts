@@ -4,7 +4,7 @@
  */
 
 import { accessorRowKey, type Barrier, tokenRowKey } from "@strongroom/barrier";
-import { fromUtf8, utf8 } from "@strongroom/runtime";
+import { fromUtf8, NO_BYTES, utf8 } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, mapKey, type Revision, type Row, type Transaction } from "@strongroom/storage";
 import { noteEnd } from "../common/access-end.ts";
 import { stateOfMove } from "../common/move-row.ts";
@@ -21,7 +21,6 @@ const ACCESSOR_PURPOSE = "accessor";
 const CACHED_TOKENS = 10_000;
 /** Bounds the work of a request. The end of a more distant ancestor reaches a token through the sweep. */
 const CHECKED_ANCESTORS = 100;
-const NOTHING = new Uint8Array(0);
 
 /** `write` guards the rows that are read. */
 export type Mode = "read" | "write";
@@ -107,7 +106,7 @@ export class TokenStore {
     named.set(hash);
     named.set(accessor, TOKEN_HASH_BYTES);
     this.#seal(tx, accessorRowKey(this.hash(accessor)), ACCESSOR_PURPOSE, named);
-    if (entry.parentHash !== undefined) tx.put(childKey(entry.parentHash, hash), 0, NOTHING);
+    if (entry.parentHash !== undefined) tx.put(childKey(entry.parentHash, hash), 0, NO_BYTES);
   }
 
   /** Deletes the token's own rows; everything that belongs to it was deleted before. */

@@ -11,13 +11,12 @@ import type { BackgroundTask } from "../background/background-work.ts";
 import { eachAtMost } from "../background/each-at-most.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { tokenRange } from "../lease/lease-keys.ts";
-import type { LeaseStore, TokenExpiry } from "../lease/lease-store.ts";
+import type { TokenExpiry } from "../lease/lease-store.ts";
 import { type Closing, decodeClosing } from "./token-closing.ts";
 import type { TokenEntry } from "./token-entry.ts";
 import { CLOSING_RANGE, childrenRange, closingHashOf, closingKey, cubbyholeScope } from "./token-keys.ts";
-import type { TokenRevoker } from "./token-revoker.ts";
 import type { TokenServices } from "./token-services.ts";
-import { hasExpired, type TokenStore } from "./token-store.ts";
+import { hasExpired } from "./token-store.ts";
 
 const TOKENS_PER_COMMAND = 64;
 const TOKENS_AT_A_TIME = 16;
@@ -30,14 +29,10 @@ interface ClosingToken {
 export class TokenSweeper implements BackgroundTask, TokenExpiry {
   readonly name = "token-sweep";
   readonly everyMs = 60_000;
-  readonly #tokens: TokenStore;
-  readonly #revoker: TokenRevoker;
-  readonly #leases: LeaseStore;
+  readonly #tokens: Pick<TokenServices, "store" | "revoker" | "leases">;
 
-  constructor(parts: Pick<TokenServices, "store" | "revoker" | "leases">) {
-    this.#tokens = parts.store;
-    this.#revoker = parts.revoker;
-    this.#leases = parts.leases;
+  constructor(tokens: Pick<TokenServices, "store" | "revoker" | "leases">) {
+    this.#tokens = tokens;
   }
 
   wakesOn(event: Invalidation): boolean {
@@ -69,8 +64,8 @@ export class TokenSweeper implements BackgroundTask, TokenExpiry {
   ): Promise<void> {
     return store.write((tx) => {
       for (const hash of tokenHashes) {
-        const entry = this.#tokens.lookup(tx, hash, "write");
-        if (entry !== undefined && !entry.closing && isOver(entry)) this.#revoker.mark(tx, hash, entry, "tree");
+        const entry = this.#tokens.store.lookup(tx, hash, "write");
+        if (entry !== undefined && !entry.closing && isOver(entry)) this.#tokens.revoker.mark(tx, hash, entry, "tree");
       }
     });
   }
@@ -90,10 +85,10 @@ export class TokenSweeper implements BackgroundTask, TokenExpiry {
     await eachAtMost(TOKENS_AT_A_TIME, owned, async (each) => {
       const { hash, closing: mode } = each.token;
       if (children.has(each.children)) {
-        if (mode === "orphan") await this.#revoker.orphanChildren(store, hash);
-        else await this.#revoker.markDescendants(store, [hash]);
+        if (mode === "orphan") await this.#tokens.revoker.orphanChildren(store, hash);
+        else await this.#tokens.revoker.markDescendants(store, [hash]);
       }
-      if (leases.has(each.leases)) await this.#leases.revokeOf(store, hash);
+      if (leases.has(each.leases)) await this.#tokens.leases.revokeOf(store, hash);
       if (cubbyholes.has(each.cubbyhole)) await store.deleteRange(each.cubbyhole);
       if (children.has(each.children)) await store.deleteRange(each.children);
     });
@@ -103,10 +98,10 @@ export class TokenSweeper implements BackgroundTask, TokenExpiry {
     await store.write((tx) => {
       for (const { hash } of closing) {
         tx.delete(closingKey(hash));
-        const entry = this.#tokens.lookup(tx, hash, "write");
+        const entry = this.#tokens.store.lookup(tx, hash, "write");
         if (entry === undefined) continue;
-        if (entry.leaseHandle !== "") this.#leases.release(tx, entry.leaseHandle);
-        this.#tokens.remove(tx, hash, entry);
+        if (entry.leaseHandle !== "") this.#tokens.leases.release(tx, entry.leaseHandle);
+        this.#tokens.store.remove(tx, hash, entry);
       }
     });
   }

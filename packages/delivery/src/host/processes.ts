@@ -1,6 +1,7 @@
 /** The processes of this machine, as Linux shows them in `/proc`. */
 import { readdirSync, readFileSync } from "node:fs";
 import { isatty } from "node:tty";
+import { orUndefined } from "@strongroom/runtime";
 
 export interface RunningProcess {
   readonly id: number;
@@ -46,9 +47,5 @@ export function ownsTerminal(): boolean {
 
 /** Returns the fields of proc_pid_stat(5) after the program's name. */
 function statusOf(name: string): readonly string[] | undefined {
-  try {
-    return readFileSync(`/proc/${name}/stat`, "latin1").split(") ").at(-1)?.split(" ");
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => readFileSync(`/proc/${name}/stat`, "latin1").split(") ").at(-1)?.split(" "));
 }

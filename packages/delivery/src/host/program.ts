@@ -1,7 +1,7 @@
 /** A program with all the processes that it starts. */
 import { type StdioOptions, spawn } from "node:child_process";
 import { constants } from "node:os";
-import { asError, sleep, type Timers } from "@strongroom/runtime";
+import { asError, orUndefined, sleep, type Timers } from "@strongroom/runtime";
 import { descendantsOf, runningProcesses } from "./processes.ts";
 
 export interface ProgramOptions {
@@ -102,9 +102,5 @@ export function fitsVariable(name: string, value: string): boolean {
 
 /** Returns false if there is no such process that this one may signal. */
 function send(target: number, signal: NodeJS.Signals | 0): boolean {
-  try {
-    return process.kill(target, signal);
-  } catch {
-    return false;
-  }
+  return orUndefined(() => process.kill(target, signal)) ?? false;
 }

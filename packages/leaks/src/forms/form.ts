@@ -21,12 +21,17 @@ export interface Form {
 }
 
 /** Returns the form of a global expression. */
-export function matching(rule: string, keywords: readonly string[], pattern: RegExp): Form {
+export function matching(
+  rule: string,
+  keywords: readonly string[],
+  pattern: RegExp,
+  isReal: (value: string) => boolean = isFilledIn,
+): Form {
   return {
     rule,
     keywords,
     *find(text) {
-      for (const { 0: value, index } of text.matchAll(pattern)) if (isFilledIn(value)) yield [index, value];
+      for (const { 0: value, index } of text.matchAll(pattern)) if (isReal(value)) yield [index, value];
     },
   };
 }

@@ -12,15 +12,7 @@ const LIST_REACH = 20_000;
 
 export const OWN_FORMS: readonly Form[] = [
   matching("token", ["hvs.", "hvb.", "hvr."], /\bhv[sbr]\.[\w-]{24,4096}/g),
-  {
-    rule: "token",
-    keywords: [],
-    *find(text) {
-      for (const { 0: value, index } of text.matchAll(OLD_TOKEN)) {
-        if (isRandom(value) && isFilledIn(value)) yield [index, value];
-      }
-    },
-  },
+  matching("token", [], OLD_TOKEN, (value) => isRandom(value) && isFilledIn(value)),
   matching("join-token", ["srjoin."], /\bsrjoin\.[\w-]{100,4096}/g),
   {
     rule: "key-share",

@@ -1,4 +1,5 @@
 /** The values of a cluster's secrets, and the search for them and their secret parts in many spellings. */
+import { exactSource } from "@strongroom/runtime";
 import type { StoredSecret } from "../finding.ts";
 import { isCommon, VALUE_BYTES_MIN } from "../text/common-values.ts";
 import type { Piece } from "../text/decoded-views.ts";
@@ -121,9 +122,7 @@ function addPlace(all: Places, text: string, secret: StoredSecret): void {
 
 function textOf(data: unknown): string | undefined {
   if (typeof data === "string" || typeof data === "number" || typeof data === "boolean") return String(data);
-  return typeof data === "object" && data !== null && "rawJSON" in data && Object.isFrozen(data)
-    ? String(data.rawJSON)
-    : undefined;
+  return exactSource(data);
 }
 
 function needlesOf(value: string): { readonly text: string; readonly label: Spelling }[] {

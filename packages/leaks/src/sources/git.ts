@@ -5,11 +5,10 @@ import { createReadStream, existsSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
-import { asError } from "@strongroom/runtime";
+import { asError, LINE_FEED } from "@strongroom/runtime";
 import { LeakScanError } from "../errors.ts";
 import { ByteReader, type Chunks } from "./byte-reader.ts";
 
-const LINE_FEED = 0x0a;
 const SUBMODULE_MODE = "160000";
 
 /** A file that a commit or the index adds or changes. */

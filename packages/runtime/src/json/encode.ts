@@ -1,6 +1,6 @@
 /** Encodes a reply: our own values as JSON, with stored JSON inserted unchanged. */
 import { assert } from "../assert.ts";
-import { type JsonValue, RawJson } from "./value.ts";
+import { isArray, type JsonValue, RawJson } from "./value.ts";
 
 /** Deeper than any reply: a client's nested JSON arrives as `RawJson`, never as a tree. */
 const MAX_DEPTH = 100;
@@ -99,8 +99,4 @@ class Writer {
     }
     this.#text += mark === "{" ? "{}" : "}";
   }
-}
-
-function isArray(value: object): value is readonly JsonValue[] {
-  return Array.isArray(value);
 }

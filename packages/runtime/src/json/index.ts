@@ -8,4 +8,4 @@ export { DEFAULT_JSON_LIMITS, UNAUTHENTICATED_JSON_LIMITS } from "./limits.ts";
 export { mergePatch } from "./merge-patch.ts";
 export { JsonScanner, parseJson, scanJson } from "./scanner.ts";
 export type { JsonValue } from "./value.ts";
-export { RawJson } from "./value.ts";
+export { isArray, isMembers, RawJson } from "./value.ts";

@@ -19,3 +19,17 @@ export type JsonValue =
   | readonly JsonValue[]
   | ReadonlyMap<string, JsonValue>
   | { readonly [key: string]: JsonValue };
+
+export function isArray(value: object): value is readonly JsonValue[] {
+  return Array.isArray(value);
+}
+
+export function isMembers(value: JsonValue | undefined): value is { readonly [key: string]: JsonValue } {
+  return (
+    typeof value === "object" &&
+    value !== null &&
+    !Array.isArray(value) &&
+    !(value instanceof RawJson) &&
+    !(value instanceof Map)
+  );
+}

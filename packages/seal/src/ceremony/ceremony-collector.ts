@@ -15,6 +15,7 @@ import {
   type CeremonyReply,
   type GivenShare,
   type Refusal,
+  type Refused,
   refusalOf,
   refused,
   type SubmittedShare,
@@ -199,7 +200,7 @@ export class CeremonyCollector {
   async #openSealed(
     current: OpenCeremony,
     keyOfShares: SecretBytes | undefined,
-  ): Promise<{ readonly opened: number[]; readonly failed: number[] } | Extract<CeremonyReply, { type: "refused" }>> {
+  ): Promise<{ readonly opened: number[]; readonly failed: number[] } | Refused> {
     const rootKey = keyOfShares ?? (await this.#rootKeyOf(current.approval.record));
     try {
       let refusal = await this.#openOwn(rootKey);

@@ -11,6 +11,7 @@ import {
   type CeremonyRequest,
   type GivenShare,
   type Refusal,
+  type Refused,
   refused,
 } from "./ceremony-messages.ts";
 import { CEREMONY_METHOD, type CeremonyParts } from "./ceremony-parts.ts";
@@ -79,7 +80,7 @@ export class CeremonyMembers {
     caller: number,
     { proof, sealedShare }: GivenShare,
     take: (share: Uint8Array) => Promise<T>,
-  ): Promise<T | { readonly type: "refused"; readonly reason: Refusal }> {
+  ): Promise<T | Refused> {
     const refusal = await this.admit(ceremony, caller, proof);
     if (refusal !== undefined) return refused(refusal);
     const context = shareContext({ barrierId: ceremony.barrierId, nonce: ceremony.nonce, nodeId: caller });

@@ -126,11 +126,9 @@ export interface RekeyStatus {
 /** The result of giving a share. `unknown`: the cluster did not report whether the new seal is in force. */
 export type RekeyOutcome = "collecting" | "made" | "committed" | "unknown";
 
-export interface CeremonyCounts {
+export interface CeremonyCounts extends SealConfig {
   /** The number of collected shares. */
   readonly progress: number;
-  readonly threshold: number;
-  readonly shares: number;
 }
 
 export type CeremonyReply =
@@ -171,7 +169,9 @@ export type CeremonyReply =
     }
   | { readonly type: "views"; readonly views: readonly CeremonyView[] }
   | { readonly type: "done" }
-  | { readonly type: "refused"; readonly reason: Refusal };
+  | Refused;
+
+export type Refused = { readonly type: "refused"; readonly reason: Refusal };
 
 /** The reasons for a refusal, in the order of their codes. */
 export const REFUSALS = [
@@ -197,7 +197,7 @@ export const REFUSALS = [
 
 export type Refusal = (typeof REFUSALS)[number];
 
-export function refused(reason: Refusal): Extract<CeremonyReply, { type: "refused" }> {
+export function refused(reason: Refusal): Refused {
   return { type: "refused", reason };
 }
 

@@ -180,13 +180,12 @@ export class CeremonyService implements OperationsHost {
     if (this.#parts.collector() !== this.#parts.nodeId) return refused("not-collector");
     if (request.type === "share" || request.type === "client-share" || request.type === "migration-share")
       return this.#collector.takeFrom(caller, request);
-    if (request.type === "cancel") return this.#collector.cancel(caller);
     if (request.type === "rekey-share") return this.#rekeys.takeFrom(caller, request);
     if (request.type === "root-share") return this.#rootTokens.takeFrom(caller, request);
-    return this.#collectorAnswer(request);
+    return this.#collectorAnswer(request, caller);
   }
 
-  async #collectorAnswer(request: CollectorQuestion): Promise<CeremonyReply> {
+  async #collectorAnswer(request: CollectorQuestion, caller: number): Promise<CeremonyReply> {
     switch (request.type) {
       case "begin":
         return this.#collector.begin();
@@ -195,7 +194,7 @@ export class CeremonyService implements OperationsHost {
       case "withdraw":
         return this.#collector.withdraw(request.client);
       case "cancel":
-        return this.#collector.cancel(this.#parts.nodeId);
+        return this.#collector.cancel(caller);
       case "rekey-begin":
         return this.#rekeys.begin(request);
       case "rekey-status":
@@ -269,7 +268,8 @@ export class CeremonyService implements OperationsHost {
   }
 
   async #ask(collector: number, request: CollectorQuestion | GivenShareRequest): Promise<CeremonyReply> {
-    if (collector === this.#parts.nodeId && !("sealedShare" in request)) return this.#collectorAnswer(request);
+    if (collector === this.#parts.nodeId && !("sealedShare" in request))
+      return this.#collectorAnswer(request, collector);
     try {
       return decodeReply(await this.#parts.peers.call(collector, CEREMONY_METHOD, encodeRequest(request)));
     } catch (cause) {

@@ -5,7 +5,7 @@
  *
  * If this node dies before the commit, only the rekey is lost; afterwards nothing is.
  */
-import { Alarm, assert, concatBytes, equalBytes, SecretBytes } from "@strongroom/runtime";
+import { Alarm, assert, concatBytes, equalBytes, NO_BYTES, SecretBytes } from "@strongroom/runtime";
 import { createSeal, type NewSeal } from "../create-seal.ts";
 import { encryptShares } from "../pgp.ts";
 import { decodeSealRecord } from "../seal-record.ts";
@@ -14,28 +14,28 @@ import { beginCeremony, begunReply, CeremonyMembers, type ShareCeremony } from "
 import {
   type CeremonyReply,
   type GivenShare,
-  type Refusal,
+  type Refused,
   type RekeyOptions,
   type RekeyOutcome,
   type RekeyPhase,
   type RekeyStatus,
   refused,
 } from "./ceremony-messages.ts";
+import type { RekeyProgress } from "./ceremony-operations.ts";
 import type { CeremonyParts, KeyBackup } from "./ceremony-parts.ts";
 import { newSharesContext } from "./member-proof.ts";
 import { sealTo } from "./sealed-message.ts";
 import { UnsealCeremony } from "./unseal-ceremony.ts";
 
 const ROOT_KEY_BYTES = 32;
-const NOTHING: Uint8Array = new Uint8Array(0);
 const NONE: RekeyStatus = {
-  nonce: NOTHING,
+  nonce: NO_BYTES,
   shares: 0,
   threshold: 0,
   progress: 0,
   required: 0,
   verify: false,
-  verificationNonce: NOTHING,
+  verificationNonce: NO_BYTES,
   verificationProgress: 0,
   pgpFingerprints: [],
   backup: false,
@@ -60,16 +60,10 @@ interface OpenRekey extends ShareCeremony {
   busy: boolean;
 }
 
-/** New shares. The caller wipes `shares`, which are empty if the custodians have PGP keys. */
-interface MadeShares {
-  readonly shares: readonly SecretBytes[];
-  readonly pgpShares: readonly Uint8Array[];
-}
+type MadeShares = Pick<RekeyProgress, "shares" | "pgpShares">;
 
 /** The result of giving a share, with the shares that it created. */
-export type RekeyStep =
-  | ({ readonly type: "taken"; readonly status: RekeyStatus; readonly outcome: RekeyOutcome } & MadeShares)
-  | { readonly type: "refused"; readonly reason: Refusal };
+export type RekeyStep = ({ readonly type: "taken" } & RekeyProgress) | Refused;
 
 export class RekeyCollector {
   readonly #parts: CeremonyParts;
@@ -215,8 +209,7 @@ export class RekeyCollector {
       this.#settle(current);
       return this.#taken(current, "made", made);
     } catch (error) {
-      this.#fail(current, error);
-      return refused("unseal-failed");
+      return this.#fail(current, error);
     }
   }
 
@@ -258,8 +251,7 @@ export class RekeyCollector {
     try {
       await current.next?.verification.approve(this.#parts.keyWrap);
     } catch (error) {
-      this.#fail(current, error);
-      return refused("unseal-failed");
+      return this.#fail(current, error);
     }
     return this.#commit(current, NO_SHARES);
   }
@@ -295,11 +287,12 @@ export class RekeyCollector {
     }
   }
 
-  #fail(current: OpenRekey, error: unknown): void {
+  #fail(current: OpenRekey, error: unknown): Refused {
     current.entry.end("failed");
     this.#settle(current);
     if (this.#current === current) this.close();
     this.#parts.logger.error("the rekey failed; the current key shares stay valid", { cause: String(error) });
+    return refused("unseal-failed");
   }
 
   /** Wipes, at the end of a step, what was closed while the step was running. */
@@ -320,7 +313,7 @@ export class RekeyCollector {
       progress: approval.progress,
       required: approval.record.threshold,
       verify: options.verify,
-      verificationNonce: next === undefined ? NOTHING : next.verification.nonce,
+      verificationNonce: next === undefined ? NO_BYTES : next.verification.nonce,
       verificationProgress: next?.verification.progress ?? 0,
       pgpFingerprints: options.pgpKeys.map(({ fingerprint }) => fingerprint),
       backup: options.backup,
@@ -328,7 +321,7 @@ export class RekeyCollector {
   }
 
   #sealShares(shares: readonly SecretBytes[], to: { recipientPublicKey: Uint8Array; context: Uint8Array }): Uint8Array {
-    if (shares.length === 0) return NOTHING;
+    if (shares.length === 0) return NO_BYTES;
     const plaintext = concatBytes(shares.map((share) => share.expose()));
     for (const share of shares) share.wipe();
     const sealed = sealTo({ ...to, plaintext }, this.#parts.entropy);
@@ -357,7 +350,7 @@ function backupOf({ nonce, options }: OpenRekey, { pgpShares }: MadeShares): Key
 }
 
 function nonceOf(current: OpenRekey, phase: RekeyPhase): Uint8Array {
-  return phase === "approve" ? current.nonce : (current.next?.verification.nonce ?? NOTHING);
+  return phase === "approve" ? current.nonce : (current.next?.verification.nonce ?? NO_BYTES);
 }
 
 function wipe({ approval, entry, next }: OpenRekey): void {

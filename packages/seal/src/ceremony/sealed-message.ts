@@ -5,7 +5,7 @@
  * repeats. The connection, not the message, identifies the sender.
  */
 import { createCipheriv, createDecipheriv, diffieHellman, hkdfSync, type KeyObject } from "node:crypto";
-import { concatBytes, type Entropy } from "@strongroom/runtime";
+import { concatBytes, type Entropy, plainBytes } from "@strongroom/runtime";
 import { SealedMessageError } from "../errors.ts";
 import { encodeFields } from "../fields.ts";
 import { PUBLIC_KEY_BYTES, privateKeyFromRaw, publicKeyFromRaw, rawPublicKey } from "../raw-keys.ts";
@@ -76,7 +76,7 @@ export function openSealed(message: { recipient: EphemeralKey; context: Uint8Arr
     throw new SealedMessageError({ cause });
   }
   // Not a `Buffer`: its `slice` would be a view of bytes that the caller wipes.
-  return new Uint8Array(plaintext.buffer, plaintext.byteOffset, plaintext.length);
+  return plainBytes(plaintext);
 }
 
 function agree(parts: { privateKey: KeyObject; peer: Uint8Array; transcript: readonly Uint8Array[] }): {

@@ -36,8 +36,10 @@ export interface OpenedSeal {
   readonly openedBy: string;
 }
 
+type SealName = Pick<ConfiguredKeyService, "type" | "name">;
+
 /** Selects some of a cluster's seals. */
-export type SealFilter = (seal: { readonly type: string; readonly name: string }) => boolean;
+export type SealFilter = (seal: SealName) => boolean;
 
 /** Each member has its own copy of a static key, whereas all members reach the same key in any other service. */
 export const isStaticSeal: SealFilter = ({ type }) => type === "static";
@@ -87,7 +89,7 @@ export class KeyServices {
 
   /** True if a migration would change which services open the cluster. `replacesKeyOf` compares their keys. */
   differsFrom(record: SealRecord): boolean {
-    const names = (seals: readonly { readonly type: string; readonly name: string }[]): string =>
+    const names = (seals: readonly SealName[]): string =>
       seals
         .map(({ type, name }) => `${type} ${name}`)
         .sort()
@@ -244,7 +246,7 @@ export class KeyServices {
     throw new KeyServiceError("wrong_key", `${describe(configured)}: decrypted something else than it encrypted`);
   }
 
-  #enabledFor(seal: { readonly type: string; readonly name: string }): ConfiguredKeyService | undefined {
+  #enabledFor(seal: SealName): ConfiguredKeyService | undefined {
     return this.enabled.find(({ type, name }) => type === seal.type && name === seal.name);
   }
 
@@ -394,6 +396,6 @@ function allFailed(errors: readonly KeyServiceError[]): KeyServiceError {
 }
 
 /** The service in messages: `awskms`, or `awskms "backup"` if it has a name of its own. */
-function describe({ type, name }: { readonly type: string; readonly name: string }): string {
+function describe({ type, name }: SealName): string {
   return `seal "${type}"${name === type ? "" : ` (${name})`}`;
 }

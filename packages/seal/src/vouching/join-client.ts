@@ -1,7 +1,7 @@
 /** The joining node's side: asks the members that its configuration names for a join token. */
 import { timingSafeEqual } from "node:crypto";
 import type { Json } from "@strongroom/network/provider";
-import { asError, type Entropy, fromUtf8, type Timers } from "@strongroom/runtime";
+import { asError, type Entropy, fromUtf8, type Timers, toBase64 } from "@strongroom/runtime";
 import { createEphemeralKey, openSealed } from "../ceremony/sealed-message.ts";
 import { KeyServiceError } from "../errors.ts";
 import type { KeyServices } from "../key-services/key-services.ts";
@@ -56,7 +56,7 @@ async function join(
     const recipient = createEphemeralKey(entropy);
     const { publicKey } = recipient;
     const mac = answerMac(secret.expose(), { period, name, publicKey });
-    const admission = await ask("answer", { period, name, public_key: base64(publicKey), mac: base64(mac) });
+    const admission = await ask("answer", { period, name, public_key: toBase64(publicKey), mac: toBase64(mac) });
     const sealed = bytes(admission["token"]);
     const expected = admissionMac(secret.expose(), publicKey, sealed);
     const given = bytes(admission["mac"]);
@@ -84,8 +84,4 @@ function readChallenge({ period, seals }: Json): JoinChallenge {
 
 function bytes(text: unknown): Uint8Array {
   return Uint8Array.from(Buffer.from(String(text), "base64"));
-}
-
-function base64(value: Uint8Array): string {
-  return Buffer.from(value).toString("base64");
 }

@@ -1,5 +1,5 @@
 /** Names of users in other systems by a template, with the functions of Vault's `username_template`. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { LogicalError, randomAlphanumeric, warningsOf } from "@strongroom/logical";
 import { type Budget, type Entropy, fromUtf8, randomUuid, utf8 } from "@strongroom/runtime";
 import {
@@ -109,7 +109,7 @@ const FUNCTIONS: Functions<UsernameInput> = {
       return replacement;
     }),
   ),
-  sha256: fn(["string"], (_call, text) => sha256(text)),
+  sha256: fn(["string"], (_call, text) => hash("sha256", text)),
   base64: fn(["bytes"], (_call, bytes) => Buffer.from(bytes).toString("base64")),
   utf16le: fn(["string"], (_call, text) => textOf(Buffer.from(text, "utf16le"))),
   unix_time: fn([], ({ context }: Run) => String(Math.floor(context.nowMs / 1000))),
@@ -139,11 +139,7 @@ function cutWithHash(text: string, length: number): string {
   if (length <= HASH_LENGTH) throw new FunctionError(`it needs a length above ${HASH_LENGTH}`);
   if (utf8(text).length <= length) return text;
   const start = cut(text, length - HASH_LENGTH);
-  return start + sha256(text.slice(start.length)).slice(0, HASH_LENGTH);
-}
-
-function sha256(text: string): string {
-  return createHash("sha256").update(text).digest("hex");
+  return start + hash("sha256", text.slice(start.length)).slice(0, HASH_LENGTH);
 }
 
 /**

@@ -93,7 +93,7 @@ function authorityOf(certificatePem = "", keyPem = ""): Settings {
     const certificate = new X509Certificate(ca_cert);
     fits = certificate.ca && certificate.checkPrivateKey(createPrivateKey(ca_private_key));
   } catch (cause) {
-    throw new LogicalError("invalid_field", failed("ca_cert and ca_private_key must be PEM texts"), { cause });
+    throw invalid("ca_cert and ca_private_key must be PEM texts", { cause });
   }
   if (!fits) throw invalid("ca_cert must be the certificate of an authority, and ca_private_key its key");
   // OpenSSL reads both later. A certificate in the plain form is stored as it was given, because a read shows it.
@@ -112,10 +112,6 @@ function refuseUnknown(type: CredentialType, others: Settings): void {
   if (name !== undefined) throw invalid(`${type} has no setting ${JSON.stringify(name.slice(0, 64))}`);
 }
 
-function invalid(reason: string): LogicalError {
-  return new LogicalError("invalid_field", failed(reason));
-}
-
-function failed(reason: string): string {
-  return `credential_config validation failed: ${reason}`;
+function invalid(reason: string, options?: ErrorOptions): LogicalError {
+  return new LogicalError("invalid_field", `credential_config validation failed: ${reason}`, options);
 }

@@ -1,6 +1,11 @@
 /** A failure of a database. The message names the connection and never contains a password, a URL or a statement. */
 import { type FailedOutcome, LogicalError } from "@strongroom/logical";
 
+export interface Progress {
+  /** Whether the database certainly has not changed anything. */
+  unchanged: boolean;
+}
+
 export class DatabaseError extends LogicalError {
   /** The message without the name of the connection. */
   readonly reason: string;
@@ -8,12 +13,7 @@ export class DatabaseError extends LogicalError {
   /** Whether the database refused the username or password of the connection. */
   readonly loginRefused: boolean;
 
-  /** `unchanged`: the database certainly has not changed anything. */
-  constructor(
-    connection: string,
-    reason: string,
-    options: { readonly unchanged: boolean; readonly loginRefused?: boolean },
-  ) {
+  constructor(connection: string, reason: string, options: Progress & { readonly loginRefused?: boolean }) {
     super("external_error", `database connection "${connection}": ${reason}`);
     this.reason = reason;
     this.outcome = options.unchanged ? "not-done" : "unknown";

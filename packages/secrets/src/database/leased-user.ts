@@ -4,7 +4,6 @@ import {
   boundedWait,
   type EngineTransactions,
   type HeldLease,
-  type Internal,
   type LeaseGrant,
   type MovedLeaseHooks,
   type PrepareContext,
@@ -20,7 +19,7 @@ import { ROLES, type RoleRow } from "./role-row.ts";
 /** The user is still there when the lease is revoked, and shortly after the client has stopped using it. */
 const GRACE_MS = 5000;
 
-interface LeasedUser {
+type LeasedUser = {
   readonly role: string;
   readonly username: string;
   readonly connection: string;
@@ -31,36 +30,31 @@ interface LeasedUser {
   /** The role's statements when the lease was made. They count if the role was deleted or moved to another connection. */
   readonly revocation: readonly string[];
   readonly renewal: readonly string[];
-}
+};
 
 export function grantOf(
   role: RoleRow,
   identity: Pick<LeasedUser, "role" | "username" | "server" | "database">,
 ): LeaseGrant {
-  const user: LeasedUser = {
-    ...identity,
-    connection: role.connection,
-    revocation: role.revocation,
-    renewal: role.renewal,
-  };
+  const { connection, revocation, renewal } = role;
   return {
     ttlSeconds: role.defaultTtlSeconds,
     maxTtlSeconds: role.maxTtlSeconds,
     // A certificate has a fixed end. Clients request the next one in time if its lease cannot be renewed.
     renewable: role.credential.type !== "client_certificate",
-    internal: { ...user },
+    internal: { ...identity, connection, revocation, renewal } satisfies LeasedUser,
   };
 }
 
 /** Vault's lease has the role's connection and statements too, unless an old release has made it. */
 export const MOVED_USERS: MovedLeaseHooks = {
-  add({ storage }, { data }) {
+  add({ storage }, { data }): LeasedUser {
     const name = data.required("role");
     const stored = ROLES.read(storage, name);
     const connection = data.text("db_name") || (stored?.connection ?? data.required("db_name"));
     const driver = driverOf(requireConnection(storage, connection).plugin);
     const role = stored?.connection === connection ? stored : undefined;
-    const user: LeasedUser = {
+    return {
       role: name,
       username: data.required("username"),
       connection,
@@ -68,7 +62,6 @@ export const MOVED_USERS: MovedLeaseHooks = {
       revocation: role?.revocation ?? data.texts("revocation_statements"),
       renewal: role?.renewal ?? [],
     };
-    return { ...user };
   },
 };
 
@@ -81,7 +74,7 @@ export function expiryInDatabase(expireTimeMs: number): number {
  * Returns the grant for the renewal of a user's lease. Throws `LogicalError` if the role or the connection was deleted.
  */
 export function renewGrant({ storage }: RequestContext, lease: HeldLease): LeaseGrant {
-  const user = userOf(lease.internal);
+  const user = lease.internal as LeasedUser;
   const { role: name, connection } = user;
   const role = ROLES.read(storage, name);
   if (role === undefined) {
@@ -94,7 +87,7 @@ export function renewGrant({ storage }: RequestContext, lease: HeldLease): Lease
 
 /** Returns the name of the lease's connection. */
 export function connectionOf({ internal }: Pick<HeldLease, "internal">): string {
-  return userOf(internal).connection;
+  return (internal as LeasedUser).connection;
 }
 
 export async function extendUser(
@@ -102,7 +95,7 @@ export async function extendUser(
   lease: HeldLease,
   connections: Connections,
 ): Promise<void> {
-  const { username, connection, renewal } = userOf(lease.internal);
+  const { username, connection, renewal } = lease.internal as LeasedUser;
   const row = await context.read((storage) => requireConnection(storage, connection));
   const user = { username, expiresAtMs: expiryInDatabase(lease.expireTimeMs) };
   await connections
@@ -114,7 +107,7 @@ export async function extendUser(
 
 export async function revokeUser(context: PrepareContext, lease: HeldLease, connections: Connections): Promise<void> {
   const { storage, signal } = context;
-  const { role, username, database: home, connection, revocation } = userOf(lease.internal);
+  const { role, username, database: home, connection, revocation } = lease.internal as LeasedUser;
   const current = ROLES.read(storage, role);
   const statements = current?.connection === connection ? current.revocation : revocation;
   const hasSettings = await RETIRED.revoke(storage, lease, (row, isCurrent) =>
@@ -125,8 +118,4 @@ export async function revokeUser(context: PrepareContext, lease: HeldLease, conn
       .orRepeated(),
   );
   if (!hasSettings) requireConnection(storage, connection);
-}
-
-function userOf(internal: Internal): LeasedUser {
-  return internal as unknown as LeasedUser;
 }

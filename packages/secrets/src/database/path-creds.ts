@@ -24,7 +24,7 @@ import type { Credential } from "./driver.ts";
 import { driverOf } from "./drivers/index.ts";
 import { nameOf, ROLE_NAME } from "./fields.ts";
 import { expiryInDatabase, grantOf } from "./leased-user.ts";
-import { ROLES, type RoleRow } from "./role-row.ts";
+import { ROLES } from "./role-row.ts";
 
 export function pathCreds(connections: Connections): PathDefinition {
   return definePath({
@@ -65,14 +65,22 @@ function create(
   const displayName = request.caller?.displayName ?? "";
   const username = makeUsername(template, { displayName, roleName: name, nowMs, entropy });
   const password = role.credential.type === "password" ? newPassword(context, row, role.credential) : undefined;
+  // Keys and certificates take too long for the transaction.
+  const newCredential = async (effect: EffectContext, expiresAtMs: number) => {
+    if (role.credential.type === "client_certificate") {
+      const made = { username, expiresAtMs, entropy: effect.entropy, nowMs: effect.nowMs() };
+      const credential: Credential = { type: "client_certificate", value: "" };
+      return { credential, data: await newClientCertificate(role.credential, made) };
+    }
+    const secret = password ?? (await newRsaKey(role.credential));
+    return { credential: credentialFor(role.credential, secret), data: shownSecret(role.credential, secret) };
+  };
   const run = async (effect: EffectContext): Promise<EffectResult> => {
     const expiresAtMs = expiryInDatabase(present(effect.lease, "the user has a lease").expireTimeMs);
     const statements = { creation: role.creation, rollback: role.rollback };
-    const { credential, data } = await newCredential(effect, { role, username, password, expiresAtMs }).catch(
-      (error: unknown) => {
-        throw error instanceof LogicalError ? new NoEffectError(error) : error;
-      },
-    );
+    const { credential, data } = await newCredential(effect, expiresAtMs).catch((error: unknown) => {
+      throw error instanceof LogicalError ? new NoEffectError(error) : error;
+    });
     const user = { username, expiresAtMs, credential };
     const warnings: string[] = [];
     const change = { ...boundedWait(effect.signal), warn: (text: string) => warnings.push(text) };
@@ -85,28 +93,4 @@ function create(
   };
   const lease = grantOf(role, { role: name, username, ...home, ...RETIRED.markOf(context, row) });
   return { kind: "effect", lease, run };
-}
-
-interface NewUser {
-  readonly role: RoleRow;
-  readonly username: string;
-  /** Undefined for a role with keys or certificates, which take too long for the transaction. */
-  readonly password: string | undefined;
-  readonly expiresAtMs: number;
-}
-
-async function newCredential(
-  effect: EffectContext,
-  { role, username, password, expiresAtMs }: NewUser,
-): Promise<{ readonly credential: Credential; readonly data: { readonly [name: string]: string } }> {
-  if (role.credential.type === "client_certificate") {
-    const { entropy } = effect;
-    const made = { username, expiresAtMs, entropy, nowMs: effect.nowMs() };
-    return {
-      credential: { type: "client_certificate", value: "" },
-      data: await newClientCertificate(role.credential, made),
-    };
-  }
-  const secret = password ?? (await newRsaKey(role.credential));
-  return { credential: credentialFor(role.credential, secret), data: shownSecret(role.credential, secret) };
 }

@@ -12,6 +12,7 @@ import { type ConnectionRow, requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { CONNECTION_NAME, nameOf } from "./fields.ts";
 import { missingCredential } from "./missing-placeholders.ts";
+import { rotationEffect } from "./path-static-roles.ts";
 import { rotateRoot } from "./root-rotation.ts";
 
 export function rootPassword(connections: Connections): RootCredential {
@@ -41,10 +42,7 @@ function pathRotateRoot(connections: Connections): PathDefinition {
           const name = nameOf(fields);
           const row = requireConnection(storage, name);
           checkRotatable(row);
-          return {
-            kind: "effect",
-            run: (effect) => rotateRoot(effect, { name, row, connections }).then(() => ({ kind: "empty" })),
-          };
+          return rotationEffect((effect) => rotateRoot(effect, { name, row, connections }));
         },
       },
     },

@@ -7,7 +7,7 @@ import type { Connections } from "./connections.ts";
 import { shownSecret } from "./credentials.ts";
 import { nameOf, ROLE_NAME } from "./fields.ts";
 import { rotationEffect, shownTimes } from "./path-static-roles.ts";
-import { nextRotationMs, STATIC_ROLES, servedSecret } from "./static-role-row.ts";
+import { nextRotationMs, STATIC_ROLES } from "./static-role-row.ts";
 import { rotateStatic } from "./static-rotation.ts";
 
 /** While a rotation is open, the database may already have the next password. Clients read again after this time. */
@@ -32,7 +32,7 @@ export const pathStaticCreds: PathDefinition = definePath({
         const connection = CONNECTIONS.read(storage, role.connection);
         if (connection !== undefined) requireAllowed(connection, name);
         const { credential, rotation, alternate } = role;
-        const password = servedSecret(role);
+        const password = rotation?.isServed ? rotation.password : role.password;
         if (password === "") throw refused("the password of the role is not known yet: rotate it with rotate-role");
         const leftS = role.paused ? PAUSED_TTL_S : Math.floor((nextRotationMs(role, nowMs) - nowMs) / 1000);
         const ttl = rotation ? ROTATING_TTL_S : Math.max(role.waitsFor === undefined ? 0 : WAITING_TTL_S, leftS);

@@ -9,8 +9,6 @@ export interface SqlDialect {
   readonly singleQuotesEscape: boolean;
   /** A backslash escapes the next character in `"…"`. */
   readonly doubleQuotesEscape: boolean;
-  /** Quotes an identifier outside of other quotes. */
-  readonly identifierQuote: '"' | "`";
   /**
    * PostgreSQL has `$tag$…$tag$`, `E'…'`, `U&'…'` and nested comments. MySQL has backticks, `#` and versioned comments.
    * Cassandra's CQL has `$$…$$` and `//`.
@@ -19,20 +17,10 @@ export interface SqlDialect {
 }
 
 /** Needs `standard_conforming_strings = on`, the default of the server. */
-export const POSTGRESQL: SqlDialect = {
-  singleQuotesEscape: false,
-  doubleQuotesEscape: false,
-  identifierQuote: '"',
-  family: "postgresql",
-};
+export const POSTGRESQL: SqlDialect = { singleQuotesEscape: false, doubleQuotesEscape: false, family: "postgresql" };
 
 /** The dialect of MySQL, for an `sql_mode` with neither `ANSI_QUOTES` nor `NO_BACKSLASH_ESCAPES`. */
-export const MYSQL: SqlDialect = {
-  singleQuotesEscape: true,
-  doubleQuotesEscape: true,
-  identifierQuote: "`",
-  family: "mysql",
-};
+export const MYSQL: SqlDialect = { singleQuotesEscape: true, doubleQuotesEscape: true, family: "mysql" };
 
 export const CQL: SqlDialect = { ...POSTGRESQL, family: "cql" };
 

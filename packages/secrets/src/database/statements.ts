@@ -3,6 +3,7 @@
  * where its placeholder stands, so it can neither end a literal nor change what the database reads.
  */
 import { invalid } from "@strongroom/logical";
+import { orUndefined } from "@strongroom/runtime";
 import type { DatabaseUser } from "./driver.ts";
 import { type Region, type SqlDialect, sqlRegions } from "./sql-regions.ts";
 
@@ -112,7 +113,8 @@ function fillBare(value: string, name: string, around: readonly [string, string]
     throw invalid(`put {{${name}}} of the statement into quotes, with the text beside it`);
   }
   if (inWord) return value;
-  const quote = IDENTIFIERS.has(name) ? dialect.identifierQuote : "'";
+  const identifierQuote = dialect.family === "mysql" ? "`" : '"';
+  const quote = IDENTIFIERS.has(name) ? identifierQuote : "'";
   return quote + escapeValue(value, quote, quote === "'" && dialect.singleQuotesEscape) + quote;
 }
 
@@ -167,10 +169,6 @@ function decodeBase64(text: string): string | undefined {
 
 function parseStrings(text: string): string[] | undefined {
   if (!text.trim().startsWith("[")) return undefined;
-  try {
-    const parsed: unknown = JSON.parse(text);
-    return Array.isArray(parsed) && parsed.every((item) => typeof item === "string") ? parsed : undefined;
-  } catch {
-    return undefined;
-  }
+  const parsed: unknown = orUndefined(() => JSON.parse(text));
+  return Array.isArray(parsed) && parsed.every((item) => typeof item === "string") ? parsed : undefined;
 }

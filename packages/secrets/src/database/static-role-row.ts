@@ -102,11 +102,6 @@ export function staticRow(
   };
 }
 
-/** Returns the password or private key that clients get, or "" if none is known. */
-export function servedSecret({ password, rotation }: StaticRoleRow): string {
-  return rotation?.isServed ? rotation.password : password;
-}
-
 /** Stands for the password of one of a role's two users. The idle one's is not stored, so it has no digest of its own. */
 export function userDigest(username: string): string {
   return `user:${username}`;

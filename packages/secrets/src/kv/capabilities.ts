@@ -1,5 +1,5 @@
 /** Checks a token's capabilities on the paths that a copy, a move or a restore stands for. */
-import { LogicalError, type MountInfo, type Operation, type OtherPaths, type Touch } from "@strongroom/logical";
+import { denied, type MountInfo, type Operation, type OtherPaths, type Touch } from "@strongroom/logical";
 
 /** The path of one endpoint of a secret. */
 export interface EndpointPath {
@@ -41,8 +41,4 @@ export function creation(mount: MountInfo, name: string): readonly Touch[] {
 /** Quotes the path for an error. */
 export function shown({ folder, shownAs }: EndpointPath): string {
   return `"${folder}${shownAs}"`;
-}
-
-export function denied(reason: string): LogicalError {
-  return new LogicalError("permission_denied", `permission denied: ${reason}`, { fromState: true });
 }

@@ -2,8 +2,8 @@
  * The capabilities that a copy or a move needs at its source: for each secret, those of the same steps by hand. The client
  * never sees the values, so a copy must not become a way to read them.
  */
-import type { OtherPaths } from "@strongroom/logical";
-import { denied, type EndpointPath, isGranted, isWithheld, requireCapability, shown } from "./capabilities.ts";
+import { denied, type OtherPaths } from "@strongroom/logical";
+import { type EndpointPath, isGranted, isWithheld, requireCapability, shown } from "./capabilities.ts";
 
 export type TransferKind = "copy" | "move";
 

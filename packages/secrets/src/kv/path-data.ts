@@ -13,14 +13,13 @@ import {
   withWarnings,
 } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
-import { announce } from "./changes.ts";
-import { findVersion, isDeleted } from "./find-version.ts";
+import { deleteVersions } from "./change-versions.ts";
+import { findVersion } from "./find-version.ts";
 import { newKeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import { recoverIf } from "./recovery.ts";
 import { deletionWarnings } from "./references/followers.ts";
 import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
-import { withDeletion } from "./version-deletions.ts";
 import { VERSION_FIELD, wantedVersion } from "./version-fields.ts";
 import { answerWrite, checkAndSet } from "./write-version.ts";
 
@@ -144,23 +143,15 @@ function patch(context: RequestContext, given: DataFields): LogicalResponse | Pr
 
 async function softDelete(context: RequestContext, given: DataFields): Promise<LogicalResponse> {
   const key = secretKey(given);
-  const rows = KvRows.of(context);
-  const metadata = rows.metadata(key);
+  const current = KvRows.of(context).metadata(key)?.currentVersion ?? 0;
   const wanted = wantedVersion(given.get("version"));
-  if (wanted !== 0 && wanted !== metadata?.currentVersion) {
+  if (wanted !== 0 && wanted !== current) {
     throw new LogicalError("check_and_set_mismatch", `version ${wanted} is not the current one: nothing was deleted`, {
       fromState: true,
     });
   }
-  const current = metadata?.versions.get(metadata.currentVersion);
-  if (metadata === undefined || current === undefined) return { kind: "empty" };
-  if (current.destroyed || isDeleted(current, context.nowMs)) return { kind: "empty" };
-  const deleted = { ...current, deletedMs: context.nowMs };
-  const versions = metadata.versions.with(new Map([[metadata.currentVersion, deleted]]));
-  const after = { ...withDeletion(context, metadata, "delete", [metadata.currentVersion]), versions };
-  rows.putMetadata(key, after);
-  announce(context, { name: key, operation: "data-delete", before: metadata, after });
-  return withWarnings({ kind: "empty" }, await deletionWarnings(context, key));
+  const deleted = deleteVersions(context, { operation: "data-delete", key, numbers: new Set([current]) });
+  return withWarnings({ kind: "empty" }, deleted.length === 0 ? [] : await deletionWarnings(context, key));
 }
 
 function requireData(given: DataFields): JsonNode {

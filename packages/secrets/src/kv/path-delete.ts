@@ -1,7 +1,6 @@
 /** `delete/<path>`: marks versions as deleted, so that reading them returns 404 until they are undeleted. */
 import { definePath, type PathDefinition, withWarnings } from "@strongroom/logical";
-import { changeVersions } from "./change-versions.ts";
-import { isDeleted } from "./find-version.ts";
+import { deleteVersions } from "./change-versions.ts";
 import { versionWarnings } from "./references/followers.ts";
 import { PATH_FIELD, secretKey } from "./secret-key.ts";
 import { namedVersions, VERSIONS_FIELD } from "./version-fields.ts";
@@ -16,9 +15,7 @@ export const pathDelete: PathDefinition = definePath({
       async handler(context, _request, fields) {
         const key = secretKey(fields);
         const numbers = namedVersions(fields.get("versions"), "No version number provided");
-        const deleted = changeVersions(context, { operation: "delete", key, numbers }, (version) =>
-          version.destroyed || isDeleted(version, context.nowMs) ? undefined : { ...version, deletedMs: context.nowMs },
-        );
+        const deleted = deleteVersions(context, { operation: "delete", key, numbers });
         return withWarnings({ kind: "empty" }, await versionWarnings(context, key, deleted));
       },
     },

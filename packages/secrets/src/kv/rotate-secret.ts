@@ -21,7 +21,9 @@ import {
   rotatePassword,
   rotationFreeMs,
   type StandingContext,
+  sendWebhook,
   type Wait,
+  type WebhookFailure,
 } from "@strongroom/logical";
 import { present, toHex } from "@strongroom/runtime";
 import { readableVersion } from "./changes.ts";
@@ -29,7 +31,6 @@ import { KvRows, storedMetadata } from "./kv-rows.ts";
 import { STOPPED_CHECK_MS } from "./ownership.ts";
 import { whyStopped } from "./rotation-access.ts";
 import { dueMsOf, ROTATIONS, type RotationRow } from "./rotation-row.ts";
-import { callWebhook, WebhookError } from "./rotation-webhook.ts";
 import { checkSize } from "./size.ts";
 import { type NewVersion, writeVersion } from "./write-version.ts";
 
@@ -92,6 +93,16 @@ export const ROTATION_JOB: JobKind = {
     }
   },
 };
+
+/** The webhook has not confirmed the value. The message holds nothing of the response. */
+class WebhookError extends LogicalError {
+  readonly outcome: WebhookFailure["outcome"];
+
+  constructor({ outcome, reason }: WebhookFailure) {
+    super("external_error", `the webhook has not accepted the new value: ${reason}`);
+    this.outcome = outcome;
+  }
+}
 
 class WebhookStoppedError extends LogicalError {
   constructor(reason: string) {
@@ -209,10 +220,10 @@ function throughWebhook(work: Work, name: string, client: Client): Rotatable<Rot
         });
         const call = { id: pending?.id ?? newId, nowMs: work.nowMs(), body: { path: mount.path + name, key, value } };
         isSent = true;
-        await callWebhook(webhook, call, wait).catch((error: unknown) => {
-          mayBeApplied = error instanceof WebhookError && error.outcome === "failed";
-          throw error;
-        });
+        const failure = await sendWebhook(webhook, call, wait);
+        if (failure === undefined) return;
+        mayBeApplied = failure.outcome === "failed";
+        throw new WebhookError(failure);
       },
     );
   };

@@ -1,7 +1,7 @@
 /** The capabilities that a rotation needs on its secret, besides those on its own endpoint. */
-import type { Mandate, MountInfo, RequestContext, StandingAccess } from "@strongroom/logical";
+import { denied, type Mandate, type MountInfo, type RequestContext, type StandingAccess } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { denied, type EndpointPath, isGranted, requireCapability, shown } from "./capabilities.ts";
+import { type EndpointPath, isGranted, requireCapability, shown } from "./capabilities.ts";
 import type { Webhook } from "./rotation-row.ts";
 
 /**

@@ -24,12 +24,13 @@ export class VersionTable {
 
   /** The lowest version in the table, or the next one if it is empty. */
   readonly first: number;
-  readonly #records: Uint8Array;
+  /** The row's bytes, which must not be changed. */
+  readonly records: Uint8Array;
 
   constructor(first: number, records: Uint8Array) {
     assert(records.length % RECORD_BYTES === 0, "a table of versions ends inside a record");
     this.first = first;
-    this.#records = records;
+    this.records = records;
   }
 
   static ending(last: number, records: Uint8Array): VersionTable {
@@ -37,12 +38,7 @@ export class VersionTable {
   }
 
   get count(): number {
-    return this.#records.length / RECORD_BYTES;
-  }
-
-  /** The row's bytes, which must not be changed. */
-  get records(): Uint8Array {
-    return this.#records;
+    return this.records.length / RECORD_BYTES;
   }
 
   /** Ascending. */
@@ -52,13 +48,13 @@ export class VersionTable {
 
   get(version: number): VersionMetadata | undefined {
     if (version < this.first || version >= this.first + this.count) return undefined;
-    const reader = new ByteReader(this.#records, (version - this.first) * RECORD_BYTES);
+    const reader = new ByteReader(this.records, (version - this.first) * RECORD_BYTES);
     return { createdMs: reader.u48(), deletedMs: reader.u48(), destroyed: (reader.u8() & DESTROYED) !== 0 };
   }
 
   /** The table with `changes`, whose versions must all exist. */
   with(changes: ReadonlyMap<number, VersionMetadata>): VersionTable {
-    const records = copyBytes(this.#records);
+    const records = copyBytes(this.records);
     for (const [version, metadata] of changes) {
       assert(this.get(version) !== undefined, "a version that is not in the table cannot change");
       writeRecord(records, (version - this.first) * RECORD_BYTES, metadata);
@@ -69,7 +65,7 @@ export class VersionTable {
   /** The table with `metadata` as the next version, and without versions below `from`. */
   append(metadata: VersionMetadata, from: number = this.first): VersionTable {
     const dropped = Math.min(Math.max(from - this.first, 0), this.count);
-    const kept = this.#records.subarray(dropped * RECORD_BYTES);
+    const kept = this.records.subarray(dropped * RECORD_BYTES);
     const records = new Uint8Array(kept.length + RECORD_BYTES);
     records.set(kept);
     writeRecord(records, kept.length, metadata);

@@ -1,13 +1,10 @@
 /** The leases of dynamic users and of check-outs that a complete move brings. */
 import { type MovedLeaseHooks, type RequestContext, refused, type VaultLease } from "@strongroom/logical";
-import { toHex } from "@strongroom/runtime";
 import { ACCOUNTS } from "./account-row.ts";
-import { CONFIG } from "./config-row.ts";
 import type { UserLease } from "./dynamic/leased-user.ts";
 import { renderLdif } from "./dynamic/user-plan.ts";
-import { borrowerWith, type LoanLease } from "./library/loan.ts";
+import { type LoanLease, lend } from "./library/loan.ts";
 import { membersOf, SETS } from "./library/set-row.ts";
-import { newPassword } from "./passwords.ts";
 
 const TEMPLATE_FIELDS = [
   "Username",
@@ -42,14 +39,10 @@ function movedUser({ nowMs, entropy }: RequestContext, { data }: VaultLease): Us
 }
 
 function movedLoan(context: RequestContext, { data, holder, move }: VaultLease): LoanLease {
-  const { storage, entropy } = context;
+  const { storage } = context;
   const [set, username] = [data.required("set_name").toLowerCase(), data.required("service_account_name")];
   const member = membersOf(storage, SETS.require(storage, set)).find(({ account }) => account.username === username);
   if (member === undefined) throw refused("its account is not in the set here");
   if (member.account.loan !== undefined) throw refused("its account is checked out here");
-  const borrower = holder === undefined ? { entityId: "", tokenDigest: "" } : borrowerWith(holder);
-  const nextPassword = newPassword(context, CONFIG.require(storage));
-  const loan = { id: toHex(entropy.bytes(16)), ...borrower, nextPassword, move };
-  ACCOUNTS.write(storage, member.id, { ...member.account, loan });
-  return { kind: "loan", set, accountId: member.id, loanId: loan.id, ttlSeconds: 0 };
+  return lend(context, member, { set, borrower: holder, move });
 }

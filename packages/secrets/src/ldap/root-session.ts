@@ -96,21 +96,15 @@ export async function identifyAccounts(
 }
 
 /** Finds the entry of a static role or of a library set. A new password for the engine's own entry would lock it out. */
-export async function requireManagedDn(session: RootSession, name: AccountName): Promise<string> {
-  const dn = await requireDn(session, name);
-  if (dn !== (await findRootDn(session))) return dn;
-  throw refused(`${JSON.stringify(name.username)} is the engine's own account: use rotate-root`);
-}
-
-async function requireDn(session: RootSession, { dn, username }: AccountName): Promise<string> {
+export async function requireManagedDn(session: RootSession, { dn, username }: AccountName): Promise<string> {
   const { directory, config } = session;
   const attribute = userAttribute(config);
   const search = { base: config.userdn, attribute, value: username };
   const found = dn === "" ? await searchDn(directory, search) : (await directory.read(dn))?.dn;
-  if (found !== undefined) return found;
-  throw refused(
-    `the directory has no single entry ${dn || `with ${attribute}=${username} below userdn "${config.userdn}"`}`,
-  );
+  const wanted = dn || `with ${attribute}=${username} below userdn "${config.userdn}"`;
+  if (found === undefined) throw refused(`the directory has no single entry ${wanted}`);
+  if (found !== (await findRootDn(session))) return found;
+  throw refused(`${JSON.stringify(username)} is the engine's own account: use rotate-root`);
 }
 
 export async function requireRootDn(session: RootSession): Promise<string> {

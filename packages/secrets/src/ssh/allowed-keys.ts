@@ -1,14 +1,8 @@
 /** The types and lengths of keys that a role accepts: `allowed_user_key_lengths`. */
 import { invalidField, type JsonNode, refused } from "@strongroom/logical";
-import type { KeyFamily, SshPublicKey } from "./public-key.ts";
+import { FAMILIES } from "./new-key.ts";
+import type { SshPublicKey } from "./public-key.ts";
 import type { CaRole } from "./role-row.ts";
-
-/** The names of a family besides OpenSSH's. */
-const NAMES: Readonly<Record<KeyFamily, readonly string[]>> = {
-  rsa: ["rsa", "ssh-rsa"],
-  ecdsa: ["ec", "ecdsa"],
-  ed25519: ["ed25519", "ssh-ed25519"],
-};
 
 /** Throws `LogicalError` if the role does not accept the key. */
 export function checkKey(
@@ -16,11 +10,10 @@ export function checkKey(
   { type, family, bits }: Pick<SshPublicKey, "bits" | "family" | "type">,
 ): void {
   if (Object.keys(allowed).length === 0) return;
-  const names = new Set([...NAMES[family], type]);
-  const lengths = Object.entries(allowed).flatMap(([name, values]) =>
+  const lengths = Object.entries(allowed)
+    .filter(([name]) => name === type || FAMILIES[name] === family)
     // The length of a curve is in the type's own name, and Ed25519 has only one.
-    names.has(name) ? [family === "ed25519" || name.startsWith("ecdsa-") ? [bits] : values] : [],
-  );
+    .map(([name, values]) => (family === "ed25519" || name.startsWith("ecdsa-") ? [bits] : values));
   if (lengths.length === 0) throw refused(`key of type ${type} is not allowed`);
   if (!lengths.flat().includes(bits)) throw refused(`key is of an invalid size: ${bits}`);
 }

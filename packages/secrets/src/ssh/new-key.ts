@@ -9,7 +9,7 @@ export interface KeySpec {
   readonly bits: number;
 }
 
-const FAMILIES: Readonly<Record<string, KeyFamily>> = {
+export const FAMILIES: Readonly<Record<string, KeyFamily>> = {
   rsa: "rsa",
   "ssh-rsa": "rsa",
   ec: "ecdsa",

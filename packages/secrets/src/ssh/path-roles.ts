@@ -6,6 +6,7 @@ import {
   type Fields,
   invalid,
   type PathDefinition,
+  updatedSettings,
   warningsOf,
 } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
@@ -28,6 +29,13 @@ const templated = (field: string) => flag(`If true, ${field} can contain templat
 const UNREAD = { secret: false } as const;
 /** hvac sends these with every role, and does not expect a warning. */
 const OBSOLETE = { ...text("Vault has removed dynamic keys."), ...UNREAD, lacking: "no-effect" } as const;
+
+const USER_FIELDS = {
+  default_user: list("The user of a request that names none."),
+  default_user_template: templated("default_user"),
+  allowed_users: list("The users that may be requested, separated by commas; * for all."),
+  allowed_users_template: templated("allowed_users"),
+};
 
 const CA_FIELDS = {
   allowed_domains: list("ca: the domains of hosts that may be requested, separated by commas; * for all."),
@@ -70,10 +78,7 @@ const FIELDS = {
     meaning: "lower-case",
     choices: ["ca", "otp"],
   },
-  default_user: list("The user of a request that names none."),
-  default_user_template: templated("default_user"),
-  allowed_users: list("The users that may be requested, separated by commas; * for all."),
-  allowed_users_template: templated("allowed_users"),
+  ...USER_FIELDS,
   ...CA_FIELDS,
   cidr_list: { ...list("otp: The networks of the hosts, separated by commas."), ...UNREAD },
   exclude_cidr_list: { ...list("otp: Networks that are left out."), ...UNREAD },
@@ -183,34 +188,18 @@ function roleOf(given: Given): Role {
 }
 
 function caRole(given: Given): CaRole {
+  const options = (field: "default_critical_options" | "default_extensions") =>
+    Object.fromEntries(optionsOf(given.get(field), field));
+  const settings = updatedSettings({ ...USER_FIELDS, ...CA_FIELDS }, undefined, given);
+  // The row and its read have the members in the order of their names.
+  const sorted = Object.entries(settings).sort(([a], [b]) => (a < b ? -1 : 1));
   const role: CaRole = {
     key_type: "ca",
-    algorithm_signer: given.get("algorithm_signer") || "default",
-    allow_bare_domains: given.get("allow_bare_domains"),
-    allow_empty_principals: given.get("allow_empty_principals"),
-    allow_host_certificates: given.get("allow_host_certificates"),
-    allow_subdomains: given.get("allow_subdomains"),
-    allow_user_certificates: given.get("allow_user_certificates"),
-    allow_user_key_ids: given.get("allow_user_key_ids"),
-    allowed_critical_options: given.get("allowed_critical_options"),
-    allowed_domains: given.get("allowed_domains"),
-    allowed_domains_template: given.get("allowed_domains_template"),
-    allowed_extensions: given.get("allowed_extensions"),
+    ...(Object.fromEntries<unknown>(sorted) as typeof settings),
+    algorithm_signer: settings.algorithm_signer || "default",
     allowed_user_key_lengths: keyLengthsOf(given.get("allowed_user_key_lengths")),
-    allowed_users: given.get("allowed_users"),
-    allowed_users_template: given.get("allowed_users_template"),
-    default_critical_options: Object.fromEntries(
-      optionsOf(given.get("default_critical_options"), "default_critical_options"),
-    ),
-    default_extensions: Object.fromEntries(optionsOf(given.get("default_extensions"), "default_extensions")),
-    default_extensions_template: given.get("default_extensions_template"),
-    default_user: given.get("default_user"),
-    default_user_template: given.get("default_user_template"),
-    issuer_ref: given.get("issuer_ref"),
-    key_id_format: given.get("key_id_format"),
-    max_ttl: given.get("max_ttl"),
-    not_before_duration: given.get("not_before_duration"),
-    ttl: given.get("ttl"),
+    default_critical_options: options("default_critical_options"),
+    default_extensions: options("default_extensions"),
   };
   if (!role.allow_user_certificates && !role.allow_host_certificates) {
     throw invalid("the role could sign nothing: turn on allow_user_certificates or allow_host_certificates");

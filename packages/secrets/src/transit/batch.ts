@@ -79,7 +79,7 @@ export function itemsOf<S extends FieldSchemas>(fields: Fields<S>, names: readon
   return { items, isBatch: true, warnings: [...ignored.warnings(), ...misplaced] };
 }
 
-function singleItem<S extends FieldSchemas>(fields: Fields<S>, names: readonly (keyof S & string)[]): Item {
+export function singleItem<S extends FieldSchemas>(fields: Fields<S>, names: readonly (keyof S & string)[]): Item {
   const item: Record<string, unknown> = {};
   for (const name of names) {
     const value = fields.get(name);

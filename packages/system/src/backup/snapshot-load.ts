@@ -21,7 +21,6 @@ function uploadPath({ loadedSnapshots, dependencies: { store } }: Services): Sys
     access: "policy",
     run: "effect",
     body: "streamed",
-    fields: {},
     operations: {
       list: {
         summary: "List the id of the loaded snapshot.",

@@ -11,7 +11,6 @@ export function ceremonyClusterPath({
     access: "open",
     run: "effect",
     reply: "plain",
-    fields: {},
     operations: {
       read: {
         summary: "Show the name of the cluster, and whether this node serves the console.",

@@ -16,7 +16,6 @@ export function ceremoniesPath({ dependencies }: Pick<CoreServices, "dependencie
     pattern: "ceremony",
     access: "policy",
     run: "effect",
-    fields: {},
     operations: {
       read: {
         summary: "Show the running ceremonies.",

@@ -10,6 +10,7 @@ import {
   conditionReport,
   countOf,
   type MetricsSnapshot,
+  orUndefined,
   statesIn,
 } from "@strongroom/runtime";
 import { Transaction } from "@strongroom/storage";
@@ -171,11 +172,7 @@ export class ConditionList {
   /** Returns undefined on a node that is sealed or has damaged rows, which must still list its conditions. */
   #read<T>(read: (tx: Transaction) => T): T | undefined {
     const { barrier, store } = this.#services.dependencies;
-    try {
-      return barrier.sealed ? undefined : readLocally(store, read);
-    } catch {
-      return undefined;
-    }
+    return orUndefined(() => (barrier.sealed ? undefined : readLocally(store, read)));
   }
 
   async #count(): Promise<readonly ConditionState[]> {

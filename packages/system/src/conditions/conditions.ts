@@ -11,7 +11,6 @@ export function conditionsPath(
   return defineSystemPath({
     pattern: "conditions",
     access: "authenticated",
-    fields: {},
     publicPart: {
       withoutToken: true,
       read: async ({ token }) => ({ kind: "data", data: await list.forAnyone({ hasToken: token !== undefined }) }),

@@ -6,7 +6,6 @@ export function sanitizedStatePath({ dependencies }: Pick<CoreServices, "depende
     pattern: "config/state/sanitized",
     access: "policy",
     run: "effect",
-    fields: {},
     operations: {
       read: {
         summary: "Show the configuration of this node.",

@@ -20,7 +20,6 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "mfa/login-enforcement",
       access: "policy",
-      fields: {},
       operations: {
         list: {
           summary: "List all login enforcements.",

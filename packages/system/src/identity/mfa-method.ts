@@ -9,6 +9,8 @@ import { IMPORTED_ID, importedId } from "@strongroom/logical/bridge";
 import { chosenId } from "../tools/chosen-id.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
 
+type Services = Pick<CoreServices, "identities">;
+
 /** What differs between the types. */
 interface MethodType<S extends FieldSchemas, M extends MfaMethod> {
   readonly type: M["type"];
@@ -26,12 +28,11 @@ const METHOD_NAME = { type: "string", description: "A name that clients can use 
 const EFFECT = { class: "access", sharesRows: "one row has all methods and enforcements" } as const;
 
 /** The list and the reads that span all types. */
-export function mfaMethodPaths(services: Pick<CoreServices, "identities">): readonly SystemPath[] {
+export function mfaMethodPaths(services: Services): readonly SystemPath[] {
   return [
     defineSystemPath({
       pattern: "mfa/method",
       access: "policy",
-      fields: {},
       operations: {
         list: { summary: "List all MFA methods.", handler: (context) => listed(context, methodsOf(services, context)) },
       },
@@ -108,8 +109,10 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
         update: {
           summary: "Change the method; omitted settings are kept.",
           handler: async (context, fields) => {
-            const before = requireMethod<M>(services, context, type, fields.get("method_id"));
-            await write(context, fields, before.id, before);
+            const id = fields.get("method_id");
+            const before = methodsOf(services, context, type).find((each) => each.id === id);
+            if (before === undefined) throw unknownMethod(id);
+            await write(context, fields, id, before as M);
             return { kind: "empty" };
           },
         },
@@ -124,24 +127,12 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
   ];
 }
 
-/** Throws `LogicalError` unless a method of `type` has this id. */
-function requireMethod<M extends MfaMethod>(
-  services: Pick<CoreServices, "identities">,
-  context: SystemContext,
-  type: M["type"],
-  id: string,
-): M {
-  const method = methodsOf(services, context, type).find((each) => each.id === id);
-  if (method === undefined) throw unknownMethod(id);
-  return method as M;
-}
-
 export function unknownMethod(id: string): LogicalError {
   return refused(`configuration for method ID ${JSON.stringify(id)} does not exist`);
 }
 
 function methodsOf(
-  { identities }: Pick<CoreServices, "identities">,
+  { identities }: Services,
   { transaction }: SystemContext,
   type?: MfaMethod["type"],
 ): readonly MfaMethod[] {
@@ -150,11 +141,7 @@ function methodsOf(
   );
 }
 
-function save(
-  { identities: { mfa } }: Pick<CoreServices, "identities">,
-  { transaction }: SystemContext,
-  method: MfaMethod,
-): void {
+function save({ identities: { mfa } }: Services, { transaction }: SystemContext, method: MfaMethod): void {
   const { methods, enforcements } = mfa.settings(transaction);
   if (method.name !== "" && Object.values(methods).some(({ id, name }) => id !== method.id && name === method.name)) {
     throw refused("another method has this method_name");
@@ -163,7 +150,7 @@ function save(
 }
 
 function remove(
-  { identities: { mfa } }: Pick<CoreServices, "identities">,
+  { identities: { mfa } }: Services,
   { transaction }: SystemContext,
   type: MfaMethod["type"],
   id: string,

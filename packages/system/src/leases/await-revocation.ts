@@ -54,15 +54,12 @@ export async function awaitRevocation(
       if (result.state === "failed") throw invalid(`failed to revoke: ${result.error}; retrying`);
       if ((await seen) === "deadline") throw new RevocationPendingError();
       wait.signal?.throwIfAborted();
-      await pause(store, Math.min((clock.monotonicMs() - startMs) * PAUSE_SHARE, MAX_PAUSE_MS));
+      const pauseMs = Math.min((clock.monotonicMs() - startMs) * PAUSE_SHARE, MAX_PAUSE_MS);
+      if (pauseMs >= 1) await sleep(store.timers, pauseMs);
     }
   } finally {
     changes.close();
   }
-}
-
-async function pause({ timers }: ReplicatedStore, ms: number): Promise<void> {
-  if (ms >= 1) await sleep(timers, ms);
 }
 
 /** Reports changes of leases, the deadline, and a disconnected client. */

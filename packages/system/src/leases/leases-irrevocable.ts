@@ -98,7 +98,6 @@ export function leasesTidyPath({ dependencies }: Pick<CoreServices, "dependencie
     pattern: "leases/tidy",
     effect: "session",
     access: "policy",
-    fields: {},
     operations: {
       update: {
         summary: "Check all leases.",

@@ -13,7 +13,6 @@ export function internalUiMountsPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "internal/ui/mounts",
     access: "login",
-    fields: {},
     operations: {
       read: {
         summary: "Show the mounts that the token may see, or the public ones without a token.",

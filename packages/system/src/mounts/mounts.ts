@@ -12,7 +12,6 @@ export function mountsPath({ mounts }: Pick<CoreServices, "mounts">, category: M
     pattern: auth ? "auth" : "mounts",
     access: "policy",
     reply: "top-level",
-    fields: {},
     operations: {
       read: {
         summary: auth ? "All auth methods." : "All secrets engines.",

@@ -9,7 +9,6 @@ export function namespacesPath({ namespaces }: Pick<CoreServices, "namespaces">)
   return defineSystemPath({
     pattern: "namespaces",
     access: "policy",
-    fields: {},
     operations: {
       list: {
         summary: "List the children of this namespace.",
@@ -40,7 +39,6 @@ export function internalUiNamespacesPath({
   return defineSystemPath({
     pattern: "internal/ui/namespaces",
     access: "authenticated",
-    fields: {},
     operations: {
       read: {
         summary: "Show the child namespaces that the token may see.",

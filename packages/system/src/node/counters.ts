@@ -32,7 +32,6 @@ function counterPath(
   return defineSystemPath({
     pattern: `internal/counters/${name}`,
     access: "policy",
-    fields: {},
     operations: {
       read: { summary, handler: async (context) => ({ kind: "data", data: { counters: await count(context) } }) },
     },

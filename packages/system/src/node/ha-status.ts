@@ -11,7 +11,6 @@ export function haStatusPath({ dependencies }: Pick<CoreServices, "dependencies"
     access: "policy",
     run: "effect",
     reply: "top-level",
-    fields: {},
     operations: {
       read: {
         summary: "Show the nodes, as the leader sees them.",

@@ -8,7 +8,6 @@ export function hostInfoPath({ dependencies }: Pick<CoreServices, "dependencies"
     pattern: "host-info",
     access: "policy",
     run: "effect",
-    fields: {},
     operations: {
       read: {
         summary: "Processors, memory and disk of this node.",

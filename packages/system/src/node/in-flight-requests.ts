@@ -20,7 +20,6 @@ export function inFlightRequestsPath({ dependencies }: Pick<CoreServices, "depen
     access: "policy",
     run: "effect",
     reply: "plain",
-    fields: {},
     operations: {
       read: {
         summary: "Show the running requests of this node, by request id.",

@@ -7,7 +7,6 @@ export function leaderPath({ dependencies }: Pick<CoreServices, "dependencies">)
     access: "open",
     run: "effect",
     reply: "plain",
-    fields: {},
     operations: {
       read: {
         summary: "Show the leader's addresses.",

@@ -11,7 +11,6 @@ export function membersPath({ dependencies }: Pick<CoreServices, "dependencies">
     sparesUses: true,
     follows: "token",
     run: "effect",
-    fields: {},
     operations: {
       read: {
         summary: "List the addresses of the nodes.",

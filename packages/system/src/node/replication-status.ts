@@ -6,7 +6,6 @@ export function replicationStatusPath(): SystemPath {
     pattern: "replication/status",
     access: "open",
     run: "effect",
-    fields: {},
     operations: {
       read: {
         summary: "Show the mode of replication, which is always disabled.",

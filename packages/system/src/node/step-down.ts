@@ -7,7 +7,6 @@ export function stepDownPath({ dependencies }: Pick<CoreServices, "dependencies"
     effect: "session",
     access: "sudo",
     run: "effect",
-    fields: {},
     operations: {
       update: {
         summary: "Transfer leadership to another node.",

@@ -21,7 +21,6 @@ export function versionHistoryPath({ dependencies: { barrier } }: Pick<CoreServi
   return defineSystemPath({
     pattern: "version-history",
     access: "policy",
-    fields: {},
     operations: {
       list: { summary: "List the versions, oldest first.", handler: history },
       read: { summary: "List the versions, oldest first.", handler: history },

@@ -4,10 +4,9 @@ import { aclPathOf, type CoreServices, type SystemContext, targetOf } from "@str
 import { type Entity, newEntity } from "@strongroom/core/identity";
 import { AUTH_PREFIX, type Mount } from "@strongroom/core/mounts";
 import { checkApproved } from "@strongroom/core/policies";
-import { formatTimestamp, invalidField, type LogicalError, refused } from "@strongroom/logical";
+import { denied, formatTimestamp, invalidField, type LogicalError, refused } from "@strongroom/logical";
 import { fromUtf8, present, trimAround } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
-import { denied } from "../approvals/checks.ts";
 import { authMountsOf, personOf } from "../clients/login-names.ts";
 import { aliasNameAt } from "../identity/mount-alias.ts";
 import {

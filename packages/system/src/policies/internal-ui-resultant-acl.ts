@@ -20,7 +20,6 @@ export function internalUiResultantAclPath({ policies }: Pick<CoreServices, "pol
     pattern: PATTERN,
     access: "authenticated",
     follows: "token",
-    fields: {},
     operations: {
       read: {
         summary: "Show all permissions of the token, by path.",

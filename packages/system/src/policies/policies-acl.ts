@@ -26,7 +26,6 @@ export function policyPath({ policies }: Pick<CoreServices, "policies">): System
     effect: { sameAs: "policies/acl" },
     access: "policy",
     reply: "top-level",
-    fields: {},
     operations: {
       read: { summary: "Show the names of all policies.", handler: names },
       list: { summary: "List the names of all policies.", handler: names },

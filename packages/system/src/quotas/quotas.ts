@@ -94,7 +94,7 @@ export function rateLimitPath(
       ...SCOPE_FIELDS,
       rate: {
         type: "json",
-        meaning: (text) => Number(text) || text.trim(),
+        meaning: (text: string) => Number(text) || text.trim(),
         description: "Requests of a client address in an interval.",
       },
       interval: { type: "duration", description: "The interval (default: 1s)." },

@@ -14,7 +14,6 @@ export function rekeyBackupPaths({
       effect: { class: "access", sameAs: "rekey/backup" },
       access: "sudo",
       reply: "top-level",
-      fields: {},
       operations: {
         read: {
           summary: "Show the encrypted shares that the last rekey stored.",

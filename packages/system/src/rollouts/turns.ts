@@ -52,8 +52,7 @@ const TURN_FIELDS = {
 } as const;
 
 export function turnPaths(core: Omit<Services, "systems">, systems: Services["systems"]): readonly SystemPath[] {
-  const { identities, mounts, namespaces, policies } = core;
-  const services = { identities, mounts, namespaces, policies, systems };
+  const services = { ...core, systems };
   return [joinPath(services), startPath(services), takePath(services), finishPath(services)];
 }
 

@@ -23,7 +23,6 @@ export function rotatePaths({ dependencies: { barrier } }: Pick<CoreServices, "d
       pattern,
       effect: { class: "key", sameAs: "rotate" },
       access: "sudo",
-      fields: {},
       operations: {
         update: {
           summary: "Encrypt new rows with a new key.",
@@ -94,7 +93,6 @@ export function keyStatusPath({ dependencies: { barrier } }: Pick<CoreServices, 
     pattern: "key-status",
     access: "policy",
     reply: "top-level",
-    fields: {},
     operations: {
       read: {
         summary: "Show the key that encrypts new rows.",

@@ -15,7 +15,6 @@ export function sealStatusPath({ dependencies }: Pick<CoreServices, "dependencie
     access: "open",
     run: "effect",
     reply: "plain",
-    fields: {},
     conditions: HOLD_CONDITIONS,
     operations: {
       read: {

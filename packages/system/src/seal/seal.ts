@@ -7,7 +7,6 @@ export function sealPath({ dependencies, keyKeeper }: Pick<CoreServices, "depend
     effect: "session",
     access: "sudo",
     run: "effect",
-    fields: {},
     operations: {
       update: {
         summary: "Seal this node.",

@@ -13,7 +13,6 @@ export function setupStatusPath({ dependencies }: Pick<CoreServices, "dependenci
     access: "open",
     run: "effect",
     reply: "plain",
-    fields: {},
     operations: {
       read: {
         summary: "Show whether the cluster was never used, and how far this node has joined.",

@@ -1,6 +1,6 @@
 /** `sys/events/subscribe/<type>`: the changes of all mounts in the form of Vault's events. */
 
-import { inNamespace, isBehindSeal, isWithin, lockedBy, type Namespace, namespaceOf } from "@strongroom/core/common";
+import { inNamespace, isOpen, isWithin, type Namespace, namespaceOf } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { ALL_MOUNTS, type FeedChange, type FeedEvent } from "@strongroom/core/feed";
 import { type JsonMembers, namespacePrefix } from "@strongroom/core/request";
@@ -132,7 +132,6 @@ function eventFor(
 }
 
 function covers(selection: Selection, subscribed: Namespace, owner: Namespace): boolean {
-  if (!isWithin(owner, subscribed) || owner.closing || isBehindSeal(owner) || lockedBy(owner) !== undefined)
-    return false;
+  if (!isWithin(owner, subscribed) || !isOpen(owner)) return false;
   return owner.id === subscribed.id || selection.namespace(owner.path.slice(subscribed.path.length, -1).toLowerCase());
 }

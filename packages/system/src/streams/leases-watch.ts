@@ -15,7 +15,6 @@ export function leasesWatchPath({
     pattern: "leases/watch",
     access: "authenticated",
     run: "effect",
-    fields: {},
     operations: {
       read: {
         summary: "Watch the leases of the token.",

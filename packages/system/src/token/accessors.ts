@@ -14,7 +14,6 @@ export function tokenAccessorsPath({ tokens }: Pick<CoreServices, "tokens">): Sy
   return defineSystemPath({
     pattern: "accessors",
     access: "sudo",
-    fields: {},
     operations: {
       list: {
         summary: "List the accessors of all tokens.",

@@ -30,7 +30,6 @@ export function tokenLogoutPath(services: Services): SystemPath {
     // A stored default policy has no rule for this path.
     access: "authenticated",
     follows: "token",
-    fields: {},
     operations: {
       read: {
         summary: "List what a revocation of this request's token would end.",

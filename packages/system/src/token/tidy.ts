@@ -8,7 +8,6 @@ export function tokenTidyPath(): SystemPath {
     pattern: "tidy",
     effect: "session",
     access: "policy",
-    fields: {},
     operations: {
       update: {
         summary: "Start a check of the tokens' indexes.",

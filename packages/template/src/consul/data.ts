@@ -4,7 +4,7 @@ import { parseDecimal } from "../format/numbers.ts";
 import { includes, merge, sequence } from "../helpers/collections.ts";
 import { split } from "../helpers/strings.ts";
 import { type Call, type Functions, fn, StructWithMethods, variadic } from "../values/function.ts";
-import { type Dictionary, isList, JsonNumber, sortedEntries, type Value } from "../values/value.ts";
+import { type Dictionary, isList, plain, sortedEntries, type Value } from "../values/value.ts";
 
 export const DATA_FUNCTIONS: Functions = {
   in: fn(["any", "any"], (call, whole, part) => has(call, whole, part)),
@@ -48,7 +48,7 @@ function has({ budget }: Call, whole: Value, part: Value): boolean {
 }
 
 function boundOf(value: Value): bigint {
-  const text = value instanceof JsonNumber ? value.text : value;
+  const text = plain(value);
   const bound = typeof text === "string" ? parseDecimal(text || "0") : text;
   if (typeof bound !== "bigint") throw new FunctionError("a bound is not an integer");
   return bound;

@@ -4,7 +4,7 @@ import { print, sprint, sprintf } from "../format/print.ts";
 import { escapeHtml, escapeJs, escapeQuery } from "../format/quote.ts";
 import { type Functions, fn, lookUp, type TemplateFunction, variadic } from "../values/function.ts";
 import { byteLength, bytesOf, compareText, sliceBytes } from "../values/text.ts";
-import { isList, isTrue, JsonNumber, StringMap, Struct, typeName, type Value } from "../values/value.ts";
+import { isList, isTrue, plain, StringMap, Struct, typeName, type Value } from "../values/value.ts";
 
 export const NO_VALUE = "<no value>";
 
@@ -47,10 +47,6 @@ function escaper(escapeText: (text: string) => string): TemplateFunction {
     budget.spend(0, 4 * text.length);
     return escapeText(text);
   });
-}
-
-function plain(value: Value): Exclude<Value, JsonNumber> {
-  return value instanceof JsonNumber ? value.text : value;
 }
 
 function incomparable(left: Value, right: Value): FunctionError {

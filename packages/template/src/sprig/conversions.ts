@@ -3,7 +3,7 @@ import type { Budget } from "@strongroom/runtime";
 import { fitsInt64, parseFloat64, parseInteger } from "../format/numbers.ts";
 import { print } from "../format/print.ts";
 import { textOf } from "../values/text.ts";
-import { isList, JsonNumber, type Value } from "../values/value.ts";
+import { isList, plain, type Value } from "../values/value.ts";
 
 export function stringOf(value: Value, budget: Budget): string {
   return value instanceof Uint8Array ? textOf(value) : print(value, budget);
@@ -17,12 +17,12 @@ export function stringsOf(value: Value, budget: Budget): string[] {
 export function integerOf(value: Value): bigint {
   if (typeof value === "bigint" || typeof value === "boolean") return BigInt(value);
   if (typeof value === "number") return Number.isFinite(value) ? BigInt.asIntN(64, BigInt(Math.trunc(value))) : 0n;
-  const text = value instanceof JsonNumber ? value.text : value;
+  const text = plain(value);
   const parsed = typeof text === "string" ? parseInteger(text.replace(/\.0+$/, "")) : undefined;
   return parsed !== undefined && fitsInt64(parsed) ? parsed : 0n;
 }
 
 export function realOf(value: Value): number {
-  const text = value instanceof JsonNumber ? value.text : value;
+  const text = plain(value);
   return typeof text === "string" ? (parseFloat64(text) ?? 0) : typeof text === "object" ? 0 : Number(text);
 }

@@ -67,16 +67,16 @@ export function compareText(left: string, right: string): number {
   return left.length - right.length;
 }
 
-/** Removes the characters at the start, the end or both for which `drops` holds. */
-export function trimWhere(text: string, side: "start" | "end" | "both", drops: (character: string) => boolean): string {
+/** Removes the characters at the end, or at both ends, for which `drops` holds. */
+export function trimWhere(text: string, side: "end" | "both", drops: (character: string) => boolean): string {
   let start = 0;
   let end = text.length;
-  while (side !== "end" && start < end) {
+  while (side === "both" && start < end) {
     const character = String.fromCodePoint(text.codePointAt(start) ?? 0);
     if (!drops(character)) break;
     start += character.length;
   }
-  while (side !== "start" && start < end) {
+  while (start < end) {
     const length = (text.codePointAt(end - 2) ?? 0) > 0xffff ? 2 : 1;
     if (!drops(text.slice(end - length, end))) break;
     end -= length;

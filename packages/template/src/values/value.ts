@@ -16,6 +16,11 @@ export class JsonNumber {
   }
 }
 
+/** Returns a number of a secret as its text, and any other value as it is. */
+export function plain(value: Value): Exclude<Value, JsonNumber> {
+  return value instanceof JsonNumber ? value.text : value;
+}
+
 /** Go's `map[string]string`, in which a missing key has the value "". */
 export class StringMap extends Map<string, Value> {}
 

@@ -1,6 +1,6 @@
 /** A certificate as a verifier sees it. OpenSSL checks its structure, and the library parses its extensions on first use. */
 import { type KeyObject, X509Certificate } from "node:crypto";
-import { elementsOf } from "@strongroom/runtime";
+import { elementsOf, orUndefined } from "@strongroom/runtime";
 import { type CertificateParts, extensionsOf, partsOf } from "../certificate.ts";
 import { attributesOf, comparableName, integerOf, textOf } from "../der-values.ts";
 import type { Extension } from "../extensions.ts";
@@ -34,11 +34,7 @@ export class PeerCertificate {
 
   /** Undefined if `der` is malformed. */
   static parse(der: Uint8Array): PeerCertificate | undefined {
-    try {
-      return new PeerCertificate(der);
-    } catch {
-      return undefined;
-    }
+    return orUndefined(() => new PeerCertificate(der));
   }
 
   private constructor(der: Uint8Array) {

@@ -13,7 +13,7 @@ import {
 } from "node:crypto";
 import { promisify } from "node:util";
 import type { JsonValue } from "@strongroom/logical";
-import { present, utf8 } from "@strongroom/runtime";
+import { orUndefined, present, utf8 } from "@strongroom/runtime";
 
 export interface SigningKey {
   readonly algorithm: Algorithm;
@@ -172,12 +172,8 @@ function digestOf(algorithm: Algorithm): string | null {
 }
 
 function objectOf(part: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(part, "base64url").toString("utf8"));
-    return typeof value === "object" && value !== null ? (value as Readonly<Record<string, unknown>>) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value: unknown = orUndefined(() => JSON.parse(Buffer.from(part, "base64url").toString("utf8")));
+  return typeof value === "object" && value !== null ? (value as Readonly<Record<string, unknown>>) : undefined;
 }
 
 /** By the stored key, which caches keep as one object. */

@@ -3,6 +3,7 @@
  * export. Node can call a function only by its name, so a function without one is called through the system's libffi.
  */
 import type { DynamicLibrary } from "node:ffi";
+import { orUndefined } from "@strongroom/runtime";
 
 export type Ffi = typeof import("node:ffi");
 
@@ -46,12 +47,12 @@ export function loadFunctionList(ffi: Ffi, path: string): FunctionList {
   const [listAddress = 0n] = list;
   if (result !== 0n || listAddress === 0n) throw new Error(`C_GetFunctionList failed: 0x${result.toString(16)}`);
   let libffi: DynamicLibrary | undefined;
-  for (const name of LIBFFI_NAMES) libffi ??= attempt(() => new ffi.DynamicLibrary(name));
+  for (const name of LIBFFI_NAMES) libffi ??= orUndefined(() => new ffi.DynamicLibrary(name));
   const functions = Object.entries(FUNCTIONS).map(([name, [position, types]]) => {
     // The list begins with a version, which is padded to one word.
     const address = ffi.getUint64(listAddress, WORD_BYTES * (1 + position));
     if (address === 0n) throw new Error(`it has no ${name}`);
-    const exported = attempt(() => library.getSymbol(name));
+    const exported = orUndefined(() => library.getSymbol(name));
     if (exported !== address && libffi !== undefined) return [name, byAddress(ffi, libffi, address)];
     if (exported === undefined) throw new Error("it exports only a function list, which needs libffi: install that");
     return [name, bind(library, name, types)];
@@ -89,12 +90,4 @@ function byAddress(ffi: Ffi, libffi: DynamicLibrary, address: bigint): NativeFun
 
 function bind(library: DynamicLibrary, name: string, types: readonly ("u8" | "u32" | "u64" | "pointer")[]) {
   return library.getFunction(name, { arguments: types, return: "u64" }) as unknown as NativeFunction;
-}
-
-function attempt<T>(action: () => T): T | undefined {
-  try {
-    return action();
-  } catch {
-    return undefined;
-  }
 }

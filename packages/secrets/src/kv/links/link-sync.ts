@@ -154,7 +154,7 @@ export class LinkSync {
       } catch (error) {
         if (error instanceof DeniedError)
           return counts.denied < MOST_LISTED ? this.#recordDenial(pair, error) : "denied";
-        if (!(error instanceof SecretProblem || (error instanceof VaultError && error.scope === "secret"))) throw error;
+        if (!(error instanceof SecretProblem || error instanceof VaultError)) throw error;
         problems.push({ name: shownName(pair.key, run.link.folder), reason: error.message });
         return "failed";
       }

@@ -2,7 +2,7 @@
 
 import { checkBodyPath } from "@strongroom/logical";
 import { asError, equalBytes } from "@strongroom/runtime";
-import { changeVersions } from "../change-versions.ts";
+import { deleteVersions } from "../change-versions.ts";
 import { newKeyMetadata } from "../key-metadata.ts";
 import { KvRows } from "../kv-rows.ts";
 import { referenceOf } from "../references/reference-rows.ts";
@@ -109,10 +109,7 @@ export class Mirror implements Direction {
         if (!isOwn(seen)) return "unchanged";
         seen.require("delete");
         const numbers = new Set([seen.metadata?.currentVersion ?? 0]);
-        changeVersions(seen, { operation: "delete", key: pair.key, numbers }, (version) => ({
-          ...version,
-          deletedMs: seen.nowMs,
-        }));
+        deleteVersions(seen, { operation: "delete", key: pair.key, numbers });
         seen.remember({});
         return "deleted";
       }),

@@ -1,18 +1,23 @@
 /** The borrower and the lease of a check-out. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import {
   type Caller,
   type LeaseGrant,
   type LogicalRequest,
+  type RequestContext,
   type RevokeContext,
   type RowReader,
   refused,
 } from "@strongroom/logical";
-import { present } from "@strongroom/runtime";
+import { present, toHex } from "@strongroom/runtime";
 import { ACCOUNTS, type Loan } from "../account-row.ts";
+import { CONFIG } from "../config-row.ts";
+import { newPassword } from "../passwords.ts";
 import type { RootSource } from "../root-session.ts";
 import { rotateTo } from "../rotation.ts";
-import { SETS } from "./set-row.ts";
+import { type Member, SETS } from "./set-row.ts";
+
+type Borrower = Pick<Caller, "entityId" | "tokenHash">;
 
 export type LoanLease = {
   readonly kind: "loan";
@@ -24,20 +29,23 @@ export type LoanLease = {
   readonly server?: string;
 };
 
-export function borrowerOf({ caller }: LogicalRequest): Pick<Loan, "entityId" | "tokenDigest"> {
-  return borrowerWith(present(caller, "the library needs a token"));
+/** Stores a new loan of the account, and returns what its lease stores. A moved loan may have no known borrower. */
+export function lend(
+  context: RequestContext,
+  { id: accountId, account }: Member,
+  { set, borrower, move }: { set: string; borrower: Borrower | undefined; move?: string },
+): LoanLease {
+  const { storage, entropy } = context;
+  const nextPassword = newPassword(context, CONFIG.require(storage));
+  const names = { entityId: borrower?.entityId ?? "", tokenDigest: borrower ? hash("sha256", borrower.tokenHash) : "" };
+  const loan = { id: toHex(entropy.bytes(16)), ...names, nextPassword, ...(move !== undefined && { move }) };
+  ACCOUNTS.write(storage, accountId, { ...account, loan });
+  return { kind: "loan", set, accountId, loanId: loan.id, ttlSeconds: 0 };
 }
 
-export function borrowerWith({
-  entityId,
-  tokenHash,
-}: Pick<Caller, "entityId" | "tokenHash">): Pick<Loan, "entityId" | "tokenDigest"> {
-  return { entityId, tokenDigest: createHash("sha256").update(tokenHash).digest("hex") };
-}
-
-export function isBorrower(request: LogicalRequest, loan: Loan): boolean {
-  const { entityId, tokenDigest } = borrowerOf(request);
-  return tokenDigest === loan.tokenDigest || (entityId !== "" && entityId === loan.entityId);
+export function isBorrower({ caller }: LogicalRequest, loan: Loan): boolean {
+  const { entityId, tokenHash } = present(caller, "the library needs a token");
+  return hash("sha256", tokenHash) === loan.tokenDigest || (entityId !== "" && entityId === loan.entityId);
 }
 
 /** Returns the grant for a check-out and for its renewal. Throws `LogicalError` once the account is checked in. */

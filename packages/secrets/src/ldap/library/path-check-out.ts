@@ -8,13 +8,10 @@ import {
   type RequestContext,
   refused,
 } from "@strongroom/logical";
-import { toHex } from "@strongroom/runtime";
-import { ACCOUNTS } from "../account-row.ts";
-import { CONFIG } from "../config-row.ts";
+import { present } from "@strongroom/runtime";
 import { NAME_FIELD, nameOf } from "../names.ts";
-import { newPassword } from "../passwords.ts";
 import { markOf } from "../root-session.ts";
-import { borrowerOf, loanGrant } from "./loan.ts";
+import { lend, loanGrant } from "./loan.ts";
 import { isAvailable, membersOf, SETS } from "./set-row.ts";
 
 const FIELDS = {
@@ -34,7 +31,7 @@ export const pathCheckOut: PathDefinition = definePath({
 });
 
 function checkOut(context: RequestContext, request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
-  const { storage, entropy } = context;
+  const { storage } = context;
   const set = nameOf(fields);
   const members = membersOf(storage, SETS.require(storage, set));
   if (members.some(({ account }) => account.paused)) {
@@ -42,20 +39,10 @@ function checkOut(context: RequestContext, request: LogicalRequest, fields: Fiel
   }
   const member = members.find(isAvailable);
   if (member === undefined) throw refused("No service accounts available for check-out.");
-  const { id: accountId, account } = member;
-  const nextPassword = newPassword(context, CONFIG.require(storage));
-  const loan = { id: toHex(entropy.bytes(16)), ...borrowerOf(request), nextPassword };
-  ACCOUNTS.write(storage, accountId, { ...account, loan });
+  const lease = lend(context, member, { set, borrower: present(request.caller, "the library needs a token") });
   return {
     kind: "data",
-    data: { password: account.password, service_account_name: account.username },
-    lease: loanGrant(storage, {
-      kind: "loan",
-      set,
-      accountId,
-      loanId: loan.id,
-      ttlSeconds: fields.get("ttl"),
-      ...markOf(context),
-    }),
+    data: { password: member.account.password, service_account_name: member.account.username },
+    lease: loanGrant(storage, { ...lease, ttlSeconds: fields.get("ttl"), ...markOf(context) }),
   };
 }

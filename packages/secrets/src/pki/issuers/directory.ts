@@ -120,3 +120,11 @@ class Directory {
 
 export const ISSUERS: Directory = new Directory("issuer");
 export const KEYS: Directory = new Directory("key");
+
+/** Declares the issuer that a request names in `issuer_ref`, for gates. */
+export function namedIssuer(
+  { storage }: { storage: RowReader },
+  fields: { get(name: "issuer_ref"): unknown },
+): readonly ObjectName[] {
+  return ISSUERS.names(storage, fields.get("issuer_ref") as string);
+}

@@ -15,7 +15,7 @@ import { checkUrls, TEMPLATING_FIELD, URL_FIELDS } from "../config/urls.ts";
 import { republish } from "../revocation/crl-state.ts";
 import { revocationTimes } from "../revocation/revocation-row.ts";
 import { withGiven } from "../settings.ts";
-import { ISSUERS } from "./directory.ts";
+import { ISSUERS, namedIssuer } from "./directory.ts";
 import { possibleUsages } from "./import.ts";
 import {
   chainOf,
@@ -56,7 +56,7 @@ const FIELDS = {
 export const pathIssuer: PathDefinition = definePath({
   pattern: "issuer/:issuer_ref",
   object: { noun: "issuer", list: "issuers" },
-  effect: { names: ({ storage }, fields) => ISSUERS.names(storage, fields.get("issuer_ref")) },
+  effect: { names: namedIssuer },
   form: { common: ["issuer_name", "leaf_not_after_behavior", "usage"] },
   fields: FIELDS,
   operations: {

@@ -19,7 +19,7 @@ import { validityOf, withinIssuer } from "../issuance/validity.ts";
 import { DEFAULT_ROLE } from "../roles/role-row.ts";
 import { csrOfField } from "../x509/parse.ts";
 import { CA_FIELDS, caExtensions, caNames, caRequestOf } from "./ca-template.ts";
-import { ISSUERS } from "./directory.ts";
+import { namedIssuer } from "./directory.ts";
 import { ISSUER_REF, type Issuer, requireIssuer } from "./issuer-row.ts";
 
 const FIELDS = {
@@ -38,11 +38,7 @@ const FIELDS = {
 export const signIntermediatePaths: readonly PathDefinition[] = ["root", "issuer/:issuer_ref"].map((prefix) =>
   definePath({
     pattern: `${prefix}/sign-intermediate`,
-    effect: {
-      class: "certificate",
-      sameAs: "root/sign-intermediate",
-      names: ({ storage }, fields) => ISSUERS.names(storage, fields.get("issuer_ref")),
-    },
+    effect: { class: "certificate", sameAs: "root/sign-intermediate", names: namedIssuer },
     form: { required: ["csr"], common: ["common_name", "ttl", "format"] },
     emptyIsAbsent: true,
     fields: FIELDS,

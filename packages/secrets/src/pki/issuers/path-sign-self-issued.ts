@@ -6,7 +6,7 @@ import { certificatePem, EXTENSION, parseCertificate, publicObjectOf } from "@st
 import { certify } from "../issuance/certify.ts";
 import { DEFAULT_ROLE } from "../roles/role-row.ts";
 import { certificateOfField } from "../x509/parse.ts";
-import { ISSUERS } from "./directory.ts";
+import { namedIssuer } from "./directory.ts";
 import { ISSUER_REF, requireIssuer } from "./issuer-row.ts";
 
 /** These describe the previous issuer. */
@@ -15,11 +15,7 @@ const REPLACED: readonly string[] = [EXTENSION.authorityAccess, EXTENSION.crlDis
 export const signSelfIssuedPaths: readonly PathDefinition[] = ["root", "issuer/:issuer_ref"].map((prefix) =>
   definePath({
     pattern: `${prefix}/sign-self-issued`,
-    effect: {
-      class: "certificate",
-      sameAs: "root/sign-self-issued",
-      names: ({ storage }, fields) => ISSUERS.names(storage, fields.get("issuer_ref")),
-    },
+    effect: { class: "certificate", sameAs: "root/sign-self-issued", names: namedIssuer },
     ...(prefix === "root" && { sudo: true }),
     emptyIsAbsent: true,
     fields: {

@@ -19,7 +19,7 @@ import {
   withColons,
 } from "@strongroom/x509";
 import { readCertificate } from "../certificates/certificate-row.ts";
-import { ISSUERS } from "../issuers/directory.ts";
+import { ISSUERS, namedIssuer } from "../issuers/directory.ts";
 import { allIssuers, canSign, ISSUER_REF, markRevoked, requireIssuer } from "../issuers/issuer-row.ts";
 import { issuerReply } from "../issuers/path-issuer.ts";
 import { certificateOfField, privateKeyOfField } from "../x509/parse.ts";
@@ -76,11 +76,7 @@ const pathRevokeWithKey = definePath({
 
 const pathRevokeIssuer = definePath({
   pattern: "issuer/:issuer_ref/revoke",
-  effect: {
-    class: "revocation",
-    also: "issuer/:issuer_ref",
-    names: ({ storage }, fields) => ISSUERS.names(storage, fields.get("issuer_ref")),
-  },
+  effect: { class: "revocation", also: "issuer/:issuer_ref", names: namedIssuer },
   fields: { issuer_ref: ISSUER_REF },
   operations: {
     update: {

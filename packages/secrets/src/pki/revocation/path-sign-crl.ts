@@ -27,7 +27,7 @@ import {
   writeCrl,
 } from "@strongroom/x509";
 import { toPem } from "@strongroom/x509/pem";
-import { ISSUERS } from "../issuers/directory.ts";
+import { namedIssuer } from "../issuers/directory.ts";
 import { ISSUER_REF, requireIssuer, signerOf } from "../issuers/issuer-row.ts";
 import { timestampMs } from "../times.ts";
 
@@ -68,7 +68,7 @@ const GENERATED: readonly string[] = [EXTENSION.authorityKeyId, EXTENSION.crlNum
 
 const pathResign = definePath({
   pattern: "issuer/:issuer_ref/resign-crls",
-  effect: { class: "none", names: ({ storage }, fields) => ISSUERS.names(storage, fields.get("issuer_ref")) },
+  effect: { class: "none", names: namedIssuer },
   fields: { ...FIELDS, crls: { type: "string-slice", size: "body", description: "CRLs of this issuer in PEM." } },
   operations: {
     update: {
@@ -106,7 +106,7 @@ const pathResign = definePath({
 
 const pathSignList = definePath({
   pattern: "issuer/:issuer_ref/sign-revocation-list",
-  effect: { class: "none", names: ({ storage }, fields) => ISSUERS.names(storage, fields.get("issuer_ref")) },
+  effect: { class: "none", names: namedIssuer },
   fields: {
     ...FIELDS,
     revoked_certs: {

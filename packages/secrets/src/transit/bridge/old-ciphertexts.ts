@@ -3,6 +3,7 @@ import { invalid, type PrepareContext, type RequestContext, refused } from "@str
 import { type Bridge, bridgeTo, countCheck, OldServer, OldServerError, unexpected } from "@strongroom/logical/bridge";
 import { decodeBase64 } from "../base64.ts";
 import type { Item } from "../batch.ts";
+import type { Encryption } from "../encryption/encryption.ts";
 import { readSettings } from "../keys/key-rows.ts";
 import { isRemote, type KeySettings } from "../keys/key-settings.ts";
 import { RESERVATIONS } from "../keys/reservation-row.ts";
@@ -25,14 +26,15 @@ interface Decryption {
 }
 
 /**
- * Returns the function that decrypts an item: by `local`, or by the old server's result. Undefined if
+ * Returns the function that decrypts an item: by `encryption`, or by the old server's result. Undefined if
  * the old server must be asked first.
  */
 export function decrypter(
   context: RequestContext,
   { name, settings, items, prepared }: Decryption,
-  local: (item: Item) => Buffer,
+  encryption: Encryption,
 ): ((item: Item) => Buffer) | undefined {
+  const local = (item: Item): Buffer => encryption.decrypt(item.ciphertext ?? "", item);
   if (settings.remoteVersions === undefined) return local;
   const isOpen = bridgeOf(context, name) !== undefined;
   if (isOpen && items.some((item) => isOld(settings, item) && prepared?.has(idOf(item)) !== true)) {

@@ -7,6 +7,7 @@ import {
   NEEDS_PREPARE,
   type PathDefinition,
 } from "@strongroom/logical";
+import { singleItem } from "../batch.ts";
 import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf, PADDING_SCHEME } from "../fields.ts";
 import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
 import { Encryption } from "./encryption.ts";
@@ -51,12 +52,7 @@ export const pathDatakey: PathDefinition = definePath({
         const settings = settingsForUse(context, name, "encryption key not found");
         if (settings === undefined) return NEEDS_PREPARE;
         const key = entropy.bytes(bits / 8);
-        const circumstances = {
-          context: fields.get("context") ?? "",
-          associated_data: fields.get("associated_data") ?? "",
-          nonce: fields.get("nonce") ?? "",
-          padding_scheme: fields.get("padding_scheme") ?? "",
-        };
+        const circumstances = singleItem(fields, ["context", "associated_data", "nonce", "padding_scheme"]);
         const encryption = new Encryption({ storage, name, settings });
         const sealed = encryption.encrypt(key, fields.get("key_version") ?? 0, circumstances, entropy);
         const plaintext = form === "plaintext" ? { plaintext: Buffer.from(key).toString("base64") } : undefined;

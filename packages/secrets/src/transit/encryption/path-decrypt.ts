@@ -10,8 +10,7 @@ import {
 import { answerItems, BATCH_INPUT, type Items, itemsOf, PARTIAL_FAILURE } from "../batch.ts";
 import { askForPlaintexts, decrypter, type OldPlaintexts } from "../bridge/old-ciphertexts.ts";
 import { ASSOCIATED_DATA, CONTEXT, NAME, nameOf, PADDING_SCHEME } from "../fields.ts";
-import { requireSettings } from "../keys/key-rows.ts";
-import { refuseSoftDeleted } from "../keys/rotation.ts";
+import { requireUsable } from "../keys/key-rows.ts";
 import { Encryption } from "./encryption.ts";
 
 const FIELDS = {
@@ -42,8 +41,7 @@ export const pathDecrypt: PathDefinition = definePath({
         const name = nameOf(fields);
         const items = itemsIn(fields);
         requireCiphertexts(items);
-        const settings = requireSettings(storage, name, "encryption key not found");
-        refuseSoftDeleted(settings);
+        const settings = requireUsable(storage, name, "encryption key not found");
         const encryption = new Encryption({ storage, name, settings });
         const options = {
           pacer: storage.pacer,
@@ -52,9 +50,7 @@ export const pathDecrypt: PathDefinition = definePath({
           partialStatus: fields.get("partial_failure_response_code"),
         } as const;
         const prepared = context.prepared as OldPlaintexts | undefined;
-        const open = decrypter(context, { name, settings, items: items.items, prepared }, (item) =>
-          encryption.decrypt(item.ciphertext ?? "", item),
-        );
+        const open = decrypter(context, { name, settings, items: items.items, prepared }, encryption);
         if (open === undefined) return NEEDS_PREPARE;
         return answerItems(items, options, (item) => ({ plaintext: open(item).toString("base64") }));
       },

@@ -55,9 +55,7 @@ export const pathRewrap: PathDefinition = definePath({
         const settings = settingsForUse({ ...context, prepared: rotation }, name, "encryption key not found");
         if (settings === undefined) return NEEDS_PREPARE;
         const encryption = new Encryption({ storage, name, settings });
-        const open = decrypter(context, { name, settings, items: items.items, prepared: plaintexts }, (item) =>
-          encryption.decrypt(item.ciphertext ?? "", item),
-        );
+        const open = decrypter(context, { name, settings, items: items.items, prepared: plaintexts }, encryption);
         if (open === undefined) return NEEDS_PREPARE;
         const rewrap = (item: Item): ReturnType<Encryption["encrypt"]> => {
           const plaintext = open(item);

@@ -1,12 +1,10 @@
 /** The description of a key in responses. Members are sorted by name, as in Go's maps. */
 import { createPublicKey } from "node:crypto";
-import { formatTimestamp, type JsonValue, type LogicalResponse, type LogicalStorage } from "@strongroom/logical";
-import { assert } from "@strongroom/runtime";
+import { formatTimestamp, type JsonValue, type LogicalResponse, type RowReader } from "@strongroom/logical";
 import { toPem } from "@strongroom/x509/pem";
 import { type PublicVersion, readPublicVersions, readVersion } from "./key-rows.ts";
 import { type CopyInfo, isLost, type KeySettings } from "./key-settings.ts";
 import { isSeeded, type KeyType, supportsDerivation, supportsEncryption, supportsSigning } from "./key-types.ts";
-import { SEED_BYTES, seededMaterial } from "./seeded-key.ts";
 
 type Members = Readonly<Record<string, JsonValue>>;
 
@@ -15,7 +13,7 @@ type Members = Readonly<Record<string, JsonValue>>;
  * has no key material.
  */
 export function keyReply(
-  storage: Pick<LogicalStorage, "get" | "decoded">,
+  storage: RowReader,
   name: string,
   settings: KeySettings,
   context?: Uint8Array,
@@ -62,45 +60,32 @@ function copyReply({ timeMs, version }: CopyInfo): JsonValue {
 }
 
 function versions(
-  storage: Pick<LogicalStorage, "get" | "decoded">,
+  storage: RowReader,
   name: string,
   settings: KeySettings,
   context: Uint8Array | undefined,
 ): ReadonlyMap<string, JsonValue> {
   const { type, derived, minDecryptionVersion } = settings;
+  const derivedPublicKey = ({ version }: PublicVersion): string => {
+    const key = context && readVersion(storage, name, version).deriveSigningKey(context);
+    return key === undefined ? "" : Buffer.from(key.publicKey).toString("base64");
+  };
   const replies = new Map<string, JsonValue>();
   for (const version of readPublicVersions(storage, name)) {
     if (version.version < minDecryptionVersion || isLost(settings, version.version)) continue;
     const number = String(version.version);
     if (type.family === "aead") replies.set(number, Math.floor(version.createdMs / 1000));
     else {
-      const shown =
-        derived && context !== undefined
-          ? derivedPublicKey(storage, name, version, context)
-          : derived
-            ? ""
-            : publicKeyText(type, version.publicKey);
       replies.set(number, {
         certificate_chain: chainText(version.certificates ?? []),
         creation_time: formatTimestamp(version.createdMs),
         hybrid_public_key: "",
         name: type.family === "ecdsa" ? type.curve : type.name,
-        public_key: shown,
+        public_key: derived ? derivedPublicKey(version) : publicKeyText(type, version.publicKey),
       });
     }
   }
   return replies;
-}
-
-function derivedPublicKey(
-  storage: Pick<LogicalStorage, "decoded">,
-  name: string,
-  { version }: PublicVersion,
-  context: Uint8Array,
-): string {
-  const key = readVersion(storage, name, version);
-  assert(isSeeded(key.type), "signing keys are derived as seeds only");
-  return Buffer.from(seededMaterial(key.type, key.derive(context, SEED_BYTES)).publicKey).toString("base64");
 }
 
 /** `publicKey` as it is stored, in base64. Raw keys are shown as they are, others in PEM. */

@@ -42,6 +42,16 @@ export function requireSettings(storage: RowReader, name: string, missing: strin
   throw refused(missing);
 }
 
+/** Works like `requireSettings`, and also refuses a soft-deleted key. */
+export function requireUsable(storage: RowReader, name: string, missing: string): KeySettings {
+  return refuseSoftDeleted(requireSettings(storage, name, missing));
+}
+
+export function refuseSoftDeleted(settings: KeySettings): KeySettings {
+  if (settings.softDeleted) throw refused("refusing to use soft-deleted key");
+  return settings;
+}
+
 function refuseReserved(storage: RowReader, name: string): void {
   const reservation = RESERVATIONS.read(storage, name);
   if (reservation === undefined) return;

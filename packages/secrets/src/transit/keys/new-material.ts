@@ -2,32 +2,22 @@
  * New key material from the request's entropy. RSA keys take too long for a request thread, so their generation is left
  * to an operation's `prepare`.
  */
-import { createECDH, createPrivateKey, createPublicKey, generateKeyPair, type KeyObject } from "node:crypto";
-import { promisify } from "node:util";
+import { createECDH, createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import type { PrepareContext } from "@strongroom/logical";
-import { compareBytes, copyBytes, type Entropy, fromHex } from "@strongroom/runtime";
+import { compareBytes, copyBytes, type Entropy, fromHex, NO_BYTES } from "@strongroom/runtime";
+import { newKeyPair } from "../../common/key-pair.ts";
 import type { EcdsaKeyType, KeyType, RsaKeyType } from "./key-types.ts";
-import { SEED_BYTES, seededMaterial } from "./seeded-key.ts";
+import { type KeyParts, SEED_BYTES, seededMaterial } from "./seeded-key.ts";
 import type { KeyMaterial } from "./version-key.ts";
 
 /** An RSA key that a `prepare` has generated, for one version of one key. */
-export class PreparedRsaKey {
+export interface PreparedRsaKey extends KeyParts {
   /** See `versionId`. */
   readonly purpose: string;
   readonly bits: number;
-  readonly secret: Uint8Array;
-  readonly publicKey: Uint8Array;
-
-  constructor(purpose: string, bits: number, secret: Uint8Array, publicKey: Uint8Array) {
-    this.purpose = purpose;
-    this.bits = bits;
-    this.secret = secret;
-    this.publicKey = publicKey;
-  }
 }
 
 const HMAC_KEY_BYTES = 32;
-const NO_BYTES = new Uint8Array(0);
 
 /** SEC 2 §2: the order of each curve's base point. */
 const ORDERS: Readonly<Record<EcdsaKeyType["curve"], Uint8Array>> = {
@@ -60,19 +50,12 @@ export function prepareRsaKey(
   const id = `${mount.uuid}/${bits}/${purpose}`;
   let key = pending.get(id);
   if (key === undefined) {
-    key = generateRsaKey(bits, purpose).finally(() => pending.delete(id));
+    key = newKeyPair("rsa", bits)
+      .then(({ privateKey }) => ({ purpose, bits, ...derMaterial(privateKey) }))
+      .finally(() => pending.delete(id));
     pending.set(id, key);
   }
   return key;
-}
-
-async function generateRsaKey(bits: number, purpose: string): Promise<PreparedRsaKey> {
-  const { privateKey, publicKey } = await promisify(generateKeyPair)("rsa", {
-    modulusLength: bits,
-    publicKeyEncoding: { format: "der", type: "spki" },
-    privateKeyEncoding: { format: "der", type: "pkcs8" },
-  });
-  return new PreparedRsaKey(purpose, bits, copyBytes(privateKey), copyBytes(publicKey));
 }
 
 interface MaterialSource {
@@ -104,32 +87,26 @@ export function newMaterial(
     case "ecdsa":
       return { hmacKey, ...ecdsaMaterial(type, entropy) };
     case "rsa": {
-      const fits = prepared instanceof PreparedRsaKey && prepared.purpose === purpose && prepared.bits === type.bits;
-      return fits ? { hmacKey, secret: prepared.secret, publicKey: prepared.publicKey } : undefined;
+      const key = prepared as PreparedRsaKey | undefined;
+      if (key?.purpose !== purpose || key.bits !== type.bits) return undefined;
+      return { hmacKey, secret: key.secret, publicKey: key.publicKey };
     }
   }
 }
 
 /** Draws private scalars until one is in range (FIPS 186-5 §A.2.2). */
-function ecdsaMaterial(
-  { curve, fieldBytes }: EcdsaKeyType,
-  entropy: Entropy,
-): Pick<KeyMaterial, "secret" | "publicKey"> {
+function ecdsaMaterial(type: EcdsaKeyType, entropy: Entropy): KeyParts {
+  const { curve, fieldBytes } = type;
   const order = ORDERS[curve];
   for (;;) {
     const scalar = entropy.bytes(fieldBytes);
     if (curve === "P-521") scalar[0] = (scalar[0] as number) & 1;
-    if (compareBytes(scalar, order) < 0 && scalar.some((byte) => byte !== 0)) {
-      return ecdsaFromScalar({ curve, fieldBytes }, scalar);
-    }
+    if (compareBytes(scalar, order) < 0 && scalar.some((byte) => byte !== 0)) return ecdsaFromScalar(type, scalar);
   }
 }
 
 /** Builds an ECDSA key from its private scalar. Throws if `scalar` is not in the curve's range. */
-export function ecdsaFromScalar(
-  { curve, fieldBytes }: Pick<EcdsaKeyType, "curve" | "fieldBytes">,
-  scalar: Uint8Array,
-): Pick<KeyMaterial, "secret" | "publicKey"> {
+export function ecdsaFromScalar({ curve, fieldBytes }: EcdsaKeyType, scalar: Uint8Array): KeyParts {
   const pair = createECDH(CURVES[curve]);
   pair.setPrivateKey(scalar);
   const point = pair.getPublicKey();
@@ -148,7 +125,7 @@ export function ecdsaFromScalar(
 }
 
 /** Returns an RSA or ECDSA key as it is stored. */
-export function derMaterial(key: KeyObject): Pick<KeyMaterial, "secret" | "publicKey"> {
+export function derMaterial(key: KeyObject): KeyParts {
   return {
     secret: copyBytes(key.export({ format: "der", type: "pkcs8" })),
     publicKey: copyBytes(createPublicKey(key).export({ format: "der", type: "spki" })),

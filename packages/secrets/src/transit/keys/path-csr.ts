@@ -5,10 +5,9 @@ import { element, elementsOf } from "@strongroom/runtime";
 import { algorithmFor, algorithmNamed, DER_TAG, EXPLICIT, type Signer, signedRequest } from "@strongroom/x509";
 import { toPem } from "@strongroom/x509/pem";
 import { NAME, nameOf } from "../fields.ts";
-import { readVersion, requireSettings } from "./key-rows.ts";
+import { readVersion, requireUsable } from "./key-rows.ts";
 import { firstVersion } from "./key-settings.ts";
 import { isSeeded, type KeyType, supportsSigning } from "./key-types.ts";
-import { refuseSoftDeleted } from "./rotation.ts";
 import { algorithmIdentifier } from "./seeded-key.ts";
 
 /** What a request says besides its key: the subject's name and the attributes, each as an element. */
@@ -37,8 +36,7 @@ export const pathCsr: PathDefinition = definePath({
       summary: "Create a certificate signing request.",
       handler: ({ storage }, _request, fields) => {
         const name = nameOf(fields);
-        const settings = requireSettings(storage, name, `key with provided name '${name}' not found`);
-        refuseSoftDeleted(settings);
+        const settings = requireUsable(storage, name, `key with provided name '${name}' not found`);
         const { type } = settings;
         if (!supportsSigning(type)) throw refused(`key type '${type.name}' does not support signing`);
         const template = templateOf(fields.get("csr"));

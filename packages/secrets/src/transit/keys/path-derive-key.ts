@@ -6,10 +6,9 @@ import { plainPem } from "@strongroom/x509/pem";
 import { versionToUse } from "../encryption/encryption.ts";
 import { checkName, NAME, nameOf } from "../fields.ts";
 import { importedSecret } from "../transfer/imported-material.ts";
-import { addVersion, createKey, readSettings, readVersion, requireSettings } from "./key-rows.ts";
+import { addVersion, createKey, readSettings, readVersion, requireUsable } from "./key-rows.ts";
 import { AEAD_TYPE_NAMES, keyTypeOf } from "./key-types.ts";
 import { NEW_KEY } from "./new-key.ts";
-import { refuseSoftDeleted } from "./rotation.ts";
 import { hkdf } from "./version-key.ts";
 
 const FIELDS = {
@@ -45,8 +44,7 @@ export const pathDeriveKey: PathDefinition = definePath({
         const type = keyTypeOf(fields.get("derived_key_type"));
         if (type.family !== "aead") throw invalid(`unknown key type ${type.name}`);
         const baseName = checkName(fields.get("base_key_name"));
-        const base = requireSettings(storage, baseName, "specified base key not found");
-        refuseSoftDeleted(base);
+        const base = requireUsable(storage, baseName, "specified base key not found");
         if (base.type.family !== "ecdsa")
           throw invalid(`base key type ${base.type.name} does not support key agreement`);
         const own = readVersion(storage, baseName, versionToUse(base, fields.get("base_key_version"), "derivation"));

@@ -2,8 +2,8 @@
 import { definePath, NEEDS_PREPARE, type PathDefinition, refused } from "@strongroom/logical";
 import { MANAGED_KEY_FIELDS, NAME, nameOf } from "../fields.ts";
 import { keyReply } from "./key-reply.ts";
-import { requireSettings } from "./key-rows.ts";
-import { mayRotate, prepareRotation, refuseSoftDeleted, rotateKey } from "./rotation.ts";
+import { requireUsable } from "./key-rows.ts";
+import { mayRotate, prepareRotation, rotateKey } from "./rotation.ts";
 
 export const pathKeyRotate: PathDefinition = definePath({
   pattern: "keys/:name/rotate",
@@ -17,8 +17,7 @@ export const pathKeyRotate: PathDefinition = definePath({
       handler: (context, _request, fields) => {
         const { storage } = context;
         const name = nameOf(fields);
-        const settings = requireSettings(storage, name, "key not found");
-        refuseSoftDeleted(settings);
+        const settings = requireUsable(storage, name, "key not found");
         if (settings.paused) {
           throw refused(`the key is paused: write paused=false to keys/${name}/config, or run \`strongroom cut-over\``);
         }

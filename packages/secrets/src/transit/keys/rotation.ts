@@ -2,16 +2,9 @@
  * New versions of a key, on request and by its period. There is no schedule: the first operation after the period that
  * uses the latest version makes the next one.
  */
-import {
-  type FieldSchemas,
-  type Fields,
-  type LogicalRequest,
-  type PrepareContext,
-  type RequestContext,
-  refused,
-} from "@strongroom/logical";
+import type { FieldSchemas, Fields, LogicalRequest, PrepareContext, RequestContext } from "@strongroom/logical";
 import { nameOf } from "../fields.ts";
-import { addVersion, hasRoomForVersion, readSettings, requireSettings } from "./key-rows.ts";
+import { addVersion, hasRoomForVersion, readSettings, requireUsable } from "./key-rows.ts";
 import type { KeySettings } from "./key-settings.ts";
 import { newMaterial, type PreparedRsaKey, prepareRsaKey, versionId } from "./new-material.ts";
 
@@ -29,14 +22,9 @@ export function rotateKey(context: RequestContext, name: string, settings: KeySe
 
 /** The settings of a key whose latest version is about to be used, after the rotation that may be due. Undefined as for `rotateKey`. */
 export function settingsForUse(context: RequestContext, name: string, missing: string): KeySettings | undefined {
-  const settings = requireSettings(context.storage, name, missing);
-  refuseSoftDeleted(settings);
+  const settings = requireUsable(context.storage, name, missing);
   const rotates = isDue(settings, context.nowMs) && hasRoomForVersion(context.storage, name, settings);
   return rotates ? rotateKey(context, name, settings) : settings;
-}
-
-export function refuseSoftDeleted({ softDeleted }: KeySettings): void {
-  if (softDeleted) throw refused("refusing to use soft-deleted key");
 }
 
 export function isDue(settings: KeySettings, nowMs: number): boolean {

@@ -7,14 +7,13 @@ import { concatBytes, copyBytes, element, fromHex } from "@strongroom/runtime";
 import { DER_TAG, IMPLICIT } from "@strongroom/x509";
 import type { SeededKeyType } from "./key-types.ts";
 
+export type KeyParts = Readonly<Record<"secret" | "publicKey", Uint8Array>>;
+
 export const SEED_BYTES = 32;
 
 const VERSION = element(DER_TAG.integer, Uint8Array.of(0));
 
-export function seededMaterial(
-  type: SeededKeyType,
-  seed: Uint8Array,
-): { readonly secret: Uint8Array; readonly publicKey: Uint8Array } {
+export function seededMaterial(type: SeededKeyType, seed: Uint8Array): KeyParts {
   const publicKey = rawPublicKey(type, createPublicKey(seededPrivateKey(type, seed)));
   // As in Vault's backups and exports.
   return { secret: type.family === "ed25519" ? concatBytes([seed, publicKey]) : copyBytes(seed), publicKey };

@@ -5,7 +5,7 @@
 import { createHmac, createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import { assert, ByteReader, ByteWriter, copyBytes, present } from "@strongroom/runtime";
 import { isSeeded, type KeyType, keyTypeOfCode } from "./key-types.ts";
-import { seededPrivateKey, seededPublicKey } from "./seeded-key.ts";
+import { SEED_BYTES, seededMaterial, seededPrivateKey, seededPublicKey } from "./seeded-key.ts";
 
 /**
  * `secret` is the key itself for AEADs and HMAC, seed and public key for Ed25519, the seed for ML-DSA, and PKCS#8 in
@@ -71,6 +71,13 @@ export class VersionKey implements KeyMaterial {
   derive(context: Uint8Array, length: number): Uint8Array {
     this.#extracted ??= hkdfExtract(this.secret);
     return hkdfExpand(this.#extracted, context, length);
+  }
+
+  /** The signing key for `context`. */
+  deriveSigningKey(context: Uint8Array): VersionKey {
+    const { type, hmacKey } = this;
+    assert(isSeeded(type), "signing keys are derived as seeds only");
+    return new VersionKey(type, { ...seededMaterial(type, this.derive(context, SEED_BYTES)), hmacKey });
   }
 }
 

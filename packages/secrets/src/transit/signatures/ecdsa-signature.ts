@@ -3,6 +3,7 @@
  * noble's curves, which are loaded at the first use.
  */
 import type { KeyObject } from "node:crypto";
+import { orUndefined } from "@strongroom/runtime";
 import type { EcdsaKeyType } from "../keys/key-types.ts";
 
 type EcdsaEncoding = "der" | "compact";
@@ -29,11 +30,7 @@ export async function loadDigestSigner({ curve }: EcdsaKeyType): Promise<DigestS
     verify: (key, digest, signature, format) => {
       const { x = "", y = "" } = key.export({ format: "jwk" });
       const point = Buffer.concat([Uint8Array.of(4), Buffer.from(x, "base64url"), Buffer.from(y, "base64url")]);
-      try {
-        return ecdsa.verify(signature, digest, point, { ...PLAIN, format });
-      } catch {
-        return false;
-      }
+      return orUndefined(() => ecdsa.verify(signature, digest, point, { ...PLAIN, format })) ?? false;
     },
   };
 }

@@ -14,8 +14,7 @@ import { fromBase64 } from "../base64.ts";
 import { answerItems, BATCH_INPUT, type Items, itemsOf } from "../batch.ts";
 import type { NamedKey } from "../encryption/encryption.ts";
 import { CONTEXT, NAME, nameOf } from "../fields.ts";
-import { requireSettings } from "../keys/key-rows.ts";
-import { refuseSoftDeleted } from "../keys/rotation.ts";
+import { requireUsable } from "../keys/key-rows.ts";
 import { withHashSegment } from "../optional-segment.ts";
 import { hmacHash, verifyHmac } from "./hmac.ts";
 import { hashNameOf, SIGNATURE_FIELDS, Signing, signatureOptions } from "./signing.ts";
@@ -53,8 +52,7 @@ async function verify({ storage }: RequestContext, fields: Fields<typeof FIELDS>
   const name = nameOf(fields);
   const items = itemsOf(fields, ["input", "signature", "hmac", "context"]);
   const subject = subjectOf(items);
-  const settings = requireSettings(storage, name, "signature verification key not found");
-  refuseSoftDeleted(settings);
+  const settings = requireUsable(storage, name, "signature verification key not found");
   const key = { storage, name, settings };
   const check = subject === "hmac" ? checkHmac(key, fields) : await checkSignature(key, fields);
   return answerItems(items, { failureStatus: 200, failed: { valid: false }, pacer: storage.pacer }, (item) => {

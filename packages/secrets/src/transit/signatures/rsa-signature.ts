@@ -3,7 +3,7 @@
  * make: the encoding is done here, the exponentiation by OpenSSL.
  */
 import { constants, type KeyObject, privateEncrypt, publicDecrypt, timingSafeEqual } from "node:crypto";
-import { concatBytes } from "@strongroom/runtime";
+import { concatBytes, orUndefined } from "@strongroom/runtime";
 import { digestOf, type HashFunction } from "../hashes.ts";
 
 const RAW = { padding: constants.RSA_NO_PADDING } as const;
@@ -23,7 +23,7 @@ export function verifyDigestV15(
   digest: Uint8Array,
   signature: Uint8Array,
 ): boolean {
-  const encoded = recovered(() => publicDecrypt({ key, ...V15 }, signature));
+  const encoded = orUndefined(() => publicDecrypt({ key, ...V15 }, signature));
   const expected = encodeV15(hash, digest);
   return encoded?.length === expected.length && timingSafeEqual(encoded, expected);
 }
@@ -52,7 +52,7 @@ export function verifyDigestPss(
   signature: Uint8Array,
   saltBytes: number | undefined,
 ): boolean {
-  const encoded = recovered(() => publicDecrypt({ key, ...RAW }, signature));
+  const encoded = orUndefined(() => publicDecrypt({ key, ...RAW }, signature));
   if (encoded === undefined || encoded.at(-1) !== TRAILER) return false;
   const proof = encoded.subarray(encoded.length - 1 - hash.bytes, -1);
   const data = encoded.subarray(0, encoded.length - 1 - hash.bytes);
@@ -87,14 +87,5 @@ function applyMask(hash: HashFunction, seed: Uint8Array, data: Uint8Array): void
       const at = block * hash.bytes + i;
       data[at] = (data[at] as number) ^ (mask[i] as number);
     }
-  }
-}
-
-/** `undefined` for a signature that OpenSSL cannot process. */
-function recovered(decrypt: () => Buffer): Buffer | undefined {
-  try {
-    return decrypt();
-  } catch {
-    return undefined;
   }
 }

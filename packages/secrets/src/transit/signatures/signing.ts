@@ -1,14 +1,13 @@
 /** Signs and verifies the items of one request with one key. */
 import { constants, sign, verify } from "node:crypto";
 import { type Fields, invalid, refused } from "@strongroom/logical";
-import { assert, type Entropy } from "@strongroom/runtime";
+import type { Entropy } from "@strongroom/runtime";
 import { decodeBase64, fromBase64 } from "../base64.ts";
 import { comparableVersion, MISSING_CONTEXT, type NamedKey } from "../encryption/encryption.ts";
 import { HASH_NAMES, type HashFunction, hashFunction } from "../hashes.ts";
 import { readVersion } from "../keys/key-rows.ts";
 import { isSeeded, supportsSigning } from "../keys/key-types.ts";
-import { SEED_BYTES, seededMaterial } from "../keys/seeded-key.ts";
-import { VersionKey } from "../keys/version-key.ts";
+import type { VersionKey } from "../keys/version-key.ts";
 import { segmentOf } from "../optional-segment.ts";
 import { parseVersionedText, versionedText } from "../versioned-text.ts";
 import { type DigestSigner, loadDigestSigner } from "./ecdsa-signature.ts";
@@ -120,9 +119,7 @@ export class Signing {
   #keyFor(key: VersionKey, context = ""): VersionKey {
     if (!this.#key.settings.derived) return key;
     if (context === "") throw invalid(MISSING_CONTEXT);
-    assert(isSeeded(key.type), "signing keys are derived as seeds only");
-    const material = seededMaterial(key.type, key.derive(fromBase64(context), SEED_BYTES));
-    return new VersionKey(key.type, { ...material, hmacKey: key.hmacKey });
+    return key.deriveSigningKey(fromBase64(context));
   }
 
   #sign({ type, privateObject: key }: VersionKey, input: Uint8Array, entropy: Entropy): Uint8Array {

@@ -8,7 +8,7 @@ import {
   parseInteger,
   parseJson,
 } from "@strongroom/logical";
-import { concatBytes, copyBytes, equalBytes } from "@strongroom/runtime";
+import { concatBytes, copyBytes, equalBytes, NO_BYTES } from "@strongroom/runtime";
 import { decodeBase64 } from "../base64.ts";
 import { numberToBytes } from "../big-number.ts";
 import { MAX_VERSIONS, type PublicVersion } from "../keys/key-rows.ts";
@@ -33,7 +33,6 @@ interface RestoredVersion {
   readonly material: KeyMaterial;
 }
 
-const NO_BYTES = new Uint8Array(0);
 const MAX_DIGITS = 2000;
 /** A key with the most versions has each of them twice. */
 const LIMITS = { ...DEFAULT_JSON_LIMITS, maxStrings: 200_000 };

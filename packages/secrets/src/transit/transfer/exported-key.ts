@@ -68,16 +68,10 @@ function secretText(key: VersionKey, format: ExportFormat): string {
   }
   if (type.family === "aead" || type.family === "hmac") return rawText(key.secret, format);
   if (isSeeded(type) && (format === "" || format === "raw")) return rawText(key.secret, format);
-  switch (format) {
-    case "der":
-      return key.privateObject.export({ format: "der", type: "pkcs8" }).toString("base64");
-    case "pem":
-      return pemText(type, key.privateObject.export({ format: "pem", type: "pkcs8" }));
-    case "raw":
-      throw noRawFormat(type);
-    case "":
-      return pemText(type, key.privateObject.export({ format: "pem", type: type.family === "rsa" ? "pkcs1" : "sec1" }));
-  }
+  if (format === "raw") throw noRawFormat(type);
+  if (format === "der") return key.privateObject.export({ format: "der", type: "pkcs8" }).toString("base64");
+  const ownSyntax = type.family === "rsa" ? "pkcs1" : "sec1";
+  return pemText(type, key.privateObject.export({ format: "pem", type: format === "pem" ? "pkcs8" : ownSyntax }));
 }
 
 function publicText(key: VersionKey, format: ExportFormat): string {

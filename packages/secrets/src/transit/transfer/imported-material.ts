@@ -2,7 +2,7 @@
 
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import { invalid, readPemField } from "@strongroom/logical";
-import { copyBytes, type Entropy } from "@strongroom/runtime";
+import { copyBytes, type Entropy, NO_BYTES } from "@strongroom/runtime";
 import { plainPem } from "@strongroom/x509/pem";
 import { isSeeded, type KeyType } from "../keys/key-types.ts";
 import { CURVES, derMaterial } from "../keys/new-material.ts";
@@ -11,7 +11,6 @@ import type { KeyMaterial } from "../keys/version-key.ts";
 
 const HMAC_KEY_BYTES = 32;
 const MAX_HMAC_BYTES = 512;
-const NO_BYTES = new Uint8Array(0);
 
 /** `target` is raw for symmetric keys, and PKCS#8 in DER for others. Throws `LogicalError`. */
 export function importedSecret(type: KeyType, target: Uint8Array, entropy: Entropy): KeyMaterial {

@@ -93,7 +93,7 @@ export const pathRestore: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Restore a key under its own name.",
-      handler: (context, _request, fields) => restore(context, fields, undefined),
+      handler: (context, _request, fields) => restore(context, fields),
     },
   },
   ...RESTORE,
@@ -131,11 +131,7 @@ function withoutRemoteVersions(settings: KeySettings): KeySettings {
   };
 }
 
-function restore(
-  context: RequestContext,
-  fields: Fields<typeof RESTORE_FIELDS>,
-  givenName: string | undefined,
-): LogicalResponse {
+function restore(context: RequestContext, fields: Fields<typeof RESTORE_FIELDS>, givenName?: string): LogicalResponse {
   const backup = fields.get("backup");
   if (backup === "") throw new LogicalError("invalid_request", "'backup' must be supplied");
   const { storage, nowMs } = context;

@@ -9,8 +9,7 @@ import {
   refused,
 } from "@strongroom/logical";
 import { checkName } from "../fields.ts";
-import { readPublicVersions, readVersion, requireSettings } from "../keys/key-rows.ts";
-import { refuseSoftDeleted } from "../keys/rotation.ts";
+import { readPublicVersions, readVersion, refuseSoftDeleted, requireSettings } from "../keys/key-rows.ts";
 import type { VersionKey } from "../keys/version-key.ts";
 import { segmentOf, withSegment } from "../optional-segment.ts";
 import { selectedVersions } from "./path-export.ts";

@@ -11,9 +11,8 @@ import {
   refused,
 } from "@strongroom/logical";
 import { NAME, nameOf } from "../fields.ts";
-import { readPublicVersions, readSettings, readVersion } from "../keys/key-rows.ts";
+import { readPublicVersions, readSettings, readVersion, refuseSoftDeleted } from "../keys/key-rows.ts";
 import type { KeySettings } from "../keys/key-settings.ts";
-import { refuseSoftDeleted } from "../keys/rotation.ts";
 import { segmentOf, withSegment } from "../optional-segment.ts";
 import { EXPORT_TYPES, exportedText, exportFormatOf, exportTypeOf } from "./exported-key.ts";
 

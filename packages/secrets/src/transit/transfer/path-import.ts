@@ -13,16 +13,15 @@ import {
 import { equalBytes } from "@strongroom/runtime";
 import { fromBase64 } from "../base64.ts";
 import { CONTEXT, NAME, nameOf } from "../fields.ts";
-import { addVersion, createKey, readSettings, readVersion, requireSettings, writeVersion } from "../keys/key-rows.ts";
+import { addVersion, createKey, readSettings, readVersion, requireUsable, writeVersion } from "../keys/key-rows.ts";
 import { firstVersion, type KeySettings } from "../keys/key-settings.ts";
 import { KEY_TYPE_NAMES, type KeyType, keyTypeOf, supportsDerivation } from "../keys/key-types.ts";
 import { NEW_KEY } from "../keys/new-key.ts";
 import { AUTO_ROTATE_PERIOD, checkAutoRotate } from "../keys/path-key-config.ts";
-import { refuseSoftDeleted } from "../keys/rotation.ts";
 import { type KeyMaterial, VersionKey } from "../keys/version-key.ts";
 import { importedPublic, importedSecret } from "./imported-material.ts";
 import { OAEP_HASH, oaepHashOf, unwrapKey } from "./wrapped-key.ts";
-import { requireWrappingKey, WRAPPING_KEY_BYTES } from "./wrapping-key.ts";
+import { requireWrappingKey } from "./wrapping-key.ts";
 
 const KEY_FIELDS = {
   name: NAME,
@@ -129,8 +128,7 @@ function importVersion(context: RequestContext, fields: Fields<typeof VERSION_FI
   const { storage, nowMs } = context;
   const name = nameOf(fields);
   const missing = `no key found with name ${name}; to import a new key, use the import/ endpoint`;
-  const settings = requireSettings(storage, name, missing);
-  refuseSoftDeleted(settings);
+  const settings = requireUsable(storage, name, missing);
   if (!settings.imported) {
     throw refused("this key was generated here, so it takes no imported version");
   }
@@ -172,7 +170,7 @@ function givenMaterial(
   if (ciphertext === "") return importedPublic(type, fields.get("public_key"), entropy);
   const wrapped = fromBase64(ciphertext);
   const own = requireWrappingKey(storage).privateObject;
-  const target = unwrapKey(wrapped, own, { keyBytes: WRAPPING_KEY_BYTES, oaepHash });
+  const target = unwrapKey(wrapped, own, oaepHash);
   const material = importedSecret(type, target, entropy);
   target.fill(0);
   return material;

@@ -12,6 +12,7 @@ import {
 } from "node:crypto";
 import { invalid } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
+import { WRAPPING_KEY_BYTES } from "./wrapping-key.ts";
 
 const WRAP = "id-aes256-wrap-pad";
 /** RFC 5649 §3: the constant half of the initial value; OpenSSL adds the length. */
@@ -46,20 +47,16 @@ export function wrapKey(target: Uint8Array, recipient: KeyObject, oaepHash: stri
   return Buffer.concat([sealed, wrapped]);
 }
 
-/** `keyBytes` is the length of the RSA modulus. Throws `LogicalError`. */
-export function unwrapKey(
-  wrapped: Uint8Array,
-  own: KeyObject,
-  { keyBytes, oaepHash }: { readonly keyBytes: number; readonly oaepHash: string },
-): Buffer {
-  if (wrapped.length <= keyBytes) throw invalid("provided ciphertext is too short");
+/** `own` is the mount's wrapping key. Throws `LogicalError`. */
+export function unwrapKey(wrapped: Uint8Array, own: KeyObject, oaepHash: string): Buffer {
+  if (wrapped.length <= WRAPPING_KEY_BYTES) throw invalid("provided ciphertext is too short");
   try {
     const ephemeral = privateDecrypt(
       { key: own, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash },
-      wrapped.subarray(0, keyBytes),
+      wrapped.subarray(0, WRAPPING_KEY_BYTES),
     );
     const decipher = createDecipheriv(WRAP, ephemeral, INITIAL_VALUE);
-    const target = Buffer.concat([decipher.update(wrapped.subarray(keyBytes)), decipher.final()]);
+    const target = Buffer.concat([decipher.update(wrapped.subarray(WRAPPING_KEY_BYTES)), decipher.final()]);
     ephemeral.fill(0);
     return target;
   } catch (cause) {

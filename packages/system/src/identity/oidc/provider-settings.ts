@@ -183,7 +183,6 @@ function clientPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/client",
       access: "policy",
-      fields: {},
       operations: {
         list: {
           summary: "List all applications.",

@@ -1,5 +1,6 @@
 /** Rules of OAuth 2.0 (RFC 6749, 7636 and 8252) that need no state. */
 import { createHash } from "node:crypto";
+import { orUndefined } from "@strongroom/runtime";
 
 const LOOPBACK = new Set(["127.0.0.1", "[::1]", "localhost"]);
 
@@ -35,11 +36,7 @@ export function clientCredentials(authorization: readonly string[], body: Creden
 }
 
 function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text.replaceAll("+", " "));
-  } catch {
-    return text;
-  }
+  return orUndefined(() => decodeURIComponent(text.replaceAll("+", " "))) ?? text;
 }
 
 /** RFC 7636 §4.6. */

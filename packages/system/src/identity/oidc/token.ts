@@ -87,7 +87,6 @@ export function identityTokenPaths(services: Pick<CoreServices, "dependencies" |
       pattern: "oidc/.well-known/openid-configuration",
       access: "login",
       reply: "plain",
-      fields: {},
       operations: {
         read: {
           summary: "Show the issuer and the location of its keys.",
@@ -113,7 +112,6 @@ export function identityTokenPaths(services: Pick<CoreServices, "dependencies" |
       pattern: "oidc/.well-known/keys",
       access: "login",
       reply: "plain",
-      fields: {},
       operations: {
         read: {
           summary: "Show the public keys for identity tokens.",

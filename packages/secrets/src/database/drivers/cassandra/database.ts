@@ -1,7 +1,7 @@
 /** The users of a Cassandra cluster. It has no transactions, so a partial creation is undone by further statements. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { LogicalError, refused, type Wait } from "@strongroom/logical";
-import { DatabaseError } from "../../database-error.ts";
+import { DatabaseError, type Progress } from "../../database-error.ts";
 import type { ConnectionSettings, CreationStatements, Database, DatabaseUser, Login, NewUser } from "../../driver.ts";
 import { CQL } from "../../sql-regions.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";
@@ -16,11 +16,6 @@ import {
   isWrongPassword,
 } from "./errors.ts";
 import { type CassandraSession, type CassandraSessions, query } from "./sessions.ts";
-
-interface Progress {
-  /** Whether the server certainly has not changed anything. */
-  unchanged: boolean;
-}
 
 const CREATE = "CREATE ROLE '{{username}}' WITH LOGIN = true AND PASSWORD = '{{password}}'";
 const CHANGE_PASSWORD = "ALTER ROLE '{{username}}' WITH PASSWORD = '{{password}}'";

@@ -12,9 +12,7 @@ export const cassandraDriver: DatabaseDriver = {
   usernameTemplate:
     '{{ printf "v_%s_%s_%s_%s" (.DisplayName | truncate 15) (.RoleName | truncate 15) (random 20) (unix_time) | truncate 100 | replace "-" "_" | replace "\'" "_" | lowercase }}',
   fields: CASSANDRA_FIELDS,
-  check(settings): void {
-    readTarget(settings);
-  },
+  check: readTarget,
   accountOf: (settings, username = settings.username) => ({ servers: readHosts(settings).map(serverName), username }),
   // The driver does not read connection_url.
   redact: (url) => (url === "" ? "" : HIDDEN),

@@ -1,5 +1,6 @@
 /** MongoDB's statements and `write_concern`, which are JSON objects. Names and passwords never become part of a text. */
 import { invalidField, refused } from "@strongroom/logical";
+import { orUndefined } from "@strongroom/runtime";
 import { unpackTexts } from "../../statements.ts";
 import { ADMIN, isDatabaseName } from "./connection-url.ts";
 
@@ -63,12 +64,8 @@ function databaseOf(value: unknown, fallback: string): string | undefined {
 /** Returns undefined unless the texts hold exactly one object. */
 function objectOf(texts: readonly string[]): Members | undefined {
   const [text = "", ...others] = unpackTexts(texts).filter((each) => each.trim() !== "");
-  try {
-    const value: unknown = JSON.parse(text);
-    return isObject(value) && others.length === 0 ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value: unknown = orUndefined(() => JSON.parse(text));
+  return isObject(value) && others.length === 0 ? value : undefined;
 }
 
 function isObject(value: unknown): value is Members {

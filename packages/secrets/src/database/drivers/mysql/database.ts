@@ -4,7 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import { invalid, LogicalError, type Wait } from "@strongroom/logical";
-import { DatabaseError } from "../../database-error.ts";
+import { DatabaseError, type Progress } from "../../database-error.ts";
 import type { ConnectionSettings, CreationStatements, Database, DatabaseUser, Login, NewUser } from "../../driver.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";
 import { SessionPool } from "../session-pool.ts";
@@ -172,11 +172,6 @@ export class MysqlDatabase implements Database {
   #error(reason: string, { unchanged }: Progress): DatabaseError {
     return new DatabaseError(this.#settings.name, reason, { unchanged });
   }
-}
-
-interface Progress {
-  /** Whether the server certainly has not changed anything. */
-  unchanged: boolean;
 }
 
 function prepare(session: MysqlSession, user: DatabaseUser, given: readonly string[], ...fallback: string[]): string[] {

@@ -12,9 +12,7 @@ export const redisDriver: DatabaseDriver = {
   usernameTemplate:
     '{{ printf "v_%s_%s_%s_%s" (.DisplayName | truncate 64) (.RoleName | truncate 64) (random 20) (unix_time) | replace " " "_" | uppercase }}',
   fields: REDIS_FIELDS,
-  check(settings): void {
-    readTarget(settings);
-  },
+  check: readTarget,
   accountOf: ({ extra, username: own }, username = own) => ({
     servers: [serverName({ host: extra.get("host") ?? "", port: Number(extra.get("port")) })],
     username,

@@ -77,10 +77,10 @@ export class AzureVault implements CloudVault {
   }
 
   async write(name: string, { bytes, owner, existing }: SecretChange, session: Session): Promise<string> {
-    if (!isUtf8(bytes)) throw new VaultError("secret", "Azure Key Vault holds no binary values");
+    if (!isUtf8(bytes)) throw new VaultError("Azure Key Vault holds no binary values");
     const secret = { ...(existing?.kept ?? { tags: { [OWNER_TAG]: owner } }), value: Buffer.from(bytes).toString() };
     const answer = await this.#api.send(this.#call("PUT", pathOf(name), secret), session);
-    if (answer.refusal?.subcode === DELETED) throw new VaultError("secret", await this.#recover(name, owner, session));
+    if (answer.refusal?.subcode === DELETED) throw new VaultError(await this.#recover(name, owner, session));
     return this.#idOf(this.#api.bodyOf(answer));
   }
 
@@ -143,7 +143,7 @@ export class AzureVault implements CloudVault {
 function describedBy({ tags, contentType }: Json): Described {
   const kept = { tags, contentType };
   if (JSON.stringify(kept).length > MAX_KEPT_LENGTH) {
-    throw new VaultError("secret", `the secret's tags have more than ${MAX_KEPT_LENGTH} characters`);
+    throw new VaultError(`the secret's tags have more than ${MAX_KEPT_LENGTH} characters`);
   }
   return { owner: textOf(objectOf(tags)[OWNER_TAG]) || undefined, kept };
 }

@@ -57,14 +57,10 @@ export interface SecretChange {
   readonly existing: Described | undefined;
 }
 
-/** The message holds no credential and no value. */
+/** A failure of one secret or of the listing. The message holds no credential and no value. */
 export class VaultError extends LogicalError {
-  /** `secret`: calls about other secrets may work. `vault`: they would fail too. */
-  readonly scope: "secret" | "vault";
-
-  constructor(scope: VaultError["scope"], message: string) {
+  constructor(message: string) {
     super("external_error", message);
-    this.scope = scope;
   }
 }
 

@@ -61,7 +61,7 @@ export class VaultCalls {
       throw this.#api.failure(answer);
     } catch (error) {
       const mayConcernOne = error instanceof ProviderError && error.failure.kind === "temporary" && !error.retryAfterMs;
-      throw mayConcernOne ? new VaultError("secret", error.message) : error;
+      throw mayConcernOne ? new VaultError(error.message) : error;
     } finally {
       session.memory.give(drawn);
     }
@@ -70,20 +70,20 @@ export class VaultCalls {
   /** Throws unless the answer is a success. */
   bodyOf(answer: ProviderAnswer): Json {
     if (answer.status === 200) return answer.json;
-    throw new VaultError("secret", this.#api.failure(answer).message);
+    throw new VaultError(this.#api.failure(answer).message);
   }
 
   /** Returns a member that a success must have. */
   text(value: unknown): string {
     if (typeof value === "string") return value;
-    throw new VaultError("secret", `the server does not answer like ${this.#name}: check the endpoint`);
+    throw new VaultError(`the server does not answer like ${this.#name}: check the endpoint`);
   }
 
   /** Returns a name, an id or a tag that a success must have. Links keep these, so their length is limited. */
   name(value: unknown): string {
     const text = this.text(value);
     if (text.length <= MAX_NAME_LENGTH) return text;
-    throw new VaultError("secret", `${this.#name} answered with a name of over ${MAX_NAME_LENGTH} characters`);
+    throw new VaultError(`${this.#name} answered with a name of over ${MAX_NAME_LENGTH} characters`);
   }
 }
 
@@ -97,7 +97,7 @@ export function allSecrets(
     const { items, next } = await page(position);
     count += items.length;
     if (count > MAX_SECRETS)
-      throw new VaultError("vault", `the listing has more than ${MAX_SECRETS} entries: choose a longer prefix`);
+      throw new VaultError(`the listing has more than ${MAX_SECRETS} entries: choose a longer prefix`);
     for (const { name, stamp } of items) memory.draw(heapBytesOf(name, stamp));
     // A part of a longer text would keep all of it in memory.
     return {

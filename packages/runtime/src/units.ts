@@ -1,0 +1,6 @@
+/** Units of time and size. */
+
+export const MINUTE_MS = 60_000;
+export const HOUR_MS = 3_600_000;
+export const DAY_MS = 86_400_000;
+export const MIB: number = 1024 * 1024;
