@@ -3,7 +3,7 @@ import type { Context } from "./input/context.ts";
 import type { FlagDeclarations, FlagValues } from "./input/flags.ts";
 import type { Format } from "./output/format.ts";
 
-interface Invocation<Flags extends FlagDeclarations> {
+export interface Invocation<Flags extends FlagDeclarations> {
   readonly flags: FlagValues<Flags>;
   /** The choice of `FORMAT_FLAG`, or `table` for a command without it. */
   readonly format: Format;
@@ -34,7 +34,8 @@ export interface Command<Flags extends FlagDeclarations = FlagDeclarations> {
 export type Commands = Readonly<Record<string, { readonly summary: string; load(): Promise<Command> }>>;
 
 type Arguments = "usage" | "positional";
-type Definition<Flags extends FlagDeclarations> = Omit<Command<Flags>, Arguments> & Partial<Pick<Command, Arguments>>;
+export type Definition<Flags extends FlagDeclarations> = Omit<Command<Flags>, Arguments> &
+  Partial<Pick<Command, Arguments>>;
 
 /** Keeps the types of the flags between a command's definition and its `run`. By default a command takes only options. */
 export function defineCommand<const Flags extends FlagDeclarations>(command: Definition<Flags>): Command {

@@ -1,5 +1,6 @@
 /** Errors of commands, with the exit codes of Vault's tool. */
 import { LocalError, RemoteError } from "@strongroom/client/commands";
+import { asError } from "@strongroom/runtime";
 
 export { LocalError, RemoteError } from "@strongroom/client/commands";
 
@@ -20,4 +21,13 @@ export class UndeliveredError extends LocalError {
 /** True if the same request may succeed later. */
 export function isTemporary(error: unknown): error is RemoteError {
   return error instanceof RemoteError && (error.status === 0 || error.status === 429 || error.status >= 500);
+}
+
+/** Runs synchronous work on this machine. If it fails, throws a `LocalError` such as "Cannot read FILE: REASON", followed by `ending`. */
+export function attempt<T>(failure: string, work: () => T, ending = ""): T {
+  try {
+    return work();
+  } catch (cause) {
+    throw new LocalError(`${failure}: ${asError(cause).message}${ending}`, { cause });
+  }
 }

@@ -3,20 +3,19 @@
 import { type Verdict, verdictOf } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { Failures, inventoryOf, listed, type PacedApi, put, reasonLines, Selection } from "@strongroom/transfer";
-import { type Command, defineCommand } from "../command.ts";
 import { EXIT, LocalError, RemoteError } from "../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { FORMAT_FLAG } from "../output/format.ts";
 import { print } from "../output/output.ts";
 import { EXIT_INCOMPLETE } from "../output/verdict.ts";
 import { checkOrder, type MoveStatus } from "./bridge/move-order.ts";
 import { type BridgeReport, dependenceText, hazardsOf, storedReport } from "./bridge/report.ts";
+import { type Command, defineApiCommand } from "./common/api-command.ts";
 import { transferApi } from "./common/transfer-api.ts";
 
 const isPausable = (kind: Partial<Record<"pauses" | "resumePath" | "schedulesRoot", unknown>>): boolean =>
   kind.pauses === true || kind.schedulesRoot === true || kind.resumePath !== undefined;
 
-export const cutOver: Command = defineCommand({
+export const cutOver: Command = defineApiCommand({
   description: `Makes this cluster the one that revokes and rotates, in this namespace and below it. Imported static roles and schedules for rotate-root begin a new period. After \`import -complete\`, this cluster also takes the leases, and rotates each static role that has become due at the old server since.
 
 The command changes nothing while there is a gap that no bridge serves: mend it, or run \`bridge dismiss\`. A complete move is cut over as a whole, and only while each node of the old server is sealed or stopped.
@@ -30,7 +29,6 @@ Exit codes, also of -plan: 0 if nothing stands in the way, 3 if something does o
   strongroom cut-over -plan
   strongroom cut-over -only=database/`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     plan: { kind: "switch", help: "List the roles, schedules and gaps, and change nothing." },
     only: { kind: "list", value: "PATH", help: "Only this mount or namespace. May be given more than once." },
@@ -41,8 +39,8 @@ Exit codes, also of -plan: 0 if nothing stands in the way, 3 if something does o
     },
     "accept-old-snapshot": { kind: "switch", help: "Cut over although the snapshot is more than an hour old." },
   },
-  async run(context, { flags, format }) {
-    const api = transferApi(connectionFrom(context, flags), 0);
+  async run(context, { flags, format, readConnection }) {
+    const api = transferApi(readConnection(), 0);
     const selection = new Selection(flags.only);
     const { items, unread } = await inventoryOf(api, selection, isPausable);
     selection.requireMatches();

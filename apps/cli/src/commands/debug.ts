@@ -1,27 +1,25 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { dirname } from "node:path";
-import { asError, VERSION } from "@strongroom/runtime";
+import { DAY_MS, VERSION } from "@strongroom/runtime";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
-import { type Command, defineCommand } from "../command.ts";
 import { writeArchive, writeFolder } from "../debug/bundle-file.ts";
 import { type Collected, type CollectOptions, Collector, TARGETS, type Target } from "../debug/collector.ts";
 import { REDACTIONS } from "../debug/redact.ts";
-import { EXIT, LocalError } from "../errors.ts";
-import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../http/connection.ts";
+import { attempt, EXIT, LocalError } from "../errors.ts";
+import type { Connection } from "../http/connection.ts";
 import { oneNode } from "../http/one-node.ts";
 import { durationFlagMs } from "../input/duration-flag.ts";
+import { type Command, defineApiCommand } from "./common/api-command.ts";
 
 const SECOND_MS = 1000;
-const DAY_MS = 86_400_000;
 
-export const debug: Command = defineCommand({
+export const debug: Command = defineApiCommand({
   description: `Collects a support bundle from all members: their state, configuration, metrics and log over a period, and the findings of "operator diagnose". It reads no secret. index.json in the bundle lists what was redacted and what could not be collected, for instance from a member that is down. Ctrl-C ends the period early and keeps the bundle.
 
   strongroom debug
   strongroom debug -duration=10m -output=incident.tar.gz
   strongroom debug -duration=10s -target=metrics -target=log`,
   flags: {
-    ...CONNECTION_FLAGS,
     duration: { kind: "string", value: "DURATION", help: "Length of the period.", default: "2m" },
     interval: { kind: "string", value: "DURATION", help: "Time between samples of the state.", default: "30s" },
     "metrics-interval": { kind: "string", value: "DURATION", help: "Time between samples of metrics.", default: "10s" },
@@ -36,8 +34,8 @@ export const debug: Command = defineCommand({
       default: "standard",
     },
   },
-  async run(context, { flags }) {
-    const connection = await oneNode(connectionFrom(context, flags), context.terminal);
+  async run(context, { flags, readConnection }) {
+    const connection = await oneNode(readConnection(), context.terminal);
     const range = { minMs: SECOND_MS, maxMs: DAY_MS };
     const duration = flags.duration ?? "2m";
     const durationMs = durationFlagMs("duration", duration, range);
@@ -66,12 +64,10 @@ export const debug: Command = defineCommand({
       redacted: REDACTIONS,
     };
     const bundle = new Map([["index.json", `${JSON.stringify(index, undefined, 2)}\n`], ...files]);
-    try {
+    attempt(`Cannot write ${output}`, () => {
       if (compress) writeArchive(output, bundle, nodeClock.wallMs());
       else writeFolder(output, bundle);
-    } catch (cause) {
-      throw new LocalError(`Cannot write ${output}: ${asError(cause).message}`, { cause });
-    }
+    });
     context.terminal.error(incompleteText(errors));
     context.terminal.out(`Success! The bundle is in ${output}\n`);
     return EXIT.ok;
@@ -98,11 +94,7 @@ function targetsOf(given: readonly string[]): readonly Target[] {
 function outputPath(given: string, compress: boolean): string {
   const path = compress && !/\.(?:tar\.gz|tgz)$/.test(given) ? `${given}.tar.gz` : given;
   if (existsSync(path)) throw new LocalError(`${path} exists already. Choose another -output.`);
-  try {
-    accessSync(dirname(path), constants.W_OK);
-  } catch (cause) {
-    throw new LocalError(`Cannot write ${path}: ${asError(cause).message}`, { cause });
-  }
+  attempt(`Cannot write ${path}`, () => accessSync(dirname(path), constants.W_OK));
   return path;
 }
 

@@ -1,23 +1,21 @@
-import { type Command, defineCommand } from "../command.ts";
 import { apiPath } from "../http/api-path.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
-import { ServerApi } from "../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../output/format.ts";
 import { printDone } from "../output/output.ts";
 import { printSecret } from "../output/secret-output.ts";
+import { type Command, defineApiCommand } from "./common/api-command.ts";
 import { queryArguments } from "./common/query-arguments.ts";
 
-export const deletePath: Command = defineCommand({
+export const deletePath: Command = defineApiCommand({
   usage: "[options] PATH [K=V…]",
   description:
     "Deletes the data at a path of the server's API; this succeeds even if there is none. Further arguments become query parameters.\n\n  strongroom delete auth/userpass/users/ann",
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
+  flags: { ...FORMAT_FLAG, ...FIELD_FLAG },
   positional: { min: 1, max: 64 },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const [typed = "", ...parameters] = positional;
     const path = apiPath(typed);
     const request = { method: "DELETE", path, query: await queryArguments(context, parameters) } as const;
-    const response = await new ServerApi(connectionFrom(context, flags)).call(request);
+    const response = await connect().call(request);
     const done = `Success! Data deleted (if it existed) at: ${path}`;
     if (response.json !== undefined) return printSecret(context, format, response.json, flags.field, `${done}\n`);
     return printDone(context, format, done);

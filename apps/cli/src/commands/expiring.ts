@@ -1,23 +1,21 @@
 import type { ExpiringItem } from "@strongroom/sharing/responses";
-import { type Command, defineCommand } from "../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { SecretNames } from "../http/secret-names.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { FORMAT_FLAG } from "../output/format.ts";
 import { display, escapedTable, print } from "../output/output.ts";
+import { type Command, defineApiCommand } from "./common/api-command.ts";
 
-export const expiring: Command = defineCommand({
+export const expiring: Command = defineApiCommand({
   description: `Lists what needs attention, earliest first: secrets that are due, rotations that fail, certificates of CAs and listeners, and long-lived tokens. The list has only what the token may read, in this namespace and below.
 
   strongroom expiring -within=720h`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     within: { kind: "string", value: "DURATION", help: "How far to look ahead (default 720h)." },
   },
-  async run(context, { flags, format }) {
+  async run(context, { flags, format, readConnection }) {
     const { within = "720h" } = flags;
-    const connection = connectionFrom(context, flags);
+    const connection = readConnection();
     const api = new ServerApi(connection);
     const body = (await api.call({ method: "GET", path: "sys/expiring", query: { within } })).json ?? {};
     const { items = [] } = (body.data ?? {}) as { readonly items?: readonly ExpiringItem[] };

@@ -1,20 +1,17 @@
-import { type Command, defineCommand } from "../command.ts";
 import { apiPath } from "../http/api-path.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
-import { ServerApi } from "../http/server-api.ts";
 import { FORMAT_FLAG } from "../output/format.ts";
 import { listNotFound } from "../output/not-found.ts";
 import { printDetailedKeys, printKeys } from "../output/output.ts";
+import { type Command, defineApiCommand } from "./common/api-command.ts";
 import { RANGE_FLAGS } from "./common/range-flags.ts";
 import { SNAPSHOT_FLAG, snapshotQuery } from "./common/snapshot-flag.ts";
 
-export const list: Command = defineCommand({
+export const list: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Lists the names below a path; names of folders end in "/".
 
   strongroom list secret/metadata/`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...RANGE_FLAGS,
     ...SNAPSHOT_FLAG,
@@ -23,7 +20,7 @@ export const list: Command = defineCommand({
       help: "Show the details that the server returns for each name; with json or yaml, the whole response.",
     },
   },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const path = apiPath(positional[0] ?? "");
     const { after, limit } = flags;
     const query = {
@@ -31,7 +28,7 @@ export const list: Command = defineCommand({
       ...(after !== undefined && { after }),
       ...(limit !== undefined && { limit: String(limit) }),
     };
-    const api = new ServerApi({ ...connectionFrom(context, flags), wrapsReads: true });
+    const api = connect({ wrapsReads: true });
     const response = await api.call({ method: "LIST", path, query }, [404]);
     if (response.status === 404) return listNotFound(context, format, path, response);
     const body = response.json ?? {};

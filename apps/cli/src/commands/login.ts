@@ -1,7 +1,5 @@
 import { trimAround } from "@strongroom/runtime";
-import { type Command, defineCommand } from "../command.ts";
 import { EXIT, LocalError } from "../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { type ApiBody, ServerApi } from "../http/server-api.ts";
 import { storeToken } from "../http/token-file.ts";
 import type { Context } from "../input/context.ts";
@@ -13,12 +11,13 @@ import { completeLogin } from "../login/mfa-prompt.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../output/format.ts";
 import { display } from "../output/output.ts";
 import { printSecret } from "../output/secret-output.ts";
+import { type Command, defineApiCommand } from "./common/api-command.ts";
 
 const DEFAULT_METHOD = "token";
 const METHOD_NAMES = [DEFAULT_METHOD, ...Object.keys(LOGIN_USAGES)].join(", ");
 const METHOD_USAGES = Object.entries(LOGIN_USAGES).map(([name, usage]) => `strongroom login -method=${name} ${usage}`);
 
-export const login: Command = defineCommand({
+export const login: Command = defineApiCommand({
   usage: "[options] [TOKEN | - | K=V…]",
   description: `Logs in and stores the token in ~/.vault-token for later commands. Prompts for a token or password that is not given; \`-\` reads it from standard input.
 
@@ -26,7 +25,6 @@ export const login: Command = defineCommand({
   ${METHOD_USAGES.join("\n  ")}
   strongroom login -no-store -field=token -method=userpass username=alice`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
     method: { kind: "string", value: "TYPE", help: `Auth method: one of ${METHOD_NAMES}.`, default: DEFAULT_METHOD },
@@ -36,9 +34,9 @@ export const login: Command = defineCommand({
     "token-only": { kind: "switch", help: "Print only the token, and do not store it." },
   },
   positional: { min: 0, max: 64 },
-  async run(context, { flags, format, positional }) {
+  async run(context, { flags, format, positional, readConnection }) {
     const { terminal, environment } = context;
-    const connection = connectionFrom(context, flags);
+    const connection = readConnection();
     const method = flags.method ?? DEFAULT_METHOD;
     const store = !flags["no-store"] && !flags["token-only"];
     if (method === "token") {

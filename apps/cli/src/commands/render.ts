@@ -1,11 +1,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import { renderOnce, writeOutput } from "@strongroom/agent";
 import { auth } from "@strongroom/delivery";
-import { asError, StrongroomError } from "@strongroom/runtime";
+import { StrongroomError } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../command.ts";
-import { EXIT, LocalError, RemoteError } from "../errors.ts";
+import { attempt, EXIT, LocalError, RemoteError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
-import type { Context } from "../input/context.ts";
 import { commandError, openDelivery } from "../run/open-delivery.ts";
 
 export const render: Command = defineCommand({
@@ -36,7 +35,8 @@ Credentials that the template requests are real, also with -dry-run. Their lease
     if (!/^0?[0-7]{3}$/.test(perms)) throw new LocalError(`Invalid -perms "${perms}": give a mode such as 0640.`);
     if (out === undefined && flags.perms !== undefined) throw new LocalError("-perms needs -out=FILE.");
     const settings = {
-      source: await readTemplate(context, file),
+      source:
+        file === "-" ? await terminal.readInput() : attempt("Cannot read the template", () => readFileSync(file), "."),
       name: file === "-" ? "the template" : file,
       leftDelimiter: flags["left-delimiter"],
       rightDelimiter: flags["right-delimiter"],
@@ -75,12 +75,3 @@ Credentials that the template requests are real, also with -dry-run. Their lease
     }
   },
 });
-
-async function readTemplate({ terminal }: Context, file: string): Promise<Uint8Array> {
-  if (file === "-") return terminal.readInput();
-  try {
-    return readFileSync(file);
-  } catch (cause) {
-    throw new LocalError(`Cannot read the template: ${asError(cause).message}.`, { cause });
-  }
-}

@@ -1,33 +1,33 @@
-import { type Command, defineCommand } from "../command.ts";
 import { EXIT } from "../errors.ts";
 import { conditionsOf } from "../http/conditions.ts";
-import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../http/connection.ts";
+import type { Connection } from "../http/connection.ts";
 import { oneNode } from "../http/one-node.ts";
 import { failingLocally, ServerApi } from "../http/server-api.ts";
 import { conditionsText, explained } from "../output/conditions.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../output/format.ts";
 import { unsealSummary } from "../output/member-state.ts";
 import { display, print, table } from "../output/output.ts";
+import { type Command, defineApiCommand } from "./common/api-command.ts";
 
-export const status: Command = defineCommand({
+export const status: Command = defineApiCommand({
   description:
     "Shows whether the node at -address is initialized and unsealed, which node is the leader, and each current problem with what to do about it. Log in to also see the problems of the cluster and of the other nodes.\n\nExit codes: 0 if the node serves requests, 2 if it is sealed, 1 if it cannot be reached, has no contact to a leader, or was removed from the cluster.",
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
-  async run(context, { flags, format }) {
-    const connection = await oneNode({ ...connectionFrom(context, flags), wrapTtl: undefined }, context.terminal);
+  flags: { ...FORMAT_FLAG, ...FIELD_FLAG },
+  async run(context, { flags, format, readConnection }) {
+    const connection = await oneNode({ ...readConnection(), wrapTtl: undefined }, context.terminal);
     const api = new ServerApi(connection);
     const asked = failingLocally(api.call({ method: "GET", path: "sys/seal-status" }));
     const seal = (await explained(asked, connection, context.terminal)).json ?? {};
     const leader = (await failingLocally(api.call({ method: "GET", path: "sys/leader" }))).json;
     const isAuto = seal["recovery_seal"] === true;
     const problem = seal["unseal_problem"];
-    const rows: [string, string][] = [
+    const rows: string[][] = [
       ["Seal Type", display(seal["type"])],
-      ...(isAuto ? [["Recovery Seal Type", display(seal["recovery_seal_type"])] satisfies [string, string]] : []),
+      ...(isAuto ? [["Recovery Seal Type", display(seal["recovery_seal_type"])]] : []),
       ...staticKeyRows(seal["static_keys"]),
       ["Initialized", display(seal["initialized"])],
       ["Sealed", display(seal["sealed"])],
-      ...(problem === undefined ? [] : [["Unseal Problem", display(problem)] satisfies [string, string]]),
+      ...(problem === undefined ? [] : [["Unseal Problem", display(problem)]]),
       [isAuto ? "Total Recovery Shares" : "Total Shares", display(seal["n"])],
       ["Threshold", display(seal["t"])],
     ];
@@ -50,12 +50,7 @@ export const status: Command = defineCommand({
         ["HA Enabled", display(leader["ha_enabled"])],
         ["HA Cluster", display(leader["leader_cluster_address"] || "<none>")],
         ["HA Mode", leader["is_self"] === true ? "active" : "standby"],
-      );
-      rows.push([
-        "Active Node Address",
-        display(leader["leader_address"] === "" ? "<none>" : leader["leader_address"]),
-      ]);
-      rows.push(
+        ["Active Node Address", display(leader["leader_address"] === "" ? "<none>" : leader["leader_address"])],
         ["Raft Committed Index", display(leader["raft_committed_index"])],
         ["Raft Applied Index", display(leader["raft_applied_index"])],
       );

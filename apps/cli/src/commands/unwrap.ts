@@ -1,21 +1,20 @@
-import { type Command, defineCommand } from "../command.ts";
 import { EXIT } from "../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { readInputWord } from "../input/text-input.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../output/format.ts";
 import { printSecret } from "../output/secret-output.ts";
+import { type Command, defineApiCommand } from "./common/api-command.ts";
 
-export const unwrap: Command = defineCommand({
+export const unwrap: Command = defineApiCommand({
   usage: "[options] [TOKEN | -]",
   description: `Returns the response that a wrapping token holds; this works once. Without an argument the token in use is the wrapping token. \`-\` reads it from standard input, which keeps it out of the process list.
 
   strongroom unwrap -
   strongroom unwrap -field=secret_id hvs.…`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
+  flags: { ...FORMAT_FLAG, ...FIELD_FLAG },
   printsOnce: true,
-  async run(context, { flags, format, positional }) {
-    const connection = connectionFrom(context, flags);
+  async run(context, { flags, format, positional, readConnection }) {
+    const connection = readConnection();
     const [given] = positional;
     const wrapping = given === "-" ? await readInputWord(context, "the token") : given;
     const token = wrapping ?? connection.token;

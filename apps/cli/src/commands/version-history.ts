@@ -1,19 +1,17 @@
-import { type Command, defineCommand } from "../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
-import { ServerApi } from "../http/server-api.ts";
 import { FORMAT_FLAG } from "../output/format.ts";
 import { display, print, table } from "../output/output.ts";
+import { type Command, defineApiCommand } from "./common/api-command.ts";
 
 type InstalledVersion = Readonly<Record<string, unknown>>;
 
-export const versionHistory: Command = defineCommand({
+export const versionHistory: Command = defineApiCommand({
   description: `Shows the versions that have led the cluster, oldest first, and when each did so first.
 
   strongroom version-history`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags, format }) {
+  flags: FORMAT_FLAG,
+  async run(context, { connect, format }) {
     const request = { method: "LIST", path: "sys/version-history" } as const;
-    const body = (await new ServerApi(connectionFrom(context, flags)).call(request)).json ?? {};
+    const body = (await connect().call(request)).json ?? {};
     const { keys, key_info: info } = (body.data ?? {}) as {
       readonly keys?: readonly string[];
       readonly key_info?: Readonly<Record<string, InstalledVersion>>;

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { toHex, utf8 } from "@strongroom/runtime";
 import type { Ceremony } from "@strongroom/sharing/responses";
 import { LocalError, RemoteError } from "../errors.ts";
-import type { ServerApi } from "./server-api.ts";
+import type { ApiBody, ServerApi } from "./server-api.ts";
 
 const ID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 /** Shorter than the default timeout of a request. */
@@ -75,10 +75,7 @@ export function decodeRootToken(encoded: string, otp: string): string {
 }
 
 /** Proves a share without sending it. Returns the custodians. Throws `RemoteError` for a wrong share. */
-export async function proveShareAt(
-  api: ServerApi,
-  key: string,
-): Promise<Readonly<Record<string, unknown>> | null | undefined> {
+export async function proveShareAt(api: ServerApi, key: string): Promise<ApiBody["data"]> {
   const { parseShare, proveShare } = await import("@strongroom/seal");
   const path = "sys/custodians/proof";
   const challenge = (await api.call({ method: "GET", path })).json?.data ?? {};
@@ -89,10 +86,6 @@ export async function proveShareAt(
     timeMs: Number(challenge["time"]),
   });
   share.fill(0);
-  const body = JSON.stringify({
-    commitment: toHex(proof.commitment),
-    signature: toHex(proof.signature),
-    time: challenge["time"],
-  });
-  return (await api.call({ method: "PUT", path, body })).json?.data;
+  const fields = { commitment: toHex(proof.commitment), signature: toHex(proof.signature), time: challenge["time"] };
+  return (await api.put(path, fields)).data;
 }

@@ -6,8 +6,8 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { followAuthorities, followKeyPair, type KeyPair } from "@strongroom/network/tls";
-import { asError, parseDurationMs } from "@strongroom/runtime";
-import { LocalError } from "../errors.ts";
+import { parseDurationMs } from "@strongroom/runtime";
+import { attempt, LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 import { findVariable, fromEnvironment, type Variable } from "../input/environment.ts";
 import type { FlagValues } from "../input/flags.ts";
@@ -235,13 +235,10 @@ function authorities(files: TlsFiles): Pick<Connection, "caCertificates" | "curr
 function caCertificates({ ca, caDirectory }: TlsFiles): readonly string[] {
   if (ca !== undefined) return [readPem(ca, "the CA certificate")];
   if (caDirectory === undefined) return [];
-  let names: readonly string[];
-  try {
+  const names = attempt(`Cannot read the CA certificates in ${caDirectory}`, () => {
     const entries = readdirSync(caDirectory, { withFileTypes: true });
-    names = entries.flatMap((entry) => (entry.isDirectory() ? [] : [entry.name]));
-  } catch (cause) {
-    throw new LocalError(`Cannot read the CA certificates in ${caDirectory}: ${asError(cause).message}`, { cause });
-  }
+    return entries.flatMap((entry) => (entry.isDirectory() ? [] : [entry.name]));
+  });
   if (names.length === 0) throw new LocalError(`There is no CA certificate in ${caDirectory}.`);
   return names.map((name) => readPem(join(caDirectory, name), "the CA certificate"));
 }

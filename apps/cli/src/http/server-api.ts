@@ -8,7 +8,7 @@ import { type CallError, HttpCaller, type OpenReply, refusalOf } from "@strongro
 import type { Api, ApiBody, ApiRequest, ApiResponse } from "@strongroom/client/commands";
 import { HttpClient } from "@strongroom/network/http";
 import type { AclOperation } from "@strongroom/policy";
-import { asError, parseExactly, trimEnd, utf8 } from "@strongroom/runtime";
+import { asError, orUndefined, parseExactly, trimEnd, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { LocalError, RemoteError } from "../errors.ts";
 import { DEFAULT_ADVICE, hintFor } from "./advice.ts";
@@ -300,12 +300,8 @@ export function failingLocally<T>(answer: Promise<T>): Promise<T> {
 
 export function parseBody(text: string): ApiBody | undefined {
   if (text.trim() === "") return undefined;
-  try {
-    const value = parseExactly(text);
-    return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as ApiBody) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = orUndefined(() => parseExactly(text));
+  return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as ApiBody) : undefined;
 }
 
 /** True if the response has neither the API's JSON nor its way to send no body. */

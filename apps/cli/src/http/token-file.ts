@@ -5,7 +5,7 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { asError, decodeText } from "@strongroom/runtime";
+import { asError, decodeText, orUndefined } from "@strongroom/runtime";
 import { replaceFile, writeTarget } from "@strongroom/runtime/files";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
@@ -17,12 +17,7 @@ export function tokenInUse(environment: Context["environment"]): string | undefi
 }
 
 function storedToken(environment: Context["environment"]): string | undefined {
-  try {
-    const token = decodeText(readFileSync(fileOf(environment))).trim();
-    return token === "" ? undefined : token;
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => decodeText(readFileSync(fileOf(environment))).trim()) || undefined;
 }
 
 /**

@@ -3,19 +3,15 @@ import { randomUUID } from "node:crypto";
 import { closeSync, createReadStream, openSync, statSync, unlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { asError } from "@strongroom/runtime";
+import { asError, orUndefined } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** True for `-`, and for a path whose content is gone once it is read. */
 export function isPiped(place: string): boolean {
   if (place === "-") return true;
-  try {
-    const stats = statSync(place);
-    return stats.isFIFO() || stats.isSocket() || stats.isCharacterDevice();
-  } catch {
-    return false;
-  }
+  const stats = orUndefined(() => statSync(place));
+  return stats !== undefined && (stats.isFIFO() || stats.isSocket() || stats.isCharacterDevice());
 }
 
 /** Returns the bytes of standard input for `-`, and otherwise those of the path. Throws `LocalError` for a terminal. */

@@ -1,8 +1,8 @@
 /** Text that a command reads from files and from standard input. */
 
 import { readFileSync } from "node:fs";
-import { asError, decodeText } from "@strongroom/runtime";
-import { LocalError } from "../errors.ts";
+import { decodeText } from "@strongroom/runtime";
+import { attempt, LocalError } from "../errors.ts";
 import type { Context } from "./context.ts";
 
 /** Reads a file. `what` names its role in messages, such as "the policy". Throws `LocalError`. */
@@ -38,17 +38,9 @@ export async function readInputWord(context: Context, what: string): Promise<str
 
 /** Decodes text. `source` completes "Cannot read …" in the message. Throws `LocalError`. */
 export function textOf(bytes: Uint8Array, source: string, advice = "Save it as UTF-8."): string {
-  try {
-    return decodeText(bytes);
-  } catch (cause) {
-    throw new LocalError(`Cannot read ${source}: ${asError(cause).message}. ${advice}`, { cause });
-  }
+  return attempt(`Cannot read ${source}`, () => decodeText(bytes), `. ${advice}`);
 }
 
 export function readBytes(path: string, what: string): Buffer {
-  try {
-    return readFileSync(path);
-  } catch (cause) {
-    throw new LocalError(`Cannot read ${what} from ${path}: ${asError(cause).message}`, { cause });
-  }
+  return attempt(`Cannot read ${what} from ${path}`, () => readFileSync(path));
 }

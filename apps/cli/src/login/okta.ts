@@ -1,8 +1,7 @@
 /** Logs in at Okta, and shows the number that a push of Okta Verify asks for. */
 import { randomUUID } from "node:crypto";
-import { sleep } from "@strongroom/runtime";
-import { nodeTimers } from "@strongroom/runtime/node";
 import { display } from "../output/output.ts";
+import { pause } from "../wait.ts";
 import { credentialLogin } from "./credential-login.ts";
 import type { LoginMethod } from "./login-method.ts";
 
@@ -13,7 +12,7 @@ export const oktaLogin: LoginMethod = (context, login) => {
   const { api, mount } = login;
   const nonce = randomUUID();
   const showNumber = async (signal: AbortSignal): Promise<void> => {
-    for (await sleep(nodeTimers, POLL_MS, signal); !signal.aborted; await sleep(nodeTimers, POLL_MS, signal)) {
+    for (await pause(POLL_MS, signal); !signal.aborted; await pause(POLL_MS, signal)) {
       const answer = await api.send({ method: "GET", path: `${mount}/verify/${nonce}`, signal }).catch(() => undefined);
       const number = answer?.json?.data?.["correct_answer"];
       if (number !== undefined)

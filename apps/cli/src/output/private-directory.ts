@@ -2,6 +2,7 @@
 import { mkdtempSync, statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { orUndefined } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 
@@ -25,9 +26,5 @@ export function privateDirectory(
 }
 
 function isInMemory(path: string): boolean {
-  try {
-    return IN_MEMORY.has(statfsSync(path).type);
-  } catch {
-    return false;
-  }
+  return orUndefined(() => IN_MEMORY.has(statfsSync(path).type)) ?? false;
 }

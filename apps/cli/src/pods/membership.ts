@@ -1,12 +1,9 @@
 /** Lets pods join the cluster and leave it. Each step looks at the members first, so it can be repeated. */
 import { isReady, type Release } from "@strongroom/kubernetes/release";
 import { LocalError } from "../errors.ts";
-import type { ServerApi } from "../http/server-api.ts";
 import { isIgnored } from "../ignored-signals.ts";
-import { joinToken, read, write } from "../setup/cluster-calls.ts";
+import { type Caller, joinToken, read, write } from "../setup/cluster-calls.ts";
 import type { PodCluster } from "./pod-cluster.ts";
-
-type Caller = Pick<ServerApi, "call">;
 
 const INTERRUPTS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 

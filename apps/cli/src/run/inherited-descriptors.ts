@@ -3,6 +3,7 @@
  * Node closes those up to 15 for its children, unless they are named.
  */
 import { readdirSync, readlinkSync } from "node:fs";
+import { orUndefined } from "@strongroom/runtime";
 
 const LAST_CLOSED = 15;
 
@@ -21,13 +22,8 @@ export function inheritedDescriptors(): readonly (number | "ignore")[] {
 
 function targetsOf(process: string): ReadonlyMap<number, string> {
   const folder = `/proc/${process}/fd`;
-  const orNone = <T>(read: () => readonly T[]): readonly T[] => {
-    try {
-      return read();
-    } catch {
-      return [];
-    }
-  };
-  const names = orNone(() => readdirSync(folder));
-  return new Map(names.flatMap((name) => orNone(() => [[Number(name), readlinkSync(`${folder}/${name}`)] as const])));
+  const names = orUndefined(() => readdirSync(folder)) ?? [];
+  return new Map(
+    names.flatMap((name) => orUndefined(() => [[Number(name), readlinkSync(`${folder}/${name}`)] as const]) ?? []),
+  );
 }

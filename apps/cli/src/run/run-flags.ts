@@ -1,9 +1,9 @@
 /** The flags of `run`. The functions throw `LocalError` for invalid values. */
 import { readFileSync } from "node:fs";
 import { type RolloutSettings, rolloutSettingsOf } from "@strongroom/delivery";
-import { asError, parseDuration } from "@strongroom/runtime";
+import { DAY_MS, parseDuration } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
-import { LocalError } from "../errors.ts";
+import { attempt, LocalError } from "../errors.ts";
 import { addressesOf, type Connection } from "../http/connection.ts";
 import { durationFlagMs } from "../input/duration-flag.ts";
 import type { FlagValues } from "../input/flags.ts";
@@ -90,7 +90,6 @@ export const RUN_FLAGS = {
 type RunFlags = FlagValues<typeof RUN_FLAGS>;
 
 const KEY_BYTES_MIN = 16;
-const DAY_MS = 86_400_000;
 
 export function reactionFrom({ "on-change": given }: RunFlags): Reaction | undefined {
   if (given === undefined) return undefined;
@@ -155,12 +154,7 @@ export function cacheFrom(flags: RunFlags, connection: Connection, sources: read
 }
 
 function readKey(file: string): Uint8Array {
-  let key: Uint8Array;
-  try {
-    key = readFileSync(file);
-  } catch (cause) {
-    throw new LocalError(`Cannot read -cache-key-file: ${asError(cause).message}.`, { cause });
-  }
+  const key = attempt("Cannot read -cache-key-file", () => readFileSync(file), ".");
   if (key.length < KEY_BYTES_MIN) throw new LocalError(`-cache-key-file must have at least ${KEY_BYTES_MIN} bytes.`);
   return key;
 }

@@ -2,9 +2,8 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { asError } from "@strongroom/runtime";
 import { replaceFile } from "@strongroom/runtime/files";
-import { LocalError } from "../errors.ts";
+import { attempt, LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 import { privateDirectory } from "../output/private-directory.ts";
 
@@ -32,11 +31,7 @@ export class SecretFiles {
   /** Writes a file atomically and returns its path. Throws `LocalError`. */
   write(name: string, value: string, mode: 0o600 | 0o700 = 0o600): string {
     const path = join(this.#directory, name);
-    try {
-      replaceFile(path, value, mode);
-    } catch (cause) {
-      throw new LocalError(`Cannot write to ${this.#directory}: ${asError(cause).message}`, { cause });
-    }
+    attempt(`Cannot write to ${this.#directory}`, () => replaceFile(path, value, mode));
     return path;
   }
 

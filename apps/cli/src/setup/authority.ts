@@ -115,13 +115,11 @@ function isBadShare(error: unknown): boolean {
 
 /** Any other refusal is of the challenge, and the next one may be accepted. */
 export async function requireShare(api: ServerApi, share: string): Promise<void> {
-  await patiently("the node to check a share", () =>
-    proveShareAt(api, share).then(
-      () => true,
-      (cause: unknown) => {
-        if (!(cause instanceof RemoteError) || cause.status !== 400 || isBadShare(cause)) throw cause;
-        throw new RemoteError(cause.message, 503, { cause });
-      },
-    ),
-  );
+  await patiently("the node to check a share", async () => {
+    await proveShareAt(api, share).catch((cause: unknown) => {
+      if (!(cause instanceof RemoteError) || cause.status !== 400 || isBadShare(cause)) throw cause;
+      throw new RemoteError(cause.message, 503, { cause });
+    });
+    return true;
+  });
 }

@@ -6,7 +6,7 @@ import { serversIn } from "../output/member-state.ts";
 import { pause, waitFor } from "../wait.ts";
 import type { ClusterPlan } from "./plan.ts";
 
-type Caller = Pick<ServerApi, "call">;
+export type Caller = Pick<ServerApi, "call">;
 
 export interface SealState {
   readonly initialized: boolean;

@@ -74,10 +74,7 @@ export async function foundCluster(machine: Machine, founding: Founding): Promis
     discardCluster: () => discardCluster(machine),
     async addMembers(api) {
       await machine.poll("the cluster's CA", async (connection) => (await machine.isOpen(connection)) || undefined);
-      const usage = finishMachine(
-        machine,
-        [plan.auditFile].filter((file) => isAbsolute(file)),
-      );
+      const usage = finishMachine(machine, isAbsolute(plan.auditFile) ? [plan.auditFile] : []);
       return `${await addMembers(machine, founding, api)}${usage}`;
     },
     lostDataText: () => lostDataText(machine),

@@ -37,17 +37,7 @@ const SYSTEM: Layout = {
 
 /** Throws `LocalError` if this user cannot write the configuration. */
 export function layoutOf(directory: string | undefined): Layout {
-  const below = (name: string): string => resolve(directory ?? "", name);
-  const layout =
-    directory === undefined
-      ? SYSTEM
-      : {
-          isSystem: false,
-          config: below("config"),
-          data: below("data"),
-          logs: below("log"),
-          backups: below("backups"),
-        };
+  const layout = directory === undefined ? SYSTEM : layoutBelow(directory);
   let folder = layout.config;
   while (!existsSync(folder)) folder = dirname(folder);
   try {
@@ -57,6 +47,11 @@ export function layoutOf(directory: string | undefined): Layout {
     throw new LocalError(`This user cannot write to ${layout.config}. ${advice}`, { cause });
   }
   return layout;
+}
+
+function layoutBelow(directory: string): Layout {
+  const at = (name: string): string => resolve(directory, name);
+  return { isSystem: false, config: at("config"), data: at("data"), logs: at("log"), backups: at("backups") };
 }
 
 /**

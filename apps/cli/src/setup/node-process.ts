@@ -24,6 +24,7 @@ interface StartOptions {
 export const LAUNCHER: string = fileURLToPath(new URL("../../bin/strongroom.js", import.meta.url));
 const LOG_LINES_SHOWN = 5;
 const SHELL = "/bin/sh";
+const WITHOUT_CORE = [SHELL, "-c", 'ulimit -c 0 && exec "$@"', SHELL] as const;
 
 export class NodeProcess {
   readonly #plan: ProcessPlan;
@@ -55,12 +56,9 @@ export class NodeProcess {
       0o600,
     );
     try {
-      const args = [launcher, "server", `-config=${plan.configFile}`];
-      const limited =
-        background && existsSync(SHELL)
-          ? ["-c", 'ulimit -c 0 && exec "$@"', SHELL, process.execPath, ...args]
-          : undefined;
-      const child = spawn(limited ? SHELL : process.execPath, limited ?? args, {
+      const server = [process.execPath, launcher, "server", `-config=${plan.configFile}`] as const;
+      const [command, ...args] = background && existsSync(SHELL) ? ([...WITHOUT_CORE, ...server] as const) : server;
+      const child = spawn(command, args, {
         env: { ...cleanEnvironment(), ...(joinToken === undefined ? {} : { STRONGROOM_JOIN_TOKEN: joinToken }) },
         stdio: ["ignore", log, log],
         ...(background && { detached: true, ...background.owner }),

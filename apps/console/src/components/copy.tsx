@@ -42,7 +42,7 @@ interface ValueProps {
 export function Value({ name, text, masked = false }: ValueProps): ReactNode {
   const [isRevealed, setRevealed] = useState(false);
   return (
-    <div className="value">
+    <div className="beside value">
       <code className="grow">{masked && !isRevealed ? "••••••••••••" : <Visible text={text} />}</code>
       {masked && <RevealButton name={name} shown={isRevealed} onChange={setRevealed} />}
       <CopyButton text={text} name={name} />
@@ -55,7 +55,7 @@ export function Command({ words }: { readonly words: readonly string[] }): React
   const line = commandLine(words, useNamespace());
   if (words.length === 0) return null;
   return (
-    <div className="command">
+    <div className="beside command">
       <Terminal />
       <code className="grow">
         {line.split(/(?<= )(--?\w[\w-]{0,24})/).map((part, i) =>

@@ -40,7 +40,7 @@ interface FieldProps extends Labelled {
 export function Field({ label, hint, grow = false, children }: FieldProps): ReactNode {
   const id = useId();
   return (
-    <div className={grow ? "field grow" : "field"}>
+    <div className={grow ? "stack field grow" : "stack field"}>
       <label htmlFor={id}>{label}</label>
       {children({ id, "aria-describedby": hint ? `${id}-hint` : undefined })}
       {hint && (
@@ -71,6 +71,14 @@ export function TextField({ label, hint, grow = false, ...input }: Labelled & Te
   );
 }
 
+/** The result gives the `value` and the `onChange` of the input for one member of `texts`. */
+export function inputsOf<T extends Partial<Record<keyof T, string>>>(texts: T, onChange: (texts: NoInfer<T>) => void) {
+  return (name: keyof T): Pick<TextInputProps, "value" | "onChange"> => ({
+    value: texts[name] ?? "",
+    onChange: (text) => onChange({ ...texts, [name]: text }),
+  });
+}
+
 interface ChoiceProps<T extends string> {
   readonly label: string;
   readonly value: T;
@@ -79,20 +87,30 @@ interface ChoiceProps<T extends string> {
   readonly onChange: (value: T) => void;
 }
 
+/** Returns options that are shown as their values. */
+export function optionsOf(values: readonly string[]): Record<string, string> {
+  return Object.fromEntries(values.map((value) => [value, value]));
+}
+
 export function SelectField<T extends string>(props: ChoiceProps<T> & Pick<Labelled, "hint">): ReactNode {
-  const { label, hint, value, options, onChange } = props;
+  const { label, hint, ...choice } = props;
   return (
     <Field label={label} hint={hint}>
-      {(tied) => (
-        <select {...tied} value={value} onChange={({ target }) => onChange(target.value as T)}>
-          {Object.entries<string>(options).map(([option, text]) => (
-            <option key={option} value={option}>
-              {text}
-            </option>
-          ))}
-        </select>
-      )}
+      {(tied) => <Select<T> {...tied} {...choice} />}
     </Field>
+  );
+}
+
+/** A list of options without a visible label. */
+export function Select<T extends string>({ options, onChange, ...select }: Omit<ChoiceProps<T>, "label">): ReactNode {
+  return (
+    <select {...select} onChange={({ target }) => onChange(target.value as T)}>
+      {Object.entries<string>(options).map(([option, text]) => (
+        <option key={option} value={option}>
+          {text}
+        </option>
+      ))}
+    </select>
   );
 }
 
@@ -121,5 +139,16 @@ export function Checkbox({ label, checked, onChange }: CheckboxProps): ReactNode
       <input type="checkbox" checked={checked} onChange={({ target }) => onChange(target.checked)} />
       {label}
     </label>
+  );
+}
+
+/** The texts that the browser offers in an input whose `list` is `id`. */
+export function Suggestions({ id, texts }: { readonly id: string; readonly texts: readonly string[] }): ReactNode {
+  return (
+    <datalist id={id}>
+      {texts.map((text) => (
+        <option key={text} value={text} />
+      ))}
+    </datalist>
   );
 }

@@ -55,3 +55,11 @@ export function Visible({ text }: { readonly text: string }): ReactNode {
     </>
   );
 }
+
+export function KeyName({ name }: { readonly name: string }): ReactNode {
+  return (
+    <code>
+      <Visible text={name} />
+    </code>
+  );
+}

@@ -90,7 +90,7 @@ export function Tile(
 ): ReactNode {
   const { href, text, detail, tone = "info", icon: Icon } = props;
   return (
-    <Link href={href} className="card tile">
+    <Link href={href} className="card beside tile">
       <span className={`emblem ${tone}`}>
         <Icon />
       </span>

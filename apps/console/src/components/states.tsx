@@ -55,6 +55,20 @@ export function Notice({ tone = "info", children }: { readonly tone?: Tone; read
   );
 }
 
+/** Shows each line once, as a paragraph. */
+export function Lines({ lines }: { readonly lines: readonly string[] }): ReactNode {
+  return [...new Set(lines)].map((line) => <p key={line}>{line}</p>);
+}
+
+/** Shows each warning as a notice of its own. */
+export function Warnings({ warnings }: { readonly warnings: readonly string[] | null | undefined }): ReactNode {
+  return warnings?.map((warning) => (
+    <Notice key={warning} tone="warn">
+      {warning}
+    </Notice>
+  ));
+}
+
 /** Shows an error, if there is one. A refusal by policy comes with its reason, and one by a gate with the way to ask. */
 export function Failure({ error }: { readonly error: Error | null | undefined }): ReactNode {
   const session = useSession();

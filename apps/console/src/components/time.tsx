@@ -38,3 +38,14 @@ export function Moment({ time }: { readonly time: string }): ReactNode {
     </time>
   );
 }
+
+/** Shows the end of a token or a membership, if it has one. */
+export function Until({ time }: { readonly time: string | null | undefined }): ReactNode {
+  return (
+    time && (
+      <div className="muted small">
+        until <Moment time={time} />
+      </div>
+    )
+  );
+}

@@ -11,7 +11,7 @@ import { NamePicker } from "../components/name-picker.tsx";
 import type { Collection } from "./description.ts";
 import { ObjectForm } from "./object-form.tsx";
 
-interface CollectionProps {
+export interface CollectionProps {
   readonly collection: Collection;
   /** The page of the list, with a final slash. An object's page is this and its name. */
   readonly href: string;

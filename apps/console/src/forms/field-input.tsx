@@ -110,7 +110,7 @@ function List({ name, schema, tied, input: items, onChange }: ControlProps<reado
     return (
       // biome-ignore lint/suspicious/noArrayIndexKey: the items have no identity but their place.
       <div key={index} className="item">
-        <div className="field">
+        <div className="stack field">
           <TextInput
             {...VERBATIM}
             {...(index === 0 ? tied : { "aria-label": `${name} ${index + 1}` })}

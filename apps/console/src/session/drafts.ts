@@ -4,10 +4,11 @@
  */
 import { useEffect, useSyncExternalStore } from "react";
 import { useNamespace } from "../api/location.ts";
+import { Listeners } from "./listeners.ts";
 import { sessions } from "./store.ts";
 
 const drafts = new Map<string, unknown>();
-const listeners = new Set<() => void>();
+const listeners = new Listeners();
 /** The drafts that the page now shows or could show. */
 const shown = new Set<{ readonly key: string }>();
 
@@ -31,7 +32,7 @@ export function hasDrafts(): boolean {
 /** Discards the drafts of the page, whose edit has been handed over. */
 export function discardShownDrafts(): void {
   for (const { key } of shown) drafts.delete(key);
-  for (const listener of listeners) listener();
+  listeners.notify();
 }
 
 /** Returns the draft of an object, such as a secret's path, and a function that replaces or discards it. */
@@ -45,12 +46,7 @@ export function useDraft<T>(name: string): [T | undefined, (draft: T | undefined
   const set = (draft: T | undefined): void => {
     if (draft === undefined) drafts.delete(key);
     else drafts.set(key, draft);
-    for (const listener of listeners) listener();
+    listeners.notify();
   };
-  return [useSyncExternalStore(subscribe, () => drafts.get(key) as T | undefined), set];
-}
-
-function subscribe(listener: () => void): () => void {
-  listeners.add(listener);
-  return () => listeners.delete(listener);
+  return [useSyncExternalStore(listeners.subscribe, () => drafts.get(key) as T | undefined), set];
 }

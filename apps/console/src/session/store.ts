@@ -3,6 +3,7 @@
  * pass it to each other over a channel, so a new tab needs no login and a logout reaches all of them.
  */
 import { useSyncExternalStore } from "react";
+import { Listeners } from "./listeners.ts";
 
 /** The method of a login, and the path of its mount below `auth/`. */
 export interface LoginWay {
@@ -37,7 +38,8 @@ const ANSWER_MS = 200;
 
 class SessionStore {
   readonly #channel = new BroadcastChannel(KEY);
-  readonly #listeners = new Set<() => void>();
+  readonly #listeners = new Listeners();
+  readonly subscribe = this.#listeners.subscribe;
   current: Session | undefined = JSON.parse(sessionStorage.getItem(KEY) ?? "null") ?? undefined;
   /** Why the last session has ended. */
   ended: EndReason | undefined;
@@ -68,11 +70,6 @@ class SessionStore {
     this.#post({ ended: reason });
   }
 
-  readonly subscribe = (listener: () => void): (() => void) => {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
-  };
-
   #post(message: Message): void {
     this.#channel.postMessage(message);
   }
@@ -80,14 +77,14 @@ class SessionStore {
   #keep(session: Session): void {
     sessionStorage.setItem(KEY, JSON.stringify(session));
     [this.current, this.ended] = [session, undefined];
-    for (const listener of this.#listeners) listener();
+    this.#listeners.notify();
   }
 
   #drop(reason: EndReason): void {
     sessionStorage.removeItem(KEY);
     if (this.current !== undefined) this.lastWay = this.current.way;
     [this.current, this.ended] = [undefined, reason];
-    for (const listener of this.#listeners) listener();
+    this.#listeners.notify();
   }
 }
 

@@ -16,14 +16,11 @@ import {
 import { useNamespace } from "../api/location.ts";
 import { type Mounts, useMounts } from "../api/node.ts";
 import { type Rules, useRules } from "../api/rules.ts";
-import { offersSetup } from "../pages/setup/catalog.ts";
+import { offersSetup, type Standing as SetupStanding } from "../pages/setup/catalog.ts";
 import { useSession } from "../session/store.ts";
 
 /** What decides whether the menu offers a section. */
-interface Standing extends Pick<Rules, "may" | "maySome" | "mayBelow"> {
-  readonly mounts: Mounts;
-  /** True in the root namespace. */
-  readonly isRoot: boolean;
+interface Standing extends SetupStanding, Pick<Rules, "mayBelow"> {
   /** True if the token belongs to an entity. */
   readonly isPerson: boolean;
 }

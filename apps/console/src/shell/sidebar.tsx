@@ -22,7 +22,7 @@ const SearchDialog = lazy(loadSearch);
 export function Brand(): ReactNode {
   const name = useSealStatus().data?.cluster_name;
   return (
-    <div className="brand">
+    <div className="beside brand">
       <img src={logo} alt="" width={32} height={32} />
       <div className="grow">
         <strong>Strongroom</strong>
@@ -74,7 +74,7 @@ export function Sidebar({ session, current }: { readonly session: Session; reado
           }}
         />
       )}
-      <nav aria-label="Sections">
+      <nav className="stack grow" aria-label="Sections">
         {sections.map(({ name, title, icon: Icon }) => (
           <Link key={name} href={`/${name}`} aria-current={name === current ? "page" : undefined} onClick={closeMenu}>
             <Icon />

@@ -2,6 +2,7 @@ import type { Overrides } from "@strongroom/agent";
 import { parseDurationMs } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
+import { CONNECTION_FLAGS, isTrue } from "../../http/connection.ts";
 import type { Context } from "../../input/context.ts";
 import { fromEnvironment } from "../../input/environment.ts";
 import type { FlagValues } from "../../input/flags.ts";
@@ -43,23 +44,9 @@ const FLAGS = {
     help: "PEM file with the client certificate.",
     variable: "VAULT_CLIENT_CERT",
   },
-  "client-key": {
-    kind: "string",
-    value: "FILE",
-    help: "PEM file with the client certificate's key.",
-    variable: "VAULT_CLIENT_KEY",
-  },
-  "tls-server-name": {
-    kind: "string",
-    value: "NAME",
-    help: "Name that the server's certificate must contain.",
-    variable: "VAULT_TLS_SERVER_NAME",
-  },
-  "tls-skip-verify": {
-    kind: "switch",
-    help: "Do not verify the server's certificate. An attacker in the network can then read all secrets.",
-    variable: "VAULT_SKIP_VERIFY",
-  },
+  "client-key": CONNECTION_FLAGS["client-key"],
+  "tls-server-name": CONNECTION_FLAGS["tls-server-name"],
+  "tls-skip-verify": CONNECTION_FLAGS["tls-skip-verify"],
   ...LOG_FLAGS,
   "log-file": { kind: "string", value: "FILE", help: "Also write the log to this file." },
   "log-rotate-bytes": { kind: "integer", value: "BYTES", help: "Size at which the log file is rotated." },
@@ -139,8 +126,7 @@ function overridesOf(flags: FlagValues<typeof FLAGS>, environment: Context["envi
     clientCert: flags["client-cert"] ?? variable("CLIENT_CERT"),
     clientKey: flags["client-key"] ?? variable("CLIENT_KEY"),
     tlsServerName: flags["tls-server-name"] ?? variable("TLS_SERVER_NAME"),
-    tlsSkipVerify:
-      flags["tls-skip-verify"] || (skipVerify === undefined ? undefined : /^(?:1|t|true)$/i.test(skipVerify)),
+    tlsSkipVerify: flags["tls-skip-verify"] || (skipVerify === undefined ? undefined : isTrue(skipVerify)),
     numRetries: retries === undefined ? undefined : Number(retries),
     exitAfterAuth: flags["exit-after-auth"] || undefined,
     logLevel: flags["log-level"] ?? variable("LOG_LEVEL"),

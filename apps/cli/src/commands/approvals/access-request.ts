@@ -1,28 +1,25 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { about, heldRequestOf, pendingText, waitForDecision } from "../../http/held-request.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const accessRequest: Command = defineCommand({
+export const accessRequest: Command = defineApiCommand({
   usage: "[options] GROUP",
   description: `Asks to be a member of a group for a limited time. The group names its approvers and its longest time. The membership begins with the last approval, and applies to the tokens that you already have.
 
   strongroom access request prod-admins -for=2h -reason="incident 4711" -wait`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
     for: { kind: "string", value: "DURATION", help: "How long the membership lasts, such as 2h. Required." },
     reason: { kind: "string", value: "TEXT", help: "The reason, which the approvers see. Required." },
     wait: { kind: "switch", help: "Wait until the request is approved, refused or expired." },
   },
-  async run(context, { flags, format, positional: [group = ""] }) {
+  async run(context, { connect, flags, format, positional: [group = ""] }) {
     const { for: ttl, reason } = flags;
     if (!ttl || !reason) throw new LocalError('Give -for and -reason, as in -for=2h -reason="incident 4711".');
-    const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
+    const api = connect({ wrapTtl: undefined });
     let response = await api.call({
       method: "POST",
       path: "sys/approvals/access",

@@ -1,27 +1,23 @@
 import type { HeldRequest } from "@strongroom/sharing/responses";
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { COLUMNS, rowOf } from "./request-text.ts";
 
-export const approvalsList: Command = defineCommand({
+export const approvalsList: Command = defineApiCommand({
   description: `Lists the requests that wait for your approval, oldest first, with every parameter that is not a secret.
 
   strongroom approvals list
   strongroom approvals list -mine`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     mine: { kind: "switch", help: "List your own requests instead, also those that have ended." },
     all: { kind: "switch", help: "Also list open requests that you or enough others have approved." },
     after: { kind: "string", value: "POSITION", help: "Continue a long list where its last page has ended." },
   },
-  async run(context, { flags, format }) {
+  async run(context, { connect, flags, format }) {
     const query = { mine: String(flags.mine), all: String(flags.all), after: flags.after ?? "" };
-    const api = new ServerApi(connectionFrom(context, flags));
-    const { json: body = {} } = await api.call({ method: "GET", path: "sys/approvals", query });
+    const { json: body = {} } = await connect().call({ method: "GET", path: "sys/approvals", query });
     const { requests = [], next = "" } = (body.data ?? {}) as { requests?: readonly HeldRequest[]; next?: string };
     const none = flags.mine ? "You have no requests.\n" : "No request waits for your approval.\n";
     const more = next === "" ? "" : `\nThere are more. Continue with -after=${next}\n`;

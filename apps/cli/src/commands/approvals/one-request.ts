@@ -1,10 +1,8 @@
 /** The commands that send the ID of one request, and print that request. */
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { about, heldRequestOf } from "../../http/held-request.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { detailsOf } from "./request-text.ts";
 
 /** Each command takes at most one of them. */
@@ -22,12 +20,12 @@ const OWN_FLAGS = {
 } as const;
 
 function command(path: string, description: string, own?: keyof typeof OWN_FLAGS): Command {
-  return defineCommand({
+  return defineApiCommand({
     usage: "[options] ID",
     description,
-    flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...((own ? { [own]: OWN_FLAGS[own] } : {}) as typeof OWN_FLAGS) },
-    async run(context, { flags, format, positional: [id = ""] }) {
-      const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
+    flags: { ...FORMAT_FLAG, ...((own ? { [own]: OWN_FLAGS[own] } : {}) as typeof OWN_FLAGS) },
+    async run(context, { connect, flags, format, positional: [id = ""] }) {
+      const api = connect({ wrapTtl: undefined });
       const fields = { reason: flags.reason, values: flags.values || undefined, change_id: flags["change-id"] };
       const response = await api.call(about(path, id, fields));
       const held = heldRequestOf(response);

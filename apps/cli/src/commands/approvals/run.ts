@@ -1,25 +1,22 @@
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { about, heldRequestOf, waitForDecision } from "../../http/held-request.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { printDone } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const approvalsRun: Command = defineCommand({
+export const approvalsRun: Command = defineApiCommand({
   usage: "[options] ID",
   description: `Runs one of your requests once it is approved, with your current token, and prints its response. This works once.
 
   strongroom approvals run -wait ID`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
     wait: { kind: "switch", help: "Wait until the request is approved, refused or expired." },
   },
   printsOnce: true,
-  async run(context, { flags, format, positional: [id = ""] }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  async run(context, { connect, flags, format, positional: [id = ""] }) {
+    const api = connect();
     if (flags.wait) {
       const held = heldRequestOf(await api.call({ ...about("sys/control-group/request", id), preflight: true }));
       await waitForDecision(api, held, (line) => context.terminal.error(`${line}\n`));

@@ -1,18 +1,15 @@
 import { trimAround } from "@strongroom/runtime";
-import { type Command, defineCommand } from "../../command.ts";
-import { EXIT } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { dataMembers } from "../../input/data-arguments.ts";
+import { printDone } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const auditEnable: Command = defineCommand({
+export const auditEnable: Command = defineApiCommand({
   usage: "[options] TYPE [K=V…]",
   description: `Enables an audit device of type file, socket, syslog or http on every node. It receives all records from now on and never delays a request.
 
   strongroom audit enable file file_path=/var/log/strongroom-audit.log
   strongroom audit enable -path=siem socket address=10.0.0.9:9000`,
   flags: {
-    ...CONNECTION_FLAGS,
     path: { kind: "string", value: "PATH", help: "Name of the device (default: its type)." },
     description: { kind: "string", help: "Description of the device." },
     local: {
@@ -21,13 +18,12 @@ export const auditEnable: Command = defineCommand({
     },
   },
   positional: { min: 1, max: 64 },
-  async run(context, { flags, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const [type = "", ...pairs] = positional;
     const options = Object.fromEntries(await dataMembers(context, pairs));
     const path = trimAround(flags.path ?? type, "/");
     const body = { type, options, description: flags.description, local: flags.local || undefined };
-    await new ServerApi(connectionFrom(context, flags)).put(`sys/audit/${path}`, body);
-    context.terminal.out(`Success! Enabled the ${type} audit device at: ${path}/\n`);
-    return EXIT.ok;
+    await connect().put(`sys/audit/${path}`, body);
+    return printDone(context, format, `Success! Enabled the ${type} audit device at: ${path}/`);
   },
 });

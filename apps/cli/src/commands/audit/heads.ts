@@ -1,18 +1,17 @@
 import { type AuditHeads, parseHeads } from "@strongroom/audit/auditor";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
-import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
+import type { Connection } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const auditHeads: Command = defineCommand({
+export const auditHeads: Command = defineApiCommand({
   description: `Prints the cluster's public keys and the latest heads of all audit streams as JSON. They contain no secret. With them, "audit verify -heads" checks audit files without a server.
 
 Export the heads before you copy the files, and keep them where the nodes cannot write. The token needs "read" on sys/audit-heads.
 
   strongroom audit heads > heads.json`,
-  flags: CONNECTION_FLAGS,
-  async run(context, { flags }) {
-    context.terminal.out(`${JSON.stringify(await fetchHeads(connectionFrom(context, flags)), undefined, 2)}\n`);
+  async run(context, { readConnection }) {
+    context.terminal.out(`${JSON.stringify(await fetchHeads(readConnection()), undefined, 2)}\n`);
     return EXIT.ok;
   },
 });

@@ -11,15 +11,15 @@ import {
 } from "@strongroom/audit";
 import { asError, utf8, verdictOf } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
-import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
+import type { Connection } from "../../http/connection.ts";
 import { SECTIONS, SecretNames } from "../../http/secret-names.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Terminal } from "../../input/terminal.ts";
 import { formatFrom } from "../../output/format.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 import { exitCodeOf } from "../../output/verdict.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { gapWarning, queryOf } from "./records.ts";
 import { SEARCH_PRINTERS, type SearchEnd, type SearchPrinter } from "./search-output.ts";
 
@@ -37,7 +37,7 @@ const FOLLOWED: SearchGap = {
   message: "other secrets follow a secret at this path, and only a server finds their readers",
 };
 
-export const auditSearch: Command = defineCommand({
+export const auditSearch: Command = defineApiCommand({
   usage: "[options] [FILE|DIRECTORY…]",
   description: `Lists the requests that the whole cluster has recorded, the oldest first. Watches, copies, exports, unwraps and reads of a secret's followers count as reads of the secret. A client includes the tokens that it has created. The token needs read and sudo on sys/audit-tail. In a namespace it finds only the requests to that namespace and those below it.
 
@@ -49,7 +49,6 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
   strongroom audit search -client=ldap-ann -operation=read -format=csv
   strongroom audit search -source=10.1.0.0/16 -errors /var/log/strongroom`,
   flags: {
-    ...CONNECTION_FLAGS,
     format: {
       kind: "string",
       value: "FORMAT",
@@ -81,7 +80,7 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
     limit: { kind: "integer", value: "N", help: "Stop after the oldest N requests (default: list all)." },
   },
   positional: { min: 0, max: 10_000 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, positional, readConnection }) {
     const format = flags.format?.toLowerCase() === "csv" ? "csv" : formatFrom(context, flags.format);
     const printer = SEARCH_PRINTERS.get(format);
     if (printer === undefined) throw new LocalError(`A search cannot be printed as ${format}: use table, json or csv.`);
@@ -101,9 +100,7 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
       limit,
     };
     const source =
-      positional.length > 0
-        ? fileSource(positional, query)
-        : serverSource(connectionFrom(context, flags), query, format === "table");
+      positional.length > 0 ? fileSource(positional, query) : serverSource(readConnection(), query, format === "table");
     const { isEmpty, gaps, verdict, isUnknown } = await printPages(context.terminal, printer, source, limit);
     for (const gap of gaps) context.terminal.error(gapWarning(gap));
     if (isUnknown) throw unknownClient(client, positional.length > 0);

@@ -1,13 +1,12 @@
 import { formatTailCursor, parseTailCursor, type SearchGap } from "@strongroom/audit";
 import { trimAround } from "@strongroom/runtime";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { parseMessage, reconnectingLines, streamLines } from "../../http/live-stream.ts";
 import { SECTIONS, SecretNames } from "../../http/secret-names.ts";
 import { type ApiRequest, ServerApi } from "../../http/server-api.ts";
 import { printsJson, STREAM_FORMAT_FLAG, StreamOutput } from "../../output/stream-output.ts";
 import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { gapWarning, queryOf } from "./records.ts";
 
 interface AuditRecord {
@@ -37,14 +36,13 @@ type Message =
 const BEFORE_RECORD = ',"record":';
 const LINES_MAX = 1000;
 
-export const auditTail: Command = defineCommand({
+export const auditTail: Command = defineApiCommand({
   description: `Prints the newest audit records of one node, or with -cluster of all nodes. With -follow it prints new ones as they are written, and continues where it stopped when the node restarts. The token needs read and sudo on sys/audit-tail. With -cluster the exit code is 3 if records are missing.
 
   strongroom audit tail -lines=50
   strongroom audit tail -cluster -follow -type=response -path=secret/ -errors
   strongroom audit tail -after=000001-9f2c41d0:120 -format=json`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...STREAM_FORMAT_FLAG,
     follow: { kind: "switch", alias: "f", help: "Wait for new records." },
     cluster: { kind: "switch", help: "Show the records of all nodes." },
@@ -66,9 +64,9 @@ export const auditTail: Command = defineCommand({
     client: { kind: "string", value: "NAME", help: "Show only requests of this entity id or display name." },
     errors: { kind: "switch", help: "Show only records with an error." },
   },
-  async run(context, { flags }) {
+  async run(context, { flags, readConnection }) {
     const json = printsJson(context, flags.format);
-    const connection = connectionFrom(context, flags);
+    const connection = readConnection();
     const output = new StreamOutput(context.terminal);
     const { follow, cluster, path = "", client, errors, lines: count = 10 } = flags;
     const names = new SecretNames(connection);

@@ -8,14 +8,13 @@ import {
   verifyAuditFiles,
 } from "@strongroom/audit/auditor";
 import { asError } from "@strongroom/runtime";
-import { type Command, defineCommand } from "../../command.ts";
-import { EXIT, LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { attempt, EXIT, LocalError } from "../../errors.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { fetchHeads } from "./heads.ts";
 
-export const auditVerify: Command = defineCommand({
+export const auditVerify: Command = defineApiCommand({
   usage: "[options] FILE|DIRECTORY…",
   description: `Checks that audit records are unchanged and complete: each record contains the hash of the previous one, none is missing, and no stream ends early. This needs no key and no server.
 
@@ -31,7 +30,6 @@ Exit codes: 0 if no problem was found, 1 if there are problems, which are printe
   strongroom audit verify -online /var/log/strongroom
   strongroom audit verify -heads=heads.json /var/lib/strongroom/audit`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     online: { kind: "switch", help: "Get the public keys and the heads from the cluster." },
     heads: {
@@ -44,14 +42,14 @@ Exit codes: 0 if no problem was found, 1 if there are problems, which are printe
     partial: { kind: "switch", help: "The files are an excerpt: do not require all records that the heads name." },
   },
   positional: { min: 1, max: 1000 },
-  async run(context, { flags, format, positional }) {
+  async run(context, { flags, format, positional, readConnection }) {
     const { online, heads: file, node: nodes, device, partial } = flags;
     if (online && file !== undefined) throw new LocalError("Give either -online or -heads, not both.");
     if (!online && file === undefined && (nodes.length > 0 || device !== undefined || partial)) {
       throw new LocalError("-node, -device and -partial need -online or -heads.");
     }
     // The heads come first, so that the files are at least as new.
-    const heads = online ? await fetchHeads(connectionFrom(context, flags)) : headsIn(file);
+    const heads = online ? await fetchHeads(readConnection()) : headsIn(file);
     const report = await verified(positional, { heads, nodes, device, partial });
     const body = { ...(positional.length === 1 && { path: positional[0] }), paths: positional, ...report };
     await print(context, format, { body, table: () => text(positional, report) });
@@ -60,11 +58,8 @@ Exit codes: 0 if no problem was found, 1 if there are problems, which are printe
 });
 
 function headsIn(file: string | undefined): AuditHeads | undefined {
-  try {
-    return file === undefined ? undefined : parseHeads(readFileSync(file, "utf8"));
-  } catch (error) {
-    throw new LocalError(`Cannot read the heads in ${file}: ${asError(error).message}`, { cause: error });
-  }
+  if (file === undefined) return undefined;
+  return attempt(`Cannot read the heads in ${file}`, () => parseHeads(readFileSync(file, "utf8")));
 }
 
 async function verified(paths: readonly string[], options: VerifyOptions): Promise<VerifyReport> {
@@ -91,22 +86,13 @@ function text(paths: readonly string[], report: VerifyReport): string {
     head.slice(0, 16),
   ]);
   const notes = [
-    ...(repeated > 0
-      ? [`${repeated} records appear twice with equal content: they were delivered again after a failure.`]
-      : []),
-    ...(altered > 0
-      ? [`${altered} records are in a device's own format: their order was checked, but not their content.`]
-      : []),
-    ...(dropped > 0
-      ? [`${dropped} records were deleted before this device received them, as the stream itself records.`]
-      : []),
-    ...(absent.length > 0
-      ? [
-          `Streams that later ones refer to but that are missing here: ${absent.join(", ")}. They were deleted, or a file was not given.`,
-        ]
-      : []),
+    repeated > 0 && `${repeated} records appear twice with equal content: they were delivered again after a failure.`,
+    altered > 0 && `${altered} records are in a device's own format: their order was checked, but not their content.`,
+    dropped > 0 && `${dropped} records were deleted before this device received them, as the stream itself records.`,
+    absent.length > 0 &&
+      `Streams that later ones refer to but that are missing here: ${absent.join(", ")}. They were deleted, or a file was not given.`,
     ...signatureNotes(report),
-  ];
+  ].filter(Boolean);
   const what = `${paths.join(", ")}: ${records} records`;
   const shown = problems.length < problemCount ? `, of which ${problems.length} follow` : "";
   const verdict =

@@ -1,11 +1,9 @@
 import { nodeClock } from "@strongroom/runtime/node";
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { proveShareAt } from "../../http/ceremony.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { readShare } from "../common/read-share.ts";
 
 interface Custodian {
@@ -17,7 +15,7 @@ interface Custodian {
 const RECENT_DAYS = 90;
 const DAY_MS = 86_400_000;
 
-export const ceremonyDrill: Command = defineCommand({
+export const ceremonyDrill: Command = defineApiCommand({
   usage: "[options] [-]",
   description: `Proves that your key share still exists, without opening anything. The share stays on this machine: the command signs a challenge with a key that it derives from the share. Then it shows which custodians have done so in the last ${RECENT_DAYS} days. No token is needed.
 
@@ -26,17 +24,16 @@ export const ceremonyDrill: Command = defineCommand({
 
 \`-\` as the last argument reads the share from standard input.`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     status: { kind: "switch", help: "Only show which shares were proven. Requires a token." },
   },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const [given] = positional;
     if (given !== undefined && given !== "-") {
       throw new LocalError("Leave the share out to be prompted for it, or give - to read it from standard input.");
     }
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const data = flags.status
       ? (await api.get("sys/custodians")).data
       : await proveShareAt(api, await readShare(context, given, "Your key share"));

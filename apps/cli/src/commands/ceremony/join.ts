@@ -1,33 +1,32 @@
 import type { Ceremony } from "@strongroom/sharing/responses";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import { ceremonyMembers, readCeremony, rekeyPrefix } from "../../http/ceremony.ts";
-import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
+import { refuseUnverified } from "../../http/connection.ts";
 import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { askerText, ceremonyText, endText } from "../../output/ceremony-text.ts";
 import { unsealSummary } from "../../output/member-state.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { newSharesText } from "../common/new-shares-text.ts";
 import { giveShare } from "../common/read-share.ts";
 
 const SETTLE_SECONDS = 20;
 
-export const ceremonyJoin: Command = defineCommand({
+export const ceremonyJoin: Command = defineApiCommand({
   usage: "[options] ID [-]",
   description: `Gives your key share to a ceremony. The command first shows what you approve, then prompts for the share without showing it. No token is needed.
 
   strongroom ceremony join 5b0a3ea1-2c2f-43f1-a5a0-6a8f0c9e1d11
 
 \`-\` as the last argument reads the share from standard input.`,
-  flags: CONNECTION_FLAGS,
   positional: { min: 1, max: 2 },
   printsOnce: true,
-  async run(context, { flags, positional }) {
+  async run(context, { positional, readConnection }) {
     const [id = "", given] = positional;
     if (given !== undefined && given !== "-") {
       throw new LocalError("Leave the share out to be prompted for it, or give - to read it from standard input.");
     }
-    const connection = await oneNode(connectionFrom(context, flags), context.terminal);
+    const connection = await oneNode(readConnection(), context.terminal);
     refuseUnverified(connection);
     const api = new ServerApi(connection);
     const ceremony = await readCeremony(api, id);

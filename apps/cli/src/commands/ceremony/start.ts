@@ -1,7 +1,6 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { decodeRootToken, describeCluster, followCeremony, rekeyPrefix } from "../../http/ceremony.ts";
-import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
+import { refuseUnverified } from "../../http/connection.ts";
 import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
@@ -9,6 +8,7 @@ import type { FlagValues } from "../../input/flags.ts";
 import { askerText } from "../../output/ceremony-text.ts";
 import { showLive } from "../../output/live-view.ts";
 import { unsealSummary } from "../../output/member-state.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { giveShare, readPgpKey } from "../common/read-share.ts";
 import { CUSTODIAN_FLAGS, custodianFields, SHARE_FLAGS, shareNumbers } from "../common/share-flags.ts";
 
@@ -17,7 +17,6 @@ type Answer = Readonly<Record<string, unknown>>;
 const PROMPT = { label: "Your key share" };
 
 const START_FLAGS = {
-  ...CONNECTION_FLAGS,
   ...SHARE_FLAGS,
   ...CUSTODIAN_FLAGS,
   "no-verify": { kind: "switch", help: "For rekey: the new shares take effect at once, without verification." },
@@ -31,7 +30,7 @@ const START_FLAGS = {
 
 type Flags = FlagValues<typeof START_FLAGS>;
 
-export const ceremonyStart: Command = defineCommand({
+export const ceremonyStart: Command = defineApiCommand({
   usage: "[options] unseal|rekey|generate-root",
   description: `Starts an operation that several custodians approve with their key shares, prints the command with which they join, and shows live who has done so.
 
@@ -42,9 +41,9 @@ export const ceremonyStart: Command = defineCommand({
 unseal begins with your own share. The others require a token with sudo. A new root token is shown here at the end, and the custodians do not see it. Ctrl-C ends only the view; \`operator rekey -cancel\` and \`operator generate-root -cancel\` end a ceremony.`,
   flags: START_FLAGS,
   printsOnce: true,
-  async run(context, { flags, positional }) {
+  async run(context, { flags, positional, readConnection }) {
     const connection = await oneNode(
-      connectionFrom(context, flags),
+      readConnection(),
       context.terminal,
       positional[0] === "unseal" ? "sealed" : "unsealed",
     );

@@ -1,12 +1,11 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import { followCeremony } from "../../http/ceremony.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
+import type { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { showLive } from "../../output/live-view.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const ceremonyWatch: Command = defineCommand({
+export const ceremonyWatch: Command = defineApiCommand({
   usage: "[options] [ID]",
   description: `Shows a ceremony live: what is being approved, who has given a key share, wrong shares, and the end. The id takes the place of a token; without an id the command looks for the running ceremony, which requires a token.
 
@@ -14,9 +13,9 @@ export const ceremonyWatch: Command = defineCommand({
   strongroom ceremony watch 5b0a3ea1-2c2f-43f1-a5a0-6a8f0c9e1d11
 
 With -format=json it prints one object a line. Exit codes: 0 if the ceremony completes, 2 if it ends otherwise.`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags, format, positional }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  flags: FORMAT_FLAG,
+  async run(context, { connect, format, positional }) {
+    const api = connect();
     const states = followCeremony(api, positional[0] ?? (await runningId(api)));
     if (format !== "json") {
       return (await showLive(context.terminal, states))?.state === "complete" ? EXIT.ok : EXIT.remote;

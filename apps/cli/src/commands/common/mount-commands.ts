@@ -1,13 +1,11 @@
 /** The commands of `secrets` and `auth`, which differ only in the mount table that they use. */
 
 import { trimAround } from "@strongroom/runtime";
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { type FlagDeclarations, type FlagValues, unsupported } from "../../input/flags.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, printDone, printWarnings, table } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "./api-command.ts";
 
 /** First word of the commands. */
 type Group = "auth" | "secrets";
@@ -131,11 +129,11 @@ function separated(value: Given[string]): unknown {
 
 export function mountListCommand(group: Group): Command {
   const kind = KINDS[group];
-  return defineCommand({
+  return defineApiCommand({
     description: `Lists the ${kind.noun}s, and where they are.\n\n  strongroom ${group} list -detailed`,
-    flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, detailed: { kind: "switch", help: "Also show their settings." } },
-    async run(context, { flags, format }) {
-      const body = await new ServerApi(connectionFrom(context, flags)).get(kind.endpoint);
+    flags: { ...FORMAT_FLAG, detailed: { kind: "switch", help: "Also show their settings." } },
+    async run(context, { connect, flags, format }) {
+      const body = await connect().get(kind.endpoint);
       const mounts = Object.entries((body.data ?? {}) as Readonly<Record<string, Readonly<Record<string, unknown>>>>);
       const details = flags.detailed ? ["Default TTL", "Max TTL", "Options", "UUID"] : [];
       const rows = mounts.map(([path, { type, accessor, config, options, uuid, description }]) => {
@@ -153,16 +151,16 @@ export function mountListCommand(group: Group): Command {
 
 export function mountEnableCommand(group: Group): Command {
   const kind = KINDS[group];
-  return defineCommand({
+  return defineApiCommand({
     usage: "[options] TYPE",
     description: `Enables the ${kind.noun} TYPE, at the path of that name or the one given with -path.\n\n  strongroom ${group} enable -path=team ${kind.example}`,
-    flags: { ...CONNECTION_FLAGS, ...ENABLE_FLAGS, ...TUNING, ...PLUGIN_FLAGS, ...kind.flags },
-    async run(context, { flags, format, positional }) {
+    flags: { ...ENABLE_FLAGS, ...TUNING, ...PLUGIN_FLAGS, ...kind.flags },
+    async run(context, { connect, flags, format, positional }) {
       const type = positional[0] ?? "";
-      const path = trimmed(flags.path ?? type);
+      const path = trimAround(flags.path ?? type, "/");
       const options = optionsOf(flags);
       const config = { ...tuningBody(flags), ...(flags["force-no-cache"] ? { force_no_cache: true } : {}) };
-      await new ServerApi(connectionFrom(context, flags)).post(`${kind.endpoint}/${path}`, {
+      await connect().post(`${kind.endpoint}/${path}`, {
         type,
         description: flags.description,
         ...(Object.keys(config).length === 0 ? {} : { config }),
@@ -178,14 +176,12 @@ export function mountEnableCommand(group: Group): Command {
 
 export function mountDisableCommand(group: Group): Command {
   const kind = KINDS[group];
-  return defineCommand({
+  return defineApiCommand({
     usage: "[options] PATH",
     description: `Disables the ${kind.noun} at PATH${group === "auth" ? " and revokes the tokens that it issued" : ""}. It becomes unavailable at once; all its data is deleted in the background.\n\n  strongroom ${group} disable team`,
-    flags: CONNECTION_FLAGS,
-    async run(context, { flags, format, positional }) {
-      const path = trimmed(positional[0] ?? "");
-      const api = new ServerApi(connectionFrom(context, flags));
-      printWarnings(context, (await api.call({ method: "DELETE", path: `${kind.endpoint}/${path}` })).json);
+    async run(context, { connect, format, positional }) {
+      const path = trimAround(positional[0] ?? "", "/");
+      printWarnings(context, (await connect().call({ method: "DELETE", path: `${kind.endpoint}/${path}` })).json);
       return printDone(context, format, `Success! Disabled the ${kind.noun} (if it existed) at: ${path}/`);
     },
   });
@@ -193,12 +189,12 @@ export function mountDisableCommand(group: Group): Command {
 
 export function mountTuneCommand(group: Group): Command {
   const kind = KINDS[group];
-  return defineCommand({
+  return defineApiCommand({
     usage: "[options] PATH",
     description: `Changes settings of the ${kind.noun} at PATH. Settings that are not given keep their values.\n\n  strongroom ${group} tune -max-lease-ttl=48h team`,
-    flags: { ...CONNECTION_FLAGS, ...TUNING, ...PLUGIN_FLAGS, ...kind.flags },
-    async run(context, { flags, format, positional }) {
-      const path = trimmed(positional[0] ?? "");
+    flags: { ...TUNING, ...PLUGIN_FLAGS, ...kind.flags },
+    async run(context, { connect, flags, format, positional }) {
+      const path = trimAround(positional[0] ?? "", "/");
       const options = optionsOf(flags);
       const body = {
         ...tuningBody(flags),
@@ -206,7 +202,7 @@ export function mountTuneCommand(group: Group): Command {
         ...(options === undefined ? {} : { options }),
       };
       if (Object.keys(body).length === 0) throw new LocalError("Give at least one setting to change; see -help.");
-      await new ServerApi(connectionFrom(context, flags)).post(`${kind.endpoint}/${path}/tune`, body);
+      await connect().post(`${kind.endpoint}/${path}/tune`, body);
       return printDone(context, format, `Success! Tuned the ${kind.noun} at: ${path}/`);
     },
   });
@@ -214,15 +210,15 @@ export function mountTuneCommand(group: Group): Command {
 
 export function mountMoveCommand(group: Group): Command {
   const kind = KINDS[group];
-  return defineCommand({
+  return defineApiCommand({
     usage: "[options] SOURCE DESTINATION",
     description: `Moves the ${kind.noun} at SOURCE to DESTINATION. Its data stays in place. Policies contain paths, so adapt them to the new one.\n\n  strongroom ${group} move old/ new/`,
-    flags: CONNECTION_FLAGS,
-    async run(context, { flags, format, positional }) {
+    async run(context, { connect, format, positional }) {
       const prefix = group === "auth" ? "auth/" : "";
-      const [from = "", to = ""] = positional.map((path) => `${prefix}${trimmed(path).replace(/^auth\//, "")}/`);
-      const connection = connectionFrom(context, flags);
-      await new ServerApi(connection).post("sys/remount", { from, to });
+      const [from = "", to = ""] = positional.map(
+        (path) => `${prefix}${trimAround(path, "/").replace(/^auth\//, "")}/`,
+      );
+      await connect().post("sys/remount", { from, to });
       return printDone(context, format, `Success! Moved ${from} to ${to}`);
     },
   });
@@ -239,8 +235,4 @@ function optionsOf(flags: Given): Readonly<Record<string, string>> | undefined {
   }
   if (version !== undefined) options["version"] = version;
   return Object.keys(options).length === 0 ? undefined : options;
-}
-
-function trimmed(path: string): string {
-  return trimAround(path, "/");
 }

@@ -40,14 +40,8 @@ export function reportText({ objects, unmanaged, gaps, stopping }: Report): stri
     ),
     linesOf(gaps.map((gap) => `Not read: ${gap}`)),
     linesOf([
-      `${counted(objects.length, "object")}${tally(
-        VERDICTS,
-        objects.map(({ verdict }) => verdict),
-      )}.`,
-      `${counted(effects.length, "Secret")}${tally(
-        EFFECTS,
-        effects.map(({ data }) => data),
-      )}. ${unmanaged.length} unmanaged.`,
+      `${counted(objects.length, "object")}${tally(VERDICTS, objects, "verdict")}.`,
+      `${counted(effects.length, "Secret")}${tally(EFFECTS, effects, "data")}. ${unmanaged.length} unmanaged.`,
       stopping > 0
         ? `${counted(stopping, "object")} would stop working or change a Secret.`
         : `Nothing that was checked would stop working. ${unchecked}`,
@@ -61,19 +55,16 @@ function nameOf({ namespace, name }: { readonly namespace: string | undefined; r
 }
 
 function tableOf(header: Row, rows: readonly Row[]): string {
-  return rows.length === 0
-    ? ""
-    : table(
-        header,
-        rows.map((row) => row.map(printable)),
-      );
+  const shown = rows.map((row) => row.map(printable));
+  return rows.length === 0 ? "" : table(header, shown);
 }
 
 function linesOf(lines: readonly string[]): string {
   return lines.map((line) => `${printable(line.replaceAll("\n", " "))}\n`).join("");
 }
 
-function tally(words: readonly string[], found: readonly string[]): string {
+function tally<T>(words: readonly string[], items: readonly T[], key: keyof T): string {
+  const found = items.map((item) => String(item[key]));
   const counts = words
     .filter((word) => found.includes(word))
     .map((word) => `${found.filter((one) => one === word).length} ${word}`);

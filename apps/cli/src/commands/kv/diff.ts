@@ -1,18 +1,16 @@
 import { canonicalJson } from "@strongroom/runtime";
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { MOUNT_FLAG, versionsFrom } from "../../http/kv-path.ts";
 import { type KvSecret, readSecret } from "../../http/kv-secret.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 const MASK = "********";
 
 type Change = "added" | "changed" | "removed";
 
-export const kvDiff: Command = defineCommand({
+export const kvDiff: Command = defineApiCommand({
   usage: "[options] PATH [OTHER_PATH]",
   description: `Compares two versions of a secret, or two secrets, and lists the keys that differ. Values are hidden unless -show-values is given. By default it compares the newest version with the one before.
 
@@ -20,30 +18,27 @@ export const kvDiff: Command = defineCommand({
   strongroom kv diff -versions=3,5 secret/app
   strongroom kv diff secret/staging/app secret/production/app`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...MOUNT_FLAG,
     versions: { kind: "list", value: "N,N", help: "Old and new version of PATH." },
     "show-values": { kind: "switch", help: "Show the values." },
   },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const [path = "", other] = positional;
     const versions = versionsFrom(flags.versions);
     if (versions.length !== 0 && (versions.length !== 2 || other !== undefined)) {
       throw new LocalError("-versions compares two versions of one secret, as in -versions=3,5.");
     }
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const read = (secret: string, version?: number) => readSecret(api, secret, { mount: flags.mount, version });
     const [before, after] =
-      other !== undefined
-        ? await Promise.all([read(path), read(other)])
-        : versions.length === 2
-          ? await Promise.all(versions.map((version) => read(path, version)))
-          : await newest(read, path);
-    const changes = changesBetween(before?.data ?? {}, after?.data ?? {});
-    const shown = (data: KvSecret["data"] | undefined, key: string): string =>
-      data === undefined || !Object.hasOwn(data, key) ? "" : flags["show-values"] ? display(data[key]) : MASK;
-    const rows = changes.map(([key, change]) => [key, change, shown(before?.data, key), shown(after?.data, key)]);
+      other === undefined && versions.length === 0
+        ? await newest(read, path)
+        : await Promise.all([read(path, versions[0]), read(other ?? path, versions[1])]);
+    const changes = changesBetween(before.data, after.data);
+    const shown = (data: KvSecret["data"], key: string): string =>
+      !Object.hasOwn(data, key) ? "" : flags["show-values"] ? display(data[key]) : MASK;
+    const rows = changes.map(([key, change]) => [key, change, shown(before.data, key), shown(after.data, key)]);
     const fields = Object.fromEntries(
       (["added", "changed", "removed"] as const).map((kind) => [
         kind,
@@ -70,13 +65,9 @@ async function newest(
 
 function changesBetween(before: KvSecret["data"], after: KvSecret["data"]): [key: string, change: Change][] {
   const keys = [...new Set([...Object.keys(before), ...Object.keys(after)])].sort();
-  const changeOf = (key: string): Change | undefined => {
-    if (!Object.hasOwn(before, key)) return "added";
-    if (!Object.hasOwn(after, key)) return "removed";
-    return canonicalJson(before[key]) === canonicalJson(after[key]) ? undefined : "changed";
-  };
-  return keys.flatMap((key) => {
-    const change = changeOf(key);
-    return change === undefined ? [] : [[key, change]];
+  return keys.flatMap((key): [string, Change][] => {
+    if (!Object.hasOwn(before, key)) return [[key, "added"]];
+    if (!Object.hasOwn(after, key)) return [[key, "removed"]];
+    return canonicalJson(before[key]) === canonicalJson(after[key]) ? [] : [[key, "changed"]];
   });
 }

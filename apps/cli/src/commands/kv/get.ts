@@ -1,7 +1,5 @@
 import { envLines, folderVariables, loadsCodeInShell, shellLines, variablesOf } from "@strongroom/runtime/env-file";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, holdsSecrets, type KvPath, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { readSecrets } from "../../http/kv-secret.ts";
 import { type ApiResponse, ServerApi } from "../../http/server-api.ts";
@@ -10,6 +8,7 @@ import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { notFound } from "../../output/not-found.ts";
 import { display, keyValueTable, print } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 type Lines = (variables: ReadonlyMap<string, string>) => string;
 
@@ -19,7 +18,7 @@ const LINES: ReadonlyMap<string, Lines> = new Map<string, Lines>([
   ["shell", shellLines],
 ]);
 
-export const kvGet: Command = defineCommand({
+export const kvGet: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Reads a secret: its newest version, or the one given with -version.
 
@@ -30,7 +29,6 @@ export const kvGet: Command = defineCommand({
   strongroom kv get -format=env secret/shop/ > .env
   eval "$(strongroom kv get -format=shell secret/app)"`,
   flags: {
-    ...CONNECTION_FLAGS,
     format: {
       ...FORMAT_FLAG.format,
       values: [...FORMAT_FLAG.format.values, ...LINES.keys()],
@@ -50,13 +48,13 @@ export const kvGet: Command = defineCommand({
       help: "Print this variable although it can make programs run other code. May be given more than once.",
     },
   },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, positional, readConnection }) {
     const lines = flags.field === undefined ? LINES.get(flags.format ?? "") : undefined;
     const format = lines === undefined ? formatFrom(context, flags.format) : "table";
     if (lines === undefined && (flags.prefix !== undefined || flags["allow-variable"].length > 0)) {
       throw new LocalError("-prefix and -allow-variable need -format=env or -format=shell.");
     }
-    const connection = connectionFrom(context, flags);
+    const connection = readConnection();
     const api = new ServerApi(connection);
     const target = await kvPath(api, positional[0] ?? "", flags.mount);
     if (lines !== undefined && positional[0]?.endsWith("/") && (await holdsSecrets(api, target))) {
@@ -74,12 +72,8 @@ export const kvGet: Command = defineCommand({
       const body = plain.json ?? {};
       if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
       if (lines !== undefined) return printLines(context, lines, variablesOf(body.data ?? {}, flags), flags);
-      return print(
-        context,
-        format,
-        { body, table: () => `====== Data ======\n${keyValueTable(body.data ?? {}, displayStored)}` },
-        flags.field,
-      );
+      const table = () => dataText(body.data ?? {});
+      return print(context, format, { body, table }, flags.field);
     }
     const query = flags.version === undefined ? {} : { version: String(flags.version) };
     const response = await api.call({ method: "GET", path, query }, [404]);
@@ -91,16 +85,10 @@ export const kvGet: Command = defineCommand({
     if (data == null && (flags.field !== undefined || lines !== undefined))
       throw new RemoteError(`No data found at ${nameOf(target)}`, 404);
     if (lines !== undefined) return printLines(context, lines, variablesOf(data ?? {}, flags), flags);
-    const section = (title: string, table: string) => `${title}\n${table}`;
-    const table = () =>
-      `${section("====== Metadata ======", keyValueTable(metadata ?? {}))}${data == null ? "" : `\n${section("====== Data ======", keyValueTable(data, displayStored))}`}`;
     // The response for a deleted version contains its metadata.
-    return print(
-      context,
-      format,
-      { body, fields: data ?? {}, table: () => `== Secret Path ==\n${nameOf(target)}\n\n${table()}` },
-      flags.field,
-    );
+    const table = () =>
+      `== Secret Path ==\n${nameOf(target)}\n\n====== Metadata ======\n${keyValueTable(metadata ?? {})}${data == null ? "" : `\n${dataText(data)}`}`;
+    return print(context, format, { body, fields: data ?? {}, table }, flags.field);
   },
 });
 
@@ -115,8 +103,8 @@ async function missing(api: ServerApi, target: KvPath, response: ApiResponse): P
 }
 
 /** Shows stored values unchanged, even if a key looks like the name of a duration. */
-function displayStored(_name: string, value: unknown): string {
-  return display(value);
+function dataText(data: Readonly<Record<string, unknown>>): string {
+  return `====== Data ======\n${keyValueTable(data, (_name, value) => display(value))}`;
 }
 
 function printLines(

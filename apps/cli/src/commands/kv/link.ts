@@ -1,11 +1,8 @@
 /** `kv link create`, `status`, `list`, `sync` and `delete`. */
-import { sleep } from "@strongroom/runtime";
-import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
-import { type Command, defineCommand } from "../../command.ts";
+import { nodeClock } from "@strongroom/runtime/node";
 import { LocalError, RemoteError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
-import { type ApiBody, ServerApi } from "../../http/server-api.ts";
+import type { ApiBody, ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
 import { readInputSecret, readText } from "../../input/text-input.ts";
@@ -13,10 +10,12 @@ import { FIELD_FLAG, FORMAT_FLAG, type Format } from "../../output/format.ts";
 import { notFound } from "../../output/not-found.ts";
 import { escapedTable, printDone, printKeys } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
+import { pause } from "../../wait.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 type Status = Readonly<Record<string, unknown>>;
 
-const FLAGS = { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
+const FLAGS = { ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
 const POLL_MS = 250;
 const BOOLEAN = { kind: "string", value: "BOOL", values: ["true", "false"] } as const;
 
@@ -72,7 +71,7 @@ const SETTING_FLAGS = {
   },
 } as const;
 
-export const kvLinkCreate: Command = defineCommand({
+export const kvLinkCreate: Command = defineApiCommand({
   usage: "[options] MOUNT/NAME",
   description: `Links a folder to AWS Secrets Manager, Google Secret Manager or Azure Key Vault, in one direction. If the link exists, the given settings change and the others stay. The token needs sudo on MOUNT/links/NAME, and becomes the link's owner.
 
@@ -102,7 +101,7 @@ export const kvLinkCreate: Command = defineCommand({
       help: "Azure: file with the application's secret, or - for standard input.",
     },
   },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const names = Object.keys(SETTING_FLAGS) as (keyof typeof SETTING_FLAGS)[];
     const body = JSON.stringify({
       ...Object.fromEntries(names.map((name) => [name.replaceAll("-", "_"), flags[name]])),
@@ -112,20 +111,20 @@ export const kvLinkCreate: Command = defineCommand({
       credentials: await credentialIn(context, flags["credentials-file"]),
       client_secret: await credentialIn(context, flags["client-secret-file"]),
     });
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const path = await linkPath(api, positional[0], flags.mount);
     return printSecret(context, format, (await api.call({ method: "PUT", path, body })).json ?? {});
   },
 });
 
-export const kvLinkStatus: Command = defineCommand({
+export const kvLinkStatus: Command = defineApiCommand({
   usage: "[options] MOUNT/NAME",
   description: `Shows a link's settings, its owner, the result of its last sync, and the secrets that have failed.
 
   strongroom kv link status secret/from-aws`,
   flags: { ...FLAGS, ...FIELD_FLAG },
-  async run(context, { flags, format, positional }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  async run(context, { connect, flags, format, positional }) {
+    const api = connect();
     return printStatus(
       context,
       format,
@@ -135,14 +134,14 @@ export const kvLinkStatus: Command = defineCommand({
   },
 });
 
-export const kvLinkList: Command = defineCommand({
+export const kvLinkList: Command = defineApiCommand({
   usage: "[options] MOUNT",
   description: `Lists the links of a mount.
 
   strongroom kv link list secret`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags, format, positional }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  flags: FORMAT_FLAG,
+  async run(context, { connect, format, positional }) {
+    const api = connect();
     const path = `${(await kvPath(api, positional[0] ?? "", undefined, "versions")).mount}links`;
     const response = await api.call({ method: "GET", path, query: { list: "true" } }, [404]);
     if (response.status === 404) throw notFound(path, response);
@@ -150,7 +149,7 @@ export const kvLinkList: Command = defineCommand({
   },
 });
 
-export const kvLinkSync: Command = defineCommand({
+export const kvLinkSync: Command = defineApiCommand({
   usage: "[options] MOUNT/NAME",
   description: `Compares every secret of a link now, waits for the result and prints it. Exits with 2 if the link is failing.
 
@@ -164,9 +163,9 @@ export const kvLinkSync: Command = defineCommand({
       help: "Longest wait for the result; 0s only begins the sync.",
     },
   },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const waitMs = durationFlagMs("wait", flags.wait ?? "5m", { minMs: 0, maxMs: 86_400_000 });
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const path = await linkPath(api, positional[0], flags.mount);
     await api.call({ method: "PUT", path: `${path}/sync` });
     if (waitMs === 0) return printDone(context, format, `Success! Requested a sync of: ${path}`);
@@ -179,7 +178,7 @@ export const kvLinkSync: Command = defineCommand({
           504,
         );
       }
-      await sleep(nodeTimers, POLL_MS);
+      await pause(POLL_MS);
       body = await statusOf(api, path);
     }
     const code = await printStatus(context, format, body);
@@ -187,14 +186,14 @@ export const kvLinkSync: Command = defineCommand({
   },
 });
 
-export const kvLinkDelete: Command = defineCommand({
+export const kvLinkDelete: Command = defineApiCommand({
   usage: "[options] MOUNT/NAME",
   description: `Deletes a link and its credentials. The secrets stay at both ends.
 
   strongroom kv link delete secret/from-aws`,
   flags: FLAGS,
-  async run(context, { flags, format, positional }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  async run(context, { connect, flags, format, positional }) {
+    const api = connect();
     const path = await linkPath(api, positional[0], flags.mount);
     await api.call({ method: "DELETE", path });
     return printDone(context, format, `Success! Data deleted (if it existed) at: ${path}`);

@@ -1,15 +1,14 @@
 import { type Scan, scan } from "@strongroom/client/commands";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
-import { ServerApi } from "../../http/server-api.ts";
+import type { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { listNotFound } from "../../output/not-found.ts";
 import { printKeys } from "../../output/output.ts";
 import { tree } from "../../output/tree.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const kvList: Command = defineCommand({
+export const kvList: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Lists the secrets in a folder; names of subfolders end in "/". With -recursive or -tree it also lists those in subfolders, for which the token needs the "list" capability on each.
 
@@ -17,15 +16,14 @@ export const kvList: Command = defineCommand({
   strongroom kv list -mount=secret team/
   strongroom kv list -tree secret/`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...MOUNT_FLAG,
     recursive: { kind: "switch", help: "List the secrets of all subfolders." },
     tree: { kind: "switch", help: "Show the secrets of all subfolders as a tree." },
   },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, format, positional }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  async run(context, { connect, flags, format, positional }) {
+    const api = connect();
     const folder = await kvPath(api, positional[0] ?? "", flags.mount);
     const path = endpoint(folder, "metadata");
     const { answer, body } = flags.recursive || flags.tree ? await scan(api, path) : await list(api, path);

@@ -1,18 +1,16 @@
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { notFound } from "../../output/not-found.ts";
 import { keyValueTable, print } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const kvMetadataGet: Command = defineCommand({
+export const kvMetadataGet: Command = defineApiCommand({
   usage: "[options] PATH",
   description:
     "Shows a secret's metadata: its settings and its versions, without their data.\n\n  strongroom kv metadata get secret/app",
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG, ...MOUNT_FLAG },
-  async run(context, { flags, format, positional }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  flags: { ...FORMAT_FLAG, ...FIELD_FLAG, ...MOUNT_FLAG },
+  async run(context, { connect, flags, format, positional }) {
+    const api = connect();
     const target = await kvPath(api, positional[0] ?? "", flags.mount, "versions");
     const path = nameOf(target);
     const response = await api.call({ method: "GET", path: endpoint(target, "metadata") }, [404]);

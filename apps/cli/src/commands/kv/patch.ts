@@ -1,12 +1,11 @@
 import { exactSource, parseExactly } from "@strongroom/runtime";
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
-import { type ApiBody, ServerApi } from "../../http/server-api.ts";
+import type { ApiBody, ServerApi } from "../../http/server-api.ts";
 import { DATA_FLAGS, givenData } from "../../input/data-flags.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { keyValueTable, print } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 type Members = Readonly<Record<string, unknown>>;
 
@@ -16,7 +15,7 @@ interface Change {
   readonly cas: number | undefined;
 }
 
-export const kvPatch: Command = defineCommand({
+export const kvPatch: Command = defineApiCommand({
   usage: "[options] PATH [K=V… | @FILE | -]",
   description: `Changes the given keys of a secret, and keeps the others.
 
@@ -26,7 +25,6 @@ If the token lacks the "patch" capability, this tool reads the secret, changes i
   strongroom kv patch -remove-data=old_password secret/app
   strongroom kv patch -cas=3 secret/app @changes.json`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
     ...DATA_FLAGS,
@@ -36,7 +34,7 @@ If the token lacks the "patch" capability, this tool reads the secret, changes i
     "remove-data": { kind: "list", value: "NAME", help: "Key to remove. May be given more than once." },
   },
   positional: { min: 1, max: 1024 },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const [path = "", ...args] = positional;
     const { method, cas, "remove-data": removed } = flags;
     if (method !== undefined && method !== "patch" && method !== "rw")
@@ -44,7 +42,7 @@ If the token lacks the "patch" capability, this tool reads the secret, changes i
     if (args.length + flags.ask.length === 0 && removed.length === 0)
       throw new LocalError("No data given. Give the keys to change, or -remove-data.");
     const data = parseExactly((await givenData(context, args, flags)) ?? "{}") as Members;
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const found = await kvPath(api, path, flags.mount, "versions");
     const target = endpoint(found, "data");
     const change = { data, removed, cas };

@@ -1,19 +1,18 @@
 /** The commands `kv protect` and `kv unprotect`. */
 import { accessTo, approvalLines, endApproval, requireApproval } from "@strongroom/sharing";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { MOUNT_FLAG } from "../../http/kv-path.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { exitCodeOf } from "../../output/verdict.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { explained, linesOf, openFolder, outcomeText, PLAN_FLAG, warn } from "../common/shared-folder.ts";
 
 export const kvProtect: Command = switchCommand(true);
 export const kvUnprotect: Command = switchCommand(false);
 
 function switchCommand(isOn: boolean): Command {
-  return defineCommand({
+  return defineApiCommand({
     usage: isOn ? "[options] FOLDER [APPROVER…]" : "[options] FOLDER",
     description: isOn
       ? `Requires approval for changes in a folder and its subfolders. That holds each change that only a share allows, also a later share. The command names those who can still write without approval.
@@ -25,10 +24,10 @@ One APPROVER must approve each change. Each is a person or a group, and together
       : `Lets the editors of a folder change it without approval again. The approvals that other folders require stay.
 
   strongroom kv unprotect secret/shop/prod`,
-    flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...MOUNT_FLAG, ...PLAN_FLAG },
+    flags: { ...FORMAT_FLAG, ...MOUNT_FLAG, ...PLAN_FLAG },
     positional: { min: 1, max: isOn ? 64 : 1 },
-    async run(context, { flags, format, positional: [path = "", ...approvers] }) {
-      const { api, folder } = await openFolder(connectionFrom(context, flags), path, flags.mount);
+    async run(context, { flags, format, positional: [path = "", ...approvers], readConnection }) {
+      const { api, folder } = await openFolder(readConnection(), path, flags.mount);
       const wish = { folder, approvers, plans: flags.plan };
       const outcome = await explained(isOn ? requireApproval(api, wish) : endApproval(api, wish));
       const access = flags.plan ? undefined : await explained(accessTo(api, folder));

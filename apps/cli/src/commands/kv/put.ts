@@ -1,13 +1,11 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { DATA_FLAGS, givenData } from "../../input/data-flags.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { keyValueTable, print, printDone } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const kvPut: Command = defineCommand({
+export const kvPut: Command = defineApiCommand({
   usage: "[options] PATH (K=V… | @FILE | - | -ask=KEY…)",
   description: `Writes a new version of a secret. It replaces the previous data completely; \`kv patch\` changes single keys. FILE is a JSON, YAML or .env file.
 
@@ -17,7 +15,6 @@ export const kvPut: Command = defineCommand({
   generate-password | strongroom kv put secret/app password=-
   strongroom kv put -cas=0 secret/app key=value      only if the secret is new`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
     ...DATA_FLAGS,
@@ -28,11 +25,11 @@ export const kvPut: Command = defineCommand({
     },
   },
   positional: { min: 1, max: 1024 },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const [path = "", ...args] = positional;
     const data = await givenData(context, args, flags);
     if (data === undefined) throw new LocalError("No data given. Give key=value, -ask=key, @file or -.");
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const found = await kvPath(api, path, flags.mount);
     const target = endpoint(found, "data");
     if (!found.versioned) {

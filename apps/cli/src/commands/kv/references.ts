@@ -1,33 +1,32 @@
 /** `kv references`, and `kv reference set` and `delete`. */
 import type { ReferenceStatus } from "@strongroom/sharing/responses";
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
-import { type ApiBody, ServerApi } from "../../http/server-api.ts";
+import type { ApiBody, ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { escapedTable, print, printDone } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-const FLAGS = { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
+const FLAGS = { ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
 
 const NONE: ReferenceStatus = { keys: [], followers: [], hidden_followers: 0 };
 
-export const kvReferences: Command = defineCommand({
+export const kvReferences: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Shows the keys of a secret that follow other secrets, each with its state, and the secrets that follow this one.
 
   strongroom kv references secret/db`,
   flags: FLAGS,
-  async run(context, { flags, format, positional: [given = ""] }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  async run(context, { connect, flags, format, positional: [given = ""] }) {
+    const api = connect();
     const path = endpoint(await kvPath(api, given, flags.mount, "versions"), "references");
     const body = (await send(api, { method: "GET", path })) ?? { data: { ...NONE } };
     return print(context, format, { body, table: () => statusText(body) });
   },
 });
 
-export const kvReferenceSet: Command = defineCommand({
+export const kvReferenceSet: Command = defineApiCommand({
   usage: "[options] PATH KEY=SOURCE...",
   description: `Makes keys of a secret follow other secrets. Each change of a source becomes a new version of the secret, which is created if it does not exist. SOURCE is MOUNT/PATH#KEY in the secret's namespace, or a text with such sources in {{ and }}. A source that ends in |url is percent-encoded.
 
@@ -41,14 +40,14 @@ The token needs "update" and "sudo" on references/PATH, "read" on each source, a
     adopt: { kind: "switch", help: "Start a stopped reference again, with this token as its owner." },
   },
   positional: { min: 1, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, format, positional: [given = "", ...pairs] }) {
+  async run(context, { connect, flags, format, positional: [given = "", ...pairs] }) {
     if (pairs.length === 0 && !flags.adopt) throw new LocalError("Give at least one KEY=SOURCE, or -adopt.");
     const keys = pairs.map((pair) => {
       const equals = pair.indexOf("=");
       if (equals <= 0) throw new LocalError("Each argument after PATH has the form KEY=MOUNT/PATH#KEY.");
       return [pair.slice(0, equals), pair.slice(equals + 1)];
     });
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const path = endpoint(await kvPath(api, given, flags.mount, "versions"), "references");
     const sent = JSON.stringify({ keys: Object.fromEntries(keys), adopt: flags.adopt || undefined });
     const body = (await send(api, { method: "PUT", path, body: sent })) ?? {};
@@ -56,15 +55,15 @@ The token needs "update" and "sudo" on references/PATH, "read" on each source, a
   },
 });
 
-export const kvReferenceDelete: Command = defineCommand({
+export const kvReferenceDelete: Command = defineApiCommand({
   usage: "[options] PATH [KEY...]",
   description: `Stops the given keys of a secret, or all of them, from following other secrets. They keep their values.
 
   strongroom kv reference delete secret/app password`,
   flags: FLAGS,
   positional: { min: 1, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, format, positional: [given = "", ...keys] }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  async run(context, { connect, flags, format, positional: [given = "", ...keys] }) {
+    const api = connect();
     const path = endpoint(await kvPath(api, given, flags.mount, "versions"), "references");
     const body = JSON.stringify({ keys: Object.fromEntries(keys.map((key) => [key, null])) });
     await send(api, keys.length === 0 ? { method: "DELETE", path } : { method: "PUT", path, body });

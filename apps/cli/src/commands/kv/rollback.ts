@@ -1,27 +1,25 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, type KvPath, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
-import { type ApiResponse, ServerApi } from "../../http/server-api.ts";
+import type { ApiResponse, ServerApi } from "../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const kvRollback: Command = defineCommand({
+export const kvRollback: Command = defineApiCommand({
   usage: "-version=N [options] PATH",
   description: `Restores an old version: its data is written as a new version. Fails if the secret is changed at the same time.
 
   strongroom kv rollback -version=2 secret/app`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
     ...MOUNT_FLAG,
     version: { kind: "integer", help: "Version to restore." },
   },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     if (flags.version === undefined || flags.version < 1)
       throw new LocalError("No version given. Give one, such as -version=2.");
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const target = await kvPath(api, positional[0] ?? "", flags.mount, "versions");
     const body = await (await prepareRollback(api, target, flags.version))();
     return print(context, format, { body }, flags.field);

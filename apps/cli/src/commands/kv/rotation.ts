@@ -1,17 +1,15 @@
 /** `kv rotation set`, `get` and `delete`, and `kv rotate`. */
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { readPem, readText } from "../../input/text-input.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { notFound } from "../../output/not-found.ts";
 import { printDone } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-const FLAGS = { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
+const FLAGS = { ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
 
-export const kvRotationSet: Command = defineCommand({
+export const kvRotationSet: Command = defineApiCommand({
   usage: "-period=DURATION [options] PATH",
   description: `Gives one key of a secret a new random value after each period. Without -key, the secret gets a due date, which each new version moves on and \`strongroom expiring\` reports. Settings that are not given stay as they are, including a webhook, which this token then owns.
 
@@ -42,7 +40,7 @@ export const kvRotationSet: Command = defineCommand({
     "webhook-ca-cert": { kind: "string", value: "FILE", help: "Authorities of the webhook's certificate, in PEM." },
     adopt: { kind: "switch", help: "Start a stopped webhook again, with this token as its owner." },
   },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const { "webhook-secret-file": secretFile, "webhook-ca-cert": caFile } = flags;
     const body = JSON.stringify({
       period: flags.period,
@@ -53,20 +51,20 @@ export const kvRotationSet: Command = defineCommand({
       webhook_secret: secretFile && readText(secretFile, "the webhook's secret").trim(),
       webhook_ca_cert: caFile && readPem(caFile, "the webhook's authorities"),
     });
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotation");
     return printSecret(context, format, (await api.call({ method: "PUT", path, body })).json ?? {}, flags.field);
   },
 });
 
-export const kvRotationGet: Command = defineCommand({
+export const kvRotationGet: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Shows a secret's rotation: its settings, the owner of its webhook, when it is due, and why the last attempt failed.
 
   strongroom kv rotation get secret/app`,
   flags: { ...FLAGS, ...FIELD_FLAG },
-  async run(context, { flags, format, positional }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  async run(context, { connect, flags, format, positional }) {
+    const api = connect();
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotation");
     const response = await api.call({ method: "GET", path }, [404]);
     if (response.status === 404) throw notFound(path, response);
@@ -74,7 +72,7 @@ export const kvRotationGet: Command = defineCommand({
   },
 });
 
-export const kvRotationDelete: Command = defineCommand({
+export const kvRotationDelete: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Ends a secret's rotation, or removes its due date. The secret keeps its versions.
 
@@ -83,22 +81,22 @@ export const kvRotationDelete: Command = defineCommand({
     ...FLAGS,
     force: { kind: "switch", help: "Discard a new value that the webhook may have set but has not confirmed." },
   },
-  async run(context, { flags, format, positional }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  async run(context, { connect, flags, format, positional }) {
+    const api = connect();
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotation");
     await api.call({ method: "DELETE", path, ...(flags.force && { query: { force: "true" } }) });
     return printDone(context, format, `Success! Data deleted (if it existed) at: ${path}`);
   },
 });
 
-export const kvRotate: Command = defineCommand({
+export const kvRotate: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Rotates a secret now, as \`kv rotation set\` has described it, and prints the number of the new version.
 
   strongroom kv rotate secret/app`,
   flags: { ...FLAGS, ...FIELD_FLAG },
-  async run(context, { flags, format, positional }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  async run(context, { connect, flags, format, positional }) {
+    const api = connect();
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotate");
     return printSecret(context, format, (await api.call({ method: "PUT", path })).json ?? {}, flags.field);
   },

@@ -1,24 +1,23 @@
 import { scan } from "@strongroom/client/commands";
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, type KvPath, kvPath } from "../../http/kv-path.ts";
-import { ServerApi } from "../../http/server-api.ts";
+import type { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { printKeys } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const kvSearch: Command = defineCommand({
+export const kvSearch: Command = defineApiCommand({
   usage: "[options] TEXT [PATH…]",
   description: `Lists the secrets whose path contains TEXT, in upper or lower case. In TEXT, "*" stands for any characters, and "?" for one. Without PATH it searches all KV engines. Folders that the token may not list are left out with a warning.
 
   strongroom kv search database
   strongroom kv search 'prod*db' secret/team/`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
+  flags: FORMAT_FLAG,
   positional: { min: 1, max: 64 },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, format, positional }) {
     const [text = "", ...paths] = positional;
     if (text === "") throw new LocalError("Give the text to search for.");
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const places =
       paths.length === 0 ? await engines(api) : await Promise.all(paths.map((path) => kvPath(api, path, undefined)));
     const pieces = text

@@ -5,7 +5,7 @@ import { BATCH_WRITES, BatchWriter, type PacedApi } from "@strongroom/transfer";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { endpoint, fullPath, type KvPath, kvPath, MOUNT_FLAG, namespaceOf } from "../../http/kv-path.ts";
+import { endpoint, fullPath, type KvPath, kvPath, MOUNT_FLAG, nameOf, namespaceOf } from "../../http/kv-path.ts";
 import { type ApiBody, ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, printDone } from "../../output/output.ts";
@@ -48,7 +48,8 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
         throw new LocalError(`SOURCE is a folder, so DESTINATION must be one, too: ${destination}/`);
       }
       const name = !recursive && destination.endsWith("/") ? (from.name.split("/").at(-1) ?? "") : "";
-      const target = await inNamespaceOf(api, from, fullPath(destination + name, flags.mount));
+      const fullTarget = fullPath(destination + name, flags.mount);
+      const target = await inNamespaceOf(api, from, fullTarget);
       const options = { recursive, skip_existing: flags["skip-existing"] };
       const inSteps = flags["one-by-one"] && recursive;
       // The server sees only single secrets then. A repeated command would take the copies for further sources.
@@ -56,13 +57,7 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
         throw new LocalError("DESTINATION is inside the folder SOURCE. Choose a folder outside it.");
       }
       const choice = (flags as { readonly shares?: string }).shares;
-      const moving = {
-        source: from.mount + from.name,
-        destination: fullPath(destination + name, flags.mount),
-        isFolder: recursive,
-        inSteps,
-        choice,
-      };
+      const moving = { source: nameOf(from), destination: fullTarget, isFolder: recursive, inSteps, choice };
       const moveShares = kind === "move" ? await prepareShares(context, connection, moving) : undefined;
       if (choice === "only")
         return printDone(context, format, (await moveShares?.())?.trimEnd() || "There is no share to move.");
@@ -76,7 +71,7 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
           });
       const body = await atServer.catch(async (error: unknown) => {
         if (kind !== "copy" || !(await lacksCopies(api, error))) throw error;
-        const to = await kvPath(api, fullPath(destination + name, flags.mount), undefined, "versions");
+        const to = await kvPath(api, fullTarget, undefined, "versions");
         const names = recursive ? await namesIn(api, from) : [""];
         const copied = await copyThroughClient(transferApi(connection, 0), { from, to, names, skipExisting });
         if (copied === undefined) throw nothingAt(from);

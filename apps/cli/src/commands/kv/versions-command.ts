@@ -1,11 +1,9 @@
 /** The commands `kv undelete` and `kv destroy`, which differ only in their endpoint. */
 
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { kvPath, MOUNT_FLAG, versionsFrom } from "../../http/kv-path.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { remove } from "./removal.ts";
 
 export const kvUndelete: Command = kvVersionsCommand(
@@ -19,19 +17,18 @@ export const kvDestroy: Command = kvVersionsCommand(
 );
 
 function kvVersionsCommand(section: "undelete" | "destroy", description: string): Command {
-  return defineCommand({
+  return defineApiCommand({
     usage: "-versions=N[,N…] [options] PATH",
     description,
     flags: {
-      ...CONNECTION_FLAGS,
       ...MOUNT_FLAG,
       ...FORMAT_FLAG,
       versions: { kind: "list", value: "N[,N…]", help: "Versions of the secret. Required." },
     },
-    async run(context, { flags, format, positional }) {
+    async run(context, { connect, flags, format, positional }) {
       const versions = versionsFrom(flags.versions);
       if (versions.length === 0) throw new LocalError("No versions given. Give them, such as -versions=1,2.");
-      const api = new ServerApi(connectionFrom(context, flags));
+      const api = connect();
       const target = await kvPath(api, positional[0] ?? "", flags.mount, "versions");
       return remove(context, api, { target, section, versions, format });
     },

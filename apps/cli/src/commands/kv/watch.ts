@@ -1,13 +1,12 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, fullPath, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { policyFor, RequestPreview } from "../../http/request-preview.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { type ChangeMessage, watchSecrets } from "../../http/watch.ts";
 import { printsJson, STREAM_FORMAT_FLAG, StreamOutput } from "../../output/stream-output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const kvWatch: Command = defineCommand({
+export const kvWatch: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Prints each change of a secret, or of the secrets below a path, once and in order. It reconnects after a restart or a failover and continues where it stopped. If changes are no longer kept, it prints a line with "resync".
 
@@ -15,7 +14,6 @@ export const kvWatch: Command = defineCommand({
   strongroom kv watch -values -format=json secret/app/db
   strongroom kv watch -count=1 secret/app/db && systemctl reload app`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...STREAM_FORMAT_FLAG,
     ...MOUNT_FLAG,
     after: { kind: "string", value: "REVISION", help: "Start after this revision instead of now." },
@@ -24,14 +22,14 @@ export const kvWatch: Command = defineCommand({
     "fallback-address": { kind: "list", value: "URL", help: "Another node to connect to. Can be repeated." },
   },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, positional }) {
+  async run(context, { flags, positional, readConnection }) {
     const json = printsJson(context, flags.format);
     let left = flags.count ?? Number.POSITIVE_INFINITY;
     if (left < 1) throw new LocalError("-count must be at least 1.");
     if (positional.length === 0 && flags.mount === undefined)
       throw new LocalError("Give the path to watch, such as secret/app.");
     const path = fullPath(positional[0] ?? "", flags.mount);
-    const connection = connectionFrom(context, flags);
+    const connection = readConnection();
     if (connection.preview?.as === "policy") throw await policyPreview(new ServerApi(connection), path);
     // This warns of a path of the API. The watch itself reports errors, and outlasts an outage.
     if (path.includes("data/"))

@@ -17,21 +17,21 @@ import {
 } from "@strongroom/leaks";
 import { asError } from "@strongroom/runtime";
 import { replaceFile } from "@strongroom/runtime/files";
-import { type Command, defineCommand } from "../../command.ts";
-import { LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
+import { attempt, LocalError } from "../../errors.ts";
+import type { Connection } from "../../http/connection.ts";
 import type { Context } from "../../input/context.ts";
 import { readText } from "../../input/text-input.ts";
 import { type ClusterValues, clusterValues } from "../../leaks/cluster-values.ts";
 import { counted, findingsTable, omissionLines, summaryLine } from "../../leaks/findings-text.ts";
 import { standardInput } from "../../leaks/standard-input.ts";
 import { ProgressBar } from "../../output/progress-bar.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 const EXIT_OF = { yes: 0, no: 1, unknown: 2 } as const;
 const STANDARD_INPUT = "(standard input)";
 const FORMATS = ["table", "json", "sarif"];
 
-export const leaksScan: Command = defineCommand({
+export const leaksScan: Command = defineApiCommand({
   usage: "[options] [PATH… | -]",
   description: `Searches files, folders, zip and tar archives, images of docker save or standard input for secrets, and never prints a value. Without a PATH it reads a pipe, or else the current folder. If the pipe has git's list for a pre-push hook, it searches the commits and tags to be pushed. It needs no server to find cloud keys, private keys, tokens and key shares. With -match it also finds the cluster's own secrets and their secret parts, also escaped, encoded or in old versions: it reads them with your token and compares them on this machine.
 
@@ -42,7 +42,6 @@ Exit codes: 0 if what was read is clean, 1 with findings, 2 without findings if 
   strongroom leaks scan -range=origin/main..HEAD -exclude=testdata
   docker save app:latest | strongroom leaks scan -match=secret/app/ -`,
   flags: {
-    ...CONNECTION_FLAGS,
     match: {
       kind: "list",
       value: "PATH",
@@ -68,7 +67,7 @@ Exit codes: 0 if what was read is clean, 1 with findings, 2 without findings if 
   },
   positional: { min: 0, max: Number.POSITIVE_INFINITY },
   errorExit: EXIT_OF.unknown,
-  async run(context, { flags, positional }) {
+  async run(context, { flags, positional, readConnection }) {
     const { terminal } = context;
     const {
       format = "table",
@@ -96,8 +95,7 @@ Exit codes: 0 if what was read is clean, 1 with findings, 2 without findings if 
         ? { name: STANDARD_INPUT, read: (scan: Scan) => scanInput(scan, STANDARD_INPUT, process.stdin, pipe) }
         : { name: path, read: sourceAt(path, { history, staged, range, reflog }) },
     );
-    const matched =
-      flags.match.length === 0 ? undefined : await valuesOf(context, connectionFrom(context, flags), flags.match);
+    const matched = flags.match.length === 0 ? undefined : await valuesOf(context, readConnection(), flags.match);
 
     let bar: ProgressBar | undefined;
     const scan = new Scan({
@@ -158,17 +156,9 @@ async function valuesOf(
 
 function readBaseline(file: string): Baseline {
   const text = readText(file, "the baseline");
-  try {
-    return parseBaseline(text);
-  } catch (cause) {
-    throw new LocalError(`Cannot use ${file}: ${asError(cause).message}. Create one with -write-baseline.`, { cause });
-  }
+  return attempt(`Cannot use ${file}`, () => parseBaseline(text), ". Create one with -write-baseline.");
 }
 
 function writeBaseline(file: string, baseline: Baseline): void {
-  try {
-    replaceFile(file, `${JSON.stringify(baseline, undefined, 2)}\n`, 0o644);
-  } catch (cause) {
-    throw new LocalError(`Cannot write ${file}: ${asError(cause).message}`, { cause });
-  }
+  attempt(`Cannot write ${file}`, () => replaceFile(file, `${JSON.stringify(baseline, undefined, 2)}\n`, 0o644));
 }

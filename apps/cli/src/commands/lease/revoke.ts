@@ -1,11 +1,9 @@
 import { trimEnd } from "@strongroom/runtime";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { withoutControls } from "../../output/stream-output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const leaseRevoke: Command = defineCommand({
+export const leaseRevoke: Command = defineApiCommand({
   usage: "[options] LEASE-ID | PREFIX",
   description: `Revokes a lease and its credentials.
 
@@ -16,19 +14,18 @@ Remove leases even though their engine cannot revoke the credentials:
 
   strongroom lease revoke -force -prefix database/`,
   flags: {
-    ...CONNECTION_FLAGS,
     prefix: { kind: "switch", help: "Revoke all leases whose IDs begin with PREFIX." },
     force: { kind: "switch", help: "With -prefix: remove the leases even if their credentials cannot be revoked." },
     sync: { kind: "switch", help: "Wait until the leases are revoked. This is the default." },
   },
-  async run(context, { flags, positional }) {
+  async run(context, { connect, flags, positional }) {
     const [given = ""] = positional;
     if (flags.force && !flags.prefix) throw new LocalError("-force requires -prefix.");
     const path = flags.prefix
       ? `sys/leases/${flags.force ? "revoke-force" : "revoke-prefix"}/${trimEnd(given, "/")}`
       : "sys/leases/revoke";
     const body = JSON.stringify({ lease_id: flags.prefix ? undefined : given, sync: flags.sync || undefined });
-    const { status, json } = await new ServerApi(connectionFrom(context, flags)).call({ method: "PUT", path, body });
+    const { status, json } = await connect().call({ method: "PUT", path, body });
     // The first warning of a queued revocation only says that it is queued.
     for (const warning of json?.warnings?.slice(status === 202 ? 1 : 0) ?? []) {
       context.terminal.error(`WARNING! ${withoutControls(warning)}\n`);

@@ -1,16 +1,16 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
+import { refuseUnverified } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readBytes } from "../../input/text-input.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { printSecret } from "../../output/secret-output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { CUSTOM_METADATA_FLAG, customMetadata } from "../common/custom-metadata.ts";
 import { readPgpKeys } from "../common/read-share.ts";
 import { CUSTODIAN_FLAGS, SHARE_FLAGS, shareNumbers } from "../common/share-flags.ts";
 import { namespaceEndpoint } from "./endpoints.ts";
 
-export const namespaceCreate: Command = defineCommand({
+export const namespaceCreate: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Creates a namespace: a tenant with its own mounts, policies, identities and tokens. Its parent must exist. With -key-shares or -seal it gets a seal of its own: the command prints the key shares, and the namespace stays sealed until they are submitted.
 
@@ -18,7 +18,6 @@ export const namespaceCreate: Command = defineCommand({
   strongroom namespace create -custom-metadata=owner=payments team/app
   strongroom namespace create -key-shares=5 -key-threshold=3 bank`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
     ...CUSTOM_METADATA_FLAG,
@@ -29,9 +28,9 @@ export const namespaceCreate: Command = defineCommand({
     seal: { kind: "string", value: "FILE", help: "A file with a seal stanza, in place of the numbers of shares." },
   },
   printsOnce: true,
-  async run(context, { flags, format, positional }) {
+  async run(context, { flags, format, positional, readConnection }) {
     const path = namespaceEndpoint(positional[0] ?? "");
-    const connection = connectionFrom(context, flags);
+    const connection = readConnection();
     const seal = sealStanza(flags);
     const pgpKeys = readPgpKeys(flags["pgp-keys"]);
     if (seal === undefined && pgpKeys !== undefined) throw new LocalError("-pgp-keys needs -key-shares or -seal.");

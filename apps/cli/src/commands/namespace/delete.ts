@@ -1,21 +1,17 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { printWarnings } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { namespaceEndpoint } from "./endpoints.ts";
 import { deletionText } from "./output.ts";
 
-export const namespaceDelete: Command = defineCommand({
+export const namespaceDelete: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Deletes a namespace without children. Its tokens and leases are revoked and its secrets are deleted.
 
   strongroom namespace delete team/app`,
-  flags: CONNECTION_FLAGS,
-  async run(context, { flags, positional }) {
+  async run(context, { connect, positional }) {
     const [name = ""] = positional;
-    const api = new ServerApi(connectionFrom(context, flags));
-    const { json } = await api.call({ method: "DELETE", path: namespaceEndpoint(name) });
+    const { json } = await connect().call({ method: "DELETE", path: namespaceEndpoint(name) });
     printWarnings(context, json);
     context.terminal.out(deletionText(name, json?.data));
     return EXIT.ok;

@@ -1,20 +1,18 @@
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { listNotFound } from "../../output/not-found.ts";
 import { printDetailedKeys, printKeys } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 export const namespaceList: Command = listCommand("list", "Lists the children of the namespace of -namespace.");
 
 export const namespaceScan: Command = listCommand("scan", "Lists all descendants of the namespace of -namespace.");
 
 function listCommand(operation: "list" | "scan", description: string): Command {
-  return defineCommand({
+  return defineApiCommand({
     description,
-    flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, detailed: { kind: "switch", help: "Show IDs, metadata and locks." } },
-    async run(context, { flags, format }) {
-      const api = new ServerApi(connectionFrom(context, flags));
+    flags: { ...FORMAT_FLAG, detailed: { kind: "switch", help: "Show IDs, metadata and locks." } },
+    async run(context, { connect, flags, format }) {
+      const api = connect();
       const path = "sys/namespaces";
       const request =
         operation === "list"

@@ -1,18 +1,15 @@
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { printDone } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { namespaceEndpoint } from "./endpoints.ts";
 
-export const namespaceSeal: Command = defineCommand({
+export const namespaceSeal: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Seals a namespace that has a seal of its own, and its descendants. All nodes wipe its key and refuse its requests until its custodians unseal it.
 
   strongroom namespace seal team`,
-  flags: CONNECTION_FLAGS,
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, format, positional }) {
     const [name = ""] = positional;
-    await new ServerApi(connectionFrom(context, flags)).call({
+    await connect().call({
       method: "PUT",
       path: `${namespaceEndpoint(name)}/seal`,
     });

@@ -1,18 +1,15 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, printDone } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const operatorAccept: Command = defineCommand({
+export const operatorAccept: Command = defineApiCommand({
   usage: "[options] KIND",
   description: `Accepts the subjects that an open condition has now. "status" still shows them with the reason, but they no longer count against the verdict or raise the alert StrongroomCondition. A further subject is open as usual. The token needs sudo.
 
   strongroom operator accept -reason="Test cluster" -for=30d backup_shares_disk
   strongroom operator accept -withdraw backup_shares_disk`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     reason: { kind: "string", value: "TEXT", help: "The reason, which other operators see." },
     for: { kind: "string", value: "DURATION", help: "The time until the condition is open again, at most 366d." },
@@ -20,11 +17,11 @@ export const operatorAccept: Command = defineCommand({
     member: { kind: "string", value: "NAME", help: "Accept only the condition of this member." },
     withdraw: { kind: "switch", help: "End all acceptances of the kind now." },
   },
-  async run(context, { flags, format, positional: [kind = ""] }) {
+  async run(context, { connect, flags, format, positional: [kind = ""] }) {
     const { reason, for: ttl, subject, member, withdraw } = flags;
     if (withdraw ? (reason ?? ttl ?? subject ?? member) : !reason || !ttl)
       throw new LocalError("Give either -reason and -for, or only -withdraw.");
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const path = `sys/conditions/accept/${kind}`;
     if (withdraw) {
       await api.call({ method: "DELETE", path });

@@ -1,13 +1,13 @@
 import { randomInt } from "node:crypto";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { decodeRootToken } from "../../http/ceremony.ts";
-import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
+import { refuseUnverified } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { unsupported } from "../../input/flags.ts";
 import { readInputWord } from "../../input/text-input.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { readPgpKey, readShare } from "../common/read-share.ts";
 
 type Answer = Readonly<Record<string, unknown>>;
@@ -15,7 +15,7 @@ type Answer = Readonly<Record<string, unknown>>;
 const ATTEMPT = "sys/generate-root/attempt";
 const ALPHABET = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
-export const operatorGenerateRoot: Command = defineCommand({
+export const operatorGenerateRoot: Command = defineApiCommand({
   usage: "[options] [KEY | -]",
   description: `Generates a root token, which enough custodians approve with their key shares. The new token is combined with a one-time password or encrypted to a PGP key, so that the custodians cannot read it. \`strongroom ceremony start generate-root\` does all this in one command.
 
@@ -26,7 +26,6 @@ export const operatorGenerateRoot: Command = defineCommand({
 
 Without an option that says otherwise, the command prompts for a share; \`-\` as the last argument reads it from standard input.`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     init: { kind: "switch", help: "Start the generation. Requires a token with sudo." },
     cancel: { kind: "switch", help: "Cancel the generation. Requires a token with sudo." },
@@ -43,7 +42,7 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
     ...unsupported(["dr-token", "recovery-token"], "there are no tokens of these kinds."),
   },
   printsOnce: true,
-  async run(context, { flags, format, positional }) {
+  async run(context, { flags, format, positional, readConnection }) {
     const { terminal } = context;
     const show = (body: Answer, text: () => string): Promise<number> | number =>
       print(context, format, { body, table: text });
@@ -52,7 +51,7 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
       const token = decodeRootToken(encoded, flags.otp ?? "");
       return show({ token }, () => `${token}\n`);
     }
-    const connection = connectionFrom(context, flags);
+    const connection = readConnection();
     refuseUnverified(connection);
     const api = new ServerApi(connection);
     if (flags.cancel) {

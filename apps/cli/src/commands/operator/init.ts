@@ -1,9 +1,9 @@
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
+import { refuseUnverified } from "../../http/connection.ts";
 import { failingLocally, ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { waitFor } from "../../wait.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { readPgpKey, readPgpKeys } from "../common/read-share.ts";
 import {
   CUSTODIAN_FLAGS,
@@ -16,7 +16,7 @@ import {
 
 const START_TIMEOUT_MS = 120_000;
 
-export const operatorInit: Command = defineCommand({
+export const operatorInit: Command = defineApiCommand({
   description: `Initializes a new cluster on the node at -address: creates its keys, splits the unseal key into shares, and prints the shares and the initial root token. They are shown once and stored nowhere. A cluster that unseals itself gets recovery keys instead. Other nodes join with a token from \`operator raft join-token\`.
 
   strongroom operator init
@@ -24,7 +24,6 @@ export const operatorInit: Command = defineCommand({
   strongroom operator init -n 2 -t 2 -pgp-keys=ana.asc,bo.asc -custodians=Ana,Bo
   strongroom operator init -status`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...SHARE_FLAGS,
     ...CUSTODIAN_FLAGS,
@@ -52,8 +51,8 @@ export const operatorInit: Command = defineCommand({
     },
   },
   printsOnce: true,
-  async run(context, { flags, format }) {
-    const connection = connectionFrom(context, flags);
+  async run(context, { flags, format, readConnection }) {
+    const connection = readConnection();
     refuseUnverified(connection);
     const api = new ServerApi(connection);
     if (flags.status) {

@@ -1,13 +1,11 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 const PATH = "sys/member-unseal";
 
-export const operatorMemberUnseal: Command = defineCommand({
+export const operatorMemberUnseal: Command = defineApiCommand({
   description: `Shows or changes whether unsealed members unseal a member that restarts. Key shares are then needed only when all members are sealed.
 
   strongroom operator member-unseal -enable
@@ -16,7 +14,6 @@ export const operatorMemberUnseal: Command = defineCommand({
 
 A member is unsealed if it proves its identity, was unsealed shortly before, and has the same address as then. Anyone who takes over its machine, or copies its disk and its address within that time, gets the keys.`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
     enable: { kind: "switch", help: "Let members unseal each other." },
@@ -32,14 +29,14 @@ A member is unsealed if it proves its identity, was unsealed shortly before, and
       help: "Whether to unseal members whose address has changed, such as pods in Kubernetes.",
     },
   },
-  async run(context, { flags, format }) {
+  async run(context, { connect, flags, format }) {
     if (flags.enable && flags.disable) throw new LocalError("Give either -enable or -disable.");
     const changes = {
       ...(flags.enable || flags.disable ? { enabled: flags.enable } : {}),
       ...(flags["max-downtime"] === undefined ? {} : { max_downtime: flags["max-downtime"] }),
       ...(flags["any-address"] === undefined ? {} : { any_address: flags["any-address"] }),
     };
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const body = await (Object.keys(changes).length === 0 ? api.get(PATH) : api.post(PATH, changes));
     const data = body.data ?? {};
     const rows = [

@@ -1,18 +1,16 @@
 import { LOG_LEVELS } from "@strongroom/runtime";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { reconnectingLines } from "../../http/live-stream.ts";
 import { oneNode } from "../../http/one-node.ts";
 import type { ApiRequest } from "../../http/server-api.ts";
 import { StreamOutput } from "../../output/stream-output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const operatorMonitor: Command = defineCommand({
+export const operatorMonitor: Command = defineApiCommand({
   description: `Prints the log of one node as it is written, at any level, without changing the node's own log. It reconnects when the node restarts; the lines in between are only in the node's own log.
 
   strongroom operator monitor -log-level=debug`,
   flags: {
-    ...CONNECTION_FLAGS,
     "log-level": {
       kind: "string",
       value: "LEVEL",
@@ -28,11 +26,11 @@ export const operatorMonitor: Command = defineCommand({
       default: "standard",
     },
   },
-  async run(context, { flags }) {
+  async run(context, { flags, readConnection }) {
     const output = new StreamOutput(context.terminal);
     const query = { log_level: flags["log-level"] ?? "info", log_format: flags["log-format"] ?? "standard" };
     const request = (): ApiRequest => ({ method: "GET", path: "sys/monitor", query });
-    const lines = reconnectingLines(await oneNode(connectionFrom(context, flags), context.terminal), request, {
+    const lines = reconnectingLines(await oneNode(readConnection(), context.terminal), request, {
       ...output.progress,
       mayBeSilent: true,
     });

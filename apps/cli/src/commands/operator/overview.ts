@@ -1,9 +1,7 @@
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { withMemberState } from "../../output/member-state.ts";
 import { print, table } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 type OverviewNode = {
   readonly name: string;
@@ -14,13 +12,13 @@ type OverviewNode = {
 
 const HEADER = ["Node", "Role", "Version", "Free Disk", "Responses", "Failures"];
 
-export const operatorOverview: Command = defineCommand({
+export const operatorOverview: Command = defineApiCommand({
   description: `Shows each node's role, version, free disk space, seal and lag, and how many responses and server failures it has had since its start. The token needs read on sys/overview.
 
   strongroom operator overview`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags, format }) {
-    const body = await new ServerApi(connectionFrom(context, flags)).get("sys/overview");
+  flags: FORMAT_FLAG,
+  async run(context, { connect, format }) {
+    const body = await connect().get("sys/overview");
     const { nodes = [] } = (body.data ?? {}) as { readonly nodes?: readonly OverviewNode[] };
     return print(context, format, {
       body,

@@ -1,17 +1,17 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
+import { refuseUnverified } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { OLDER_BACKUPS } from "../../output/ceremony-text.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { newSharesText } from "../common/new-shares-text.ts";
 import { readShare } from "../common/read-share.ts";
 import { CUSTODIAN_FLAGS, custodianFields, SHARE_FLAGS, shareNumbers } from "../common/share-flags.ts";
 
 type Answer = Readonly<Record<string, unknown>>;
 
-export const operatorRekey: Command = defineCommand({
+export const operatorRekey: Command = defineApiCommand({
   usage: "[options] [KEY | -]",
   description: `Replaces the unseal key and its shares, the root key and the data key in one step. An administrator starts the rekey, and custodians approve it with the current shares. The command that gives the last required share prints the new shares, once. They take effect when enough of them were verified with -verify; until then the current shares stay valid. In a namespace with a seal of its own, the command replaces only that namespace's shares.
 
@@ -23,7 +23,6 @@ export const operatorRekey: Command = defineCommand({
 
 Without an option that says otherwise, the command prompts for a share; \`-\` as the last argument reads it from standard input. -cancel with -verify restarts only the verification.`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     init: { kind: "switch", help: "Start a rekey. Requires a token with sudo." },
     cancel: {
@@ -50,8 +49,8 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
     },
   },
   printsOnce: true,
-  async run(context, { flags, format, positional }) {
-    const connection = connectionFrom(context, flags);
+  async run(context, { flags, format, positional, readConnection }) {
+    const connection = readConnection();
     refuseUnverified(connection);
     const api = new ServerApi(connection);
     const show = (body: Answer, text: () => string): Promise<number> => print(context, format, { body, table: text });

@@ -1,19 +1,19 @@
 import { asError } from "@strongroom/runtime";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
-import { atNode, CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
+import { atNode, type Connection } from "../../http/connection.ts";
 import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { serversIn } from "../../output/member-state.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const operatorSeal: Command = defineCommand({
+export const operatorSeal: Command = defineApiCommand({
   description: `Seals the node at -address: it discards its keys and serves no secrets until it is unsealed with key shares. It still replicates and votes.
 
   strongroom operator seal
   strongroom operator seal -cluster       all members, this node last`,
-  flags: { ...CONNECTION_FLAGS, cluster: { kind: "switch", help: "Seal every member of the cluster." } },
-  async run(context, { flags }) {
-    const given = connectionFrom(context, flags);
+  flags: { cluster: { kind: "switch", help: "Seal every member of the cluster." } },
+  async run(context, { flags, readConnection }) {
+    const given = readConnection();
     if (!flags.cluster) {
       await seal(given);
       context.terminal.out("Success! The node is sealed.\n");

@@ -1,13 +1,13 @@
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
+import { refuseUnverified } from "../../http/connection.ts";
 import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { unsealSummary } from "../../output/member-state.ts";
 import { print, table } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { readShare } from "../common/read-share.ts";
 
-export const operatorUnseal: Command = defineCommand({
+export const operatorUnseal: Command = defineApiCommand({
   usage: "[options] [KEY | -]",
   description: `Gives one key share to the cluster, through any node. Once enough different shares were given, all members are unsealed. Without an argument this command prompts for the share and does not show it; \`-\` reads it from standard input.
 
@@ -15,7 +15,6 @@ export const operatorUnseal: Command = defineCommand({
   strongroom operator unseal -migrate # changes the seal
   strongroom operator unseal -reset    # discards the shares of this address`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     reset: { kind: "switch", help: "Discard the shares given from this address." },
     migrate: {
@@ -23,8 +22,8 @@ export const operatorUnseal: Command = defineCommand({
       help: "Also approve that the cluster changes to the seal in the configuration of its nodes.",
     },
   },
-  async run(context, { flags, format, positional }) {
-    const connection = await oneNode(connectionFrom(context, flags), context.terminal, "sealed");
+  async run(context, { flags, format, positional, readConnection }) {
+    const connection = await oneNode(readConnection(), context.terminal, "sealed");
     refuseUnverified(connection);
     const key = flags.reset ? undefined : await readShare(context, positional[0], "Unseal Key");
     const fields = flags.reset ? { reset: true } : { key, members: true, migrate: flags.migrate || undefined };

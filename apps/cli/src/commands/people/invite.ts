@@ -9,6 +9,7 @@ import { ServerApi } from "../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { print, printDone, table } from "../../output/output.ts";
 import { invitationPath, invite } from "../../people/invitation.ts";
+import { defineApiCommand } from "../common/api-command.ts";
 
 export const invitePerson: Command = defineCommand({
   usage: "[options] NAME",
@@ -46,13 +47,13 @@ If no auth method stores passwords, the command enables userpass. \`invite list\
   },
 });
 
-export const inviteList: Command = defineCommand({
+export const inviteList: Command = defineApiCommand({
   description: `Lists the invited people who have not set a password, also those whose link has expired or ended.
 
   strongroom invite list`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags, format }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  flags: FORMAT_FLAG,
+  async run(context, { connect, format }) {
+    const api = connect();
     const request = { method: "LIST", path: "identity/invitation", preflight: true } as const;
     const response = await api.call(request, [404]);
     if (response.json?.errors?.length) throw api.failure(request, response);
@@ -71,15 +72,14 @@ export const inviteList: Command = defineCommand({
   },
 });
 
-export const inviteWithdraw: Command = defineCommand({
+export const inviteWithdraw: Command = defineApiCommand({
   usage: "[options] NAME",
   description: `Ends the link of an invitation, and deletes the user and the entity that it has created, with their shares. For a person who has accepted, use \`offboard\`.
 
   strongroom invite withdraw ann`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags, format, positional: [name = ""] }) {
-    const api = new ServerApi(connectionFrom(context, flags));
-    const { json } = await api.call({ method: "DELETE", path: invitationPath(name) });
+  flags: FORMAT_FLAG,
+  async run(context, { connect, format, positional: [name = ""] }) {
+    const { json } = await connect().call({ method: "DELETE", path: invitationPath(name) });
     if (json?.warnings?.length) throw new LocalError(`Nothing was withdrawn: ${json.warnings.join("; ")}.`);
     return printDone(context, format, `Success! The invitation of ${name} is withdrawn.`);
   },

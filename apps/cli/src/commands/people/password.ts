@@ -1,25 +1,22 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { promptNewPassword } from "../../people/new-password.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 const PATH = "identity/password";
 
-export const passwordChange: Command = defineCommand({
+export const passwordChange: Command = defineApiCommand({
   description: `Changes the password with which you have logged in, and offers to end your other logins. It prompts for the old and the new password. From a pipe it reads them as two lines. A wrong old password counts towards the lockout.
 
   strongroom password change`,
   flags: {
-    ...CONNECTION_FLAGS,
     "end-other-logins": {
       kind: "switch",
       help: "Revoke your other logins, with their child tokens and leases, and do not ask.",
     },
   },
-  async run(context, { flags }) {
+  async run(context, { connect, flags }) {
     const { terminal } = context;
-    const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
+    const api = connect({ wrapTtl: undefined });
     const { json } = await api.call({ method: "GET", path: PATH });
     const count = Number(json?.data?.["other_logins"]);
     const others = count === 1 ? "1 other login" : `${count} other logins`;

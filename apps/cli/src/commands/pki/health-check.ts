@@ -1,14 +1,12 @@
 import { parseDuration } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import { apiPath } from "../../http/api-path.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { dataArguments } from "../../input/data-arguments.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { type Finding, HEALTH_CHECKS } from "../../pki/health-checks.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 type Parameters = Readonly<Record<string, string | number | boolean>>;
 
@@ -24,7 +22,7 @@ const THRESHOLDS: ReadonlyMap<string, number> = new Map(
   Object.entries({ default: 2, informational: 2, warning: 3, critical: 4, permission: 6 }),
 );
 
-export const pkiHealthCheck: Command = defineCommand({
+export const pkiHealthCheck: Command = defineApiCommand({
   usage: "[options] MOUNT",
   description: `Checks a PKI mount for expiring issuers and CRLs, permissive roles and missing tidy operations.
 The exit code is that of the worst finding: 2 informational, 3 warning, 4 critical, 6 a missing permission.
@@ -33,7 +31,6 @@ It is 1 if the checks could not run.
   strongroom pki health-check pki
   strongroom pki health-check -list > checks.json`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     list: { kind: "switch", help: "Print the default configuration and run no check." },
     "health-config": { kind: "string", value: "FILE", help: "JSON with the parameters of checks, as -list prints it." },
@@ -47,7 +44,7 @@ It is 1 if the checks could not run.
     },
   },
   positional: { min: 0, max: 1 },
-  async run(context, { flags, format, positional: [mount] }) {
+  async run(context, { connect, flags, format, positional: [mount] }) {
     const checks = Object.entries(HEALTH_CHECKS);
     if (flags.list)
       return print(context, "json", {
@@ -62,7 +59,7 @@ It is 1 if the checks could not run.
       Parameters
     >;
     const target = {
-      api: new ServerApi(connectionFrom(context, flags)),
+      api: connect(),
       mount: apiPath(mount),
       nowMs: nodeClock.wallMs(),
     };

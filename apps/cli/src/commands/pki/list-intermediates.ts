@@ -1,12 +1,11 @@
 import { nodeClock } from "@strongroom/runtime/node";
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { apiPath } from "../../http/api-path.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
+import type { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { issuersOf, readData, readIssuer, relationOf } from "../../pki/issuers.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 const ON_BY_DEFAULT = { kind: "string", value: "BOOL", values: ["true", "false"], default: "true" } as const;
 /** The flags, with the member of the relation that each requires. */
@@ -18,13 +17,12 @@ const CRITERIA = [
   ["path_match", "path_match"],
 ] as const;
 
-export const pkiListIntermediates: Command = defineCommand({
+export const pkiListIntermediates: Command = defineApiCommand({
   usage: "[options] PARENT [ISSUER | MOUNT]…",
   description: `Shows which issuers a parent has signed, by default among those of all PKI mounts.
 
   strongroom pki list-intermediates -use_names root/issuer/default`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     subject_match: { ...ON_BY_DEFAULT, help: "Require the parent's subject as the issuer name." },
     key_id_match: { ...ON_BY_DEFAULT, help: "Require the parent's key id as the authority key id." },
@@ -34,9 +32,9 @@ export const pkiListIntermediates: Command = defineCommand({
     use_names: { kind: "switch", help: "Show the names of issuers in place of their ids." },
   },
   positional: { min: 1, max: 1024 },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const required = CRITERIA.filter(([flag]) => isOn(flag, String(flags[flag] ?? true)));
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const [parentPath = "", ...given] = positional.map((typed) => apiPath(typed));
     const parent = await readIssuer(api, parentPath);
     const body: Record<string, boolean> = {};

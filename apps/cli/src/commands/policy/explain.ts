@@ -1,10 +1,8 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { readInputWord } from "../../input/text-input.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 interface Place {
   readonly policy: string;
@@ -14,7 +12,7 @@ interface Place {
   readonly because?: string;
 }
 
-export const policyExplain: Command = defineCommand({
+export const policyExplain: Command = defineApiCommand({
   usage: "[options] PATH [OPERATION]",
   description: `Shows whether the token may perform OPERATION (default read) at PATH, which rule decides this, and which capability is missing otherwise. The operation itself is not performed.
 
@@ -23,14 +21,13 @@ Exit codes: 0 if it is allowed, 2 if it is denied.
   strongroom policy explain secret/app
   strongroom policy explain -accessor=… secret/app update`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     accessor: { kind: "string", help: "Explain for the token with this accessor." },
     token: { kind: "string", value: "TOKEN | -", help: "Explain for this token; - reads it from standard input." },
     sudo: { kind: "switch", help: "The endpoint also requires the sudo capability." },
     parameters: { kind: "string", value: "JSON", help: "The request's parameters, for rules that restrict them." },
   },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const [path = "", operation = "read"] = positional;
     const token = flags.token === "-" ? await readInputWord(context, "the token") : flags.token;
     const body = {
@@ -41,7 +38,7 @@ Exit codes: 0 if it is allowed, 2 if it is denied.
       token,
       ...(flags.parameters === undefined ? {} : { parameters: parametersOf(flags.parameters) }),
     };
-    const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
+    const api = connect({ wrapTtl: undefined });
     const answer = await api.post("sys/policies/explain", body);
     const data = answer.data ?? {};
     await print(context, format, { body: answer, table: () => text(data) });

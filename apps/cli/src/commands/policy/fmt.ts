@@ -1,8 +1,7 @@
 import { formatPolicy, parsePolicy } from "@strongroom/policy";
-import { asError } from "@strongroom/runtime";
 import { replaceFile, writeTarget } from "@strongroom/runtime/files";
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT, LocalError } from "../../errors.ts";
+import { attempt, EXIT, LocalError } from "../../errors.ts";
 import { readInputText, readText } from "../../input/text-input.ts";
 
 export const policyFmt: Command = defineCommand({
@@ -14,14 +13,11 @@ export const policyFmt: Command = defineCommand({
   async run(context, { positional }) {
     const [file = ""] = positional;
     const text = file === "-" ? await readInputText(context, "the policy") : readText(file, "the policy");
-    let formatted: string;
-    try {
+    const formatted = attempt(file === "-" ? "The policy" : file, () => {
       const lines = text.replaceAll(/\r(?!\n)/g, "\n");
       parsePolicy("policy", lines);
-      formatted = formatPolicy(lines);
-    } catch (cause) {
-      throw new LocalError(`${file === "-" ? "The policy" : file}: ${asError(cause).message}`, { cause });
-    }
+      return formatPolicy(lines);
+    });
     if (file === "-") context.terminal.out(formatted);
     else {
       rewrite(file, formatted);
@@ -33,11 +29,9 @@ export const policyFmt: Command = defineCommand({
 
 /** Replaces the file atomically and keeps its mode. */
 function rewrite(file: string, text: string): void {
-  try {
+  attempt(`Cannot write ${file}`, () => {
     const { kind, path, mode = 0o600 } = writeTarget(file);
     if (kind !== "file") throw new LocalError("it is not a regular file; use - to write the policy to standard output");
     replaceFile(path, text, mode);
-  } catch (cause) {
-    throw new LocalError(`Cannot write ${file}: ${asError(cause).message}`, { cause });
-  }
+  });
 }

@@ -1,21 +1,19 @@
 import type { History } from "@strongroom/sharing/responses";
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { readHistory } from "./versions.ts";
 
-export const policyHistory: Command = defineCommand({
+export const policyHistory: Command = defineApiCommand({
   usage: "[options] NAME",
   description: `Lists the last 20 texts of a policy, with their authors and times. They are kept for 30 days after the policy is deleted or has expired.
 
   strongroom policy history app
   strongroom policy diff -from=3 app`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags, format, positional }) {
-    const { body, history } = await readHistory(new ServerApi(connectionFrom(context, flags)), positional[0] ?? "");
+  flags: FORMAT_FLAG,
+  async run(context, { connect, format, positional }) {
+    const { body, history } = await readHistory(connect(), positional[0] ?? "");
     return print(context, format, { body, table: () => text(history) });
   },
 });

@@ -1,15 +1,12 @@
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { printKeys } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const policyList: Command = defineCommand({
+export const policyList: Command = defineApiCommand({
   description: "Lists the names of policies.",
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags, format }) {
-    const api = new ServerApi(connectionFrom(context, flags));
-    const body = (await api.call({ method: "LIST", path: "sys/policies/acl" })).json ?? {};
+  flags: FORMAT_FLAG,
+  async run(context, { connect, format }) {
+    const body = (await connect().call({ method: "LIST", path: "sys/policies/acl" })).json ?? {};
     return printKeys(context, format === "table" ? "raw" : format, body);
   },
 });

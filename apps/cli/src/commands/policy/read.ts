@@ -1,22 +1,20 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, RemoteError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
+import type { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { readVersion } from "./versions.ts";
 
-export const policyRead: Command = defineCommand({
+export const policyRead: Command = defineApiCommand({
   usage: "[options] NAME",
   description: "Prints a policy as it was written.\n\n  strongroom policy read app > app.hcl",
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     version: { kind: "integer", help: "Version to print (default: the current one)." },
   },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const [name = ""] = positional;
-    const api = new ServerApi({ ...connectionFrom(context, flags), wrapsReads: true });
+    const api = connect({ wrapsReads: true });
     const body = flags.version ? (await readVersion(api, name, flags.version)).body : await readCurrent(api, name);
     if (format === "json" || format === "yaml" || body.wrap_info != null) return print(context, format, { body });
     context.terminal.out(`${display(body.data?.["policy"] ?? "").trimEnd()}\n`);

@@ -1,21 +1,19 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { printDone, printWarnings } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { EXPIRY_FLAGS, readHistory, readVersion } from "./versions.ts";
 
-export const policyRollback: Command = defineCommand({
+export const policyRollback: Command = defineApiCommand({
   usage: "-version=N [options] NAME",
   description: `Writes an earlier text of a policy as its new version, also if the policy was deleted or has expired. The policy keeps its expiry and cas_required. Fails if the policy is changed at the same time. The token needs read and update on the policy.
 
   strongroom policy rollback -version=2 app`,
-  flags: { ...CONNECTION_FLAGS, version: { kind: "integer", help: "Version to restore." }, ...EXPIRY_FLAGS },
-  async run(context, { flags, format, positional }) {
+  flags: { version: { kind: "integer", help: "Version to restore." }, ...EXPIRY_FLAGS },
+  async run(context, { connect, flags, format, positional }) {
     const [name = ""] = positional;
     const { version, ttl, expiration } = flags;
     if (version === undefined) throw new LocalError("No version given. Give one, such as -version=2.");
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const { history } = await readHistory(api, name);
     const { text } = await readVersion(api, name, version);
     const keepsExpiry = ttl === undefined && expiration === undefined;

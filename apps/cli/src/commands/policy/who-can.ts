@@ -1,13 +1,12 @@
 import type { Verdict } from "@strongroom/runtime";
 import type { Holder } from "@strongroom/sharing/responses";
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { SecretNames } from "../../http/secret-names.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 import { exitCodeOf, verdictIn } from "../../output/verdict.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { CLIENT_FLAG, HOLDER_HEADER, holderCells, inOrder } from "./holders.ts";
 
 const CONDITIONS: Readonly<Record<string, string>> = {
@@ -26,7 +25,7 @@ const LAST_LINE = {
   unknown: "Unknown whether the list is complete: see the warnings.\n",
 } as const;
 
-export const policyWhoCan: Command = defineCommand({
+export const policyWhoCan: Command = defineApiCommand({
   usage: "[options] OPERATION PATH",
   description: `Lists the entities, groups, tokens, login roles, links and webhooks that may perform OPERATION at PATH, each with the rule that grants it. OPERATION is read, list, scan, create, update, patch, delete or recover. PATH is the name of a secret, or a path of the API. For a folder that ends in /, or a pattern with + and *, it lists everything that reaches a path of it, and which part. The token needs update and sudo on sys/policies/who-can.
 
@@ -35,11 +34,11 @@ Exit codes: 0 if the list is complete, 3 if it is not or may not be, 1 and 2 for
   strongroom policy who-can read secret/app/db
   strongroom policy who-can -client=userpass-mia read secret/shop/
   strongroom policy who-can update sys/policies/acl/admin`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...CLIENT_FLAG },
+  flags: { ...FORMAT_FLAG, ...CLIENT_FLAG },
   positional: { min: 2, max: 2 },
-  async run(context, { flags, format, positional }) {
+  async run(context, { flags, format, positional, readConnection }) {
     const [operation = "", path = ""] = positional;
-    const connection = { ...connectionFrom(context, flags), wrapTtl: undefined };
+    const connection = { ...readConnection(), wrapTtl: undefined };
     const api = new ServerApi(connection);
     const body = await api.post("sys/policies/who-can", { operation, path, client: flags.client });
     const holders = (body.data?.["holders"] ?? []) as readonly Holder[];

@@ -1,26 +1,23 @@
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { readInputText, readText } from "../../input/text-input.ts";
 import { printDone, printWarnings } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { EXPIRY_FLAGS } from "./versions.ts";
 
-export const policyWrite: Command = defineCommand({
+export const policyWrite: Command = defineApiCommand({
   usage: "[options] NAME (FILE | -)",
   description: `Writes a policy from a file or from standard input. It replaces an existing policy of that name, and all tokens follow it at once. The expiry and -cas-required are replaced too.
 
   strongroom policy write app app.hcl
   strongroom policy write -ttl=8h incident incident.hcl`,
   flags: {
-    ...CONNECTION_FLAGS,
     cas: { kind: "integer", help: "Write only if the policy has this version; -1: only if it does not exist." },
     "cas-required": { kind: "switch", help: "Require -cas for this write and the next." },
     ...EXPIRY_FLAGS,
   },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const [name = "", file = ""] = positional;
     const policy = file === "-" ? await readInputText(context, "the policy") : readText(file, "the policy");
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const { cas, ttl, expiration } = flags;
     const body = { policy, cas, ttl, expiration, cas_required: flags["cas-required"] || undefined };
     printWarnings(context, await api.put(`sys/policies/acl/${name}`, body));

@@ -1,18 +1,16 @@
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, escapedTable, print } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { type Group, readGroups } from "./groups.ts";
 
-export const rolloutStatus: Command = defineCommand({
+export const rolloutStatus: Command = defineApiCommand({
   usage: "[options] [GROUP]",
   description: `Shows the groups whose instances restart or reload in turn, and the instances that have a turn. A failed turn stops its group, and an overdue one keeps its place. To see which instances still have the old value, use "strongroom consumers PATH".
 
   strongroom rollout status web`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags, format, positional: [name] }) {
-    const { body, groups } = await readGroups(new ServerApi(connectionFrom(context, flags)), name);
+  flags: FORMAT_FLAG,
+  async run(context, { connect, format, positional: [name] }) {
+    const { body, groups } = await readGroups(connect(), name);
     return print(context, format, { body, table: () => textOf(groups) });
   },
 });

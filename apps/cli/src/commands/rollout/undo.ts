@@ -1,23 +1,21 @@
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { kvPath } from "../../http/kv-path.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, print } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { prepareRollback } from "../kv/rollback.ts";
 import { IDENTITY_FLAG, onlyGroup, resume } from "./groups.ts";
 
-export const rolloutUndo: Command = defineCommand({
+export const rolloutUndo: Command = defineApiCommand({
   usage: "[options] GROUP",
   description: `Goes back to the KV versions with which a group was last healthy, and resumes its rollout. Each secret that the rollout has changed gets the data of that version as a new version, as with "kv rollback". That also reaches its other consumers. "rollout status" lists these secrets.
 
 Nothing is changed if one of the versions is deleted or destroyed, or has a value that an offboarded client knows and that was replaced.
 
   strongroom rollout undo web`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...IDENTITY_FLAG },
-  async run(context, { flags, format, positional: [name = ""] }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  flags: { ...FORMAT_FLAG, ...IDENTITY_FLAG },
+  async run(context, { connect, flags, format, positional: [name = ""] }) {
+    const api = connect();
     const { state, changes = [], identity_id: id } = await onlyGroup(api, name, flags.identity);
     const instead = `Write a good value, and then run: strongroom rollout resume ${name}`;
     if (state === "idle") throw new LocalError(`The group ${name} has no rollout that is stopped or running.`);

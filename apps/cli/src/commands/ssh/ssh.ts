@@ -2,10 +2,8 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { trimAround } from "@strongroom/runtime";
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { type ApiBody, ServerApi } from "../../http/server-api.ts";
+import type { ApiBody, ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import { fromEnvironment } from "../../input/environment.ts";
 import type { FlagValues } from "../../input/flags.ts";
@@ -14,10 +12,10 @@ import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { printSecret } from "../../output/secret-output.ts";
 import { endAs, runProgram } from "../../run/run-program.ts";
 import { SecretFiles } from "../../run/secret-files.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { addressOf, type Destination, destinationOf } from "./destination.ts";
 
 const FLAGS = {
-  ...CONNECTION_FLAGS,
   ...FORMAT_FLAG,
   ...FIELD_FLAG,
   mode: {
@@ -87,7 +85,7 @@ const EXTENSIONS = {
   "permit-user-rc": "",
 };
 
-export const ssh: Command = defineCommand({
+export const ssh: Command = defineApiCommand({
   usage: "[options] [USER@]HOST [SSH-OPTIONS] [COMMAND]",
   description: `Logs in to a host with a credential of the ssh engine. With -mode=ca the engine signs your public key for a short time. With -mode=otp it issues a one-time password, which the host must verify.
 
@@ -99,11 +97,11 @@ All that follows HOST is for ssh. The exit code is that of ssh.
   flags: FLAGS,
   positional: { min: 1, max: 65_536 },
   firstEndsOptions: true,
-  async run(context, { flags, positional }) {
+  async run(context, { flags, positional, connect }) {
     const { mode, role } = flags;
     if (role === undefined) throw new LocalError("Give the role with -role.");
     if (mode !== "ca" && mode !== "otp") throw new LocalError("Give -mode=ca or -mode=otp.");
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const session = { ...destinationOf(programOf(context, flags), positional), role, args: positional };
     return mode === "ca" ? withCertificate(context, api, flags, session) : withPassword(context, api, flags, session);
   },
@@ -135,7 +133,7 @@ async function withCertificate(
     valid_principals: flags["valid-principals"] ?? user,
     cert_type: "user",
   };
-  const body = await sign(api, `${mountOf(flags["mount-point"] ?? "ssh")}/sign/${role}`, request);
+  const body = await sign(api, `${trimAround(flags["mount-point"] ?? "ssh", "/")}/sign/${role}`, request);
   if (flags["no-exec"] || body.wrap_info != null)
     return printSecret(context, formatFrom(context, flags.format), body, flags.field);
   const files = new SecretFiles(context.environment);
@@ -166,7 +164,7 @@ async function withPassword(
   flags: Given,
   { role, user, host, args }: Session,
 ): Promise<number> {
-  const path = `${mountOf(flags["mount-point"] ?? "ssh")}/creds/${role}`;
+  const path = `${trimAround(flags["mount-point"] ?? "ssh", "/")}/creds/${role}`;
   const body = await api.put(path, { ip: await addressOf(host), username: user });
   if (flags["no-exec"] || body.wrap_info != null)
     return printSecret(context, formatFrom(context, flags.format), body, flags.field);
@@ -204,7 +202,7 @@ async function hostOptions(
     const options = ["-o", `StrictHostKeyChecking=${setting("strict-host-key-checking") ?? "ask"}`];
     return known === undefined ? options : [...options, "-o", `UserKnownHostsFile=${known}`];
   }
-  const { json } = await api.call({ method: "GET", path: `${mountOf(mount)}/config/ca`, preflight: true });
+  const { json } = await api.call({ method: "GET", path: `${trimAround(mount, "/")}/config/ca`, preflight: true });
   const line = `@cert-authority ${setting("host-key-hostnames") ?? "*"} ${String(json?.data?.["public_key"])}`;
   return ["-o", "StrictHostKeyChecking=yes", "-o", `UserKnownHostsFile=${files.write("known_hosts", line)}`];
 }
@@ -226,8 +224,4 @@ function keyFiles({ environment }: Context, flags: Given): { readonly public: st
 
 function programOf({ environment }: Context, flags: Given): string {
   return flags["ssh-executable"] ?? fromEnvironment(environment, "SSH_EXECUTABLE") ?? "ssh";
-}
-
-function mountOf(path: string): string {
-  return trimAround(path, "/");
 }

@@ -1,18 +1,15 @@
-import { type Command, defineCommand } from "../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import { unsupported } from "../../input/flags.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { printSecret } from "../../output/secret-output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const tokenCreate: Command = defineCommand({
+export const tokenCreate: Command = defineApiCommand({
   description: `Creates a token as a child of the token in use. It is revoked together with its parent, and has the policies of the parent's entity and groups besides those of -policy. A token for an application needs -orphan: it has only the named policies, and outlives your login.
 
   strongroom token create -ttl=1h
   strongroom token create -orphan -period=24h -policy=app
   strongroom token create -role=ci -wrap-ttl=5m`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
     policy: { kind: "list", value: "NAME", help: "Policy to attach. May be given more than once." },
@@ -37,7 +34,7 @@ export const tokenCreate: Command = defineCommand({
     "no-default-policy": { kind: "switch", help: 'Do not attach the policy "default".' },
     renewable: { kind: "string", value: "BOOL", help: "Whether the token can be renewed.", default: "true" },
   },
-  async run(context, { flags, format }) {
+  async run(context, { connect, flags, format }) {
     const body = {
       ...(flags.policy.length === 0 ? {} : { policies: flags.policy.flatMap((list) => list.split(",")) }),
       ttl: flags.ttl,
@@ -53,8 +50,7 @@ export const tokenCreate: Command = defineCommand({
       renewable: flags.renewable,
     };
     const path = flags.role === undefined ? "auth/token/create" : `auth/token/create/${flags.role}`;
-    const api = new ServerApi(connectionFrom(context, flags));
-    const answer = await api.post(path, body);
+    const answer = await connect().post(path, body);
     return printSecret(context, format, answer, flags.field);
   },
 });

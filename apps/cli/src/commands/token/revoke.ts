@@ -1,12 +1,11 @@
 import { trimEnd } from "@strongroom/runtime";
-import { type Command, defineCommand } from "../../command.ts";
-import { EXIT, LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
+import { LocalError } from "../../errors.ts";
 import { readInputWord } from "../../input/text-input.ts";
+import { printDone } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-export const tokenRevoke: Command = defineCommand({
+export const tokenRevoke: Command = defineApiCommand({
   usage: "[options] [TOKEN | ACCESSOR | PATH | ENTITY | -]",
   description: `Revokes a token with all its children and leases. Once this command succeeds, no node accepts any of them. \`-\` reads the token from standard input, which keeps it out of the process list.
 
@@ -16,7 +15,6 @@ export const tokenRevoke: Command = defineCommand({
   strongroom token revoke -mode=path auth/userpass/login/mia
   strongroom token revoke -mode=batch ENTITY_ID`,
   flags: {
-    ...CONNECTION_FLAGS,
     self: { kind: "switch", help: "Revoke the token in use." },
     accessor: { kind: "switch", help: "The argument is an accessor, or a token's id from audit search." },
     mode: {
@@ -24,7 +22,7 @@ export const tokenRevoke: Command = defineCommand({
       help: "orphan: the children stay valid. path: revoke all tokens that were created at the given path, batch tokens too. batch: revoke the batch tokens of the given entity.",
     },
   },
-  async run(context, { flags, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const [given] = positional;
     const named = given === "-" ? await readInputWord(context, "the token") : given;
     if (flags.mode !== undefined && !["orphan", "path", "batch"].includes(flags.mode))
@@ -35,7 +33,7 @@ export const tokenRevoke: Command = defineCommand({
     if (flags.accessor && flags.mode !== undefined) throw new LocalError("-accessor cannot be combined with -mode.");
     if (flags.self === (named !== undefined))
       throw new LocalError("Give a token, an accessor with -accessor, or -self.");
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const call = async (path: string, body: object): Promise<void> => {
       const { json } = await api.call({ method: "PUT", path, body: JSON.stringify(body) });
       for (const warning of json?.warnings ?? []) context.terminal.error(`WARNING! ${withoutControls(warning)}\n`);
@@ -46,7 +44,6 @@ export const tokenRevoke: Command = defineCommand({
     else if (flags.mode === "orphan") await call("auth/token/revoke-orphan", { token: named });
     else if (flags.accessor) await call("auth/token/revoke-accessor", { accessor: named });
     else await call("auth/token/revoke", { token: named });
-    context.terminal.out("Success! Revoked token (if it existed)\n");
-    return EXIT.ok;
+    return printDone(context, format, "Success! Revoked token (if it existed)");
   },
 });

@@ -2,16 +2,14 @@
 
 import { constants, createCipheriv, createPrivateKey, createPublicKey, publicEncrypt, randomBytes } from "node:crypto";
 import { plainPem, readPem } from "@strongroom/x509/pem";
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { apiPath } from "../../http/api-path.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import { dataMembers, jsonOf } from "../../input/data-arguments.ts";
 import { readInputSecret, readText } from "../../input/text-input.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { printDone, printWarnings } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 /** What the command itself sends. */
 const OWN_FIELDS = ["ciphertext", "hash_function", "public_key"] as const;
@@ -43,12 +41,12 @@ function transitImportCommand(parts: {
   readonly done: (name: string) => string;
 }): Command {
   const { endpoint, description, done } = parts;
-  return defineCommand({
+  return defineApiCommand({
     usage: "[options] PATH (KEY | @FILE | -) [K=V…]",
     description,
-    flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
+    flags: FORMAT_FLAG,
     positional: { min: 2, max: 1024 },
-    async run(context, { flags, format, positional }) {
+    async run(context, { connect, format, positional }) {
       const [typed = "", given = "", ...data] = positional;
       const [, mount, name] = /^(.+)\/keys\/([^/]+)$/.exec(apiPath(typed)) ?? [];
       if (mount === undefined || name === undefined) {
@@ -58,7 +56,7 @@ function transitImportCommand(parts: {
       const own = OWN_FIELDS.find((field) => fields.has(field));
       if (own !== undefined) throw new LocalError(`The command sets ${own} itself. Use write to choose it.`);
       const key = await readKey(context, given);
-      const api = new ServerApi(connectionFrom(context, flags));
+      const api = connect();
       const { json } = await api.call({ method: "GET", path: `${mount}/wrapping_key`, preflight: true });
       fields.set("ciphertext", wrap(key, String(json?.data?.["public_key"])));
       key.fill(0);

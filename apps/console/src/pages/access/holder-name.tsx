@@ -4,7 +4,7 @@ import { encodePath } from "../../api/paths.ts";
 import { shownName } from "../../api/people.ts";
 import { MayLink } from "../../components/may-link.tsx";
 import { GroupLink, PersonLink } from "../../components/references.tsx";
-import { Moment } from "../../components/time.tsx";
+import { Until } from "../../components/time.tsx";
 
 export function holderName({ kind, namespace, id, name, logins = [] }: NamedHolder): string {
   return namespace + ((kind === "entity" ? shownName(name, logins[0]) : name) || id);
@@ -20,11 +20,7 @@ export function HolderName({ holder }: { readonly holder: NamedHolder }): ReactN
         <Linked holder={holder} />
       </div>
       {details.size > 0 && <div className="muted small">{[...details].join(" · ")}</div>}
-      {until && (
-        <div className="muted small">
-          until <Moment time={until} />
-        </div>
-      )}
+      <Until time={until} />
       {destination && (
         <div className="muted small">
           to {destination} · {owner ? "owner " : <strong>no owner</strong>}

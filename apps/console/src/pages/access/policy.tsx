@@ -13,12 +13,11 @@ import { Command, CopyButton } from "../../components/copy.tsx";
 import { ActionDialog, DeleteButton } from "../../components/dialog.tsx";
 import { Page, Tabs } from "../../components/layout.tsx";
 import { lazy } from "../../components/lazy.tsx";
-import { Loaded, Loading, Notice } from "../../components/states.tsx";
+import { Loaded, Loading, Notice, Warnings } from "../../components/states.tsx";
 import { Moment } from "../../components/time.tsx";
 import { useDraft } from "../../session/drafts.ts";
 import { Effects, TextChanges } from "./policy-effects.tsx";
 import { PolicyHistory, usePolicyHistory } from "./policy-history.tsx";
-import { Warnings } from "./who-can.tsx";
 
 const CodeEditor = lazy(() => import("../../components/code-editor.tsx"), <Loading />);
 

@@ -1,15 +1,13 @@
 import { type ReactNode, useState } from "react";
 import { Button } from "../../components/button.tsx";
-import { Form, SelectField, TextField } from "../../components/form.tsx";
+import { Form, optionsOf, SelectField, TextField } from "../../components/form.tsx";
 
 export interface Question {
   readonly operation: string;
   readonly path: string;
 }
 
-const OPERATIONS = Object.fromEntries(
-  ["read", "list", "scan", "create", "update", "patch", "delete", "recover"].map((operation) => [operation, operation]),
-);
+const OPERATIONS = optionsOf(["read", "list", "scan", "create", "update", "patch", "delete", "recover"]);
 
 interface QuestionFormProps {
   readonly verb: string;

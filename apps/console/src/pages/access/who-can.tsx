@@ -7,7 +7,7 @@ import { Badge, Card } from "../../components/layout.tsx";
 import { PolicyLink } from "../../components/references.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { useSecretName } from "../../components/secret-name.tsx";
-import { Empty, Loaded, Notice } from "../../components/states.tsx";
+import { Empty, Loaded, Warnings } from "../../components/states.tsx";
 import { HolderName, holderName } from "./holder-name.tsx";
 import { nothingFound, useHolders } from "./holders.ts";
 import { type Question, QuestionForm } from "./question.tsx";
@@ -69,15 +69,6 @@ export function GrantingRules({
   );
 }
 
-/** Shows what a response says it could not see. */
-export function Warnings({ warnings }: { readonly warnings: readonly string[] | null | undefined }): ReactNode {
-  return warnings?.map((warning) => (
-    <Notice key={warning} tone="warn">
-      {warning}
-    </Notice>
-  ));
-}
-
 /** The holders of an operation on a path, each with the rules that grant it and a way to end it. */
 export function Holders({ path, operation, title }: Question & { readonly title?: string }): ReactNode {
   const secretName = useSecretName();
@@ -87,25 +78,22 @@ export function Holders({ path, operation, title }: Question & { readonly title?
       <Warnings warnings={query.data?.warnings} />
       <Card flush {...(title && { title })}>
         <Loaded query={query}>
-          {({ data: { holders, verdict } }) =>
-            holders.length === 0 ? (
-              <Empty icon={Users} title={nothingFound(verdict)} />
-            ) : (
-              <SearchTable
-                label="Holders"
-                rows={sorted(holders)}
-                keyOf={({ kind, namespace, id }) => `${kind} ${namespace} ${id}`}
-                textOf={(holder) => [textOf(holder), ...(holder.reaches ?? []).map(secretName)].join(" ")}
-                columns={{
-                  Holder: (holder) => <HolderName holder={holder} />,
-                  Kind: ({ kind }) => <Badge>{kind === "entity" ? "person" : kind}</Badge>,
-                  ...(holders[0]?.reaches && { Reaches: (holder: Holder) => partsOf(holder, secretName) }),
-                  "Granted by": (holder) => <GrantingRules {...holder} />,
-                  Actions: (holder) => <Revocation holder={holder} path={path} />,
-                }}
-              />
-            )
-          }
+          {({ data: { holders, verdict } }) => (
+            <SearchTable
+              label="Holders"
+              rows={sorted(holders)}
+              empty={<Empty icon={Users} title={nothingFound(verdict)} />}
+              keyOf={({ kind, namespace, id }) => `${kind} ${namespace} ${id}`}
+              textOf={(holder) => [textOf(holder), ...(holder.reaches ?? []).map(secretName)].join(" ")}
+              columns={{
+                Holder: (holder) => <HolderName holder={holder} />,
+                Kind: ({ kind }) => <Badge>{kind === "entity" ? "person" : kind}</Badge>,
+                ...(holders[0]?.reaches && { Reaches: (holder: Holder) => partsOf(holder, secretName) }),
+                "Granted by": (holder) => <GrantingRules {...holder} />,
+                Actions: (holder) => <Revocation holder={holder} path={path} />,
+              }}
+            />
+          )}
         </Loaded>
       </Card>
       <Command words={["policy", "who-can", operation, path]} />

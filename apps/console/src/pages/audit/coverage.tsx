@@ -1,7 +1,8 @@
 /** The period of a search, and the parts of it that the search could not see. */
 import type { ReactNode } from "react";
 import { queryString } from "../../api/paths.ts";
-import { Notice } from "../../components/states.tsx";
+import { Select } from "../../components/form.tsx";
+import { Lines, Notice } from "../../components/states.tsx";
 import type { Gap } from "./trail.ts";
 
 const PERIODS = {
@@ -21,26 +22,18 @@ export function searchHref(client: string, since: string): string {
 export function PeriodSelect(props: { readonly since: string; readonly onChange: (since: string) => void }): ReactNode {
   return (
     <div>
-      <select aria-label="Period" value={props.since} onChange={({ target }) => props.onChange(target.value)}>
-        {Object.entries(PERIODS).map(([since, text]) => (
-          <option key={since} value={since}>
-            {text}
-          </option>
-        ))}
-      </select>
+      <Select<string> aria-label="Period" value={props.since} options={PERIODS} onChange={props.onChange} />
     </div>
   );
 }
 
 export function Gaps({ gaps }: { readonly gaps: readonly Gap[] }): ReactNode {
-  const texts = new Set(gaps.map(({ node, message }) => (node ? `${node}: ${message}` : message)));
-  if (texts.size === 0) return null;
+  const texts = gaps.map(({ node, message }) => (node ? `${node}: ${message}` : message));
+  if (texts.length === 0) return null;
   return (
     <Notice tone="warn">
       <strong>The result is incomplete.</strong>
-      {[...texts].map((text) => (
-        <p key={text}>{text}</p>
-      ))}
+      <Lines lines={texts} />
     </Notice>
   );
 }

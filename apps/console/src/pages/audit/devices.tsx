@@ -7,7 +7,7 @@ import { write } from "../../api/request.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
 import { Command } from "../../components/copy.tsx";
 import { ActionButton, DeleteButton } from "../../components/dialog.tsx";
-import { SelectField, TextField } from "../../components/form.tsx";
+import { inputsOf, SelectField, TextField } from "../../components/form.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
@@ -101,6 +101,7 @@ function State({ delivery }: { readonly delivery: Delivery | undefined }): React
 function Enable(): ReactNode {
   const [type, setType] = useState<keyof typeof TYPES>("file");
   const [typed, setTyped] = useState({ name: "", destination: "" });
+  const input = inputsOf(typed, setTyped);
   const { option, label, example } = TYPES[type];
   const name = typed.name || type;
   const options = typed.destination === "" ? {} : { [option]: typed.destination };
@@ -123,19 +124,8 @@ function Enable(): ReactNode {
         options={titles}
         onChange={(next) => setType(next as typeof type)}
       />
-      <TextField
-        label={label}
-        placeholder={example}
-        required={type !== "syslog"}
-        value={typed.destination}
-        onChange={(destination) => setTyped({ ...typed, destination })}
-      />
-      <TextField
-        label="Name"
-        placeholder={type}
-        value={typed.name}
-        onChange={(next) => setTyped({ ...typed, name: next })}
-      />
+      <TextField label={label} placeholder={example} required={type !== "syslog"} {...input("destination")} />
+      <TextField label="Name" placeholder={type} {...input("name")} />
     </ActionButton>
   );
 }

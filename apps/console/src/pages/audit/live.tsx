@@ -7,7 +7,7 @@ import { useStream } from "../../api/stream.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
-import { Empty, Failure, Notice } from "../../components/states.tsx";
+import { Empty, Failure, Notice, Warnings } from "../../components/states.tsx";
 import { Requests } from "./requests.tsx";
 import { type Filter, flagsOf } from "./search.tsx";
 import type { AuditedRequest } from "./trail.ts";
@@ -70,6 +70,9 @@ export function LiveRequests({ filter }: { readonly filter: Filter }): ReactNode
 
   if (probe.isError && state !== "live") return <Failure error={probe.error} />;
   const isLive = state === "live" && !isPaused;
+  const missing = Object.entries(gaps).flatMap(([node, why]) =>
+    why ? `The records of ${node} are missing: ${why}` : [],
+  );
   const controls = (
     <>
       <Badge tone={isLive ? "good" : "warn"}>{isLive ? "live" : "not live"}</Badge>
@@ -80,14 +83,7 @@ export function LiveRequests({ filter }: { readonly filter: Filter }): ReactNode
   );
   return (
     <>
-      {Object.entries(gaps).map(
-        ([node, message]) =>
-          message && (
-            <Notice key={node} tone="warn">
-              The records of {node} are missing: {message}
-            </Notice>
-          ),
-      )}
+      <Warnings warnings={missing} />
       {hasSkipped && <Notice tone="warn">Some requests are missing from this list. Look for them under Search.</Notice>}
       <Card flush title={`The newest ${KEPT} requests`} actions={controls}>
         {requests.length === 0 ? <Empty icon={Radio} title="Waiting for requests" /> : <Requests requests={requests} />}

@@ -6,7 +6,7 @@ import { queryString } from "../../api/paths.ts";
 import { queries } from "../../api/queries.ts";
 import { useRules } from "../../api/rules.ts";
 import { SubmitButton } from "../../components/button.tsx";
-import { Checkbox, Form, SelectField, TextField } from "../../components/form.tsx";
+import { Checkbox, Form, inputsOf, optionsOf, SelectField, TextField } from "../../components/form.tsx";
 import { Page, Tabs } from "../../components/layout.tsx";
 import { Loading } from "../../components/states.tsx";
 import type { SectionProps } from "../section-props.ts";
@@ -19,15 +19,7 @@ const TABS = [
   { text: "Search", href: "/audit/search" },
 ];
 const DEVICES = { text: "Devices", href: "/audit/devices" };
-const OPERATIONS = {
-  "": "any",
-  read: "read",
-  list: "list",
-  create: "create",
-  update: "update",
-  patch: "patch",
-  delete: "delete",
-};
+const OPERATIONS = { "": "any", ...optionsOf(["read", "list", "create", "update", "patch", "delete"]) };
 const LIVE_FILTERS = ["path", "client", "operation", "errors"] as const;
 const SEARCH_FILTERS = [...LIVE_FILTERS, "source", "request-id", "since", "until"] as const;
 
@@ -77,10 +69,7 @@ function Trail({ path, tabs }: SectionProps & { readonly tabs: typeof TABS }): R
 function FilterForm(props: { initial: Filter; isSearch: boolean; onSubmit: (filter: Filter) => void }): ReactNode {
   const { initial, isSearch, onSubmit } = props;
   const [filter, setFilter] = useState(initial);
-  const input = (name: keyof Filter) => ({
-    value: filter[name] ?? "",
-    onChange: (value: string) => setFilter({ ...filter, [name]: value }),
-  });
+  const input = inputsOf(filter, setFilter);
   return (
     <Form className="card stack padded" onSubmit={() => onSubmit(filter)}>
       {isSearch && (

@@ -3,6 +3,7 @@
  * is open meanwhile, and the browser asks before it closes or reloads the tab.
  */
 import { useSyncExternalStore } from "react";
+import { Listeners } from "../../session/listeners.ts";
 import { sessions } from "../../session/store.ts";
 
 /** The new shares of an initialization or a rekey, which the server returns once. */
@@ -27,14 +28,14 @@ interface Kept {
 }
 
 let kept: Kept = {};
-const listeners = new Set<() => void>();
+const listeners = new Listeners();
 
 export function keep(change: Kept): void {
   kept = { ...kept, ...change };
   if (kept.newShares === undefined && kept.password === undefined) {
     window.removeEventListener("beforeunload", askFirst);
   } else window.addEventListener("beforeunload", askFirst);
-  for (const listener of listeners) listener();
+  listeners.notify();
 }
 
 /** Keeps the password until it is discarded or its user logs out. */
@@ -48,12 +49,7 @@ export function keepPassword(id: string, otp: string): void {
 }
 
 export function useKept(): Kept {
-  return useSyncExternalStore(subscribe, () => kept);
-}
-
-function subscribe(listener: () => void): () => void {
-  listeners.add(listener);
-  return () => listeners.delete(listener);
+  return useSyncExternalStore(listeners.subscribe, () => kept);
 }
 
 function askFirst(event: BeforeUnloadEvent): void {

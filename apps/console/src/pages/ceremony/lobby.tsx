@@ -48,9 +48,9 @@ export function Lobby({ status }: { readonly status: SealStatus }): ReactNode {
         </Notice>
       )}
       {!status.sealed && session !== undefined && <Running />}
-      <div className="ceremony-choices">
+      <div className="tiles ceremony-choices">
         {CHOICES.filter(([page]) => !status.sealed || page === "unseal").map(([page, Icon, title, detail]) => (
-          <Link key={page} href={`/ceremony/${page}`} className="card tile">
+          <Link key={page} href={`/ceremony/${page}`} className="card beside tile">
             <span className="emblem info">
               <Icon />
             </span>

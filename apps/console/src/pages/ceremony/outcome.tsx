@@ -21,6 +21,11 @@ const ENDS: Readonly<Record<string, readonly [string, string]>> = {
   interrupted: ["The ceremony was interrupted", "The node that collected the shares no longer leads the cluster."],
 };
 
+const PARTIAL = [
+  "Not every node is open yet",
+  "Enough shares were given. A node that stays sealed or offline may need the shares again.",
+] as const;
+
 interface OutcomeProps extends Pick<Ceremony, "kind" | "state"> {
   readonly members: readonly Member[];
 }
@@ -29,7 +34,8 @@ interface OutcomeProps extends Pick<Ceremony, "kind" | "state"> {
 export function Outcome({ kind, state, members }: OutcomeProps): ReactNode {
   const isComplete = state === "complete";
   const isPartial = isComplete && members.some(({ online, sealed }) => !online || sealed !== false);
-  const [title, text] = ENDS[state] ?? COMPLETE[kind];
+  const [title, text] = isPartial ? PARTIAL : (ENDS[state] ?? COMPLETE[kind]);
+  const icon = isPartial ? Lock : isComplete ? CircleCheck : CircleSlash;
   const action = (
     <Link href={isComplete ? "/" : `/ceremony/${kind}`} className="button">
       {isComplete ? "Open the console" : "Start again"}
@@ -37,20 +43,9 @@ export function Outcome({ kind, state, members }: OutcomeProps): ReactNode {
   );
   return (
     <div role="status">
-      {isPartial ? (
-        <Empty icon={Lock} tone="warn" title="Not every node is open yet" action={action}>
-          Enough shares were given. A node that stays sealed or offline may need the shares again.
-        </Empty>
-      ) : (
-        <Empty
-          icon={isComplete ? CircleCheck : CircleSlash}
-          tone={isComplete ? "good" : "warn"}
-          title={title}
-          action={action}
-        >
-          {text}
-        </Empty>
-      )}
+      <Empty icon={icon} tone={isComplete && !isPartial ? "good" : "warn"} title={title} action={action}>
+        {text}
+      </Empty>
     </div>
   );
 }

@@ -11,7 +11,7 @@ export const CRUMBS: readonly Place[] = [{ text: "Ceremonies", href: "/ceremony"
 /** Shows which cluster asks for a share, so that a custodian can compare it with the expected one. */
 export function Asker({ name }: { readonly name: string | undefined }): ReactNode {
   return (
-    <div className="asker">
+    <div className="beside asker">
       <span className="emblem info">
         <Landmark />
       </span>
@@ -58,7 +58,7 @@ interface SeatProps {
 /** One custodian in a list of the class `seats`. */
 export function Seat({ name, isDone, children }: SeatProps): ReactNode {
   return (
-    <li>
+    <li className="beside">
       <span className={isDone ? "avatar good" : "avatar"} aria-hidden>
         {isDone ? <Check /> : (/^Share (\d+)$/.exec(name)?.[1] ?? /^./u.exec(name)?.[0])}
       </span>
@@ -76,7 +76,7 @@ export function Nodes({ members }: { readonly members: readonly Member[] }): Rea
         {members.toSorted(byName).map(({ name, online, sealed }) => {
           const [Icon, tone, text] = !online ? OFFLINE : sealed === false ? OPEN : SEALED;
           return (
-            <li key={name}>
+            <li key={name} className="stack">
               <span className={`emblem ${tone}`}>
                 <Icon />
               </span>

@@ -3,7 +3,7 @@ import { type ReactNode, useState } from "react";
 import { useAction } from "../../api/queries.ts";
 import { SubmitButton } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
-import { Checkbox, Field, Form, TextField } from "../../components/form.tsx";
+import { Checkbox, Field, Form, inputsOf, TextField } from "../../components/form.tsx";
 import { Card } from "../../components/layout.tsx";
 import { Failure, Notice } from "../../components/states.tsx";
 import { readPgpKey } from "./share.ts";
@@ -35,6 +35,7 @@ export function SplitForm({ verb, initial, command, flag, run }: SplitFormProps)
   const [usesPgp, setUsesPgp] = useState(false);
   const [shares, threshold] = [Number(sharesText), Number(thresholdText)];
   const places = Array.from({ length: Math.min(shares, MAX_SHARES) }, (_, i) => i + 1);
+  const nameInput = inputsOf(names, setNames);
   const isNamed = places.some((place) => names[place]?.trim());
   const custodians = isNamed ? places.map((place) => names[place]?.trim() || `Share ${place}`) : [];
   const chosen = usesPgp ? places.flatMap((place) => files[place] ?? []) : [];
@@ -80,11 +81,7 @@ export function SplitForm({ verb, initial, command, flag, run }: SplitFormProps)
         <div className="ceremony-pairs">
           {places.map((place) => (
             <div key={place} className="stack tight">
-              <TextField
-                label={`Custodian ${place}`}
-                value={names[place] ?? ""}
-                onChange={(name) => setNames({ ...names, [place]: name })}
-              />
+              <TextField label={`Custodian ${place}`} {...nameInput(place)} />
               {usesPgp && (
                 <Field label={`Public PGP key ${place}`}>
                   {(tied) => (

@@ -68,7 +68,7 @@ function NodeCard({ node, nodes }: { readonly node: ClusterNode; readonly nodes:
         <dt>Version</dt>
         <dd>{vitals?.version ?? "unknown"}</dd>
         <dt>Disk</dt>
-        <dd className="disk">
+        <dd className="row disk">
           {vitals ? `${sizeText(vitals.disk_free_bytes)} free` : "unknown"}
           {vitals && (
             <span className={vitals.disk_low ? "bar bad" : "bar info"}>

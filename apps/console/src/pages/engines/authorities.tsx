@@ -9,7 +9,7 @@ import { Badge, Card } from "../../components/layout.tsx";
 import { MayLink } from "../../components/may-link.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
-import type { Collection } from "../../forms/description.ts";
+import type { CollectionProps } from "../../forms/collection.tsx";
 import { DownloadCertificate } from "./certificates.tsx";
 
 interface Info {
@@ -19,14 +19,7 @@ interface Info {
   readonly revoked?: boolean;
 }
 
-/** `href` is the page of the list, with a final slash. */
-export function Authorities({
-  collection,
-  href,
-}: {
-  readonly collection: Collection;
-  readonly href: string;
-}): ReactNode {
+export function Authorities({ collection, href }: CollectionProps): ReactNode {
   const { prefix, listPath } = collection;
   const { may } = useRules();
   const areIssuers = listPath.endsWith("/issuers");

@@ -84,7 +84,7 @@ export function MountPage({ kind, mount, description, path }: MountPageProps): R
   return (
     <Page title={view.title ?? view.place.text} lead={view.lead} crumbs={crumbs} actions={actions}>
       <div className="mount">
-        <nav aria-label="Pages of the mount">
+        <nav className="stack" aria-label="Pages of the mount">
           {menu.map(([heading, entries]) => (
             <div key={heading}>
               <h2>{heading}</h2>

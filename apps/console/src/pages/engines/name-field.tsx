@@ -3,7 +3,7 @@ import { type ReactNode, useEffect, useId } from "react";
 import { useList } from "../../api/queries.ts";
 import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
-import { TextField } from "../../components/form.tsx";
+import { Suggestions, TextField } from "../../components/form.tsx";
 import { type Endpoint, filled, titleOf } from "../../forms/description.ts";
 import { CAPABILITIES, type Runnable } from "./places.ts";
 
@@ -53,11 +53,7 @@ export function NameField({ endpoint, operation, parameter, listPath, value, onC
         value={value}
         onChange={onChange}
       />
-      <datalist id={id}>
-        {names.map((name) => (
-          <option key={name} value={name} />
-        ))}
-      </datalist>
+      <Suggestions id={id} texts={names} />
       {names.length > 1 && names.length <= BUTTONS && (
         <div className="row">
           {names.map((name) => (

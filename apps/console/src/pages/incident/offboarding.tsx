@@ -12,8 +12,7 @@ import { ActionButton } from "../../components/dialog.tsx";
 import { Checkbox } from "../../components/form.tsx";
 import { LastAdministrator } from "../../components/last-administrator.tsx";
 import { Page, type Place } from "../../components/layout.tsx";
-import { Empty, Loaded, Notice } from "../../components/states.tsx";
-import { Warnings } from "../access/who-can.tsx";
+import { Empty, Loaded, Notice, Warnings } from "../../components/states.tsx";
 import { PeriodSelect } from "../audit/coverage.tsx";
 import { ReportTables } from "./report.tsx";
 

@@ -9,11 +9,12 @@ import { Page } from "../../components/layout.tsx";
 import { Empty, Loading, Notice } from "../../components/states.tsx";
 import { mayReview } from "../access/holders.ts";
 import { Holders } from "../access/who-can.tsx";
+import { entryAt, hrefOf } from "../secrets/store.ts";
 import type { SectionProps } from "../section-props.ts";
 import { incidentHref } from "./links.tsx";
 import { Offboarding } from "./offboarding.tsx";
 import { Readers } from "./readers.tsx";
-import { Replacement, secretHref } from "./replacement.tsx";
+import { Replacement } from "./replacement.tsx";
 
 export default function IncidentPage({ path: given }: SectionProps): ReactNode {
   const rules = useRules();
@@ -31,10 +32,10 @@ export default function IncidentPage({ path: given }: SectionProps): ReactNode {
   const prefix = store && store.path + (store.options?.version === "2" ? "data/" : "");
   const path = store && prefix && !given.startsWith(prefix) ? prefix + given.slice(store.path.length) : given;
   const isOne = prefix !== undefined && path.startsWith(prefix) && !/[/*]$/.test(path);
-  const secret = store && isOne ? { mount: store, name: path.slice(prefix.length) } : undefined;
-  const name = secret ? secret.mount.path + secret.name : path;
+  const secret = store && isOne ? entryAt(store, path.slice(prefix.length)) : undefined;
+  const name = secret?.path ?? path;
   const title = `Incident: ${name}`;
-  const crumbs = secret && rules.may(path, "read") ? [{ text: name, href: secretHref(secret) }] : [];
+  const crumbs = secret && rules.may(path, "read") ? [{ text: name, href: hrefOf(name) }] : [];
   if (client !== "")
     return <Offboarding key={client} client={client} crumbs={[{ text: title, href: incidentHref(path) }]} />;
   return (

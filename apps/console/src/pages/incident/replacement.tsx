@@ -4,7 +4,6 @@ import { RefreshCw } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import type { Mount } from "../../api/node.ts";
-import { encodePath } from "../../api/paths.ts";
 import { useLoad } from "../../api/queries.ts";
 import { orMissing, read, write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
@@ -12,22 +11,12 @@ import { ActionButton } from "../../components/dialog.tsx";
 import { Card } from "../../components/layout.tsx";
 import { Failure, Notice } from "../../components/states.tsx";
 import { backendAt } from "../engines/backend.ts";
-
-/** A secret of a key-value engine. */
-export interface StoredSecret {
-  readonly mount: Mount;
-  /** The path below the mount, without `data/`. */
-  readonly name: string;
-}
+import { apiPath, type Entry, hrefOf } from "../secrets/store.ts";
 
 interface ReplacementProps {
   readonly path: string;
   readonly mount: Mount | undefined;
-  readonly secret: StoredSecret | undefined;
-}
-
-export function secretHref({ mount, name }: StoredSecret): string {
-  return `/secrets/${encodePath(mount.path + name)}`;
+  readonly secret: Entry | undefined;
 }
 
 export function Replacement({ path, mount, secret }: ReplacementProps): ReactNode {
@@ -61,29 +50,24 @@ export function Replacement({ path, mount, secret }: ReplacementProps): ReactNod
   );
 }
 
-function NewVersion({ path, secret }: { readonly path: string; readonly secret: StoredSecret }): ReactNode {
+function NewVersion({ path, secret }: { readonly path: string; readonly secret: Entry }): ReactNode {
   const { may } = useRules();
-  const { mount, name } = secret;
-  const settings = `${mount.path}rotation/${name}`;
-  const { data: rotation, error } = useLoad(
-    ["rotation of", settings],
-    () => orMissing(read<{ key: string }>(settings)),
-    {
-      enabled: mount.options?.version === "2" && may(settings, "read"),
-    },
-  );
+  const settings = apiPath(secret, "rotation");
+  const enabled = secret.hasVersions && may(settings, "read");
+  const load = () => orMissing(read<{ key: string }>(settings));
+  const { data: rotation, error } = useLoad(["rotation of", settings], load, { enabled });
   return (
     <>
       <Failure error={error} />
       {rotation?.key && may(path, "update", "patch") && (
-        <Step verb="Rotate" endpoint={`${mount.path}rotate/${name}`} done={`The key ${rotation.key} has a new value.`}>
+        <Step verb="Rotate" endpoint={apiPath(secret, "rotate")} done={`The key ${rotation.key} has a new value.`}>
           A new version gets a random <code>{rotation.key}</code>. The other keys keep their values.
         </Step>
       )}
       <p>
         For a value that the cluster does not generate, change it in the system that accepts it, and then{" "}
         {may(path, "update", "patch") ? (
-          <Link href={secretHref(secret)}>edit the secret</Link>
+          <Link href={hrefOf(secret.path)}>edit the secret</Link>
         ) : (
           "have the secret edited"
         )}

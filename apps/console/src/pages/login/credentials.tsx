@@ -4,7 +4,7 @@ import { BASE, goTo, inNamespace, useNamespace, useParameter } from "../../api/l
 import { useMounts } from "../../api/node.ts";
 import { hasStatus } from "../../api/request.ts";
 import { SubmitButton } from "../../components/button.tsx";
-import { Form, Segments, TextField } from "../../components/form.tsx";
+import { Form, inputsOf, Segments, TextField } from "../../components/form.tsx";
 import { Failure } from "../../components/states.tsx";
 import { hasDrafts } from "../../session/drafts.ts";
 import { begin } from "../../session/lifetime.ts";
@@ -27,10 +27,7 @@ export function Credentials({ accept, onWrapping }: CredentialsProps): ReactNode
   const [chosen, setChosen] = useState<string>(useParameter("with") || (sessions.lastWay?.method ?? ""));
   const method = [chosen, ...listed.map(({ type }) => type)].find(isMethod) ?? "token";
   const [typed, setTyped] = useState({ secret: "", username: "", role: "", mount: "", namespace: useNamespace() });
-  const input = (name: keyof typeof typed) => ({
-    value: typed[name],
-    onChange: (value: string) => setTyped({ ...typed, [name]: value }),
-  });
+  const input = inputsOf(typed, setTyped);
   const lastMount = sessions.lastWay?.method === method ? sessions.lastWay.mount : undefined;
   const listedMount = listed.find(({ type }) => type === method)?.path.slice("auth/".length, -1);
   const usualMount = lastMount ?? listedMount ?? method;

@@ -3,14 +3,15 @@ import type { Holder } from "@strongroom/sharing/responses";
 import { ShieldOff } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Command } from "../../components/copy.tsx";
+import { optionsOf, Select } from "../../components/form.tsx";
 import { Card } from "../../components/layout.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { useSecretName } from "../../components/secret-name.tsx";
-import { Empty, Loaded } from "../../components/states.tsx";
+import { Empty, Loaded, Warnings } from "../../components/states.tsx";
 import { nothingFound, useHolders } from "../access/holders.ts";
-import { GrantingRules, Warnings } from "../access/who-can.tsx";
+import { GrantingRules } from "../access/who-can.tsx";
 
-const OPERATIONS = ["read", "list", "create", "update", "patch", "delete"];
+const OPERATIONS = optionsOf(["read", "list", "create", "update", "patch", "delete"]);
 
 const ALWAYS = "every login";
 
@@ -32,11 +33,7 @@ export function EffectiveAccess({ id }: { readonly id: string }): ReactNode {
         title="Effective access"
         actions={
           <div>
-            <select aria-label="Operation" value={operation} onChange={({ target }) => setOperation(target.value)}>
-              {OPERATIONS.map((each) => (
-                <option key={each}>{each}</option>
-              ))}
-            </select>
+            <Select<string> aria-label="Operation" value={operation} options={OPERATIONS} onChange={setOperation} />
           </div>
         }
       >

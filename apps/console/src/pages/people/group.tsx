@@ -11,13 +11,13 @@ import { Card, Facts, Page } from "../../components/layout.tsx";
 import { GroupLink, PersonLink, ReferencePicker, References } from "../../components/references.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { Loaded } from "../../components/states.tsx";
-import { Moment } from "../../components/time.tsx";
+import { Until } from "../../components/time.tsx";
 import { durationText } from "../../forms/values.ts";
 import { Aliases } from "./aliases.tsx";
 import { ChangeDialog, type Closable } from "./dialogs.tsx";
 import { AddMemberDialog, RemoveMember } from "./membership.tsx";
 import { type Alias, type Group, groupPath, merged } from "./records.ts";
-import { DeleteIdentity, Details, EditPolicies } from "./settings.tsx";
+import { Details, EditPolicies } from "./settings.tsx";
 
 const LEADS = {
   internal: "The members of this group get its policies.",
@@ -52,10 +52,8 @@ export function GroupPage({ id }: { readonly id: string }): ReactNode {
                 </Card>
                 <Nesting group={group} />
                 {group.type === "internal" && <Requests group={group} />}
-                <Details path={path} stored={group} name={name}>
-                  <DeleteIdentity path={path} name={name} list={mayList ? "/people/groups" : "/"}>
-                    Its members lose its policies at once.
-                  </DeleteIdentity>
+                <Details path={path} stored={group} name={name} list={mayList ? "/people/groups" : "/"}>
+                  Its members lose its policies at once.
                 </Details>
               </div>
             </div>
@@ -92,11 +90,7 @@ function Members({ group }: { readonly group: Group }): ReactNode {
           Person: ({ id }) => (
             <>
               <PersonLink id={id} />
-              {ends[id] && (
-                <div className="muted small">
-                  until <Moment time={ends[id]} />
-                </div>
-              )}
+              <Until time={ends[id]} />
             </>
           ),
           Actions: ({ id, name }) => <RemoveMember group={group} personId={id} name={name} />,

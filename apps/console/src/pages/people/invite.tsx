@@ -8,18 +8,18 @@ import { ApiError, type Envelope, request } from "../../api/request.ts";
 import { Button, SubmitButton } from "../../components/button.tsx";
 import { Command, CopyButton } from "../../components/copy.tsx";
 import { Dialog } from "../../components/dialog.tsx";
-import { Field, Form, SelectField, TextField } from "../../components/form.tsx";
+import { Field, Form, optionsOf, SelectField, TextField } from "../../components/form.tsx";
 import { Failure, Notice } from "../../components/states.tsx";
 import { Moment } from "../../components/time.tsx";
+import type { Closable } from "./dialogs.tsx";
 
 export { INVITATIONS } from "@strongroom/sharing/invitation";
 
-interface InviteProps {
+interface InviteProps extends Closable {
   readonly name?: string;
   /** The auth method of an invitation that gets a new link. */
   readonly mount?: string;
   readonly onInvited?: (invited: NewInvitation) => void;
-  readonly onClose: () => void;
 }
 
 const LIFETIMES = { "1h": "1 hour", "72h": "3 days", "336h": "14 days" };
@@ -56,7 +56,7 @@ export function InviteDialog({ onInvited, onClose, ...given }: InviteProps): Rea
           <SelectField
             label="Auth method"
             value={mount ?? PASSWORD_LOGIN.type}
-            options={Object.fromEntries(mounts.map((each) => [each, each]))}
+            options={optionsOf(mounts)}
             onChange={setChosen}
           />
         )}
@@ -71,13 +71,7 @@ export function InviteDialog({ onInvited, onClose, ...given }: InviteProps): Rea
   );
 }
 
-function LinkDialog({
-  invited,
-  onClose,
-}: {
-  readonly invited: NewInvitation;
-  readonly onClose: () => void;
-}): ReactNode {
+function LinkDialog({ invited, onClose }: Closable & { readonly invited: NewInvitation }): ReactNode {
   const { name, link, expire_time: end, replaced, warnings } = invited;
   return (
     <Dialog title={`Invitation for ${name}`} onClose={onClose}>

@@ -65,18 +65,15 @@ export function Methods({ enforced }: { readonly enforced: readonly string[] }):
   return (
     <Card flush title="Methods" actions={add}>
       <Loaded query={query}>
-        {() =>
-          methods.length === 0 ? (
-            <p className="padded muted">Add a method first. An enforcement then says which logins need it.</p>
-          ) : (
-            <Table
-              label="Methods"
-              rows={methods}
-              keyOf={({ id }) => id}
-              columns={{ Name: methodName, Type: ({ type }) => TYPES[type], Actions: actions }}
-            />
-          )
-        }
+        {() => (
+          <Table
+            label="Methods"
+            rows={methods}
+            empty="Add a method first. An enforcement then says which logins need it."
+            keyOf={({ id }) => id}
+            columns={{ Name: methodName, Type: ({ type }) => TYPES[type], Actions: actions }}
+          />
+        )}
       </Loaded>
     </Card>
   );

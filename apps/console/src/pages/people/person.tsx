@@ -13,7 +13,7 @@ import { Badge, Card, Page, Tabs } from "../../components/layout.tsx";
 import { GroupLink, References } from "../../components/references.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { Failure, Loaded, Notice } from "../../components/states.tsx";
-import { Moment } from "../../components/time.tsx";
+import { Until } from "../../components/time.tsx";
 import { mayReview } from "../access/holders.ts";
 import { maySearchTrail } from "../audit/trail.ts";
 import { mayOffboard } from "../incident/links.tsx";
@@ -24,7 +24,7 @@ import { EffectiveAccess } from "./effective-access.tsx";
 import { Enrolment } from "./enrolment.tsx";
 import { AddMemberDialog, RemoveMember } from "./membership.tsx";
 import { type Entity, entityPath, type Group, groupPath, loginName } from "./records.ts";
-import { DeleteIdentity, Details, EditPolicies } from "./settings.tsx";
+import { Details, EditPolicies } from "./settings.tsx";
 
 interface PersonProps {
   readonly entity: Entity;
@@ -110,10 +110,8 @@ function Overview({ entity, name }: PersonProps): ReactNode {
             <References kind="policy" values={entity.policies} none="None. Groups and logins can add policies." />
           </Card>
           <Enrolment id={entity.id} name={name} />
-          <Details path={path} stored={entity} name={name}>
-            <DeleteIdentity path={path} name={name} list={may(PEOPLE_LIST, "list") ? "/people" : "/"}>
-              Its tokens are refused, but its next login creates a new person. To lock someone out, offboard instead.
-            </DeleteIdentity>
+          <Details path={path} stored={entity} name={name} list={may(PEOPLE_LIST, "list") ? "/people" : "/"}>
+            Its tokens are refused, but its next login creates a new person. To lock someone out, offboard instead.
           </Details>
         </div>
       </div>
@@ -148,20 +146,13 @@ function Groups({ entity }: Pick<PersonProps, "entity">): ReactNode {
         keyOf={({ id }) => id}
         textOf={({ group }) => [group?.name, group?.alias.name, ...(group?.policies ?? [])].join(" ")}
         columns={{
-          Group: ({ id, group, isDirect }) => {
-            const end = group?.temporary_members?.[entity.id];
-            return (
-              <>
-                <GroupLink id={id} name={group?.name} /> {!isDirect && <Badge>nested</Badge>}
-                {isDirect && group?.type === "external" && <Badge>directory</Badge>}
-                {end && (
-                  <div className="muted small">
-                    until <Moment time={end} />
-                  </div>
-                )}
-              </>
-            );
-          },
+          Group: ({ id, group, isDirect }) => (
+            <>
+              <GroupLink id={id} name={group?.name} /> {!isDirect && <Badge>nested</Badge>}
+              {isDirect && group?.type === "external" && <Badge>directory</Badge>}
+              <Until time={group?.temporary_members?.[entity.id]} />
+            </>
+          ),
           Policies: ({ group }) => <References kind="policy" values={group?.policies ?? []} />,
           Actions: ({ group, isDirect }) =>
             group && isDirect && <RemoveMember group={group} personId={entity.id} name={group.name} />,

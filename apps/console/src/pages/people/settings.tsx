@@ -19,9 +19,9 @@ interface IdentityProps {
   readonly name: string;
 }
 
-/** `children` are further buttons. */
-export function Details({ children, ...props }: IdentityProps & { readonly children?: ReactNode }): ReactNode {
-  const { path, stored } = props;
+/** `children` are the consequence of a deletion, and `list` is the page to open after it. */
+export function Details({ list, children, ...props }: IdentityProps & { list: string; children: string }): ReactNode {
+  const { path, stored, name } = props;
   const { may } = useRules();
   const metadata = Object.entries(stored.metadata ?? {});
   const actions = (
@@ -31,7 +31,11 @@ export function Details({ children, ...props }: IdentityProps & { readonly child
           {(onClose) => <DetailsDialog {...props} onClose={onClose} />}
         </Opener>
       )}
-      {children}
+      {may(path, "delete") && (
+        <DeleteButton path={path} icon={Trash2} title={`Delete ${name}?`} typed={name} onDone={() => goTo(list)}>
+          <p>{children} This cannot be undone.</p>
+        </DeleteButton>
+      )}
     </>
   );
   return (
@@ -120,21 +124,5 @@ function PoliciesDialog({ path, stored, name, onClose }: IdentityProps & Closabl
       <p>The change applies at once, also to tokens that already exist.</p>
       <ReferencePicker kind="policy" label="Policies" values={wanted} onChange={setWanted} />
     </ChangeDialog>
-  );
-}
-
-interface DeleteProps extends Pick<IdentityProps, "path" | "name"> {
-  /** The page to open afterwards. */
-  readonly list: string;
-  /** The consequence. */
-  readonly children: ReactNode;
-}
-
-export function DeleteIdentity({ path, name, list, children }: DeleteProps): ReactNode {
-  if (!useRules().may(path, "delete")) return null;
-  return (
-    <DeleteButton path={path} icon={Trash2} title={`Delete ${name}?`} typed={name} onDone={() => goTo(list)}>
-      <p>{children} This cannot be undone.</p>
-    </DeleteButton>
   );
 }

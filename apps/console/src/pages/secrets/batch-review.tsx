@@ -6,7 +6,7 @@ import { type Rules, useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { Dialog } from "../../components/dialog.tsx";
-import { Failure, Loaded, Notice } from "../../components/states.tsx";
+import { Failure, Loaded, Notice, Warnings } from "../../components/states.tsx";
 import { MAX_WRITES, type PlannedWrite, readPaths, readSecrets, writeAll } from "./batch.ts";
 import { Changes } from "./changes.tsx";
 import { type Change, changesOf } from "./fields.ts";
@@ -60,11 +60,7 @@ export function BatchReview({ folder, values, onSaved, onClose }: BatchReviewPro
               {unchanged > 0 && ` It leaves out ${counted(unchanged, "secret")} with the same value.`}
             </p>
             <Changes changes={changes} />
-            {losses.map((text) => (
-              <Notice key={text} tone="warn">
-                {text}
-              </Notice>
-            ))}
+            <Warnings warnings={losses} />
             <Command words={writes.length > 0 ? ["write", "sys/batch-write", "@writes.json"] : []} />
           </>
         )}

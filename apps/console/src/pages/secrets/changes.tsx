@@ -2,7 +2,7 @@ import { type ReactNode, useState } from "react";
 import { invisibleIn } from "../../api/invisible.ts";
 import { isObject, type Json, textOf } from "../../api/json.ts";
 import { Checkbox } from "../../components/form.tsx";
-import { InvisibleNote, Visible } from "../../components/invisible.tsx";
+import { InvisibleNote, KeyName, Visible } from "../../components/invisible.tsx";
 import { Badge } from "../../components/layout.tsx";
 import type { Change } from "./fields.ts";
 
@@ -34,9 +34,7 @@ export function Changes({ changes, isBlind = false }: ChangesProps): ReactNode {
       {changes.map(({ key, before, after }) => (
         <div key={key} className="stack tight">
           <div className="row">
-            <code>
-              <Visible text={key} />
-            </code>
+            <KeyName name={key} />
             <Badge>{after === undefined ? "removed" : before === undefined ? added : "changed"}</Badge>
           </div>
           {line("−", before)}

@@ -7,7 +7,7 @@ import { mountOf, useMounts } from "../../api/node.ts";
 import { useLoad } from "../../api/queries.ts";
 import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
-import { Form, TextField } from "../../components/form.tsx";
+import { Form, Suggestions, TextField } from "../../components/form.tsx";
 import { Card, Page } from "../../components/layout.tsx";
 import { Empty, Failure, Loaded, Loading, Notice } from "../../components/states.tsx";
 import { Moment } from "../../components/time.tsx";
@@ -66,7 +66,7 @@ export function Compare({ folder }: { readonly folder: Entry }): ReactNode {
       <Card>
         <ul className="row chips" aria-label="Compared paths">
           {columns.map(({ path }) => (
-            <li key={path}>
+            <li key={path} className="beside">
               {path}
               <Button
                 look="quiet"
@@ -103,11 +103,7 @@ function AddPath({ suggestions, onAdd }: { suggestions: readonly string[]; onAdd
   return (
     <Form className="row bottom" onSubmit={submit}>
       <TextField grow required label="Another folder or secret" list={list} value={typed} onChange={setTyped} />
-      <datalist id={list}>
-        {suggestions.map((path) => (
-          <option key={path} value={path} />
-        ))}
-      </datalist>
+      <Suggestions id={list} texts={suggestions} />
       <Button type="submit" icon={Plus}>
         Add
       </Button>

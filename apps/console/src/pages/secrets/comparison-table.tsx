@@ -2,7 +2,7 @@ import { FileKey } from "lucide-react";
 import { type ReactNode, useDeferredValue, useState } from "react";
 import { FilterInput } from "../../components/filter-input.tsx";
 import { Segments } from "../../components/form.tsx";
-import { Visible } from "../../components/invisible.tsx";
+import { KeyName, Visible } from "../../components/invisible.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { MayLink } from "../../components/may-link.tsx";
 import { matcher } from "../../components/name-list.tsx";
@@ -64,13 +64,7 @@ export function ComparisonTable({ columns, rows }: { columns: readonly Entry[]; 
 }
 
 function headingOf({ name, key }: Row): ReactNode {
-  if (key !== undefined) {
-    return (
-      <code>
-        <Visible text={key} />
-      </code>
-    );
-  }
+  if (key !== undefined) return <KeyName name={key} />;
   return (
     <strong>
       <FileKey />

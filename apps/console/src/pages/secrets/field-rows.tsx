@@ -4,7 +4,7 @@ import { Plus, X } from "lucide-react";
 import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState } from "react";
 import { withBreaksOf } from "../../api/invisible.ts";
 import { Button, RevealButton } from "../../components/button.tsx";
-import { VERBATIM } from "../../components/form.tsx";
+import { Suggestions, VERBATIM } from "../../components/form.tsx";
 import { InvisibleNote } from "../../components/invisible.tsx";
 import type { SecretField } from "./fields.ts";
 
@@ -44,11 +44,7 @@ export function FieldRows({ fields, focus, isPatch, knownKeys = [], onChange }: 
           onChange={(next) => onChange(next ? fields.with(index, next) : fields.toSpliced(index, 1))}
         />
       ))}
-      <datalist id={list}>
-        {knownKeys.map((key) => (
-          <option key={key} value={key} />
-        ))}
-      </datalist>
+      <Suggestions id={list} texts={knownKeys} />
       <div className="row">
         <Button look="quiet" icon={Plus} onClick={add}>
           Add a key

@@ -8,7 +8,7 @@ import { useRules } from "../../api/rules.ts";
 import { Button, SubmitButton } from "../../components/button.tsx";
 import { Checkbox, Form, Segments, TextField } from "../../components/form.tsx";
 import { Page } from "../../components/layout.tsx";
-import { Failure, Notice } from "../../components/states.tsx";
+import { Failure, Lines, Notice } from "../../components/states.tsx";
 import { useDraft } from "../../session/drafts.ts";
 import { BatchReview } from "./batch-review.tsx";
 import { placesTo } from "./crumbs.ts";
@@ -66,9 +66,7 @@ export function Import({ entry }: { readonly entry: Entry }): ReactNode {
         {data && <p role="status">Found {counted(Object.keys(data).length, "variable")}.</p>}
         {warnings.length > 0 && (
           <Notice tone="warn">
-            {warnings.map((warning) => (
-              <p key={warning}>{warning}</p>
-            ))}
+            <Lines lines={warnings} />
           </Notice>
         )}
         {isFolder && !isCubbyhole(entry.mount) && (

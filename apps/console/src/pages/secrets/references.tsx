@@ -9,7 +9,7 @@ import { useRules } from "../../api/rules.ts";
 import { Command } from "../../components/copy.tsx";
 import { ActionButton } from "../../components/dialog.tsx";
 import { TextField } from "../../components/form.tsx";
-import { Visible } from "../../components/invisible.tsx";
+import { KeyName, Visible } from "../../components/invisible.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { MayLink } from "../../components/may-link.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
@@ -57,11 +57,7 @@ export function References({ entry }: { readonly entry: Entry }): ReactNode {
               }
               keyOf={({ key }) => key}
               columns={{
-                Key: ({ key }) => (
-                  <code>
-                    <Visible text={key} />
-                  </code>
-                ),
+                Key: ({ key }) => <KeyName name={key} />,
                 Follows: ({ follows }) => <Sources text={follows} />,
                 State: ({ state, problem }) => (
                   <>

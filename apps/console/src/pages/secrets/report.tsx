@@ -1,6 +1,7 @@
 /** The result of the last change, with the node's warnings. It stays until the user leaves the page. */
 import { type ReactNode, useEffect, useRef, useSyncExternalStore } from "react";
-import { Notice } from "../../components/states.tsx";
+import { Lines, Notice } from "../../components/states.tsx";
+import { Listeners } from "../../session/listeners.ts";
 import type { Entry } from "./store.ts";
 
 interface Result {
@@ -10,7 +11,7 @@ interface Result {
 }
 
 let last: Result | undefined;
-const listeners = new Set<() => void>();
+const listeners = new Listeners();
 
 /** Shows a result on the page of an entry, which may be opened next. */
 export function report({ path }: Entry, text: string, warnings: readonly string[] = []): void {
@@ -22,7 +23,7 @@ export function forgetReport({ path }: Pick<Entry, "path">): void {
 }
 
 export function Report({ entry: { path } }: { readonly entry: Entry }): ReactNode {
-  const result = useSyncExternalStore(subscribe, () => (last?.path === path ? last : undefined));
+  const result = useSyncExternalStore(listeners.subscribe, () => (last?.path === path ? last : undefined));
   const element = useRef<HTMLDivElement>(null);
   useEffect(() => () => forgetReport({ path }), [path]);
   // The button that had the focus is gone with its dialog.
@@ -33,9 +34,7 @@ export function Report({ entry: { path } }: { readonly entry: Entry }): ReactNod
   return (
     <div ref={element} tabIndex={-1} className="report">
       <Notice tone={result.warnings.length > 0 ? "warn" : "good"}>
-        {[...new Set([result.text, ...result.warnings])].map((line) => (
-          <p key={line}>{line}</p>
-        ))}
+        <Lines lines={[result.text, ...result.warnings]} />
       </Notice>
     </div>
   );
@@ -43,10 +42,5 @@ export function Report({ entry: { path } }: { readonly entry: Entry }): ReactNod
 
 function set(result: Result | undefined): void {
   last = result;
-  for (const listener of listeners) listener();
-}
-
-function subscribe(listener: () => void): () => void {
-  listeners.add(listener);
-  return () => listeners.delete(listener);
+  listeners.notify();
 }

@@ -6,8 +6,8 @@ import { useLoad } from "../../api/queries.ts";
 import { GatedError, hasStatus } from "../../api/request.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
 import { ActionDialog, Opener } from "../../components/dialog.tsx";
-import { Checkbox, Segments, SelectField, TextField } from "../../components/form.tsx";
-import { Loaded, Notice } from "../../components/states.tsx";
+import { Checkbox, optionsOf, Segments, SelectField, TextField } from "../../components/form.tsx";
+import { Lines, Loaded, Notice } from "../../components/states.tsx";
 import { report } from "./report.tsx";
 import { counted, lossesOfCopy } from "./retention.ts";
 import { apiPath, type Entry, entryAt, hrefOf, isCubbyhole } from "./store.ts";
@@ -123,7 +123,7 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
       <SelectField
         label="To engine"
         value={mount.path}
-        options={Object.fromEntries(mounts.map(({ path }) => [path, path]))}
+        options={optionsOf(mounts.map(({ path }) => path))}
         onChange={setMountPath}
       />
       <TextField label="New name" hint={`The destination is ${target.path}`} value={name} onChange={setName} />
@@ -131,9 +131,7 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
         <Checkbox label="Leave out secrets that exist there" checked={skipsExisting} onChange={setSkipsExisting} />
       )}
       <Notice tone={isWhole ? "info" : "warn"}>
-        {consequencesOf(asked).map((text) => (
-          <p key={text}>{text}</p>
-        ))}
+        <Lines lines={consequencesOf(asked)} />
       </Notice>
       {kind === "move" && isFolder && <SharesHint goAlong={seesShares || isWhole} />}
       {isObstructed && (

@@ -31,7 +31,7 @@ function Branch({ entry, text, current }: { entry: Entry; text: string; current:
   const shown = [...new Set([...folders.slice(0, MOST_BRANCHES), ...next])];
   return (
     <li>
-      <div className="branch">
+      <div className="beside branch">
         <Button
           look="quiet"
           icon={isOpen ? ChevronDown : ChevronRight}

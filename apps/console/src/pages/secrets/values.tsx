@@ -9,7 +9,7 @@ import { useRules } from "../../api/rules.ts";
 import { Button, RevealButton } from "../../components/button.tsx";
 import { Command, CopyButton, Value } from "../../components/copy.tsx";
 import { ActionDialog } from "../../components/dialog.tsx";
-import { Visible } from "../../components/invisible.tsx";
+import { KeyName, Visible } from "../../components/invisible.tsx";
 import { Badge } from "../../components/layout.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { Empty, Failure, Loaded, Notice } from "../../components/states.tsx";
@@ -199,14 +199,10 @@ function Pairs({ entry, snapshot, showsAll, onEdit }: PairsProps): ReactNode {
           rows={Object.entries(snapshot.data)}
           keyOf={([key]) => `${snapshot.version}/${key}`}
           columns={{
-            Key: ([key]) => (
-              <code>
-                <Visible text={key} />
-              </code>
-            ),
+            Key: ([key]) => <KeyName name={key} />,
             Value: ([key, value]) => (
               <>
-                <div className="pair">
+                <div className="beside pair">
                   <Value key={String(showsAll)} masked={!showsAll} name={key} text={textOf(value)} />
                   {onEdit && <Button look="quiet" icon={Pencil} label={`Change ${key}`} onClick={() => onEdit(key)} />}
                 </div>

@@ -24,7 +24,7 @@ interface Entry {
   readonly needs: (mount: string) => readonly Need[];
 }
 
-interface Standing extends Pick<Rules, "may" | "maySome"> {
+export interface Standing extends Pick<Rules, "may" | "maySome"> {
   readonly mounts: Mounts;
   /** True in the root namespace. */
   readonly isRoot: boolean;

@@ -84,7 +84,7 @@ function Steps({ steps, test, run }: { steps: readonly Step[]; test: Test; run: 
   const left = run.outcome || run.error ? run.writes.leftBehind(steps) : [];
   return (
     <Card title="Steps">
-      <ol className="checklist" aria-label="Steps">
+      <ol className="stack checklist" aria-label="Steps">
         {rows.map(({ key, title, warnings }, index) => (
           <li key={key}>
             {MARKS[run.progress[index] ?? "waiting"]}
@@ -116,7 +116,7 @@ function Commands({ lines }: { readonly lines: readonly string[] }): ReactNode {
   const script = lines.join("\n");
   return (
     <Card title="The same in a terminal" actions={<CopyButton text={script} name="the commands" />}>
-      <ol className="script" aria-label="Commands">
+      <ol className="stack script" aria-label="Commands">
         {[...new Set(lines)].map((line) => (
           <li key={line}>
             <code>{line}</code>

@@ -1,6 +1,6 @@
 /** The inputs of a recipe. */
 import type { ReactNode } from "react";
-import { SelectField, TextField } from "../../components/form.tsx";
+import { inputsOf, SelectField, TextField } from "../../components/form.tsx";
 import { ReferencePicker } from "../../components/references.tsx";
 import type { Answers, Question } from "./recipe.ts";
 
@@ -11,13 +11,9 @@ interface QuestionsProps {
 }
 
 export function Questions({ questions, answers, onChange }: QuestionsProps): ReactNode {
+  const answer = inputsOf(answers, onChange);
   const input = (question: Question): ReactNode => (
-    <Input
-      key={question.name}
-      question={question}
-      value={answers[question.name] ?? ""}
-      onChange={(value) => onChange({ ...answers, [question.name]: value })}
-    />
+    <Input key={question.name} question={question} {...answer(question.name)} />
   );
   return (
     <>

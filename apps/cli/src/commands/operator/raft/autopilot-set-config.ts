@@ -1,9 +1,7 @@
-import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
-import { ServerApi } from "../../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { printDone } from "../../../output/output.ts";
+import { type Command, defineApiCommand } from "../../common/api-command.ts";
 
 const SETTINGS = {
   "cleanup-dead-servers": { kind: "string", help: "true or false: whether to remove dead members." },
@@ -30,20 +28,19 @@ const SETTINGS = {
   },
 } as const;
 
-export const operatorRaftAutopilotSetConfig: Command = defineCommand({
+export const operatorRaftAutopilotSetConfig: Command = defineApiCommand({
   description: `Changes the autopilot configuration. Settings that are not given keep their values.
 
   strongroom operator raft autopilot set-config -min-quorum=3 \\
       -cleanup-dead-servers=true -dead-server-last-contact-threshold=1h`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...SETTINGS },
-  async run(context, { flags, format }) {
+  flags: { ...FORMAT_FLAG, ...SETTINGS },
+  async run(context, { connect, flags, format }) {
     const given = (Object.keys(SETTINGS) as (keyof typeof SETTINGS)[]).flatMap((name) => {
       const value = flags[name];
       return value === undefined ? [] : [[name.replaceAll("-", "_"), value] as const];
     });
     if (given.length === 0) throw new LocalError("Give at least one setting to change; see -help.");
-    const api = new ServerApi(connectionFrom(context, flags));
-    await api.post("sys/storage/raft/autopilot/configuration", Object.fromEntries(given));
+    await connect().post("sys/storage/raft/autopilot/configuration", Object.fromEntries(given));
     return printDone(context, format, "Success! Updated the autopilot configuration.");
   },
 });

@@ -1,19 +1,16 @@
-import { type Command, defineCommand } from "../../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
-import { ServerApi } from "../../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { display, print, table } from "../../../output/output.ts";
+import { type Command, defineApiCommand } from "../../common/api-command.ts";
 
 type Server = Readonly<Record<string, unknown>>;
 
-export const operatorRaftAutopilotState: Command = defineCommand({
+export const operatorRaftAutopilotState: Command = defineApiCommand({
   description: `Shows the members' health as the leader sees it, and how many voters can fail before the cluster loses its quorum.
 
   strongroom operator raft autopilot state`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags, format }) {
-    const api = new ServerApi(connectionFrom(context, flags));
-    const data = (await api.get("sys/storage/raft/autopilot/state")).data ?? {};
+  flags: FORMAT_FLAG,
+  async run(context, { connect, format }) {
+    const data = (await connect().get("sys/storage/raft/autopilot/state")).data ?? {};
     const servers = Object.values((data["servers"] ?? {}) as Readonly<Record<string, Server>>);
     const rows = servers.map((server) =>
       ["name", "address", "status", "node_status", "healthy", "last_contact", "last_index"].map((key) =>

@@ -1,16 +1,14 @@
-import { type Command, defineCommand } from "../../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
-import { ServerApi } from "../../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { serversIn, withMemberState } from "../../../output/member-state.ts";
 import { display, print, table } from "../../../output/output.ts";
+import { type Command, defineApiCommand } from "../../common/api-command.ts";
 
-export const operatorRaftListPeers: Command = defineCommand({
+export const operatorRaftListPeers: Command = defineApiCommand({
   description:
     "Shows the members of the cluster: their addresses, which one is the leader, which ones vote, which are sealed, and how many log entries each still has to receive.",
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags, format }) {
-    const body = await new ServerApi(connectionFrom(context, flags)).get("sys/storage/raft/configuration");
+  flags: FORMAT_FLAG,
+  async run(context, { connect, format }) {
+    const body = await connect().get("sys/storage/raft/configuration");
     const servers = serversIn(body.data);
     const rows = servers.map((server) => [
       display(server["node_id"]),

@@ -1,10 +1,8 @@
 /** Commands that change one member of the cluster; they differ in the endpoint and the texts. */
 
-import { type Command, defineCommand } from "../../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
-import { ServerApi } from "../../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { printDone } from "../../../output/output.ts";
+import { type Command, defineApiCommand } from "../../common/api-command.ts";
 
 export const operatorRaftPromote: Command = raftMemberCommand({
   endpoint: "promote",
@@ -41,14 +39,13 @@ function raftMemberCommand(parts: {
   readonly optional?: boolean;
 }): Command {
   const { endpoint, description, done, optional = false } = parts;
-  return defineCommand({
+  return defineApiCommand({
     usage: optional ? "[options] [NODE]" : "[options] NODE",
     description,
-    flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-    async run(context, { flags, format, positional }) {
+    flags: FORMAT_FLAG,
+    async run(context, { connect, format, positional }) {
       const [node = ""] = positional;
-      const api = new ServerApi(connectionFrom(context, flags));
-      await api.put(`sys/storage/raft/${endpoint}`, { server_id: node || undefined });
+      await connect().put(`sys/storage/raft/${endpoint}`, { server_id: node || undefined });
       return printDone(context, format, done(node));
     },
   });

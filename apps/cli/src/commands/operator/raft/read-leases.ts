@@ -1,8 +1,6 @@
-import { type Command, defineCommand } from "../../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
-import { ServerApi } from "../../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { print, printDone } from "../../../output/output.ts";
+import { type Command, defineApiCommand } from "../../common/api-command.ts";
 
 const PATH = "sys/storage/raft/read-leases";
 
@@ -22,25 +20,23 @@ export const operatorRaftReadLeasesDisable: Command = setter(
   strongroom operator raft read-leases disable`,
 );
 
-export const operatorRaftReadLeasesStatus: Command = defineCommand({
+export const operatorRaftReadLeasesStatus: Command = defineApiCommand({
   description: `Shows whether read leases are on, and which nodes hold one. A voter holds a lease only while it has reads.
 
   strongroom operator raft read-leases status`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  async run(context, { flags, format }) {
-    const api = new ServerApi(connectionFrom(context, flags));
-    const data = (await api.get(PATH)).data ?? {};
+  flags: FORMAT_FLAG,
+  async run(context, { connect, format }) {
+    const data = (await connect().get(PATH)).data ?? {};
     return print(context, format, { body: data, fields: data });
   },
 });
 
 function setter(enabled: boolean, description: string): Command {
-  return defineCommand({
+  return defineApiCommand({
     description,
-    flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-    async run(context, { flags, format }) {
-      const api = new ServerApi(connectionFrom(context, flags));
-      await api.post(PATH, { enabled });
+    flags: FORMAT_FLAG,
+    async run(context, { connect, format }) {
+      await connect().post(PATH, { enabled });
       return printDone(context, format, `Success! Read leases are ${enabled ? "on" : "off"}.`);
     },
   });

@@ -1,11 +1,12 @@
 /** The place of a snapshot on a command line: a file, a folder of scheduled backups, or either of them in a bucket. */
 import { readFileSync, statSync } from "node:fs";
+import { orUndefined } from "@strongroom/runtime";
 import type { BackupStore } from "@strongroom/server/backups";
-import { LocalError } from "../../../errors.ts";
+import { attempt, LocalError } from "../../../errors.ts";
 import type { Context } from "../../../input/context.ts";
 import type { FlagValues } from "../../../input/flags.ts";
 import { bytesAt, isPiped, rereadable } from "../../../input/piped-file.ts";
-import { fileSource, type SnapshotSource, unreadable } from "./snapshot-file.ts";
+import { fileSource, type SnapshotSource } from "./snapshot-file.ts";
 
 export const BUCKET_FLAGS = {
   "s3-endpoint": {
@@ -79,7 +80,7 @@ export async function folderStore({ environment }: Context, place: string, flags
     endpoint: flags["s3-endpoint"] ?? environment["AWS_ENDPOINT_URL_S3"] ?? environment["AWS_ENDPOINT_URL"],
     region: flags["s3-region"] ?? environment["AWS_REGION"],
     forcePathStyle: flags["s3-path-style"],
-    caCertificate: caFile && textOf(caFile),
+    caCertificate: caFile && attempt(`Cannot read ${caFile}`, () => readFileSync(caFile, "utf8")),
   });
 }
 
@@ -94,17 +95,5 @@ async function isFolderIn(parent: BackupStore, name: string, folder: BackupStore
 }
 
 function isFolder(path: string): boolean {
-  try {
-    return statSync(path).isDirectory();
-  } catch {
-    return false;
-  }
-}
-
-function textOf(file: string): string {
-  try {
-    return readFileSync(file, "utf8");
-  } catch (error) {
-    throw unreadable(file, error);
-  }
+  return orUndefined(() => statSync(path).isDirectory()) ?? false;
 }

@@ -16,12 +16,12 @@ import { type ReactNode, useState } from "react";
 import { useAction } from "../../../api/queries.ts";
 import { Button } from "../../../components/button.tsx";
 import { ActionDialog } from "../../../components/dialog.tsx";
-import { Failure, Notice } from "../../../components/states.tsx";
+import { Failure, Lines, Notice } from "../../../components/states.tsx";
 import { Table } from "../../../components/table.tsx";
 import { Ago } from "../../../components/time.tsx";
 import { counted } from "../retention.ts";
 import { api } from "./api.ts";
-import { Lines, Result } from "./result.tsx";
+import { Result } from "./result.tsx";
 
 type Row = ListedShare | OtherAccess;
 

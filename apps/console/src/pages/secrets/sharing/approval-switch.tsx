@@ -4,9 +4,8 @@ import { type ReactNode, useState } from "react";
 import { useAction } from "../../../api/queries.ts";
 import { Button } from "../../../components/button.tsx";
 import { Checkbox, Form, TextField } from "../../../components/form.tsx";
-import { Failure, Notice } from "../../../components/states.tsx";
+import { Failure, Lines, Notice } from "../../../components/states.tsx";
 import { api } from "./api.ts";
-import { Lines } from "./result.tsx";
 
 export function ApprovalSwitch({ folder, access }: { readonly folder: Folder; readonly access: Access }): ReactNode {
   const [typed, setTyped] = useState("");

@@ -1,5 +1,5 @@
 import { type ReactNode, useEffect, useRef } from "react";
-import { Notice } from "../../../components/states.tsx";
+import { Lines, Notice } from "../../../components/states.tsx";
 
 interface ResultProps {
   readonly text: string;
@@ -19,8 +19,4 @@ export function Result({ text, notes, children }: ResultProps): ReactNode {
       </Notice>
     </div>
   );
-}
-
-export function Lines({ lines }: { readonly lines: readonly string[] }): ReactNode {
-  return [...new Set(lines)].map((line) => <p key={line}>{line}</p>);
 }
