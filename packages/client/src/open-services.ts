@@ -74,7 +74,7 @@ export async function openServices(
     kv: (mount) => new Kv(session, mount, settings.cache, consumer),
     transit: (mount) => new Transit(session, mount),
     database: (mount) => new Database(session, mount, leases, consumer),
-    withdraw: async () => consumer?.close({ withdraw: true }),
+    withdraw: async () => consumer?.withdraw(),
     close: () => session.close(),
   };
 }

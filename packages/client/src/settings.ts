@@ -129,20 +129,14 @@ function addressesFrom(options: ConnectOptions, environment: Environment): reado
   if (options.address !== undefined && options.addresses !== undefined) {
     throw new ClientOptionsError("give address or addresses, not both");
   }
-  const given = options.addresses ?? (options.address === undefined ? undefined : [options.address]);
-  const texts =
-    given ??
-    grpcAddresses(environment)
-      ?.split(",")
-      .map((text) => text.trim());
-  const addresses =
-    texts === undefined ? beside(environment) : texts.map((text) => parseAddress(text, DEFAULT_GRPC_PORT));
+  const texts = options.addresses ?? (options.address === undefined ? grpcAddresses(environment) : [options.address]);
+  const addresses = texts?.map((text) => parseAddress(text, DEFAULT_GRPC_PORT)) ?? beside(environment);
   if (addresses.length === 0) throw new ClientOptionsError("addresses is empty: name at least one node");
   return addresses;
 }
 
-function grpcAddresses(environment: Environment): string | undefined {
-  return environment["STRONGROOM_GRPC_ADDR"] || undefined;
+function grpcAddresses({ STRONGROOM_GRPC_ADDR: list }: Environment): string[] | undefined {
+  return list ? list.split(",").map((text) => text.trim()) : undefined;
 }
 
 /** The gRPC listeners that belong to the HTTPS addresses in the environment. */

@@ -1,6 +1,5 @@
 /** Makes the request of a wanted secret, and reads the response. */
 import { type ConsumerName, type JsonObject, parseObject, replyOf } from "@strongroom/client/http";
-import { fromUtf8 } from "@strongroom/runtime";
 import type { Wanted } from "./mounts.ts";
 import type { Surroundings } from "./surroundings.ts";
 import type { Secret } from "./types.ts";
@@ -38,7 +37,7 @@ export async function request(
  */
 function isMissing(error: unknown): boolean {
   const reply = replyOf(error);
-  const body = reply?.status === 404 ? parseObject(fromUtf8(reply.body)) : undefined;
+  const body = reply?.status === 404 ? parseObject(reply.body) : undefined;
   const errors = body?.["errors"];
   if (JSON.stringify(body?.["warnings"] ?? []).includes("versioned K/V")) return false;
   return Array.isArray(errors) ? errors.length === 0 : body !== undefined && "data" in body;

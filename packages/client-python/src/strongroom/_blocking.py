@@ -12,6 +12,7 @@ from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, Unpack
 
 from . import _green, aio
 from ._errors import FORKED, ForkError, OptionsError
+from ._node import post
 from ._settings import Options, Settings
 from ._types import Credential, Event, Secret
 
@@ -74,11 +75,11 @@ class _Loop:
         try:
             # Each wake-up costs a system call and a switch of threads, so later calls share that of the first.
             if first:
-                self._post(self._start_submitted)
+                post(self._loop, self._start_submitted)
             call.wait()
         except BaseException:  # Such as a KeyboardInterrupt.
-            self._post(self._start_submitted)
-            self._post(call.cancel)
+            post(self._loop, self._start_submitted)
+            post(self._loop, call.cancel)
             raise
         return call.result()
 
@@ -88,10 +89,6 @@ class _Loop:
                 self._stopped = True
                 self._loop.call_soon_threadsafe(self._stop.set)
         self._thread.join()
-
-    def _post(self, callback: Callable[[], None]) -> None:
-        with contextlib.suppress(RuntimeError):  # The loop is closed, and has ended all calls.
-            self._loop.call_soon_threadsafe(callback)
 
     def _start_submitted(self) -> None:
         with self._lock:

@@ -90,30 +90,25 @@ class Client:
 
     async def read(self, path: str, *, query: Mapping[str, str] | None = None, wrap_ttl: int = 0) -> Response:
         """Gets any path of the HTTP API. With `wrap_ttl`, the response is a single-use token for so many seconds."""
-        request = pb.ExecuteRequest(operation=pb.OPERATION_READ, path=path, wrap_ttl_seconds=wrap_ttl)
-        request.query = urlencode(query or {})
-        return await self._session.execute(request)
+        search = urlencode(query or {})
+        return await self._session.execute(pb.OPERATION_READ, path, query=search, wrap_ttl_seconds=wrap_ttl)
 
     async def write(self, path: str, body: Body = b"{}", *, wrap_ttl: int = 0) -> Response:
         """Posts to any path. Many paths below sys/ ignore idempotency keys, so such a write is not repeated."""
-        return await self._session.execute(
-            pb.ExecuteRequest(operation=pb.OPERATION_WRITE, path=path, body=encode(body), wrap_ttl_seconds=wrap_ttl)
-        )
+        return await self._session.execute(pb.OPERATION_WRITE, path, body=encode(body), wrap_ttl_seconds=wrap_ttl)
 
     async def patch(self, path: str, body: Body) -> Response:
         """Applies a JSON merge patch (RFC 7396)."""
-        return await self._session.execute(
-            pb.ExecuteRequest(operation=pb.OPERATION_PATCH, path=path, body=encode(body))
-        )
+        return await self._session.execute(pb.OPERATION_PATCH, path, body=encode(body))
 
     async def delete(self, path: str) -> None:
         """Deletes a path."""
-        await self._session.execute(pb.ExecuteRequest(operation=pb.OPERATION_DELETE, path=path))
+        await self._session.execute(pb.OPERATION_DELETE, path)
 
     async def list(self, path: str, *, query: Mapping[str, str] | None = None) -> builtins.list[str]:
         """Returns the names directly below a path."""
-        request = pb.ExecuteRequest(operation=pb.OPERATION_LIST, path=path, query=urlencode(query or {}))
         try:
-            return list((await self._session.execute(request)).data.get("keys") or ())
+            response = await self._session.execute(pb.OPERATION_LIST, path, query=urlencode(query or {}))
         except NotFoundError:
             return []
+        return list(response.data.get("keys") or ())

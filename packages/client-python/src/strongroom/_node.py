@@ -102,7 +102,7 @@ class Node:
         stub: Any = channel.unary_unary(f"/{method}")
         call = stub.future(request, timeout=timeout, metadata=headers)
         loop, done = asyncio.get_running_loop(), asyncio.Event()
-        call.add_done_callback(lambda _: _post(loop, done.set))
+        call.add_done_callback(lambda _: post(loop, done.set))
         try:
             await done.wait()
         finally:
@@ -134,7 +134,7 @@ class Node:
         messages: asyncio.Queue[bytes | None] = asyncio.Queue()
 
         def deliver(message: bytes | None) -> None:
-            _post(loop, messages.put_nowait, message)
+            post(loop, messages.put_nowait, message)
             if message is not None:
                 room.acquire()
 
@@ -277,7 +277,7 @@ class _Batch:
         run: Any = channel.stream_stream("/strongroom.v1.BatchService/Run")
         self._stream = run(iter(self._outbox.get, None), metadata=headers)
         self._timer = self._loop.call_later(_BATCH_SECONDS, self._retire)
-        _read_in_thread(self._stream, lambda message: _post(self._loop, self._receive, message))
+        _read_in_thread(self._stream, lambda message: post(self._loop, self._receive, message))
 
     @property
     def has_room(self) -> bool:
@@ -365,6 +365,6 @@ def _read_in_thread(stream: Iterator[bytes], deliver: Callable[[bytes | None], N
     threading.Thread(target=read, name="strongroom-stream", daemon=True).start()
 
 
-def _post(loop: asyncio.AbstractEventLoop, callback: Callable[..., object], *args: object) -> None:
+def post(loop: asyncio.AbstractEventLoop, callback: Callable[..., object], *args: object) -> None:
     with contextlib.suppress(RuntimeError):  # The loop is closed.
         loop.call_soon_threadsafe(callback, *args)

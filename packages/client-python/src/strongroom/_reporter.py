@@ -12,7 +12,7 @@ from ._node import Headers
 from ._process_slot import ProcessSlot
 from ._session import Session
 from ._types import encode
-from .v1 import logical_pb2
+from .v1 import logical_pb2 as pb
 
 Report = dict[str, str | int]
 
@@ -115,11 +115,9 @@ class Reporter:
                 "secrets": [{"path": path, **report} for path, report in sent.items() if report],
                 "released": [path for path, report in sent.items() if not report],
             }
-            request = logical_pb2.ExecuteRequest(
-                operation=logical_pb2.OPERATION_WRITE, path="sys/consumer-reports", body=encode(body)
-            )
             try:
-                period = (await self._session.execute(request)).data.get("refresh_seconds")
+                response = await self._session.execute(pb.OPERATION_WRITE, "sys/consumer-reports", body=encode(body))
+                period = response.data.get("refresh_seconds")
             except StrongroomError as error:
                 if error.retryable or isinstance(error, OutcomeUnknownError):
                     return False

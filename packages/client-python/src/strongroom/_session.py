@@ -154,12 +154,15 @@ class Session:
         held = await self._next_token(held, deadline)
         return await self._fail_over(method, request, held.value.text, deadline)
 
-    async def execute(self, request: logical_pb2.ExecuteRequest, *, token: str | None = None) -> Response:
-        if request.operation not in (logical_pb2.OPERATION_READ, logical_pb2.OPERATION_LIST):
+    async def execute(
+        self, operation: logical_pb2.Operation, path: str, *, token: str | None = None, **fields: Any
+    ) -> Response:
+        request = logical_pb2.ExecuteRequest(operation=operation, path=path, **fields)
+        if operation not in (logical_pb2.OPERATION_READ, logical_pb2.OPERATION_LIST):
             request.request_id = idempotency_key()
         reply = await self.call("LogicalService/Execute", request, logical_pb2.ExecuteResponse, token=token)
         if reply.status == 404:
-            raise NotFoundError(f"{request.path} has no data")
+            raise NotFoundError(f"{path} has no data")
         return Response._of(reply.status, reply.content_type, reply.body)
 
     async def _fail_over(
@@ -280,9 +283,8 @@ class Session:
         return self._grant(token, auth["lease_duration"] or None, auth["renewable"])
 
     async def _post_login(self, path: str, body: Mapping[str, Any], token: str) -> Response:
-        request = logical_pb2.ExecuteRequest(operation=logical_pb2.OPERATION_WRITE, path=path, body=encode(body))
         try:
-            return await self.execute(request, token=token)
+            return await self.execute(logical_pb2.OPERATION_WRITE, path, body=encode(body), token=token)
         except (NotCommittedError, OutcomeUnknownError) as error:  # A lost response only leaves an unused token.
             failure = UnavailableError(str(error.__cause__ or error))
             failure.subcode = error.subcode

@@ -105,7 +105,8 @@ class Settings:
     def reload_token(self) -> str:
         """Reads ~/.vault-token again, if the token is from there."""
         if self._token_file is not None:
-            self.token = checked_token(_stored_token(self._token_file)) or self.token
+            with contextlib.suppress(OSError):
+                self.token = checked_token(read_text(self._token_file).strip()) or self.token
         return self.token
 
 
@@ -118,12 +119,6 @@ def checked_token(token: str) -> str:
 
 def _env(name: str) -> str:
     return os.getenv(f"STRONGROOM_{name}") or os.getenv(f"BAO_{name}") or os.getenv(f"VAULT_{name}", "")
-
-
-def _stored_token(path: str) -> str:
-    with contextlib.suppress(OSError):
-        return read_text(path).strip()
-    return ""
 
 
 def _address(text: str, offset: int, insecure: bool) -> str:

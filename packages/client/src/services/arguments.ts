@@ -13,6 +13,10 @@ export function wholeNumber(value: number, name: string): bigint {
   return BigInt(value);
 }
 
+export function optionalNumber(value: number | undefined, name: string): bigint | undefined {
+  return value === undefined ? undefined : wholeNumber(value, name);
+}
+
 /** Undefined becomes 0, which selects the server's default. */
 export function uint32(value: number | undefined, name: string): number {
   if (value === undefined) return 0;

@@ -6,7 +6,7 @@ import type { ProcessSlot } from "../session/process-slot.ts";
 import { Reporter } from "../session/reporter.ts";
 import type { Session } from "../session/session.ts";
 import { onAbort } from "../transport/signals.ts";
-import type { ConsumerName, JsonObject, Secret, WatchEvent } from "../types.ts";
+import type { ConsumerName, DatabaseCredentials, JsonObject, Secret, WatchEvent } from "../types.ts";
 
 /** Each read replaces what is reported for its path. */
 export class Consumer {
@@ -45,16 +45,14 @@ export class Consumer {
     else if (data !== undefined && version > 0) this.#reporter.hold(this, path, { path, version });
   }
 
-  /** A `holder`, such as a pool, keeps its credential whatever else the application reads. */
-  usesCredential(path: string, username: string, password: string, holder: object = this): void {
-    this.#reporter.hold(holder, path, { path, username, digest: valueDigest(password) });
+  /** A `holder`, such as a pool, keeps its credential whatever else the application reads. Undefined releases it. */
+  usesCredential(mount: string, role: string, data: DatabaseCredentials | undefined, holder: object = this): void {
+    const path = `${mount.replace(/\/$/, "")}/static-creds/${role}`;
+    const held = data && { path, username: data.username, digest: valueDigest(data.password || data.privateKey) };
+    this.#reporter.hold(holder, path, held);
   }
 
-  releases(path: string, holder: object = this): void {
-    this.#reporter.hold(holder, path, undefined);
-  }
-
-  close(options: { readonly withdraw: boolean }): Promise<void> {
-    return this.#reporter.close(options);
+  withdraw(): Promise<void> {
+    return this.#reporter.close({ withdraw: true });
   }
 }

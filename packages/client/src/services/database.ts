@@ -40,7 +40,7 @@ export class Database {
     options: CallOptions = {},
   ): Promise<{ data: DatabaseCredentials; ttlSeconds: number }> {
     const response = await this.#readStatic(role, options);
-    this.#usesStatic(role, response.data);
+    this.#consumer?.usesCredential(this.#mount, role, response.data);
     return response;
   }
 
@@ -81,7 +81,7 @@ export class Database {
       onRotate,
       read: (signal) => this.#readStatic(role, { deadlineMs, signal }),
       watch: (signal) => watchSecrets(this.#session, { mount: this.#mount, path: role, signal, inBackground: true }),
-      onUse: (oldest) => this.#usesStatic(role, oldest, rotation),
+      onUse: (oldest) => this.#consumer?.usesCredential(this.#mount, role, oldest, rotation),
     });
     try {
       await rotation.rotate({ signal: options.signal });
@@ -96,12 +96,6 @@ export class Database {
     const request = { mount: this.#mount, role };
     const response = await this.#session.call(DatabaseService.method.getStaticCredentials, request, options);
     return { data: credentialsFrom(response.credentials), ttlSeconds: Number(response.ttlSeconds) };
-  }
-
-  #usesStatic(role: string, data: DatabaseCredentials | undefined, holder?: object): void {
-    const path = `${this.#mount.replace(/\/$/, "")}/static-creds/${role}`;
-    if (data === undefined) this.#consumer?.releases(path, holder);
-    else this.#consumer?.usesCredential(path, data.username, data.password || data.privateKey, holder);
   }
 }
 

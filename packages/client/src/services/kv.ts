@@ -17,7 +17,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from "../types.ts";
-import { jsonBytes, wholeNumber } from "./arguments.ts";
+import { jsonBytes, optionalNumber, wholeNumber } from "./arguments.ts";
 import type { Consumer } from "./consumer.ts";
 import { metadataFrom, resultFrom, secretFrom, versionFrom } from "./convert.ts";
 import { SecretCache } from "./secret-cache.ts";
@@ -100,7 +100,7 @@ export class Kv {
       path,
       data: jsonBytes(data),
       requestId: this.#session.requestId(options),
-      ...(options.cas === undefined ? {} : { cas: wholeNumber(options.cas, "cas") }),
+      cas: optionalNumber(options.cas, "cas"),
     };
     const { version } = await this.#writing([path], this.#session.write(KvService.method.put, request, options));
     return versionFrom(version);
@@ -121,11 +121,7 @@ export class Kv {
     if (writes.length === 0) return [];
     const request = {
       mount: this.#mount,
-      writes: writes.map(({ path, data, cas }) => ({
-        path,
-        data: jsonBytes(data),
-        ...(cas === undefined ? {} : { cas: wholeNumber(cas, "cas") }),
-      })),
+      writes: writes.map(({ path, data, cas }) => ({ path, data: jsonBytes(data), cas: optionalNumber(cas, "cas") })),
       requestId: this.#session.requestId(options),
     };
     const paths = writes.map(({ path }) => path);
@@ -189,11 +185,7 @@ export class Kv {
   }
 
   async #read(path: string, options: GetOptions): Promise<Secret | undefined> {
-    const request = {
-      mount: this.#mount,
-      path,
-      ...(options.version === undefined ? {} : { version: wholeNumber(options.version, "version") }),
-    };
+    const request = { mount: this.#mount, path, version: optionalNumber(options.version, "version") };
     const response = await ifFound(this.#session.call(KvService.method.get, request, options));
     return response === undefined ? undefined : secretFrom(response);
   }

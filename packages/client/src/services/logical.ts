@@ -1,9 +1,9 @@
 import { LogicalService, Operation } from "@strongroom/proto";
-import { fromUtf8 } from "@strongroom/runtime";
 import { ClientOptionsError, ResponseError } from "../errors.ts";
 import { parseJson } from "../json.ts";
 import type { Session } from "../session/session.ts";
 import { ifFound } from "../transport/failure.ts";
+import { parseObject } from "../transport/http-refusal.ts";
 import { honorsKey } from "../transport/keyed-write.ts";
 import type { JsonObject, Lease, WriteOptions } from "../types.ts";
 import { jsonBytes, uint32 } from "./arguments.ts";
@@ -153,14 +153,8 @@ function parse<Data>(path: string, response: RawResponse): ApiResponse<Data> {
   };
 }
 
-/** Undefined unless the body is empty or a JSON object. The parser's error is dropped, because it quotes the body. */
+/** Undefined unless the body is empty or a JSON object. */
 function envelopeOf({ contentType, body }: RawResponse): Envelope | undefined {
   if (body.length === 0) return {};
-  if (!contentType.includes("json")) return undefined;
-  try {
-    const value = parseJson(fromUtf8(body));
-    return typeof value === "object" && value !== null && !Array.isArray(value) ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  return contentType.includes("json") ? (parseObject(body, parseJson) as Envelope | undefined) : undefined;
 }

@@ -1,7 +1,7 @@
 /** The surroundings of work that outlives a single call: logins, renewals, watches and the cache. */
 
 import { type Clock, type Entropy, type Random, sleep, type Timers } from "@strongroom/runtime";
-import { UnavailableError } from "../errors.ts";
+import { unavailable } from "../transport/failure.ts";
 import { status } from "../transport/grpc-status.ts";
 import { linkedController, TIMER_MS_MAX, throwIfAborted } from "../transport/signals.ts";
 import type { CallOptions } from "../types.ts";
@@ -33,11 +33,7 @@ export async function waitFor<T>(
   const limit = async (): Promise<never> => {
     await sleep(timers, Math.min(deadlineMs, TIMER_MS_MAX), waiting.signal);
     throwIfAborted("", signal);
-    throw new UnavailableError("the call timed out", {
-      code: "unavailable",
-      address: "",
-      grpcStatus: status.DEADLINE_EXCEEDED,
-    });
+    throw unavailable("the call timed out", { address: "", grpcStatus: status.DEADLINE_EXCEEDED });
   };
   try {
     return await Promise.race([work, limit()]);

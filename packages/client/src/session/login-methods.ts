@@ -154,22 +154,19 @@ export const auth: LoginMethods = {
   cert({ mount = "cert", name } = {}) {
     return post(`${mount}/login`, async () => ({ name }));
   },
-  userpass({ mount = "userpass", username, password }) {
-    return post(`${mount}/login/${username}`, async () => ({ password: await read(password) }));
-  },
-  ldap({ mount = "ldap", username, password }) {
-    return auth.userpass({ mount, username, password });
-  },
-  okta({ mount = "okta", username, password }) {
-    return auth.userpass({ mount, username, password });
-  },
-  radius({ mount = "radius", username, password }) {
-    return auth.userpass({ mount, username, password });
-  },
+  userpass: withPassword("userpass"),
+  ldap: withPassword("ldap"),
+  okta: withPassword("okta"),
+  radius: withPassword("radius"),
   token(source) {
     return Object.assign(async () => ({ token: await read(source) }), { followsFile: typeof source === "object" });
   },
 };
+
+function withPassword(method: string): LoginMethods["userpass"] {
+  return ({ mount = method, username, password }) =>
+    post(`${mount}/login/${username}`, async () => ({ password: await read(password) }));
+}
 
 function post(path: string, data: (tools: LoginTools | undefined) => Promise<JsonObject>): LoginMethod {
   return async (tools) => ({ path: `auth/${path.replace("//login", "/login")}`, data: await data(tools) });

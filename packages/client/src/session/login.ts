@@ -65,11 +65,8 @@ export async function logIn(
   if ("token" in given) {
     checkToken(given.token);
     const lookUp = (): Promise<Lifetime> => calls.lookUp(given.token, options);
-    return {
-      ...(await refusals.guard({ path: "auth/token/lookup-self", data: given }, lookUp)),
-      token: given.token,
-      created: false,
-    };
+    const lifetime = await refusals.guard({ path: "auth/token/lookup-self", data: given }, lookUp);
+    return { ...lifetime, token: given.token, created: false };
   }
   const { auth } = await post(given.path, given.data);
   if (!auth?.client_token) {

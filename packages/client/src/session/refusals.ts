@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { CallError } from "../errors.ts";
 import { stringifyJson } from "../json.ts";
-import { status } from "../transport/grpc-status.ts";
+import { REJECTING } from "../transport/failure.ts";
 import { replyOf } from "../transport/http-failure.ts";
 import { refusalOf } from "../transport/http-refusal.ts";
 import type { JsonObject } from "../types.ts";
@@ -42,13 +42,6 @@ const COUNTED: Schedule = { firstMs: 16 * 60_000, factor: 4, maxMs: 16 * DAY_MS 
 /** A secret ID that has worked before. Only a restore brings it back, and those of a fleet often end together. */
 const ENDED: Schedule = { ...COUNTED, firstMs: DAY_MS };
 
-const REFUSING: ReadonlySet<number> = new Set([
-  status.INVALID_ARGUMENT,
-  status.NOT_FOUND,
-  status.PERMISSION_DENIED,
-  status.UNAUTHENTICATED,
-]);
-
 export class Refusals {
   readonly #parts: Pick<Context, "clock" | "random">;
   #last: Refusal | undefined;
@@ -74,7 +67,7 @@ export class Refusals {
       [this.#last, this.#acceptedDigest] = [undefined, digest];
       return result;
     } catch (error) {
-      if (!(error instanceof CallError) || error.retryable || !REFUSING.has(error.grpcStatus)) throw error;
+      if (!(error instanceof CallError) || error.retryable || !REJECTING.has(error.grpcStatus)) throw error;
       const schedule = scheduleOf(data, error, { hasWorked: digest === this.#acceptedDigest, before });
       const { firstMs, factor, maxMs } = schedule;
       const leastMs = before?.schedule === schedule ? Math.min(before.leastMs * factor, maxMs) : firstMs;

@@ -96,21 +96,15 @@ export class Reporter {
    * Sends what is due, waiting two seconds at most. With `withdraw`, it reports that no secret is in use any more, and with
    * `passedOn` that another program may keep the values.
    */
-  async close({
-    withdraw,
-    passedOn = false,
-  }: {
-    readonly withdraw: boolean;
-    readonly passedOn?: boolean;
-  }): Promise<void> {
+  async close(options: { readonly withdraw: boolean; readonly passedOn?: boolean }): Promise<void> {
     this.#isClosed = true;
     this.#cancelSend?.();
     this.#cancelRefresh?.();
     const leave = async (): Promise<void> => {
       // The cluster ignores the withdrawal of a report that it has not got, and would list the consumer as a reader.
       await this.#send();
-      if (!withdraw) return;
-      this.#isPassedOn = passedOn;
+      if (!options.withdraw) return;
+      this.#isPassedOn = options.passedOn === true;
       for (const path of this.#held.keys()) for (const paths of [this.#due, this.#released]) paths.add(path);
       this.#held.clear();
       await this.#send();

@@ -7,10 +7,10 @@ import {
   type MessageShape,
   Operation,
 } from "@strongroom/proto";
-import { fromUtf8, type Timers } from "@strongroom/runtime";
+import { fromUtf8 } from "@strongroom/runtime";
 import type { CallOptions, JsonObject } from "../types.ts";
 import { formatAddress, isLoopback, parseAddress, type TargetAddress } from "./address.ts";
-import type { CallChannel as Channel, StreamMethod, Try, UnaryMethod } from "./channel.ts";
+import type { CallChannel as Channel, ChannelParts, StreamMethod, Try, UnaryMethod } from "./channel.ts";
 import { consumerHeader, type ProcessName } from "./consumer-header.ts";
 import { type DiscoveryParts, discover } from "./discovery.ts";
 import { type CallerParts, type CallKind, Failover, type FailoverOptions, type StreamLimits } from "./failover.ts";
@@ -37,11 +37,11 @@ export class Caller {
   readonly #members: Members<Channel>;
   readonly #failover: Failover<Channel>;
   readonly #namespace: string | undefined;
-  readonly #parts: CallerParts & { readonly backgroundTimers: Pick<Timers, "after"> };
+  readonly #parts: CallerParts & ChannelParts;
   #consumerHeader: Readonly<Record<string, string>> = {};
   #shared: { readonly token: Sender["token"]; readonly metadata: Metadata } | undefined;
 
-  constructor(options: CallerOptions, parts: CallerParts & { readonly backgroundTimers: Pick<Timers, "after"> }) {
+  constructor(options: CallerOptions, parts: CallerParts & ChannelParts) {
     const { addresses, open, deadlineMs, retry } = options;
     this.#members = new Members(addresses.map(open), { access: this.#access(options) }, parts);
     this.#failover = new Failover({ members: this.#members, deadlineMs, retry, readFailure }, parts);
@@ -103,7 +103,7 @@ export class Caller {
 
   /** Running calls fail. Idempotent. */
   close(): void {
-    this.#failover.close();
+    this.#members.close();
   }
 
   #access({ open, isPlain }: CallerOptions): MemberAccess<Channel> {

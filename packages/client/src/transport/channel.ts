@@ -23,7 +23,7 @@ import { type ChannelSecurity, channelSecurity, type Trust, unreferenced } from 
 import type { StreamLimits } from "./failover.ts";
 import type { TryError } from "./failure.ts";
 import { whileAlive } from "./patience.ts";
-import { onAbort } from "./signals.ts";
+import { onAbort, TIMER_MS_MAX } from "./signals.ts";
 import { tryError } from "./try-error.ts";
 
 /** The largest message that a server accepts. A list of names may be longer. */
@@ -31,8 +31,6 @@ const MAX_SENT_BYTES = 4 * 1024 * 1024;
 const MAX_RECEIVED_BYTES = 64 * 1024 * 1024;
 /** A longer request is a call of its own, so that it delays no others. */
 const BATCHED_BYTES_MAX = 16 * 1024;
-/** Timers and `BatchService` cannot express a longer time limit. */
-const BATCHED_MS_MAX = 2 ** 31 - 1;
 /** The time without a call after which an unreachable node is no longer dialled. */
 const UNUSED_MS = 2000;
 /** The time between two looks at the files of the CAs and of the client certificate. */
@@ -145,7 +143,7 @@ export class Channel {
     const bytes =
       batchable && batcher.takes(metadata, this.#unaryCalls) ? toBinary<I>(method.input, message) : undefined;
     if (bytes !== undefined && bytes.length <= BATCHED_BYTES_MAX) {
-      const response = await batcher.call(methodName(method), bytes, Math.min(timeoutMs, BATCHED_MS_MAX), signal);
+      const response = await batcher.call(methodName(method), bytes, Math.min(timeoutMs, TIMER_MS_MAX), signal);
       if (response !== undefined) return fromBinary<O>(method.output, response);
       signal?.throwIfAborted();
     }

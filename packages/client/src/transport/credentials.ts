@@ -5,9 +5,10 @@ import { checkServerIdentity } from "node:tls";
 import { type ChannelCredentials, type ClientOptions, credentials, status } from "@grpc/grpc-js";
 import { handshake, type KeyPair, pinnedCertificate, secureContextOf } from "@strongroom/network/tls";
 import { asError, type Timers } from "@strongroom/runtime";
-import { type CallError, ClientOptionsError, UnavailableError } from "../errors.ts";
+import { ClientOptionsError } from "../errors.ts";
 import type { Settings } from "../settings.ts";
 import { formatAddress, type TargetAddress } from "./address.ts";
+import { unavailable } from "./failure.ts";
 import { onAbort, throwIfAborted } from "./signals.ts";
 
 /** Used as the server name if an IP address is dialled: RFC 6066 §3 does not allow addresses. */
@@ -98,7 +99,8 @@ async function fetchAuthority(
   const unlink = onAbort(signal, () => end.abort(new Error("aborted")));
   try {
     const presented = await handshake({ ...address, protocols: ["h2"] }, end.signal).catch((cause: unknown) => {
-      throw unreachable(address, asError(cause));
+      const failure = { address: formatAddress(address), grpcStatus: status.UNAVAILABLE, cause: asError(cause) };
+      throw unavailable(`${failure.address} cannot be reached: ${failure.cause.message}`, failure);
     });
     const pem = pinnedCertificate(presented, sha256);
     if (pem === undefined) throw otherAuthority(address, sha256);
@@ -107,15 +109,6 @@ async function fetchAuthority(
     cancel();
     unlink();
   }
-}
-
-function unreachable(address: TargetAddress, cause: Error): CallError {
-  return new UnavailableError(`${formatAddress(address)} cannot be reached: ${cause.message}`, {
-    code: "unavailable",
-    address: formatAddress(address),
-    grpcStatus: status.UNAVAILABLE,
-    cause,
-  });
 }
 
 function otherAuthority(address: TargetAddress, sha256: string): ClientOptionsError {

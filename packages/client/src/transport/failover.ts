@@ -4,15 +4,9 @@
  * taken effect and no later one was answered, the error says so, whatever the last node returned.
  */
 import { asError, backoffMs, type Clock, type Random, sleep, type Timers } from "@strongroom/runtime";
-import {
-  type CallError,
-  ClientOptionsError,
-  NotCommittedError,
-  OutcomeUnknownError,
-  UnavailableError,
-} from "../errors.ts";
+import { type CallError, ClientOptionsError, NotCommittedError, OutcomeUnknownError } from "../errors.ts";
 import type { CallOptions, RetryOptions } from "../types.ts";
-import { type Failure, isInvalidToken, isUntrusted } from "./failure.ts";
+import { type Failure, isInvalidToken, isUntrusted, REJECTING, unavailable } from "./failure.ts";
 import { status } from "./grpc-status.ts";
 import type { Endpoint, Member, Members } from "./members.ts";
 import { linkedController, TIMER_MS_MAX, throwIfAborted } from "./signals.ts";
@@ -72,7 +66,6 @@ export interface CallKind {
 export class Failover<Channel extends Endpoint> {
   readonly #options: FailoverOptions<Channel>;
   readonly #parts: CallerParts;
-  #closed = false;
 
   constructor(options: FailoverOptions<Channel>, parts: CallerParts) {
     this.#options = options;
@@ -93,7 +86,7 @@ export class Failover<Channel extends Endpoint> {
     const tries = new Tries(kind, clock);
     members.hasCalled = true;
     for (;;) {
-      if (this.#closed) throw new ClientOptionsError("this client is closed");
+      if (members.isClosed) throw new ClientOptionsError("this client is closed");
       const node = nodes()[0] as Member<Channel>;
       const { channel } = node;
       throwIfAborted(channel.address, signal);
@@ -171,12 +164,6 @@ export class Failover<Channel extends Endpoint> {
     }
   }
 
-  /** Running calls fail. Idempotent. */
-  close(): void {
-    this.#closed = true;
-    this.#options.members.close();
-  }
-
   /** Returns false if the time or the signal ends the wait. The probe goes on, since other calls may share it. */
   async #probeWithin(node: Member<Channel>, ms: number, signal: AbortSignal | undefined): Promise<boolean> {
     const waiting = linkedController(signal);
@@ -207,9 +194,8 @@ export class Failover<Channel extends Endpoint> {
 
 const SILENT = new Error("the node does not respond");
 
-function silence({ address }: Endpoint): UnavailableError {
-  const failure = { code: "unavailable", address, grpcStatus: status.DEADLINE_EXCEEDED };
-  return new UnavailableError(`${address} did not answer in time`, failure);
+function silence({ address }: Endpoint): CallError {
+  return unavailable(`${address} did not answer in time`, { address, grpcStatus: status.DEADLINE_EXCEEDED });
 }
 
 /** What the attempts of a call have shown so far. */
@@ -273,13 +259,7 @@ class Tries {
   }
 }
 
-const REFUSALS: ReadonlySet<number> = new Set([
-  status.INVALID_ARGUMENT,
-  status.NOT_FOUND,
-  status.PERMISSION_DENIED,
-  status.UNAUTHENTICATED,
-  status.FAILED_PRECONDITION,
-]);
+const REFUSALS: ReadonlySet<number> = new Set([...REJECTING, status.FAILED_PRECONDITION]);
 
 /** For a write that no node accepted, or that was dropped. The caller need not distinguish the two. */
 function notCommitted(error: CallError): NotCommittedError {

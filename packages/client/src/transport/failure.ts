@@ -46,6 +46,14 @@ const RETRIED: Readonly<Record<string, Failure["kind"]>> = {
   outcome_unknown: "uncertain",
 };
 
+/** The statuses with which a server finds fault with a request or its credential. */
+export const REJECTING: ReadonlySet<number> = new Set([
+  status.INVALID_ARGUMENT,
+  status.NOT_FOUND,
+  status.PERMISSION_DENIED,
+  status.UNAUTHENTICATED,
+]);
+
 /** The codes that have a more specific class than `CallError`. */
 const CLASSES = new Map<string, typeof CallError>([
   ["permission_denied", PermissionDeniedError],
@@ -82,6 +90,11 @@ export function readFailure(thrown: Error, address: string): Failure {
 export function refusal(message: string, failure: CallFailure): Failure {
   const ErrorClass = CLASSES.get(failure.code) ?? CallError;
   return { error: new ErrorClass(message, failure), kind: RETRIED[failure.code] ?? "final" };
+}
+
+/** The error for a response that has not come. */
+export function unavailable(message: string, failure: Omit<CallFailure, "code">): UnavailableError {
+  return new UnavailableError(message, { ...failure, code: "unavailable" });
 }
 
 /** True if the token is unknown, expired or revoked. A server before 0.4.0 tells that only by its text. */
@@ -121,21 +134,20 @@ function unspoken(thrown: TryError, address: string): Failure {
   const { details } = thrown;
   const grpcStatus: number = thrown.code;
   const kind = thrown.sent ? "uncertain" : "clean";
-  const unavailable = (message: string, subcode?: string): CallError =>
-    new UnavailableError(message, { code: "unavailable", subcode, address, grpcStatus, cause: thrown });
+  const failure = { address, grpcStatus, cause: thrown };
   if (grpcStatus === status.UNAVAILABLE) {
     // grpc-js passes on only the text of the handshake's error.
     const subcode = /certificate|unknown ca/i.test(details) ? UNTRUSTED : undefined;
-    return { error: unavailable(`${address} cannot be reached: ${details}`, subcode), kind };
+    return { error: unavailable(`${address} cannot be reached: ${details}`, { ...failure, subcode }), kind };
   }
   if (grpcStatus === status.DEADLINE_EXCEEDED) {
-    return { error: unavailable(`${address} did not answer in time`), kind };
+    return { error: unavailable(`${address} did not answer in time`, failure), kind };
   }
   // Node's HTTP/2 server can reset a stream that opens just as another closes at the connection's limit.
   if (BROKEN.has(grpcStatus) || details.startsWith(RESET_BY_LIMIT)) {
-    return { error: unavailable(`the connection to ${address} broke: ${details}`), kind };
+    return { error: unavailable(`the connection to ${address} broke: ${details}`, failure), kind };
   }
-  return { error: new CallError(details, { code: "refused", address, grpcStatus, cause: thrown }), kind: "final" };
+  return { error: new CallError(details, { ...failure, code: "refused" }), kind: "final" };
 }
 
 function isTryError(error: Error): error is TryError {

@@ -16,6 +16,7 @@ const READ = { method: "GET", path: "a" } as const;
 const OK = reply(200, "");
 const HONORS = reply(200, "", { "strongroom-idempotency": "honored" });
 const LOST = new NetworkError("socket hang up", { unsent: false });
+const LATIN1_PAGE = { status: 502, headers: {}, body: Buffer.from("<h1>Passerelle défaillante</h1>", "latin1") };
 
 function reply(status: number, error: string, headers: RawReply["headers"] = {}): RawReply {
   return { status, headers, body: utf8(JSON.stringify({ errors: [error] })) };
@@ -58,11 +59,18 @@ describe.each([
     expect(nodes.sent).toEqual([url, "http://a/v1/sys/health", url].map((each) => ({ url: each, key })));
   });
 
-  it.each([LOST, reply(502, "bad gateway")])("is not repeated at any other server: %#", async (failure) => {
-    const nodes = cluster([failure]);
-    await expect(nodes[method]()).rejects.toThrow("may have taken effect");
-    expect(nodes.sent.map((each) => each.url)).toEqual([url, "http://a/v1/sys/health"]);
-  });
+  it.each([LOST, reply(502, "bad gateway"), LATIN1_PAGE])(
+    "is not repeated at any other server: %#",
+    async (failure) => {
+      const nodes = cluster([failure]);
+      await expect(nodes[method]()).rejects.toThrow("may have taken effect");
+      expect(nodes.sent.map((each) => each.url)).toEqual([url, "http://a/v1/sys/health"]);
+    },
+  );
+});
+
+it("names the path of a successful response that is not UTF-8", async () => {
+  await expect(cluster([{ ...LATIN1_PAGE, status: 200 }]).read()).rejects.toThrow("for a is not a JSON object");
 });
 
 describe("a session's write", () => {

@@ -1,14 +1,14 @@
 /** Makes HTTP requests, with failover between the nodes. */
 import { parseHttpUrl } from "@strongroom/network/http";
 import { type Entropy, fromUtf8 } from "@strongroom/runtime";
-import { CallError, ClientOptionsError, OutcomeUnknownError, ResponseError, UnavailableError } from "../errors.ts";
+import { CallError, ClientOptionsError, OutcomeUnknownError, ResponseError } from "../errors.ts";
 import { checkNamespace, DEFAULT_DEADLINE_MS, DEFAULT_RETRY } from "../settings.ts";
 import type { CallOptions, JsonObject } from "../types.ts";
 import { isLoopback } from "./address.ts";
 import { consumerHeader, type ProcessName } from "./consumer-header.ts";
 import { type DiscoveryParts, discover } from "./discovery.ts";
 import { type CallerParts, Failover, type StreamLimits } from "./failover.ts";
-import type { Failure } from "./failure.ts";
+import { type Failure, unavailable } from "./failure.ts";
 import { HttpChannel, type HttpParts } from "./http-channel.ts";
 import { ReplyError, readHttpFailure } from "./http-failure.ts";
 import { parseObject, refusalOf } from "./http-refusal.ts";
@@ -67,6 +67,7 @@ const READS: ReadonlySet<string> = new Set(["GET", "HEAD", "LIST", "SCAN", "OPTI
 export class HttpCaller {
   readonly deadlineMs: number;
   readonly #connection: HttpConnection;
+  readonly #members: Members<HttpChannel>;
   readonly #failover: Failover<HttpChannel>;
   readonly #keys: KeySource;
   readonly #closed = linkedController();
@@ -84,6 +85,7 @@ export class HttpCaller {
     this.deadlineMs = deadlineMs;
     this.#connection = connection;
     const members = new Members(channels, { access: this.#access(channels, parts), inOrder }, parts);
+    this.#members = members;
     this.#failover = new Failover(
       { members, deadlineMs, retry, triesEachLearned: true, retryAfterMsMax, readFailure: readHttpFailure },
       parts,
@@ -132,10 +134,9 @@ export class HttpCaller {
       const isUnconfirmed = error instanceof CallError && error.cause instanceof ResponseError;
       throw doubt !== undefined && isUnconfirmed ? notRepeated(doubt) : error;
     });
-    const text = fromUtf8(reply.body);
-    const body = text === "" ? {} : parseObject(text);
+    const body = reply.body.length === 0 ? {} : parseObject(reply.body);
     if (body === undefined) throw new ResponseError(`the response for ${request.path} is not a JSON object`);
-    return { body, text, serverMs: Date.parse(reply.headers.date ?? "") || undefined };
+    return { body, text: fromUtf8(reply.body), serverMs: Date.parse(reply.headers.date ?? "") || undefined };
   }
 
   /** With several nodes, moves on to one that responds, so that a write is not lost at a hanging one. Throws `CallError`. */
@@ -176,7 +177,7 @@ export class HttpCaller {
   /** Running requests fail. Idempotent. */
   close(): void {
     this.#closed.abort();
-    this.#failover.close();
+    this.#members.close();
   }
 
   async #exchange(
@@ -255,11 +256,11 @@ function isForNode({ target }: RawRequest): boolean {
   return NODE_PATH.test(target.slice("/v1/".length).replace(/\?.*/s, ""));
 }
 
-function notRepeated(cause: CallError): UnavailableError {
+function notRepeated(cause: CallError): CallError {
   const { message, address, grpcStatus } = cause;
-  return new UnavailableError(
+  return unavailable(
     `${message}; the write may have taken effect, and the server does not confirm that it would execute it only once`,
-    { code: "unavailable", address, grpcStatus, cause },
+    { address, grpcStatus, cause },
   );
 }
 

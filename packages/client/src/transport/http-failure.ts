@@ -1,7 +1,7 @@
 /** Classifies the failure of one attempt over HTTP. */
 import { NetworkError, networkFailureOf } from "@strongroom/network";
-import { CallError, UnavailableError } from "../errors.ts";
-import { type Failure, refusal, UNTRUSTED } from "./failure.ts";
+import { CallError } from "../errors.ts";
+import { type Failure, refusal, UNTRUSTED, unavailable } from "./failure.ts";
 import { status } from "./grpc-status.ts";
 import { refusalOf } from "./http-refusal.ts";
 import type { RawReply } from "./http-types.ts";
@@ -44,8 +44,8 @@ export function readHttpFailure(thrown: Error, address: string): Failure {
     return { error: new CallError(`the request could not be sent: ${thrown.message}`, failure), kind: "final" };
   }
   const subcode = thrown.unsent && networkFailureOf(thrown.cause) === "untrusted" ? UNTRUSTED : undefined;
-  const failure = { code: "unavailable", subcode, address, grpcStatus: status.UNAVAILABLE, cause: thrown };
-  const error = new UnavailableError(`${address} cannot be reached: ${thrown.reason}`, failure);
+  const failure = { subcode, address, grpcStatus: status.UNAVAILABLE, cause: thrown };
+  const error = unavailable(`${address} cannot be reached: ${thrown.reason}`, failure);
   if (subcode === UNTRUSTED) return { error, kind: "sealed" };
   return { error, kind: thrown.unsent ? "clean" : "uncertain" };
 }

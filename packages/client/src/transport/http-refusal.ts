@@ -49,7 +49,7 @@ const NAMED =
   /^(not_committed|disk_full|(?:audit_)?outcome_unknown|data_damaged|audit_unavailable|idempotency_key_[a-z]{1,9}): /;
 
 export function refusalOf({ status, headers, body }: RawReply): Refusal {
-  const json = parseObject(fromUtf8(body));
+  const json = parseObject(body);
   const listed = json?.["errors"];
   const errors = Array.isArray(listed) ? listed.filter((text) => typeof text === "string") : [];
   const known = { errors, isFromApi: Array.isArray(listed), retryAfterMs: retryAfterMsOf(headers) };
@@ -67,10 +67,13 @@ export function refusalOf({ status, headers, body }: RawReply): Refusal {
   };
 }
 
-/** Undefined unless the text is a JSON object. The parser's error is dropped, because it quotes the text. */
-export function parseObject(text: string): JsonObject | undefined {
+/** Undefined unless the text is a JSON object in UTF-8. The parser's error is dropped, because it quotes the text. */
+export function parseObject(
+  text: string | Uint8Array,
+  parse: (text: string) => unknown = JSON.parse,
+): JsonObject | undefined {
   try {
-    const value: unknown = JSON.parse(text);
+    const value = parse(typeof text === "string" ? text : fromUtf8(text));
     return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as JsonObject) : undefined;
   } catch {
     return undefined;

@@ -67,6 +67,7 @@ export class Members<Channel extends Endpoint> {
   hasCalled = false;
   /** True once a stream was opened. It stays true while that stream is between two nodes. */
   hasWatched = false;
+  isClosed = false;
   readonly #access: MemberAccess<Channel>;
   readonly #parts: { readonly clock: Clock; readonly random: Random };
   readonly #inOrder: boolean;
@@ -75,7 +76,6 @@ export class Members<Channel extends Endpoint> {
   #given: readonly Member<Channel>[] = [];
   #clusterId: unknown;
   #restsLeft = 0;
-  #closed = false;
 
   /** With `inOrder`, the order of `given` counts instead of the distance. */
   constructor(
@@ -174,7 +174,7 @@ export class Members<Channel extends Endpoint> {
     const { cluster_id: clusterId, members } = data as { cluster_id: string; members: JsonObject[] };
     const listed = new Set(members.flatMap((member) => this.#access.addressOf(member)?.toLowerCase() ?? []));
     const addressOf = (member: Member<Channel>): string => member.channel.address.toLowerCase();
-    if (this.#closed) return false;
+    if (this.isClosed) return false;
     if (this.#clusterId === undefined && !this.#given.some((member) => listed.has(addressOf(member)))) {
       if (members.length > 1) this.onProblem(noneLearned(this.#given.map(addressOf), listed));
       return false;
@@ -215,7 +215,7 @@ export class Members<Channel extends Endpoint> {
   }
 
   close(): void {
-    this.#closed = true;
+    this.isClosed = true;
     for (const { channel } of this.#all) channel.close();
   }
 
@@ -244,7 +244,7 @@ export class Members<Channel extends Endpoint> {
   }
 
   async #health(channel: Channel): Promise<JsonObject | undefined> {
-    if (this.#closed) return undefined;
+    if (this.isClosed) return undefined;
     const learned = this.#all.find((member) => !member.isGiven && member.channel.address === channel.address);
     try {
       const health = await this.#access.read(channel, "sys/health");

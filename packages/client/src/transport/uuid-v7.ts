@@ -1,5 +1,5 @@
 /** UUIDs that begin with the time (RFC 9562 §5.7), so that a server can tell an idempotency key's age without a table. */
-import { type Entropy, toHex } from "@strongroom/runtime";
+import { type Entropy, toUuid } from "@strongroom/runtime";
 
 const UUID_V7 = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 
@@ -13,8 +13,7 @@ export function uuidV7(wallMs: number, entropy: Entropy): string {
   }
   bytes[6] = 0x70 | ((bytes[6] as number) & 0x0f);
   bytes[8] = 0x80 | ((bytes[8] as number) & 0x3f);
-  const hex = toHex(bytes);
-  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
+  return toUuid(bytes);
 }
 
 /** True if `text` is a UUIDv7 in lower case. */
