@@ -16,13 +16,13 @@ beforeAll(() => {
 afterAll(() => rmSync(directory, { recursive: true }));
 
 describe("the development server with -dev-tls", () => {
-  it("serves HTTPS, and describes itself to test tools", async () => {
+  it.each(["127.0.0.1", "[::1]"])("serves HTTPS at %s, and describes itself to test tools", async (host) => {
     const port = await freePort();
-    const file = join(directory, "cluster.json");
+    const file = join(directory, `${host}.json`);
     const flags = [
       "-dev-tls",
       "-dev-root-token-id=root",
-      `-dev-listen-address=127.0.0.1:${port}`,
+      `-dev-listen-address=${host}:${port}`,
       `-dev-cluster-json=${file}`,
     ];
     const server = spawn(process.execPath, [STRONGROOM, "server", ...flags], { stdio: "ignore" });
@@ -30,9 +30,9 @@ describe("the development server with -dev-tls", () => {
     try {
       await vi.waitUntil(() => existsSync(file) && readFileSync(file, "utf8").endsWith("}"), { timeout: 60_000 });
       const cluster = JSON.parse(readFileSync(file, "utf8")) as { readonly ca_cert_path: string };
-      expect(cluster).toMatchObject({ nodes: [{ api_address: `https://127.0.0.1:${port}` }], root_token: "root" });
+      expect(cluster).toMatchObject({ nodes: [{ api_address: `https://${host}:${port}` }], root_token: "root" });
       const ca = readFileSync(cluster.ca_cert_path);
-      const request = get(`https://127.0.0.1:${port}/v1/auth/token/lookup-self`, {
+      const request = get(`https://${host}:${port}/v1/auth/token/lookup-self`, {
         ca,
         headers: { "X-Vault-Token": "root" },
       });

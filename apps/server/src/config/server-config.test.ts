@@ -71,7 +71,6 @@ describe("parseServerConfig", () => {
       path: "/var/lib/strongroom",
       nodeName: "node-1",
       retryJoin: [],
-      maxEntryBytes: 1048576,
       heartbeatMs: 50,
       minFreeBytes: 268_435_456,
       electionMs: 300,
@@ -95,6 +94,15 @@ describe("parseServerConfig", () => {
     expect(config.warnings).toEqual([
       "line 6: disable_mlock in the configuration has no effect: memory is never locked; keep swap off or encrypted",
     ]);
+  });
+
+  it.each([
+    [4096, true],
+    [1_048_576, false],
+    [2_097_152, true],
+  ])("warns of a max_entry_size that does not apply: %i", (bytes, warns) => {
+    const { warnings } = parseServerConfig(HCL.replace("node_id", `max_entry_size = ${bytes}\n  node_id`));
+    expect(warnings.some((warning) => warning.includes("max_entry_size"))).toBe(warns);
   });
 
   it("reads the same configuration from JSON", () => {

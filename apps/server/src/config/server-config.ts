@@ -8,7 +8,7 @@ import { DEFAULT_DISK, DEFAULT_PACE } from "@strongroom/cluster/node";
 import type { BudgetLimits, ConfiguredAuditDevice } from "@strongroom/core";
 import type { HclObject, Position } from "@strongroom/hcl";
 import { ConfigError, interpretSources, ObjectReader, parseConfigSource } from "@strongroom/hcl/config";
-import { LOG_LEVEL_NAMES, type LogLevel, logLevelOf } from "@strongroom/runtime";
+import { HOUR_MS, LOG_LEVEL_NAMES, type LogLevel, logLevelOf, MIB } from "@strongroom/runtime";
 import { readAuditDevices } from "./audit-devices.ts";
 import { type InitialRequest, readInitialRequests } from "./initialize-config.ts";
 import { readLimits } from "./limits-config.ts";
@@ -36,8 +36,6 @@ interface RaftStorageConfig {
   readonly path: string;
   /** A display name; the numeric id is random. */
   readonly nodeName: string | undefined;
-  /** Maximum size of one value; Vault's `max_entry_size`. */
-  readonly maxEntryBytes: number;
   /** Interval of a leader's heartbeats. */
   readonly heartbeatMs: number;
   /** The shortest leader silence after which other nodes start an election; the longest is twice that. */
@@ -88,9 +86,7 @@ export interface ServerConfig {
   readonly warnings: readonly string[];
 }
 
-const MIB = 1024 * 1024;
 const MIN_FREE_BYTES_MAX = 2 ** 50;
-const HOUR_MS = 3_600_000;
 /** Limited by the precision of timers and by the thread's other work. */
 const HEARTBEAT_MS_MIN = 10;
 const ELECTION_MS_MAX = 60_000;
@@ -195,10 +191,10 @@ function readStorage(reader: ObjectReader, overrides: ConfigOverrides, warnings:
   const path = overrides.raftPath ?? pathInFile;
   if (path === undefined || path === "") throw new ConfigError('storage "raft" needs a path', block.at);
   const nodeName = storage.string("node_id");
+  checkEntrySize(storage);
   const config: RaftStorageConfig = {
     path,
     nodeName: overrides.raftNodeId ?? nodeName,
-    maxEntryBytes: readEntrySize(storage),
     heartbeatMs: storage.durationMs("heartbeat_interval") ?? DEFAULT_PACE.heartbeatMs,
     electionMs: storage.durationMs("election_timeout") ?? DEFAULT_PACE.electionMs,
     minFreeBytes: storage.integer("min_free_bytes", 0, MIN_FREE_BYTES_MAX) ?? DEFAULT_DISK.lowBytes,
@@ -211,11 +207,10 @@ function readStorage(reader: ObjectReader, overrides: ConfigOverrides, warnings:
   return config;
 }
 
-function readEntrySize(storage: ObjectReader): number {
+function checkEntrySize(storage: ObjectReader): void {
   const at = storage.at("max_entry_size");
   const bytes = storage.integer("max_entry_size", 1024, Number.MAX_SAFE_INTEGER) ?? MIB;
-  if (bytes > MIB && at !== undefined) storage.warn(at, "max_entry_size is 1 MiB, which is the limit");
-  return Math.min(bytes, MIB);
+  if (bytes !== MIB && at !== undefined) storage.warn(at, "max_entry_size has no effect: the limit is always 1 MiB");
 }
 
 function requirePace({ heartbeatMs, electionMs }: RaftStorageConfig, at: Position): void {

@@ -4,6 +4,7 @@
  */
 import type { Metadata } from "@grpc/grpc-js";
 import { latin1 } from "@strongroom/runtime";
+import type { ForwardedFor } from "../forwarded-for.ts";
 import { namespacePath } from "../namespace.ts";
 import { GrpcRefusal } from "./errors.ts";
 
@@ -40,6 +41,13 @@ export function namespaceOf(metadata: Metadata): string {
   const path = namespacePath(once(metadata, NAMESPACE) ?? "");
   if (path === undefined) throw new GrpcRefusal("bad_metadata", `the metadata "${NAMESPACE}" is not a namespace path`);
   return path;
+}
+
+/** Returns the address of the client, for which `peer` may be a proxy. Throws `GrpcRefusal`. */
+export function addressOf(metadata: Metadata, peer: string, forwardedFor: ForwardedFor): string {
+  const client = forwardedFor.client(peer, metadata.get("x-forwarded-for").map(String));
+  if ("refusal" in client) throw new GrpcRefusal("bad_metadata", client.refusal);
+  return client.address;
 }
 
 /**

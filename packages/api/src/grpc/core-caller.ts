@@ -4,8 +4,7 @@ import { type Core, type CoreRequest, type CoreResult, type ResponseHold, random
 import type { Clock, Entropy } from "@strongroom/runtime";
 import type { ForwardedFor } from "../forwarded-for.ts";
 import type { PeerCertificates } from "../peer-certificates.ts";
-import { namespaceOf, optionalTokenOf, refuseWrapping, tokenOf } from "./call-metadata.ts";
-import { GrpcRefusal } from "./errors.ts";
+import { addressOf, namespaceOf, optionalTokenOf, refuseWrapping, tokenOf } from "./call-metadata.ts";
 
 /** A gRPC call, as its handler sees it. */
 export interface Call {
@@ -72,10 +71,7 @@ export class CoreCaller {
     const shown = this.#peers.at(peer, remotePort);
     call.clientCertificates = () =>
       this.#forwardedFor?.certificates(peer, (name) => metadata.get(name).map(String)) ?? shown;
-    if (this.#forwardedFor === undefined) return;
-    const client = this.#forwardedFor.client(call.remoteAddress, call.metadata.get("x-forwarded-for").map(String));
-    if ("refusal" in client) throw new GrpcRefusal("bad_metadata", client.refusal);
-    call.remoteAddress = client.address;
+    if (this.#forwardedFor !== undefined) call.remoteAddress = addressOf(metadata, peer, this.#forwardedFor);
   }
 
   /** Converts gRPC's deadline, which is a wall time or infinity. `timeoutMs` can shorten it. */

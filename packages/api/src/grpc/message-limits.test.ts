@@ -29,8 +29,9 @@ let session: ClientHttp2Session;
 beforeAll(async () => {
   await node.initialize();
   const { clock, entropy } = node.dependencies;
+  const forwardedFor = { authorized: ["127.0.0.1"], hopSkips: 0, rejectNotAuthorized: true, rejectNotPresent: false };
   server = await startGrpcServer(
-    { host: "127.0.0.1", port: 0 },
+    { host: "127.0.0.1", port: 0, forwardedFor },
     { core: node.core, bodies, clock, timers: { ...nodeTimers, after }, entropy, logger: silentLogger },
   );
   session = connect(`http://127.0.0.1:${server.address.port}`);
@@ -49,13 +50,19 @@ interface Ended {
 }
 
 /** Starts a message of `length` bytes and sends the first `sent` of them. */
-function begin(token: string, length: number, sent: number): { stream: ClientHttp2Stream; ended: Promise<Ended> } {
+function begin(
+  token: string,
+  length: number,
+  sent: number,
+  client?: string,
+): { stream: ClientHttp2Stream; ended: Promise<Ended> } {
   const stream = session.request({
     ":method": "POST",
     ":path": "/strongroom.v1.KvService/Put",
     "content-type": "application/grpc",
     te: "trailers",
     "x-vault-token": token,
+    "x-forwarded-for": client,
   });
   const headers: Record<string, unknown>[] = [];
   stream.on("response", (received) => headers.push(received));
@@ -81,6 +88,21 @@ describe("a long message", () => {
     expect(await ended).toMatchObject({ grpcStatus: status.PERMISSION_DENIED, code: "permission_denied" });
     const refused = node.auditRecords().at(-1);
     expect(refused).toMatchObject({ error: "permission denied", request: { path: "strongroom.v1.KvService/Put" } });
+  });
+
+  it("has its token checked against the client's address, and not a proxy's", async () => {
+    const role = { token_bound_cidrs: "198.51.100.0/24", allowed_policies: "default" };
+    await node.call("update", "auth/token/roles/web", { body: role });
+    await node.call("update", "auth/token/create/web", { body: { id: "bound", policies: "default" } });
+
+    const inside = begin("bound", 3 * MIB, 2 * MIB, "198.51.100.7");
+    await expect.poll(() => bodies.usedBytes).toBeGreaterThan(MIB);
+    inside.stream.close();
+    await expect.poll(() => bodies.usedBytes).toBe(0);
+
+    const outside = begin("bound", 3 * MIB, 1000, "203.0.113.9");
+    expect(await outside.ended).toMatchObject({ code: "permission_denied" });
+    expect(node.auditRecords().at(-1)).toMatchObject({ request: { remote_address: "203.0.113.9" } });
   });
 
   it("is refused while unfinished ones have reached their common limit", async () => {

@@ -12,10 +12,12 @@ import {
 } from "@grpc/grpc-js";
 import { type Core, randomUuid } from "@strongroom/core";
 import { BATCH_REQUEST_BYTES, BatchService, methodName } from "@strongroom/proto";
-import { asError, type Cancel, type Entropy, type RuntimeParts } from "@strongroom/runtime";
+import { asError, type Cancel, type Entropy, orUndefined, type RuntimeParts } from "@strongroom/runtime";
 import { type BodyHold, type BodyMemory, bodiesFull } from "../body-memory.ts";
+import { clientAddress } from "../client-address.ts";
+import type { ForwardedFor } from "../forwarded-for.ts";
 import { SMALL_BODY_BYTES } from "../http/limits.ts";
-import { tokenOf, uncheckedTokenOf } from "./call-metadata.ts";
+import { addressOf, tokenOf, uncheckedTokenOf } from "./call-metadata.ts";
 import { GrpcRefusal } from "./errors.ts";
 import { refusalStatus } from "./refusal.ts";
 
@@ -33,14 +35,18 @@ const LINGER_MS = 500;
 const PREFIX_BYTES = 5;
 const BATCH_METHOD = methodName(BatchService.method.run);
 
-export function limitMessages(parts: MessageLimitParts, maxDurationMs: number): ServerInterceptor {
+export function limitMessages(
+  parts: MessageLimitParts,
+  maxDurationMs: number,
+  forwardedFor?: ForwardedFor,
+): ServerInterceptor {
   return ({ path, requestStream }, call) =>
     new ServerInterceptingCall(call, {
       start: (next) =>
         next({
           onReceiveMetadata: (metadata, forward) => {
             const method = path.replace(/^\//, "");
-            const watch = new MessageWatch(parts, { call, method, metadata, maxDurationMs });
+            const watch = new MessageWatch(parts, { call, method, metadata, maxDurationMs, forwardedFor });
             watch.start();
             if (requestStream && method !== BATCH_METHOD) watch.limitDuration();
             forward(metadata);
@@ -55,6 +61,7 @@ interface WatchedCall {
   readonly method: string;
   readonly metadata: Metadata;
   readonly maxDurationMs: number;
+  readonly forwardedFor: ForwardedFor | undefined;
 }
 
 class MessageWatch {
@@ -152,9 +159,9 @@ class MessageWatch {
     this.#checked = true;
     this.#stream.pause();
     const { core, clock } = this.#parts;
-    const { remoteAddress = "" } = this.#watched.call.getConnectionInfo();
     const deadlineMs = clock.monotonicMs() + this.#watched.maxDurationMs;
     const check = async (): Promise<void> => {
+      const remoteAddress = this.#clientAddress();
       const { tenant } = await core.checkToken({ token: tokenOf(this.#watched.metadata), remoteAddress, deadlineMs });
       this.#hold.chargeTo(tenant);
     };
@@ -162,6 +169,13 @@ class MessageWatch {
       () => this.#stream.resume(),
       (error: unknown) => void this.#refuse(error),
     );
+  }
+
+  /** Throws `GrpcRefusal` if the client cannot be determined. */
+  #clientAddress(): string {
+    const { call, metadata, forwardedFor } = this.#watched;
+    const peer = clientAddress(call.getConnectionInfo().remoteAddress);
+    return forwardedFor === undefined ? peer : addressOf(metadata, peer, forwardedFor);
   }
 
   #watch(): void {
@@ -177,7 +191,8 @@ class MessageWatch {
   async #refuse(thrown: unknown): Promise<void> {
     this.#refused = true;
     const { core, entropy, logger, timers } = this.#parts;
-    const { remoteAddress = "", remotePort = 0 } = this.#watched.call.getConnectionInfo();
+    const { remoteAddress: peer, remotePort = 0 } = this.#watched.call.getConnectionInfo();
+    const remoteAddress = orUndefined(() => this.#clientAddress()) ?? clientAddress(peer);
     const id = randomUuid(entropy);
     const { method: path } = this.#watched;
     const incoming = { id, operation: "", path, namespace: "", remoteAddress, remotePort } as const;

@@ -5,6 +5,7 @@
 import { createServer, type Server as NetServer, type Socket } from "node:net";
 import { createServer as createTlsServer, type TLSSocket } from "node:tls";
 import { Server, ServerCredentials, type ServerOptions } from "@grpc/grpc-js";
+import { HOUR_MS } from "@strongroom/runtime";
 import { ForwardedFor } from "../forwarded-for.ts";
 import { HandshakeQueue } from "../handshake-queue.ts";
 import { GRPC_REQUEST_BYTES, GRPC_RESPONSE_BYTES } from "../http/limits.ts";
@@ -25,7 +26,6 @@ export type GrpcServerParts = CoreCallerParts & DispatcherParts;
 export type GrpcServer = ListeningServer;
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;
-const HOUR_MS = 3_600_000;
 
 const SERVER_OPTIONS: ServerOptions = {
   "grpc.enable_channelz": 0,
@@ -46,9 +46,10 @@ const SERVER_OPTIONS: ServerOptions = {
  */
 export async function startGrpcServer(options: GrpcServerOptions, parts: GrpcServerParts): Promise<GrpcServer> {
   const maxRequestDurationMs = options.maxRequestDurationMs ?? 90_000;
-  const grpc = new Server({ ...SERVER_OPTIONS, interceptors: [limitMessages(parts, maxRequestDurationMs)] });
   const peers = new PeerCertificates();
   const forwardedFor = options.forwardedFor && new ForwardedFor(options.forwardedFor);
+  const interceptors = [limitMessages(parts, maxRequestDurationMs, forwardedFor)];
+  const grpc = new Server({ ...SERVER_OPTIONS, interceptors });
   const core = new CoreCaller(parts, maxRequestDurationMs, peers, forwardedFor);
   const dispatcher = new Dispatcher(grpc, core, parts, responseCounter("grpc", parts.metrics));
   addServices(dispatcher, core, parts);

@@ -387,6 +387,8 @@ export function mountEntryAt(table: MountTable, path: string): MountEntry | unde
 function mountInfoOf(entry: MountEntry, system: SystemTtls, lockouts: LockoutDefaults): MountInfo {
   const maxLeaseTtlSeconds = entry.maxLeaseTtlSeconds || system.maxLeaseTtlSeconds;
   const defaultLeaseTtlSeconds = entry.defaultLeaseTtlSeconds || system.defaultLeaseTtlSeconds;
+  // As in Vault, 0 is the default. Taken literally, a time of 0 would turn the lockout off.
+  const ownLockout = Object.fromEntries(Object.entries(entry.userLockout).filter(([, value]) => value !== 0));
   return {
     path: entry.path,
     type: entry.type,
@@ -399,7 +401,7 @@ function mountInfoOf(entry: MountEntry, system: SystemTtls, lockouts: LockoutDef
       defaultLeaseTtlSeconds: Math.min(defaultLeaseTtlSeconds, maxLeaseTtlSeconds),
       maxLeaseTtlSeconds,
       ...(isAuthMount(entry)
-        ? { tokenType: entry.tokenType, userLockout: { ...lockouts[entry.type], ...entry.userLockout } }
+        ? { tokenType: entry.tokenType, userLockout: { ...lockouts[entry.type], ...ownLockout } }
         : {}),
     },
   };

@@ -21,6 +21,10 @@ const people = {
           fields: {},
           operations: {
             read: { summary: "Who.", handler: (context) => ({ kind: "data", data: { at: context.mount.path } }) },
+            update: {
+              summary: "Lockout.",
+              handler: ({ mount }) => ({ kind: "data", data: { ...mount.config.userLockout } }),
+            },
           },
           synopsis: "Who.",
           description: "Who.",
@@ -202,6 +206,13 @@ describe.each(ROLES)("on the %s", (role) => {
         await node.call("update", "sys/auth/p/tune", { body: { user_lockout_config: { [name]: seconds } } });
         expect(await read("sys/auth/p/tune")).toMatchObject({ user_lockout_counter_reset_duration: seconds });
       }
+    });
+
+    it("takes a lockout setting of 0 as the default, as Vault does", async () => {
+      await node.call("update", "sys/auth/p", { body: { type: "people" } });
+      const zeros = { lockout_threshold: 0, lockout_duration: 0, lockout_counter_reset: 0, lockout_disable: false };
+      await node.call("update", "sys/auth/p/tune", { body: { user_lockout_config: zeros } });
+      expect(bodyOf(await node.call("update", "auth/p/who"))).toEqual({ disabled: false });
     });
 
     it("stores lockouts and the token type of auth methods, and returns them like Vault", async () => {

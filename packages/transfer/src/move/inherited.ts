@@ -72,11 +72,11 @@ export function tuningFor(wanted: Body, names: readonly string[]): Body {
   };
 }
 
-/** Vault and OpenBao begin each name with `user_`, and show 0 or false for what the mount inherits. */
+/** A mount inherits what is 0. Vault and OpenBao begin each name with `user_`, and also inherit what is false. */
 export function ownLockout(config: unknown): Body {
   const given = (config ?? {}) as Body;
   const known = LOCKOUT.map((name) => [name, given[name] ?? (given[`user_${name}`] || undefined)]);
-  return Object.fromEntries(known.filter(([, value]) => value !== undefined));
+  return Object.fromEntries(known.filter(([, value]) => value !== undefined && value !== 0));
 }
 
 async function inheritedLockout(api: PacedApi, type: string): Promise<Body> {
