@@ -42,8 +42,8 @@ export interface ExposureHooks {
   assess(context: Context, path: string, reads: readonly PastRead[]): Promise<Exposure | undefined>;
   /** Makes the secret due until the values of these reads are replaced. Requires cluster version 9. */
   markDue(context: Context, path: string, reads: readonly PastRead[]): Promise<void>;
-  /** True if the secret was copied from another one, which may have the same values. */
-  isCopy?(context: Context, path: string): boolean;
+  /** True if the secret was copied from another one, which may have the same values. Undefined if that is no longer known. */
+  isCopy?(context: Context, path: string): boolean | undefined;
   /** Withdraws `markDue`. Returns false if the secret is not marked. */
   dismiss(context: Context, path: string): boolean;
 }

@@ -79,6 +79,8 @@ export interface StaticEffect {
   readonly renames?: Renamable;
   /** The path of a deletion has the names of such things, apart from that of the route's own mount. */
   readonly namedBy?: readonly Renamable[];
+  /** What a restore loses with the write, if the class does not say it: nothing, a lock, a due secret's mark, or a credential's end. */
+  readonly loss?: "none" | "lock" | "mark" | "end";
 }
 
 /** One name of an object: values for the captures of its routes. A capture without a value stands for all names. */
@@ -161,7 +163,7 @@ export function effectOf(route: EffectfulPath, operation: Operation): OperationE
 
 /** Returns what help and the catalogue publish of an operation's effect. */
 export function staticEffectOf(route: EffectfulPath, operation: Operation): StaticEffect & { class: EffectClass } {
-  const { class: kind = "none", sameAs, partOf, also, as, renames, namedBy } = effectOf(route, operation);
+  const { class: kind = "none", sameAs, partOf, also, as, renames, namedBy, loss } = effectOf(route, operation);
   const twin = sameAs !== undefined && sameAs !== route.pattern;
   return {
     class: kind,
@@ -171,6 +173,7 @@ export function staticEffectOf(route: EffectfulPath, operation: Operation): Stat
     ...(as && { as }),
     ...(renames && operation === "update" && { renames }),
     ...(namedBy && operation === "delete" && { namedBy }),
+    ...(loss && isWrite(operation) && { loss }),
   };
 }
 

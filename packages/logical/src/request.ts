@@ -74,9 +74,9 @@ export interface FolderMove {
 
 /** A credential that a request has revoked or used up. */
 export interface Ended {
-  /** `parent_token` is a token whose children stay valid. */
-  readonly kind: "token" | "parent_token" | "secret_id" | "lease" | "certificate";
-  /** The accessor of a token or a secret ID, the ID of a lease, or the serial number of a certificate. */
+  /** `parent_token` is a token whose children stay valid. An `object` is any other, which a reconciliation only lists. */
+  readonly kind: "token" | "parent_token" | "secret_id" | "lease" | "certificate" | "object";
+  /** The accessor of a token or a secret ID, the ID of a lease, the serial number of a certificate, or an object's path in its mount. */
   readonly name: string;
   /** The role of a secret ID if the path does not name it, or the ID of a certificate's issuer. */
   readonly of?: string | undefined;

@@ -15,7 +15,6 @@ export interface Reads {
 }
 
 interface Request {
-  readonly time: string;
   readonly client: string;
   readonly entity_id: string;
   readonly person: string;
@@ -26,15 +25,24 @@ interface Request {
   readonly result: string;
 }
 
-type Search = (query: Readonly<Record<string, string>>) => Promise<readonly Request[]>;
+interface Found {
+  readonly requests: readonly Request[];
+  /** An item without paths concerns all readers. */
+  readonly untraced?: readonly { kind: keyof typeof DOUBTS; name: string; paths: readonly string[] }[];
+}
 
+const DOUBTS = {
+  move: "these secrets were read and then moved, and are not found at their new paths",
+  copy: "these secrets were read, and were copied or may be copies",
+  unmount: "secrets may have been moved or copied from or to these disabled engines",
+  import: "secrets were imported, and the reads at their source are unknown",
+};
 const REQUESTS_MAX = "10000";
 const NAMES_MAX = 20;
 
 /** Searches the audit trail. For a group, the reads of its present members count. */
 export async function readsBy(api: Api, folder: Folder, recipient: Recipient): Promise<Reads> {
   const doubts = new Set<string>();
-  const search: Search = (query) => searchTrail(api, query, doubts);
   const members = await membersOf(api, recipient).catch(orDenied);
   if (members === undefined || recipient.kind === "policy") doubts.add("this token cannot tell who has had the share");
   const entity =
@@ -46,24 +54,25 @@ export async function readsBy(api: Api, folder: Folder, recipient: Recipient): P
     recipient.kind === "application"
       ? client === tokenName(recipient.name) || role.endsWith(`/role/${recipient.name}`)
       : people.has(entity_id) || people.has(person_id);
-  const searchTheirs: Search = async (query) =>
-    (await search({ ...query, ...(recipient.kind === "person" && { client: recipient.id }) })).filter(isTheirs);
   const path = valuesPath(folder);
-  const readers = await search({ path, readers: "true" });
+  const search = (query: Readonly<Record<string, string>>) => searchTrail(api, { path, ...query }, doubts);
+  const own = recipient.kind === "person" && { client: recipient.id };
+  const { requests: readers } = await search({ readers: "true" });
   const last = readers.filter(isTheirs);
   // The last read of a token may be that of an old version, after it has read the current one.
-  const earlier = last.length > 0 && folder.hasVersions ? await searchTheirs({ path, operations: "read" }) : [];
+  const earlier = last.length > 0 && folder.hasVersions ? (await search({ ...own, operations: "read" })).requests : [];
   const others = readers.filter((each) => recipient.kind === "group" && each.entity_id !== "" && !isTheirs(each));
   if (others.length > 0) {
     const names = listed(others.map(({ person, client }) => person || client));
     doubts.add(`former members are not known, and these others have read here: ${names}`);
   }
-  const { moved, copied } = await transferred(path, search, searchTheirs);
-  if (moved.length > 0)
-    doubts.add(`these secrets were read and then moved, and are not found at their new paths: ${listed(moved)}`);
-  if (copied.length > 0) doubts.add(`these secrets were read, and were copied or may be copies: ${listed(copied)}`);
-  if (await hasImports(folder, search)) doubts.add("secrets were imported, and the reads at their source are unknown");
-  const all = [...last, ...earlier.filter(({ result }) => result === "ok" || result === "wrapped")];
+  const { requests, untraced = [] } = await search({ ...own, readers: "true", untraced: "true" });
+  const theirs = new Set(requests.filter(isTheirs).map((each) => each.path));
+  for (const [kind, some] of Map.groupBy(untraced, (each) => each.kind)) {
+    const names = some.flatMap(({ name, paths }) => (paths.length === 0 ? name : paths.filter((at) => theirs.has(at))));
+    if (names.length > 0) doubts.add(kind === "import" ? DOUBTS.import : `${DOUBTS[kind]}: ${listed(names)}`);
+  }
+  const all = [...last, ...earlier.filter(isTheirs).filter(({ result }) => result === "ok" || result === "wrapped")];
   const byPath = Map.groupBy(all, (each) => each.path);
   return {
     names: [...byPath.keys()].map((at) => folder.path + at.slice(path.length)).sort(),
@@ -72,48 +81,19 @@ export async function readsBy(api: Api, folder: Folder, recipient: Recipient): P
   };
 }
 
-/** Returns the read paths whose values may also be in `folder`. The trail does not show where a move or a copy has led. */
-async function transferred(folder: string, search: Search, searchTheirs: Search) {
-  const find = async (kind: "move" | "copy") =>
-    (await search({ path: `*/${kind}*`, operations: "update" }))
-      .filter(({ path, result }) => result === "ok" && `${path}/`.includes(`/${kind}/`))
-      .map(({ path, time }) => ({ time, source: path.replace(/\/?$/, "/").replace(`/${kind}/`, "/data/") }));
-  const [moves, copies] = [await find("move"), await find("copy")];
-  const fromHere = copies.filter(({ source }) => source.startsWith(folder) || folder.startsWith(source));
-  const reads = moves.length + copies.length > 0 ? await searchTheirs({ path: "*/data/*", readers: "true" }) : [];
-  const isMoved = ({ path, time }: Request): boolean =>
-    moves.some((move) => time <= move.time && `${path}/`.startsWith(move.source));
-  const isCopied = ({ path, time }: Request): boolean =>
-    copies.some(({ source }) => `${path}/`.startsWith(source)) || fromHere.some((copy) => time >= copy.time);
-  const pathsOf = (test: typeof isMoved) => reads.filter(test).map(({ path }) => path);
-  return { moved: pathsOf(isMoved), copied: pathsOf(isCopied) };
-}
-
-async function hasImports({ mount, hasVersions }: Folder, search: Search): Promise<boolean> {
-  const has = async (path: string) =>
-    (await search({ path, operations: "create,update" })).some(
-      (write) => write.result === "ok" && !write.path.startsWith("sys/import-record/gaps/"),
-    );
-  return (await has("sys/import-record/*")) || (hasVersions && (await has(`${mount}restore/*`)));
-}
-
 /** Adds to `doubts` why the result may be incomplete. */
-async function searchTrail(
-  api: Api,
-  query: Readonly<Record<string, string>>,
-  doubts: Set<string>,
-): Promise<readonly Request[]> {
-  const found = await read<{ requests: Request[]; next: string; verdict: Verdict }>(api, "sys/audit-search", {
+async function searchTrail(api: Api, query: Readonly<Record<string, string>>, doubts: Set<string>): Promise<Found> {
+  const found = await read<Found & { next: string; verdict: Verdict }>(api, "sys/audit-search", {
     ...query,
     limit: REQUESTS_MAX,
   }).catch(orDenied);
   if (found === undefined) {
     doubts.add("this token needs read and sudo on sys/audit-tail");
-    return [];
+    return { requests: [] };
   }
   for (const reason of found.verdict.answer === "yes" ? [] : found.verdict.reasons) doubts.add(reason);
   if (found.next !== "") doubts.add(`only the first ${REQUESTS_MAX} requests for ${query["path"]} were examined`);
-  return found.requests;
+  return found;
 }
 
 function listed(names: readonly string[]): string {

@@ -11,7 +11,6 @@ interface NameList extends Pick<PathDefinition, "pattern" | "synopsis" | "descri
 export function nameListPath({ summary, names, ...declared }: NameList): SystemPath {
   return defineSystemPath({
     ...declared,
-    fields: {},
     operations: { list: { summary, handler: async ({ transaction }) => listResponse(await names(transaction)) } },
   });
 }

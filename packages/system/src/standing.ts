@@ -25,7 +25,6 @@ function listPath({ namespaces, standing }: Services): SystemPath {
   return defineSystemPath({
     pattern: "standing",
     access: "sudo",
-    fields: {},
     operations: {
       read: {
         summary: "List the links, webhooks and references, with their owners.",

@@ -100,9 +100,8 @@ import { raftDigestPath } from "./raft/raft-digest.ts";
 import { raftHoldPath } from "./raft/raft-hold.ts";
 import { raftJoinPath } from "./raft/raft-join.ts";
 import { raftJoinTokenPath } from "./raft/raft-join-token.ts";
-import { raftDemotePath, raftPromotePath, raftTransferLeaderPath } from "./raft/raft-members.ts";
+import { raftDemotePath, raftPromotePath, raftRemovePeerPath, raftTransferLeaderPath } from "./raft/raft-members.ts";
 import { raftReadLeasesPath } from "./raft/raft-read-leases.ts";
-import { raftRemovePeerPath } from "./raft/raft-remove-peer.ts";
 import { raftSnapshotForcePath, raftSnapshotPath } from "./raft/raft-snapshot.ts";
 import { rekeyBackupPaths } from "./rekey/rekey-backup.ts";
 import { rekeyInitPaths } from "./rekey/rekey-init.ts";
@@ -324,7 +323,6 @@ export function systemBackends(services: CoreServices): readonly SystemBackend[]
   const backends: readonly SystemBackend[] = [
     {
       ...systemBackend(
-        "sys/",
         SYSTEM_MOUNT,
         [
           ...SYSTEM_PATHS.flatMap((make) => make(services)),
@@ -337,15 +335,9 @@ export function systemBackends(services: CoreServices): readonly SystemBackend[]
         "The server itself.",
         MISSING_IN_SYS,
       ),
-      withOwnSeal: systemBackend(
-        "sys/",
-        SYSTEM_MOUNT,
-        namespaceRekeyPaths(services).map(namespaced),
-        "A namespace's seal.",
-      ),
+      withOwnSeal: systemBackend(SYSTEM_MOUNT, namespaceRekeyPaths(services).map(namespaced), "A namespace's seal."),
     },
     systemBackend(
-      "auth/token/",
       TOKEN_MOUNT,
       [
         ...TOKEN_PATHS.flatMap((make) => make({ ...services, systems: () => backends })).map(namespaced),
@@ -354,7 +346,6 @@ export function systemBackends(services: CoreServices): readonly SystemBackend[]
       "Tokens.",
     ),
     systemBackend(
-      "identity/",
       IDENTITY_MOUNT,
       identityPaths(services).map(namespaced),
       "Entities, groups and their policies.",
@@ -369,7 +360,6 @@ function namespaced(declared: SystemPath): SystemPath {
 }
 
 function systemBackend(
-  path: string,
   mount: typeof SYSTEM_MOUNT,
   paths: readonly SystemPath[],
   help: string,
@@ -379,7 +369,7 @@ function systemBackend(
   const byDefinition = new Map(paths.map((declared) => [declared.path, declared]));
   return {
     mount: {
-      path,
+      path: mount.path,
       type: mount.type,
       accessor: mount.accessor,
       uuid: mount.uuid,

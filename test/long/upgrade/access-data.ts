@@ -1,5 +1,5 @@
 /** Cluster version 9 and access: approvals, timed memberships, versions and expiry of policies, and ended batch tokens. */
-import { partialDeepStrictEqual, strictEqual } from "node:assert";
+import { partialDeepStrictEqual, rejects, strictEqual } from "node:assert";
 import type { Api } from "./api.ts";
 import type { StoredData } from "./stored-data.ts";
 
@@ -63,12 +63,16 @@ export async function storeAccessData({ send, call, readAll, hold }: Api): Promi
       for (const other of [ended, dee]) strictEqual(await statusOf(node, other), 403);
       partialDeepStrictEqual(await send(node, "sys/wrapping/unwrap", {}, held.token), { status: 400 });
     },
-    async consume(node) {
-      await approve(node, held.accessor, cy);
-      const { data } = await call(node, "sys/wrapping/unwrap", {}, held.token);
-      partialDeepStrictEqual(data, { data: { password: "gated" } });
-      await approve(node, asked.data["id"], bob);
-      strictEqual(await statusOf(node, dee), 200);
+    async consume(node, isRestored) {
+      if (isRestored) {
+        for (const id of [held.accessor, asked.data["id"]]) await rejects(approve(node, id, cy), /was restored/);
+      } else {
+        await approve(node, held.accessor, cy);
+        const { data } = await call(node, "sys/wrapping/unwrap", {}, held.token);
+        partialDeepStrictEqual(data, { data: { password: "gated" } });
+        await approve(node, asked.data["id"], bob);
+      }
+      strictEqual(await statusOf(node, dee), isRestored ? 403 : 200);
       await call(node, "auth/token/revoke-batch", { entity_id: ann.entity_id });
       strictEqual(await statusOf(node, batch), 403);
     },

@@ -2,7 +2,7 @@
  * Shares and a protection, which the release's own commands make. Releases store them in different forms, so the checks
  * ask only who can read and write.
  */
-import { deepStrictEqual, partialDeepStrictEqual } from "node:assert";
+import { deepStrictEqual, partialDeepStrictEqual, rejects } from "node:assert";
 import { eventually } from "@strongroom/runtime/testing";
 import type { Api } from "./api.ts";
 import type { StoredData } from "./stored-data.ts";
@@ -63,10 +63,11 @@ export async function storeSharingData({ send, call, hold, person, command }: Ap
     async verify(node) {
       deepStrictEqual(await accessAt(node), ACCESS);
     },
-    async consume(node) {
+    async consume(node, isRestored) {
       await call(node, "sys/control-group/authorize", { accessor: held.accessor }, pia.client_token);
-      await call(node, "sys/wrapping/unwrap", {}, held.token);
-      partialDeepStrictEqual((await call(node, HELD)).data, { data: { password: "approved" } });
+      const unwrapped = call(node, "sys/wrapping/unwrap", {}, held.token);
+      await (isRestored ? rejects(unwrapped, /was restored/) : unwrapped);
+      partialDeepStrictEqual((await call(node, HELD)).data, { data: { password: isRestored ? "first" : "approved" } });
       // The checkout's commands find a share only once the leader has converted it.
       for (const line of [
         "kv unshare secret/shop vera",

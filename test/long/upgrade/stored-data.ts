@@ -7,7 +7,7 @@ export interface StoredData {
   /** Throws unless the node returns all data unchanged, and accepts the old credentials and a write. */
   verify(node: number): Promise<void>;
   /** Unwraps and revokes, which works once, and again after a restore. Throws if either has no effect. */
-  consume?(node: number): Promise<void>;
+  consume?(node: number, isRestored: boolean): Promise<void>;
   /** Stops the servers that the data refers to. */
   close?(): Promise<void>;
 }

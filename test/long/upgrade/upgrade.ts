@@ -109,7 +109,7 @@ class Upgrade {
     }
     await this.#waitForVersion(SUPPORTED_VERSION);
     await this.#verify(`cluster version ${SUPPORTED_VERSION}`);
-    await this.#consume();
+    await this.#consume(false);
     for (const { index } of this.#cluster.nodes) {
       await eventually(() => this.#verifyAuditStreams(index), { timeoutMs: 30_000 });
     }
@@ -131,7 +131,7 @@ class Upgrade {
     await cluster.joinOthers();
     for (const { index } of cluster.nodes) await cluster.openNode(index);
     await this.#verify("the release's snapshot restored");
-    await this.#consume();
+    await this.#consume(true);
   }
 
   async close(): Promise<void> {
@@ -144,8 +144,8 @@ class Upgrade {
     report(step);
   }
 
-  async #consume(): Promise<void> {
-    for (const data of this.#stored) await data.consume?.(1);
+  async #consume(isRestored: boolean): Promise<void> {
+    for (const data of this.#stored) await data.consume?.(1, isRestored);
     report("old responses unwrapped, old tokens and leases revoked");
   }
 

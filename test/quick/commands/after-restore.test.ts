@@ -1,12 +1,20 @@
-/** What a restore means for held requests and for due secrets. */
-import { expect, it } from "vitest";
-import { HOLD, restored, works } from "./restored-site.ts";
+/** What a restore means for held requests, ended credentials, moved names and due secrets. */
+import { createSecretKey } from "node:crypto";
+import { jwkOf, jws, newKey } from "@strongroom/secrets/testing";
+import { expect, it, vi } from "vitest";
+import { BridgeEnds } from "../logins/bridge-ends.ts";
+import { asWritten, type Change, HOLD, restored, works } from "./restored-site.ts";
 import { Site } from "./site.ts";
 
-it.each([
-  ["ignores a request that still waits at a gate", false],
-  ["counts a held request that was approved and run", true],
-])("%s", async (_title, isRun) => {
+const unanswered: Change = (line) => (line.includes('"type":"response"') ? "" : line);
+
+it.each<[string, boolean, Change]>([
+  ["ignores a request that still waits at a gate", false, asWritten],
+  ["ignores a held request whose response was not recorded", false, unanswered],
+  ["ignores a request that release 0.5.0 has held", false, (line) => line.replace(',"held":true', "")],
+  ["counts a held request that was approved and run", true, asWritten],
+  ["counts an approved run whose response was not recorded", true, unanswered],
+])("%s", async (_title, isRun, change) => {
   const old = await Site.open();
   const gate = 'control_group = { factor "security" { identity { group_names = ["security"] approvals = 1 } } }';
   const paths = ["secret/data/plain", "secret/data/wrapped", "sys/leases/revoke-prefix/auth/userpass/login/eve"];
@@ -26,7 +34,7 @@ it.each([
       await old.run({ line: `approvals run ${id}`, token: ann.token });
     }
   });
-  await reconcile();
+  await reconcile(change);
   expect({
     lost: (await tasks()).filter((task) => task.includes("secret/data/")).length,
     isRevoked: !(await works(site.read("auth/token/lookup-self", { token: eve.token }))),
@@ -68,13 +76,19 @@ it.each(["run", "refuse", "withdraw"])("does not revive a request that `approval
   await old.write("sys/control-group/authorize", approved, { token: bob.token });
   const pending = await ask(old);
   const { token } = step === "refuse" ? bob : ann;
-  const { site, reconcile } = await restored(old, () => old.write(`sys/approvals/${step}`, approved, { token }));
+  const { site, reconcile, tasks } = await restored(old, async () => {
+    await old.write("sys/control-group/authorize", pending, { token: bob.token });
+    for (const each of [approved, pending]) await old.write(`sys/approvals/${step}`, each, { token });
+  });
   await reconcile();
+  expect.soft(await tasks()).toEqual(["no records node-1"]);
   const ended = "has ended, because the cluster was restored";
   await expect(site.write("sys/approvals/run", approved, { token: ann.token })).rejects.toThrow(ended);
+  await expect(site.write("sys/control-group/authorize", pending, { token: bob.token })).rejects.toThrow(ended);
 
-  await site.write("sys/control-group/authorize", pending, { token: bob.token });
-  expect(await works(site.write("sys/approvals/run", pending, { token: ann.token }))).toBe(true);
+  const fresh = await ask(site);
+  await site.write("sys/control-group/authorize", fresh, { token: bob.token });
+  expect(await works(site.write("sys/approvals/run", fresh, { token: ann.token }))).toBe(true);
 });
 
 it("keeps expiring from an all-clear while a mark is lost", async () => {
@@ -85,4 +99,207 @@ it("keeps expiring from an all-clear while a mark is lost", async () => {
   await reconcile();
   expect(site.shown(await site.run({ line: "expiring -within=1s", token: ann.token }))).toContain("may be incomplete");
   expect(await tasks()).toContain("password sys/expiring/mark/secret/data/db");
+});
+
+it("repeats a logout once, and keeps the token's children", async () => {
+  const old = await Site.open();
+  const { token } = await old.logIn("auth/token/create");
+  const child = await old.logIn("auth/token/create", {}, { token });
+  const { site, reconcile } = await restored(old, () => old.write("auth/token/logout", {}, { token }));
+  await reconcile();
+  expect(await works(site.read("auth/token/lookup-self", { token }))).toBe(false);
+  expect(await site.read("auth/token/lookup-self", { token: child.token })).toMatchObject({ orphan: false });
+  expect(await reconcile()).toContain("nothing to revoke again");
+});
+
+it("ends a token whose last use has no recorded response", async () => {
+  const old = await Site.open();
+  const { token } = await old.logIn("auth/token/create", { num_uses: 1 });
+  const { site, reconcile } = await restored(old, () => old.read("sys/mounts", { token }));
+  await reconcile(unanswered);
+  expect(await works(site.read("sys/mounts", { token }))).toBe(false);
+});
+
+it("lists the deletion of an object that was then written anew", async () => {
+  const old = await Site.open();
+  await old.person("ann");
+  const { reconcile } = await restored(old, () => old.session("auth disable userpass", "auth enable userpass"));
+  expect(await reconcile()).toMatch(/withdrawn: sys.auth.userpass.*\n.*deleted and then written anew/);
+});
+
+it.each([
+  ["response", false, "password team/sys/offboard/mia"],
+  ["request|response", true, "access sys/offboard/mia"],
+])("does not offboard a namesake if a device has shortened the %s", async (types, isEnabled, task) => {
+  const old = await Site.open();
+  const { token } = await old.person("mia");
+  await old.write("sys/namespaces/team");
+  await old.write("team/identity/entity", { name: "mia" });
+  const { site, reconcile, tasks } = await restored(old, () => old.write("team/sys/offboard/mia"));
+  await reconcile((line) => {
+    const { time, type, request, seq, stream, prev } = JSON.parse(line);
+    const { id, operation, path } = request ?? {};
+    if (path !== "sys/offboard/mia" || !types.includes(type)) return line;
+    return `${JSON.stringify({ time, type, shortened: true, request: { id, operation, path }, seq, stream, prev })}\n`;
+  });
+  expect.soft(await tasks()).toContain(task);
+  expect(await works(site.read("auth/token/lookup-self", { token }))).toBe(true);
+  expect(await site.read("team/identity/entity/name/mia")).toMatchObject({ disabled: !isEnabled });
+});
+
+it("counts a request whose gate was removed while the node was about to hold it", async () => {
+  const old = await Site.open();
+  const gate = 'control_group = { factor "security" { identity { group_names = ["security"] approvals = 1 } } }';
+  await old.write("sys/policies/acl/own", { policy: `path "secret/data/db" { capabilities = ["create"] ${gate} }` });
+  const { token } = await old.person("ann", ["own"]);
+  const { store } = old.node;
+  const { reconcile, tasks } = await restored(old, async () => {
+    using commit = vi.spyOn(store, "commit");
+    commit.mockImplementationOnce(async (...args) => {
+      await old.policy("own", { "secret/data/db": "create" });
+      return store.commit(...args);
+    });
+    await old.run({ line: "kv put -approval-reason=test secret/db a=1", token });
+  });
+  expect(await old.read("secret/data/db")).toMatchObject({ data: { a: "1" } });
+  await reconcile();
+  expect(await tasks()).toContain("write secret/data/db");
+});
+
+it("lists a one-time password that was used", async () => {
+  const old = await Site.open();
+  await old.session("secrets enable ssh", "write ssh/roles/web key_type=otp default_user=web cidr_list=127.0.0.0/8");
+  const { key: otp } = await old.write("ssh/creds/web", { ip: "127.0.0.1" });
+  const { site, reconcile, tasks } = await restored(old, () => old.write("ssh/verify", { otp }));
+  await reconcile();
+  expect(await tasks()).toContain("withdrawn ssh/verify");
+  await site.run("lease revoke -sync -prefix ssh/creds");
+  expect(await works(site.write("ssh/verify", { otp }))).toBe(false);
+});
+
+it("lists what ACME clients have ended, and not what they have read", async () => {
+  const old = await Site.open();
+  const base = `${old.address}/v1/pki/acme/`;
+  await old.session(
+    "secrets enable pki",
+    "write pki/root/generate/internal common_name=Root key_type=ec",
+    `write pki/config/cluster path=${old.address}/v1/pki`,
+    "write pki/config/acme enabled=true",
+  );
+  const post = async (
+    { key, kid }: { key: ReturnType<typeof newKey>; kid?: string },
+    url: string,
+    payload?: object,
+  ) => {
+    const nonce = (await fetch(`${base}new-nonce`)).headers.get("Replay-Nonce");
+    const body = JSON.stringify(jws(key, { url, nonce, ...(kid ? { kid } : { jwk: jwkOf(key) }) }, payload));
+    const response = await fetch(url, { method: "POST", body, headers: { "Content-Type": "application/jose+json" } });
+    const { authorizations } = (await response.json()) as { authorizations: [string, string] };
+    expect(response.status).toBeLessThan(300);
+    return { key, kid: response.headers.get("Location") ?? "", authorizations };
+  };
+  const register = (key = newKey(), payload = {}) => post({ key }, `${base}new-account`, payload);
+  const [closed, rekeyed, kept] = [await register(), await register(), await register()];
+  const identifiers = ["a.example.com", "b.example.com"].map((value) => ({ type: "dns", value }));
+  const [dropped, polled] = (await post(kept, `${base}new-order`, { identifiers })).authorizations;
+  const binding = await old.write<{ id: string; key: string }>("pki/acme/new-eab");
+  const { reconcile, tasks } = await restored(old, async () => {
+    for (const url of [kept.kid, polled]) await post(kept, url);
+    await post(kept, dropped, { status: "deactivated" });
+    await post(closed, closed.kid, { status: "deactivated" });
+    const [next, bound, url] = [newKey(), newKey(), `${base}key-change`];
+    await post(
+      rekeyed,
+      url,
+      jws(next, { url, jwk: jwkOf(next) }, { account: rekeyed.kid, oldKey: jwkOf(rekeyed.key) }),
+    );
+    const header = { url: `${base}new-account`, kid: binding.id };
+    await register(bound, {
+      externalAccountBinding: jws(createSecretKey(binding.key, "base64url"), header, jwkOf(bound)),
+    });
+  });
+  await reconcile();
+  expect(await tasks()).toEqual([
+    ...[dropped, closed.kid, rekeyed.kid].map((url) => url.replace(base, "withdrawn pki/acme/")),
+    `withdrawn pki/eab/${binding.id}`,
+    "no records node-1",
+  ]);
+});
+
+it.each([
+  ["revokes the issuers that a name meant at the time", asWritten, true],
+  ["lists the revocation of an issuer whose ID was not recorded", unanswered, false],
+])("%s", async (_title, change, isRepeated) => {
+  const old = await Site.open();
+  await old.run("secrets enable pki");
+  const names = ["a", "b", "c"];
+  for (const name of names)
+    await old.write("pki/root/generate/internal", { common_name: name, issuer_name: name, key_type: "ec" });
+  const { site, reconcile, tasks } = await restored(old, async () => {
+    for (const name of ["b", "c"]) {
+      await old.write("pki/config/issuers", { default: name });
+      await old.write("pki/issuer/default/revoke");
+    }
+  });
+  await reconcile(change);
+  const issuers = await Promise.all(names.map((name) => site.read(`pki/issuer/${name}`)));
+  expect(issuers.map(({ revoked }) => revoked)).toEqual([false, isRepeated, isRepeated]);
+  expect((await tasks()).includes("revocation pki/issuer/default/revoke")).toBe(!isRepeated);
+  expect(await reconcile(change)).toContain("nothing to revoke again");
+});
+
+it("does not offboard the earlier holder of a name", async () => {
+  const old = await Site.open();
+  const [mia, ann] = [await old.person("mia"), await old.person("ann")];
+  await old.write(`identity/entity/id/${mia.id}`, { name: "lead" });
+  const { site, reconcile, tasks } = await restored(old, async () => {
+    await old.write(`identity/entity/id/${mia.id}`, { name: "mia" });
+    await old.write(`identity/entity/id/${ann.id}`, { name: "lead" });
+    await old.write("sys/offboard/lead");
+  });
+  await reconcile();
+  expect(await works(site.read("auth/token/lookup-self", { token: mia.token }))).toBe(true);
+  expect(await tasks()).toContain("withdrawn sys/offboard/lead");
+});
+
+it("lists the writes that a slow clock has dated before the backup", async () => {
+  const old = await Site.open();
+  const { token } = await old.person("ann");
+  const { site, reconcile, tasks } = await restored(old, async () => {
+    await old.put("db");
+    await old.write("sys/offboard/ann");
+  });
+  const shown = await reconcile((line) => line.replace("T00:20:00", "T00:09:59"));
+  expect(await tasks()).toEqual(["withdrawn sys/offboard/ann", "no records node-1", "write secret/data/db"]);
+  expect(shown).toContain("The backup may have it");
+  expect(await works(site.read("auth/token/lookup-self", { token }))).toBe(true);
+});
+
+it("lists another gap, and a later change, under a path that was marked as done", async () => {
+  const old = await Site.open();
+  const { site, reconcile, tasks } = await restored(old, async () => {
+    await old.policy("staff", { a: "read" });
+    await old.put("first");
+    old.time.jumpWall(1000);
+    await old.policy("staff", { a: "deny" });
+    await old.put("last");
+  });
+  const without = (lost: RegExp) => reconcile((line) => (lost.test(line) ? "" : line));
+  await without(/T00:20:01.*acl.staff/);
+  await site.run(`${HOLD} done gap-1 node-1 sys/ secret/`);
+  await without(/T00:20:01.*acl.staff/);
+  expect(await tasks()).toEqual([]);
+  await without(/data.first/);
+  expect(await tasks()).toEqual(["access sys/policies/acl/staff", "no records gap-1"]);
+});
+
+it.each(["before", "after", "never"])("lists the logins of a bridge that has opened: %s", async (opened) => {
+  const old = await Site.open();
+  const ends = await BridgeEnds.open(old);
+  if (opened === "before") await ends.openBridge();
+  const { reconcile, tasks } = await restored(old, async () => opened === "after" && (await ends.openBridge()));
+  await reconcile();
+  expect((await tasks()).filter((task) => task.startsWith("withdrawn "))).toEqual(
+    opened === "never" ? [] : ["withdrawn auth/approle/login", "withdrawn auth/userpass/login"],
+  );
 });

@@ -43,7 +43,7 @@ describe("a secret that a leaver knows", () => {
     async (line) => {
       const { site } = await open();
       await site.run(`kv move ${line}`);
-      expect(await site.session("offboard lea")).toMatch(/has read secret\/shop\/db before a move.*exit 3/s);
+      expect(await site.session("offboard lea")).toMatch(/may have read secret\/shop\/db before a move.*exit 3/s);
       expect((await site.run("offboard -accept=secret/shop/ lea")).code).toBe(0);
     },
   );
@@ -58,6 +58,25 @@ describe("a secret that a leaver knows", () => {
     const { site } = await open();
     await site.session("kv share secret/shop lea viewer", "kv move secret/ other/");
     expect(await site.session("kv unshare other/shop lea")).toContain("read and then moved");
+  });
+
+  it.each([
+    ["secrets move old kv", "kv"],
+    ["kv enable-versioning old", "old"],
+  ])("is named by kv unshare after %s", async (line, mount) => {
+    const { site, token } = await open();
+    await site.policy("staff", { "old/*": "read" });
+    await site.session("secrets enable -path=old kv", "kv put old/shop/db a=b");
+    await site.read("old/shop/db", { token });
+    expect(await site.session(line, `kv unshare ${mount}/shop lea`)).toContain("new paths: old/shop/db.");
+  });
+
+  it("is a doubt if its mount was disabled after a move", async () => {
+    const { site } = await open();
+    await site.run("kv move secret/ other/");
+    await site.data("delete", "sys/mounts/secret");
+    expect(await site.session("offboard lea")).toMatch(/the disabled secret\/:.*exit 3/s);
+    expect((await site.run("offboard -accept=secret/ lea")).code).toBe(0);
   });
 
   it("is not taken for moved after a refused move, or that of another secret", async () => {
@@ -138,6 +157,7 @@ describe("kv unshare of a folder without a read", () => {
 
   it.each([
     ["sys/import-record/part", { content: "a" }],
+    ["secret/restore/db", { versions: { 1: { data: { a: "b" }, created_time: "2029-01-01T00:00:00Z" } } }],
     ["other/restore/team/db", { versions: { 1: { data: { a: "b" }, created_time: "2029-01-01T00:00:00Z" } } }],
   ])("has a doubt after an import has written %s", async (path, body) => {
     const { site } = await open();

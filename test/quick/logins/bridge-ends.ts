@@ -19,18 +19,22 @@ const END = { backends: [transitFactory, pkiFactory], clusterVersion: 9 };
 
 export class BridgeEnds {
   readonly old: MemoryCluster = new MemoryCluster({ ...END, seed: 1 });
-  readonly ours: MemoryCluster = new MemoryCluster({ ...END, seed: 2 });
+  readonly ours: MemoryCluster;
   /** The paths that the old server was asked for. */
   readonly asked: string[] = [];
   /** Runs before the old server answers. A status that it returns replaces the answer. */
   intercept: (path: string) => Promise<number | undefined> | number | undefined = () => undefined;
   #settings: Body = {};
 
+  private constructor(ours: MemoryCluster) {
+    this.ours = ours;
+  }
+
   /** Both ends have the user `ada` with the password `pw` there, the role `app`, and there the key `cards`. */
-  static async open(): Promise<BridgeEnds> {
-    const world = new BridgeEnds();
+  static async open(running?: MemoryCluster): Promise<BridgeEnds> {
+    const world = new BridgeEnds(running ?? new MemoryCluster({ ...END, seed: 2 }));
     for (const end of [world.old, world.ours]) {
-      await end.start();
+      if (end !== running) await end.start();
       for (const type of ["userpass", "approle"]) await end.write(`sys/auth/${type}`, { type });
       await end.write("sys/mounts/transit", { type: "transit" });
     }

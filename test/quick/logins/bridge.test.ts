@@ -62,6 +62,15 @@ describe("a password", () => {
     expect(await world.user("pw")).toBe(WRONG);
   });
 
+  it("is not waited for while the old server lacks its user", async () => {
+    const waiting = async () => JSON.stringify([await sync(), await read("sys/bridge")]);
+    await world.old.call("delete", "auth/userpass/users/ada");
+    expect(await waiting()).not.toContain("users/ada");
+    await world.old.write("auth/userpass/users/ada", { password: "second" });
+    expect(await waiting()).toContain("users/ada");
+    expect(await world.user("second")).toBe("ok");
+  });
+
   it("is never asked about for a user that was made, changed or offboarded here", async () => {
     for (const name of ["made", "set", "written", "left", "foreign", "bound"]) {
       await world.old.write(`auth/userpass/users/${name}`, { password: "pw" });
@@ -254,6 +263,43 @@ describe("the bridge", () => {
   it("renews its token and compares by itself", async () => {
     await runJobsAfter(301_000);
     expect(world.asked).toEqual(expect.arrayContaining(["auth/token/renew-self", `${ROLE}/secret-id`]));
+  });
+
+  it("keeps an offboarding from a clean result and from rotations while it admits logins", async () => {
+    await world.ours.write("identity/entity", { name: "mia" });
+    const offboard = (accept = "") => world.ours.write("sys/offboard/mia", { rotate: true, accept });
+    expect(await offboard("imports,auth/userpass/login")).toMatchObject({
+      clean: false,
+      problems: [expect.stringContaining("nothing was rotated"), expect.stringContaining("at auth/approle/login:")],
+    });
+    expect(await offboard("auth/approle/login")).toMatchObject({ clean: false });
+    expect(await offboard("auth/")).toMatchObject({ clean: true });
+    pass(3_600_000);
+    expect(await offboard()).toMatchObject({ clean: true });
+  });
+
+  it("is a condition while it cannot compare, also with every credential learned", async () => {
+    const conditions = async () => JSON.stringify(await sync().then(() => read("sys/conditions")));
+    expect(await conditions()).toContain("auth/userpass/users/ada");
+    await world.user("pw");
+    world.intercept = () => 503;
+    expect(await conditions()).toMatch(/import_gaps.*"auth\/userpass\/".*sealed or unavailable/);
+    world.intercept = () => undefined;
+    expect(await conditions()).not.toContain("auth/userpass/");
+  });
+
+  it("follows its mount, and serves no user, role or mount that was made again here", async () => {
+    await oldId("old");
+    await world.ours.call("delete", ROLE);
+    await world.ours.write(ROLE, { role_id: "app" });
+    await world.ours.write("sys/remount", { from: "auth/userpass", to: "auth/people" });
+    await world.ours.write("sys/auth/userpass", { type: "userpass" });
+    await world.import("auth/userpass/", "users/ada", { password: "discarded" });
+    const moved = () => wireCode(world.ours.write("auth/people/login/ada", { password: "pw" }, { token: null }));
+    expect([await world.app("old"), await world.user("pw"), await moved()]).toEqual([UNKNOWN, WRONG, "ok"]);
+    await world.ours.call("delete", "auth/people/users/ada");
+    await world.ours.write("auth/people/users/ada", { password: "own" });
+    expect(await moved()).toBe(WRONG);
   });
 
   it("asks nothing after its date", async () => {

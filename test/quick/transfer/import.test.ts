@@ -169,6 +169,13 @@ describe("imports of a whole server, one after the other", () => {
     expect(await to.run(["bridge", "close"])).toMatchObject({ code: 0, out: "No bridge was open there.\n" });
   });
 
+  it("plans a bridge only to an address that it would open", async () => {
+    const plan = (address: string) => to.run(["bridge", "open", "-plan", address, "auth/approle/"]);
+    expect(await plan(from.address)).toMatchObject({ code: 1, out: "", err: has("verified TLS") });
+    expect(await plan(`https://ann@${from.host}`)).toMatchObject({ code: 1, err: has("no user") });
+    expect(await plan(`https://${from.host}`)).toMatchObject({ code: 0, out: has("secret-id/lookup") });
+  });
+
   it("reads no version and writes no object when nothing has changed, and keeps a dismissal", async () => {
     from.seen.length = 0;
     to.seen.length = 0;

@@ -29,6 +29,7 @@ describe("an import", () => {
     await from.remove(timed);
     await imported("-replace", "-delete");
     await to.run(["kv", "unshare", "secret/shop", "ann"]);
+    await imported("-replace", "-delete");
     expect(await to.keys("sys/shares/")).toEqual([SHARES[1]]);
   });
 

@@ -257,12 +257,7 @@ const CONSUMER_MUTANTS = [
     ["report-needs-no-read", "a token reports a secret that it may not read", " && this.#mayRead(path)"],
   ]),
   ...mutantsOf({ file: `${SYSTEM}/consumers/consumer-reports.ts`, test: CONSUMERS }, [
-    [
-      "reports-share-identity",
-      "a client replaces the report of another",
-      "this.#identity = key;",
-      'this.#identity = "all";',
-    ],
+    ["reports-share-identity", "a client replaces the report of another", "identity.key", '"all"'],
   ]),
   ...mutantsOf({ file: `${SYSTEM}/consumers/consumers.ts`, test: CONSUMERS }, [
     [

@@ -1,13 +1,17 @@
 /** Collects from audit files what a cluster has done after its backup. */
 import { readStreams, type Silence, surveyFiles } from "@strongroom/audit";
 import { type LostWrite, lostWriteOf, type Renamable } from "./lost-writes.ts";
-import { isWrite, placeOf, type RequestRecord, wasHeld } from "./recorded-request.ts";
+import { type Data, isWrite, placeOf, type RequestRecord, wasHeld } from "./recorded-request.ts";
 import { isSweeping, type Revocation, revocationOf, spentToken } from "./revocations.ts";
 
 /** The clocks of the nodes differ from the log's, and repeating the revocation of one credential does no harm. */
 export const OVERLAP_MS = 60_000;
+/** A cluster reports a clock that is further off. */
+const SKEW_MS = 2000;
 /** The errors after which a request may have taken effect. */
 const UNCERTAIN = /outcome_unknown|deadline/;
+const REPLACED = "It was deleted and then written anew, and the older one is back: repeat both";
+const IN_DOUBT = ". The backup may have it, unless its node's clock was slow: check first";
 const KEY_PATH = /^(?:(?:encrypt|rewrap|sign|keys)|datakey\/[^/]+)\/([^/]+)/;
 
 export interface History {
@@ -30,8 +34,9 @@ export async function readHistory(
   period: Parameters<typeof surveyFiles>[1],
 ): Promise<History> {
   const { streams, silences } = await surveyFiles(files, period);
-  const collector = new Collector(period.backupTime);
-  const since = shifted(period.backupTime, -OVERLAP_MS);
+  const since = new Date(Date.parse(period.backupTime) - OVERLAP_MS).toISOString();
+  // The clock of a single node is that of the log.
+  const collector = new Collector(period.backupTime, period.members?.length === 1 ? 0 : SKEW_MS);
   await readStreams(files, { streams, since }, (record) => collector.read(record as RequestRecord));
   const { revocations, ...rest } = collector.finish();
   const wanted = new Set(revocations.filter(({ byValue }) => byValue).map(({ name }) => name));
@@ -59,9 +64,10 @@ export async function readHistory(
 
 class Collector {
   readonly #backupTime: string;
-  readonly #surelyLaterTime: string;
+  readonly #skewMs: number;
   readonly #revocations = new Map<string, Revocation>();
   readonly #writes = new Map<string, LostWrite>();
+  readonly #deletions = new Map<string, LostWrite>();
   readonly #renamed = new Set<Renamable>();
   readonly #keyVersions = new Map<string, { readonly version: number; readonly time: string }>();
   /** The writes whose responses have not been read, by request ID. */
@@ -71,46 +77,55 @@ class Collector {
   /** The accessors and lease IDs that were issued after the backup, and so need no revocation. */
   readonly #later = new Set<unknown>();
 
-  constructor(backupTime: string) {
+  constructor(backupTime: string, skewMs: number) {
     this.#backupTime = backupTime;
-    this.#surelyLaterTime = shifted(backupTime, OVERLAP_MS);
+    this.#skewMs = skewMs;
   }
 
   read(record: RequestRecord): void {
     const id = record.request?.id ?? "";
+    this.#note(spentToken(record));
     if (record.type === "request") {
       if (isWrite(record) && !this.#early.delete(id)) this.#unanswered.set(id, record);
-    } else if (record.type === "response") {
+    } else if (record.type === "response" && !record.shortened) {
       if (isWrite(record) && !this.#unanswered.delete(id)) this.#early.add(id);
-      this.#note(spentToken(record));
-      if (mayHaveTakenEffect(record) && !wasHeld(record)) this.#add(record);
+      if (mayHaveTakenEffect(record)) this.#add(record);
     }
   }
 
   finish(): Omit<History, "silences" | "streams" | "readPaths"> {
     for (const record of this.#unanswered.values()) if (record.error === undefined) this.#add(record);
     const revocations = [...this.#revocations.values()].filter(({ name }) => !this.#later.has(name));
-    return { revocations, writes: [...this.#writes.values()], renamed: this.#renamed, keyVersions: this.#keyVersions };
+    const writes = [...this.#writes.values()].map((write) => {
+      const deletion = this.#deletions.get(write.path);
+      const { kind, remedy, time } = deletion && !write.isCheckable ? { ...deletion, remedy: REPLACED } : write;
+      return { ...write, kind, remedy: time > this.#backupTime ? remedy : remedy + IN_DOUBT };
+    });
+    return { revocations, writes, renamed: this.#renamed, keyVersions: this.#keyVersions };
   }
 
   #add(record: RequestRecord): void {
+    if (wasHeld(record)) return;
     const { time, response } = record;
     const revocation = revocationOf(record);
-    const isLost = time > this.#backupTime;
-    if (isLost || (revocation !== undefined && !isSweeping(revocation))) this.#note(revocation);
-    if (time > this.#surelyLaterTime && !/renew|lookup/.test(record.request?.path ?? "")) {
+    const afterMs = Date.parse(time) - Date.parse(this.#backupTime);
+    const isRepeated = revocation !== undefined && (afterMs > 0 || !isSweeping(revocation));
+    if (isRepeated) this.#note(revocation);
+    if (afterMs > OVERLAP_MS && !/renew|lookup/.test(record.request?.path ?? "")) {
       for (const name of [response?.auth?.accessor, response?.wrap_info?.accessor, response?.secret?.lease_id])
         this.#later.add(name);
     }
     this.#noteKeyVersion(record);
-    const write = isLost && revocation === undefined ? lostWriteOf(record) : undefined;
+    const write = afterMs > -this.#skewMs && !isRepeated ? lostWriteOf(record, !!revocation) : undefined;
     for (const kind of write?.renames ?? []) this.#renamed.add(kind);
+    if (write?.isCheckable) this.#deletions.set(write.path, write);
     if (write !== undefined && time >= (this.#writes.get(write.path)?.time ?? "")) this.#writes.set(write.path, write);
   }
 
   #note(revocation: Revocation | undefined): void {
     if (revocation === undefined) return;
-    const key = JSON.stringify([revocation.kind, revocation.place, revocation.name, revocation.isLogin]);
+    const { kind, place, name, isLogin, subject } = revocation;
+    const key = JSON.stringify([kind, place, name, isLogin, subject]);
     const before = this.#revocations.get(key);
     const first = before !== undefined && before.time <= revocation.time ? before : revocation;
     // An offboarding that was run twice no longer reports what its first run has rotated.
@@ -123,11 +138,9 @@ class Collector {
     const name = type === "transit" ? KEY_PATH.exec(inMount)?.[1] : undefined;
     if (name === undefined) return;
     const data = record.response?.data ?? {};
-    const items = [data, data["batch_results"]].flat() as readonly (Readonly<Record<string, unknown>> | null)[];
-    const version = items.reduce(
-      (max, item) => Math.max(max, Number(item?.["key_version"] ?? item?.["latest_version"]) || 0),
-      0,
-    );
+    const items = [data, data["batch_results"]].flat() as readonly (Data | null)[];
+    const versions = items.map((item) => Number(item?.["key_version"] ?? item?.["latest_version"]) || 0);
+    const version = versions.reduce((max, each) => Math.max(max, each));
     const path = `${mount}keys/${name}`;
     if (version > (this.#keyVersions.get(path)?.version ?? 0))
       this.#keyVersions.set(path, { version, time: record.time });
@@ -137,11 +150,8 @@ class Collector {
 /** The revocation of a lease is committed before the other system is called, whose errors the response then has. */
 function mayHaveTakenEffect({ error, status = "", request }: RequestRecord): boolean {
   if (error === undefined || UNCERTAIN.test(status)) return true;
-  return (
-    /^sys\/(?:leases\/)?revoke/.test(request?.path ?? "") &&
-    /revocation|revoke/.test(error) &&
-    !error.includes("permission denied")
-  );
+  const endsLeases = /^sys\/(?:leases\/)?revoke/.test(request?.path ?? "");
+  return endsLeases && /revocation|revoke/.test(error) && !error.includes("permission denied");
 }
 
 /** The HMAC and the accessor of each credential in a record, and the number of uses of a new secret ID. */
@@ -153,8 +163,4 @@ function credentialsIn({ auth, response = {} }: RequestRecord): readonly (readon
     [wrap?.token, wrap?.accessor],
     [data["secret_id"], data["secret_id_accessor"], data["secret_id_num_uses"]],
   ];
-}
-
-function shifted(time: string, ms: number): string {
-  return new Date(Date.parse(time) + ms).toISOString();
 }

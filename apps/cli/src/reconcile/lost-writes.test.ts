@@ -2,11 +2,11 @@ import { describe, expect, it } from "vitest";
 import { lostWriteOf } from "./lost-writes.ts";
 
 /** Each mount is named for its type. */
-function kindOf(line: string): string | undefined {
+function kindOf(line: string, type = "response"): string | undefined {
   const [path = "", operation = "update"] = line.split(" ");
   const [mount_point = "", mount_type = ""] = /^(?:auth\/)?([^/]+)\//.exec(path) ?? [];
   const request = { operation, path, mount_point, mount_type };
-  return lostWriteOf({ time: "2027-01-31T12:00:00.000Z", type: "response", request })?.kind;
+  return lostWriteOf({ time: "2027-01-31T12:00:00.000Z", type, request })?.kind;
 }
 
 describe("lostWriteOf", () => {
@@ -14,6 +14,7 @@ describe("lostWriteOf", () => {
     "identity/oidc/provider/main/authorize",
     "identity/oidc/provider/main/token",
     "identity/oidc/provider/main/userinfo",
+    "sys/approvals/access",
     "sys/bridge/policy",
     "sys/bridge/sync",
     "sys/config/reload/tls",
@@ -36,6 +37,8 @@ describe("lostWriteOf", () => {
 
   it.each([
     ["sys/bridge/close", "withdrawn"],
+    ["sys/move/end", "withdrawn"],
+    ["sys/storage/raft/hold/tokens", "withdrawn"],
     ["identity/oidc/provider/token", "access"],
     ["gcp/roleset/app/rotate-key", "password"],
     ["database/rotate-root/db", "password"],
@@ -53,5 +56,9 @@ describe("lostWriteOf", () => {
     ["sys/storage/raft/snapshot-auto/config/hourly", "write"],
   ])("lists %s as %s", (path, kind) => {
     expect(kindOf(path)).toBe(kind);
+  });
+
+  it("lists a revocation without a subject only if its outcome is unknown", () => {
+    expect([kindOf("pki/revoke-with-key"), kindOf("pki/revoke-with-key", "request")]).toEqual([undefined, "withdrawn"]);
   });
 });

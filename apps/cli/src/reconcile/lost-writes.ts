@@ -1,20 +1,10 @@
 /** Sorts the writes that a restore has undone, and that cannot be repeated, by what is at stake. */
 import { type BackendEntry, CATALOGUE, routeOf } from "@strongroom/catalogue";
 import type { EffectClass, Operation, StaticEffect } from "@strongroom/logical";
-import { isWrite, type Place, placeOf, type RequestRecord, type Task } from "./recorded-request.ts";
+import { hasSucceeded, isWrite, type Place, placeOf, type RequestRecord, type Task } from "./recorded-request.ts";
 
 /** The kinds of tasks, the most urgent first. */
-export const TASK_KINDS: readonly string[] = [
-  "revocation",
-  "withdrawn",
-  "access",
-  "password",
-  "key",
-  "no records",
-  "credential",
-  "deletion",
-  "write",
-];
+const KINDS = ["revocation", "withdrawn", "access", "password", "key", "no records", "credential", "deletion", "write"];
 
 export type Renamable = NonNullable<StaticEffect["renames"]>;
 
@@ -30,18 +20,20 @@ type Loss = readonly [kind: string, remedy: string];
 const LOST: Loss = ["write", "The write is lost: make it again"];
 const BACK: Loss = ["deletion", "It is back: delete it again"];
 const LEASED: Loss = ["credential", "Its credentials have no lease here: remove them in their system"];
-const UNMARKED: Loss = ["password", "The secret is no longer due: mark it again, or replace its value"];
+const REOPENED: Loss = ["withdrawn", "What it has closed is open again: repeat the request"];
 const UNKNOWN: Loss = ["access", "This command does not know what the request does: see whether to repeat it"];
 
 /** Undefined if nothing is to be done. A revocation that has ended anything is repeated, and does not get here. */
-const LOSSES: Readonly<Record<EffectClass, Loss | undefined>> = {
+const LOSSES: Readonly<Record<EffectClass | NonNullable<StaticEffect["loss"]>, Loss | undefined>> = {
   none: undefined,
   session: undefined,
   revocation: undefined,
-  lock: ["withdrawn", "What it has closed is open again: repeat the request"],
+  lock: REOPENED,
+  end: ["withdrawn", "A credential that was used up, deactivated or replaced may work again: revoke it"],
   access: ["access", "The change may have withdrawn access: make it again"],
   "root-rotation": ["password", "The stored credential is dead: replace it in that system and in the engine"],
   rotation: ["password", "Clients get a dead password or a replaced value: rotate it again"],
+  mark: ["password", "The secret is no longer due: mark it again, or replace its value"],
   certificate: ["credential", "Its certificates are valid, but not stored here: a revocation needs their files"],
   deletion: BACK,
   credential: ["write", "Its credentials are unknown here: issue new ones"],
@@ -50,27 +42,26 @@ const LOSSES: Readonly<Record<EffectClass, Loss | undefined>> = {
   setting: LOST,
 };
 
-/** A restored cluster has new members, often under the old names. A repeated removal would hit one of those. */
-const OF_OLD_MEMBER = /^sys\/storage\/raft\/(?:remove-peer|promote|demote|join-token)$/;
-
 /** Returns the task for a request that has changed something, or has given out a credential of another system. */
-export function lostWriteOf(record: RequestRecord): LostWrite | undefined {
+export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrite | undefined {
   const place = placeOf(record);
   const hasLease = record.response?.secret?.lease_id !== undefined;
-  if ((!hasLease && !isWrite(record)) || OF_OLD_MEMBER.test(place.path)) return undefined;
+  if (!hasLease && !isWrite(record)) return undefined;
   const operation = record.request?.operation === "recover" ? "update" : (record.request?.operation as Operation);
   const deletes = operation === "delete";
-  const effects = effectsOf(place, operation);
-  const classes = effects.map((effect) => effect.class ?? "none");
+  const effects = record.shortened ? [] : effectsOf(place, operation);
+  const classes = effects.map((effect) => effect.loss ?? effect.class ?? "none");
+  const object = record.ended?.kind === "object" ? place.mount + record.ended.name : undefined;
+  if (object !== undefined) classes.push("end");
   const losses = classes.map((each) => lossOf(each, deletes, hasLease)).filter((each) => each !== undefined);
-  if (place.path.startsWith("sys/expiring/mark/")) losses.push(UNMARKED);
-  const [loss] = classes.length === 0 ? [hasLease ? LEASED : UNKNOWN] : losses.toSorted(byUrgency);
+  if (hasRevoked || (classes.includes("revocation") && !hasSucceeded(record))) losses.push(REOPENED);
+  const [loss] = classes.length === 0 ? [hasLease ? LEASED : UNKNOWN] : losses.toSorted(([a], [b]) => byUrgency(a, b));
   if (loss === undefined) return undefined;
   const client = record.auth?.display_name;
-  const doubt = record.type === "response" && record.error === undefined ? "" : " (its outcome is unknown)";
+  const doubt = hasSucceeded(record) ? "" : " (its outcome is unknown)";
   return {
     kind: loss[0],
-    path: place.namespace + place.path,
+    path: object ?? place.namespace + place.path,
     time: record.time,
     remedy: `${loss[1]}${client ? `. Last by ${client}` : ""}${doubt}`,
     // The deletion of a stored value may only have hidden one version of it.
@@ -96,7 +87,7 @@ function effectsOf({ path, type, inMount }: Place, operation: Operation): readon
   });
 }
 
-function lossOf(effect: EffectClass, deletes: boolean, hasLease: boolean): Loss | undefined {
+function lossOf(effect: keyof typeof LOSSES, deletes: boolean, hasLease: boolean): Loss | undefined {
   const loss = LOSSES[effect];
   if (loss === undefined) return undefined;
   if (hasLease) return LEASED;
@@ -104,6 +95,6 @@ function lossOf(effect: EffectClass, deletes: boolean, hasLease: boolean): Loss 
   return effect === "access" ? ["withdrawn", BACK[1]] : BACK;
 }
 
-function byUrgency([a]: Loss, [b]: Loss): number {
-  return TASK_KINDS.indexOf(a) - TASK_KINDS.indexOf(b);
+export function byUrgency(kind: string, other: string): number {
+  return KINDS.indexOf(kind) - KINDS.indexOf(other);
 }

@@ -1,10 +1,10 @@
 /** Reconciles a restored cluster with the audit records that were written after its backup (ADR 52). */
 import type { AuditHeads } from "@strongroom/audit";
 import { asError, shellQuoted } from "@strongroom/runtime";
-import { Failures, inventoryOf, type PacedApi, put, Selection } from "@strongroom/transfer";
+import { Failures, inventoryOf, type PacedApi, type Progress, put, Selection } from "@strongroom/transfer";
 import { LocalError } from "../errors.ts";
 import { type History, OVERLAP_MS, readHistory } from "./history.ts";
-import { type Renamable, TASK_KINDS } from "./lost-writes.ts";
+import { byUrgency, type Renamable } from "./lost-writes.ts";
 import type { Task } from "./recorded-request.ts";
 import { mayHaveRenamed } from "./renames.ts";
 import { HOLD, Repeater } from "./repeater.ts";
@@ -16,6 +16,8 @@ const MAY_BE_BACK =
   "It may be back under another name, or as a converted share: end it there. `strongroom kv share MOUNT` lists shares";
 const MAY_BE_MISSED =
   "A mount may have moved, and revocations and lost key versions are applied at their recorded paths. Move it there, reconcile again, and repeat its revocations by prefix";
+const MAY_BE_BRIDGED =
+  "Passwords and secret IDs of the old server that have ended since the backup, there or here, may work again: set or destroy each here";
 /** Release 0.5.0 has ended a share by deleting such a policy, which the restored cluster has converted. */
 const FORMER_SHARE = /\/share\/[^/]{1,99}-(?:viewer|editor|approver)-\w{8}$/;
 
@@ -26,8 +28,8 @@ export interface Reconciliation {
   readonly advanced: readonly string[];
   /** The tasks that follow from these records, the most urgent first. */
   readonly tasks: readonly Task[];
-  /** The cluster's list afterwards, which also has the tasks of earlier runs, and none that is done. A plan has none. */
-  readonly open?: readonly Task[];
+  /** The cluster's list afterwards, which also has the tasks of earlier runs, and none that is done. A plan has only its own. */
+  readonly open: readonly Task[];
   /** The number of open tasks. */
   readonly taskCount: number;
   /** False if a revocation or a counter could not be brought back, or if records are known to be missing. */
@@ -45,7 +47,7 @@ interface Run {
 export async function reconcile(
   api: PacedApi,
   { files, isPlan }: { readonly files: readonly string[]; readonly isPlan: boolean },
-  progress: (label: string, total: number) => { add(count?: number): void; end(): void },
+  progress: Progress,
 ): Promise<Reconciliation> {
   const hold = (await api.call({ method: "GET", path: HOLD })).json?.data ?? {};
   if (hold["restore_time"] === undefined)
@@ -61,12 +63,13 @@ export async function reconcile(
   const run = { api, isPlan, restoreTime, failures: new Failures() };
   const earlier = Array.isArray(hold["repeated"]) ? new Set<string>(hold["repeated"]) : undefined;
   const since = isoOf(Math.max(Date.parse(backupTime) + OVERLAP_MS, Date.parse(restoreTime)));
-  const repeater = new Repeater(api, { isPlan, readPaths: history.readPaths, writes: history.writes, earlier, since });
+  const repeater = new Repeater(api, { isPlan, ...history, earlier, since });
   const bar = progress("Repeating revocations", history.revocations.length);
   await repeater.repeat(history.revocations, (count) => bar.add(count));
   bar.end();
   const keys = await skipKeyVersions(run, history);
   const advanced = await advanceCrls(run);
+  const bridged = await bridgedLogins(run, history);
   const failed = [...run.failures.reasons].map(([path, reason]) => ({
     kind: "revocation",
     path,
@@ -83,27 +86,24 @@ export async function reconcile(
     ...(isLoss && { loss: isLoss }),
   }));
   const { lost, absent } = await checkPaths(run, history, heads);
-  const rank = ({ kind }: Task): number => TASK_KINDS.indexOf(kind);
-  const tasks = [...repeater.tasks, ...repeater.followUps, ...failed, ...keys, ...silences, ...lost].sort(
-    (a, b) => rank(a) - rank(b) || a.time.localeCompare(b.time),
+  const tasks = [...repeater.tasks, ...repeater.followUps, ...failed, ...keys, ...bridged, ...silences, ...lost].sort(
+    (a, b) => byUrgency(a.kind, b.kind) || a.time.localeCompare(b.time),
   );
   const unlisted = Math.max(0, tasks.length - TASKS_SENT_MAX);
   const hasAllRecords = !history.silences.some(({ isLoss }) => isLoss);
   const isComplete = repeater.tasks.length + failed.length === 0 && hasAllRecords;
-  const result = { backupTime, repeated: repeater.repeated, advanced, isComplete };
-  if (isPlan) return { ...result, tasks, taskCount: tasks.length };
-  const settled = ((hold["tasks"] ?? []) as readonly Task[]).filter(wasExamined(history, { backupTime, absent }));
+  const result = { backupTime, repeated: repeater.repeated, advanced, tasks, isComplete };
+  if (isPlan) return { ...result, open: tasks, taskCount: tasks.length };
+  const settled = ((hold["tasks"] ?? []) as readonly Task[]).filter(wasExamined(history, backupTime, absent));
   const findings = { tasks: tasks.slice(0, TASKS_SENT_MAX), settled, unlisted, all_records: hasAllRecords };
   await put(api, `${HOLD}/tasks`, findings);
   const after = (await api.call({ method: "GET", path: HOLD })).json?.data ?? {};
-  return { ...result, tasks, taskCount: Number(after["task_count"]), open: after["tasks"] as readonly Task[] };
+  return { ...result, taskCount: Number(after["task_count"]), open: after["tasks"] as readonly Task[] };
 }
 
 /** Selects the earlier tasks that this run has looked into again. Those that it has not listed anew are settled. */
-function wasExamined(
-  { revocations, keyVersions, silences, streams }: History,
-  { backupTime, absent }: { readonly backupTime: string; readonly absent: ReadonlySet<string> },
-): (task: Task) => boolean {
+function wasExamined(history: History, backupTime: string, absent: ReadonlySet<string>): (task: Task) => boolean {
+  const { revocations, keyVersions, silences, streams } = history;
   const tried = new Set(revocations.map(({ path, time }) => `${time} ${path}`));
   const hasAllRecords = !silences.some(({ isLoss }) => isLoss);
   return ({ kind, path, time }) => {
@@ -117,10 +117,7 @@ function wasExamined(
 }
 
 /** Gives each transit key a version above those that clients have seen, so that no number gets a second meaning. */
-async function skipKeyVersions(
-  { api, isPlan, restoreTime, failures }: Run,
-  { keyVersions }: History,
-): Promise<readonly Task[]> {
+async function skipKeyVersions({ api, isPlan, restoreTime, failures }: Run, { keyVersions }: History): Promise<Task[]> {
   const tasks: Task[] = [];
   for (const [path, { version, time }] of keyVersions) {
     await failures.attempt(path, async () => {
@@ -129,9 +126,8 @@ async function skipKeyVersions(
       const reused = Object.entries(key["keys"] ?? {})
         .filter(([number, shown]) => Number(number) <= version && createdAt(shown) > restoreTime)
         .map(([number]) => number);
-      const wasSkipped = ((key["lost_versions"] ?? []) as readonly (readonly number[])[]).some(
-        ([, last]) => last === version,
-      );
+      const lostRanges = (key["lost_versions"] ?? []) as readonly (readonly number[])[];
+      const wasSkipped = lostRanges.some(([, last]) => last === version);
       if (latest >= version && reused.length === 0 && !wasSkipped) return;
       const isFixed = key["imported_key"] === true && key["imported_key_allow_rotation"] !== true;
       if (!isPlan && !isFixed)
@@ -155,6 +151,15 @@ async function advanceCrls({ api, isPlan, failures }: Run): Promise<readonly str
     .map(({ namespace, name }) => `${namespace}${name}/`);
   for (const mount of isPlan ? [] : mounts) await failures.attempt(mount, () => put(api, `${mount}crl/advance`, {}));
   return mounts.filter((mount) => !failures.reasons.has(mount));
+}
+
+/** No record shows what a bridge has ended after a comparison, or names a destroyed secret ID that the backup lacks. */
+async function bridgedLogins({ api, restoreTime: time, failures }: Run, { writes }: History): Promise<readonly Task[]> {
+  const reply = await failures.attempt("sys/bridge", () => api.call({ method: "GET", path: "sys/bridge" }, [404]));
+  const hasOpened = writes.some(({ path }) => path === "sys/bridge/open");
+  return ((reply?.json?.data?.["mounts"] ?? []) as readonly Record<"path" | "state", string>[])
+    .filter(({ path, state }) => /(?:^|\/)auth\//.test(path) && (hasOpened || state !== "closed"))
+    .map(({ path }) => ({ kind: "withdrawn", path: `${path}login`, time, remedy: MAY_BE_BRIDGED }));
 }
 
 /** Returns the tasks for lost writes and renames. `absent` has the deleted paths that exist here under no name. */

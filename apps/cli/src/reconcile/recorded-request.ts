@@ -1,5 +1,5 @@
 /** The members of an audit record that a reconciliation reads (docs/formats/audit.md). */
-type Data = Readonly<Record<string, unknown>>;
+export type Data = Readonly<Record<string, unknown>>;
 
 interface RecordedAuth {
   readonly client_token?: string;
@@ -12,6 +12,8 @@ interface RecordedAuth {
 export interface RequestRecord {
   readonly time: string;
   readonly type: string;
+  /** A device has cut the record to its ID, operation and path. It lacks even the namespace and the error. */
+  readonly shortened?: true;
   readonly auth?: RecordedAuth;
   readonly request?: {
     readonly id?: string;
@@ -22,6 +24,7 @@ export interface RequestRecord {
     readonly client_token?: string;
     readonly namespace?: { readonly path?: string };
     readonly data?: Data;
+    readonly held?: true;
   };
   readonly response?: {
     readonly auth?: RecordedAuth;
@@ -60,23 +63,22 @@ export interface Task {
 export function placeOf({ request = {} }: RequestRecord): Place {
   const { path = "", mount_point: point = "", mount_type: type = "" } = request;
   const namespace = request.namespace?.path ?? "";
-  return {
-    namespace,
-    path,
-    mount: namespace + point,
-    type: type.replace(/^ns_/, ""),
-    inMount: path.slice(point.length),
-  };
+  const [mount, inMount] = [namespace + point, path.slice(point.length)];
+  return { namespace, path, mount, type: type.replace(/^ns_/, ""), inMount };
 }
 
 /**
- * A gate answers with only a wrapping token and a warning. The record of a wrapped response also has its content, and
- * that of a rewrap has no warning. The run of an approved request has records of its own.
+ * The run of an approved request has records of its own. Up to release 0.5.0, only the response shows a gate: it has nothing but
+ * a wrapping token and a warning. A wrapped response is recorded with its content, and a rewrap has no warning.
  */
-export function wasHeld({ response: { wrap_info, warnings, data, auth } = {} }: RequestRecord): boolean {
-  return wrap_info !== undefined && warnings !== undefined && data === undefined && auth === undefined;
+export function wasHeld({ request, response: { wrap_info, warnings, data, auth } = {} }: RequestRecord): boolean {
+  return request?.held ?? (wrap_info !== undefined && warnings !== undefined && !data && !auth);
 }
 
 export function isWrite({ request }: RequestRecord): boolean {
   return ["create", "update", "patch", "delete", "recover"].includes(request?.operation ?? "");
+}
+
+export function hasSucceeded({ type, error }: RequestRecord): boolean {
+  return type === "response" && error === undefined;
 }

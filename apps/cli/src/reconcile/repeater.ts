@@ -1,21 +1,21 @@
 /** Repeats revocations at the restored cluster, through its API. The cluster remembers those that must be applied only once. */
 import { scan } from "@strongroom/client/commands";
 import { Failures, type PacedApi, put } from "@strongroom/transfer";
-import type { Task } from "./recorded-request.ts";
-import { idOf, isSweeping, type Revocation } from "./revocations.ts";
-
-type Data = Readonly<Record<string, unknown>>;
+import type { History } from "./history.ts";
+import type { Data, Task } from "./recorded-request.ts";
+import { clientIdOf, idOf, isSweeping, type Revocation } from "./revocations.ts";
 
 export const HOLD = "sys/storage/raft/hold";
 const NAMES_AT_ONCE = 5000;
 const HASHES_AT_ONCE = 1000;
+/** A token whose children were to stay comes first, since one of its ancestors may have been revoked later. */
+const TOKEN_KINDS = ["parent_token", "token", "logout"];
+const UNKNOWN_ISSUER = "The records name no ID of an issuer here: revoke the one that was meant, or its certificate";
 const MAY_BE_MERGED =
   "Its entity is not found here, or a merge was lost. For each entity that was part of a merge, run: strongroom token revoke -mode=batch ID";
 
-interface RepeaterOptions {
+interface RepeaterOptions extends Pick<History, "readPaths" | "writes"> {
   readonly isPlan: boolean;
-  readonly readPaths: ReadonlySet<string>;
-  readonly writes: readonly Task[];
   /** The IDs of the revocations that earlier reconciliations have applied. Undefined if the server keeps none. */
   readonly earlier: ReadonlySet<string> | undefined;
   /** The start of an offboarding's search. Earlier records have left with the old nodes, so the files are read instead. */
@@ -41,16 +41,15 @@ export class Repeater {
 
   /** Throws `RemoteError` if the server is unavailable. */
   async repeat(revocations: readonly Revocation[], done: (count: number) => void): Promise<void> {
-    // A token whose children were to stay comes first, since one of its ancestors may have been revoked later.
-    for (const kind of ["parent_token", "token"]) {
+    for (const kind of TOKEN_KINDS) {
       const ofKind = revocations.filter((one) => one.kind === kind);
       for (const [place, all] of Map.groupBy(ofKind, (one) => one.place)) {
         for (let at = 0; at < all.length; at += NAMES_AT_ONCE)
-          await this.#tokens(all.slice(at, at + NAMES_AT_ONCE), place);
+          await this.#tokens(all.slice(at, at + NAMES_AT_ONCE), { kind, within: place });
         done(all.length);
       }
     }
-    for (const revocation of revocations.filter(({ kind }) => !kind.endsWith("token"))) {
+    for (const revocation of revocations.filter(({ kind }) => !TOKEN_KINDS.includes(kind))) {
       const failures = new Failures();
       if (await failures.attempt("request", () => this.#once(revocation))) this.repeated.push(revocation);
       for (const reason of failures.reasons.values()) this.#fail(revocation, `It could not be repeated: ${reason}`);
@@ -58,10 +57,13 @@ export class Repeater {
     }
   }
 
-  async #tokens(revocations: readonly Revocation[], within: string): Promise<void> {
+  async #tokens(
+    revocations: readonly Revocation[],
+    { kind, within }: Record<"kind" | "within", string>,
+  ): Promise<void> {
     const names = revocations.map(({ name }) => name);
-    const body = { names, within, keep_children: revocations[0]?.kind === "parent_token", plan: this.#options.isPlan };
-    const data = await put(this.#api, `${HOLD}/tokens`, body);
+    const closing = kind === "logout" ? { log_out: true } : { keep_children: kind === "parent_token" };
+    const data = await put(this.#api, `${HOLD}/tokens`, { names, within, ...closing, plan: this.#options.isPlan });
     const [revoked, own] = ["revoked", "own"].map((list) => new Set(data[list] as readonly string[]));
     for (const revocation of revocations) {
       if (revoked?.has(revocation.name)) this.repeated.push(revocation);
@@ -88,19 +90,24 @@ export class Repeater {
     const { kind, place, name, path, time } = revocation;
     if (kind === "certificate") return this.#certificate(revocation);
     if (kind === "offboarding") return this.#offboarding(revocation);
+    if (revocation.subject !== undefined) {
+      const id = await this.#inClear(revocation.subject, `${place}issuers`);
+      const issuer = id === undefined ? undefined : await this.#read(`${place}issuer/${id}`);
+      if (issuer === undefined || issuer["issuer_id"] !== id) return this.#fail(revocation, UNKNOWN_ISSUER);
+      return issuer["revoked"] !== true && this.#write(`${place}issuer/${id}/revoke`, {});
+    }
     // A revocation by prefix that waits fails if one of its leases is parked, although it is committed.
     if (kind === "request")
       return this.#write(place + name, {}).catch(() => this.#write(place + name, { sync: false }));
     if (kind === "secret_id") {
       const accessor = await this.#inClear(name, `${place}/secret-id`);
       const body = { secret_id_accessor: accessor };
-      const exists =
-        accessor !== undefined && (await this.#lookUp(`${place}/secret-id-accessor/lookup`, body)) !== undefined;
-      return exists && this.#write(`${place}/secret-id-accessor/destroy`, body);
+      const found = accessor && (await this.#read(`${place}/secret-id-accessor/lookup`, { body }));
+      return Boolean(found) && this.#write(`${place}/secret-id-accessor/destroy`, body);
     }
     if (kind === "lease") {
       const body = { lease_id: await this.#inClear(name, `${place}sys/leases/lookup/`) };
-      const lease = body.lease_id === undefined ? undefined : await this.#lookUp(`${place}sys/leases/lookup`, body);
+      const lease = body.lease_id === undefined ? undefined : await this.#read(`${place}sys/leases/lookup`, { body });
       // Only a lease that has ended has a state. During the hold, the leader calls no other system.
       const isLive = lease !== undefined && lease["state"] === undefined;
       return isLive && this.#write(`${place}sys/leases/revoke`, { ...body, sync: false });
@@ -111,17 +118,21 @@ export class Repeater {
       if (id === undefined || isMerged) this.followUps.push({ kind: "withdrawn", path, time, remedy: MAY_BE_MERGED });
       return id !== undefined && this.#write(`${place}auth/token/revoke-batch`, { entity_id: id });
     }
-    this.#fail(revocation, "The records do not show what it ended: add earlier ones, or ask its client");
-    return false;
+    return this.#fail(revocation, "The records do not show what it ended: add earlier ones, or ask its client");
   }
 
   /** It rotates nothing, because the hold leaves other systems alone. */
-  async #offboarding({ path, time }: Revocation): Promise<boolean> {
+  async #offboarding({ path, time, subject }: Revocation): Promise<boolean> {
     const { isPlan, since } = this.#options;
     const remind = (remedy: string): void => void this.followUps.push({ kind: "withdrawn", path, time, remedy });
-    const plan = await this.#read(path, { since });
+    const plan = await this.#read(path, { query: { since } });
     if (plan === undefined) {
       remind("This name finds no client here. If the client is older than the backup, offboard it by another name");
+      return false;
+    }
+    const id = clientIdOf(plan);
+    if (id && subject?.startsWith("hmac-") && !(await this.#byHmac([id])).has(subject)) {
+      remind("This name has another ID here, as after a rename or a merge. Offboard the client that was meant");
       return false;
     }
     const held = ["logins", "tokens", "leases", "standing"].flatMap((list) => plan[list] as readonly Data[]);
@@ -139,7 +150,7 @@ export class Repeater {
     const found = known.flatMap((hmac) => names.get(hmac) ?? []);
     const remind = (at: string, remedy: string) => this.followUps.push({ kind: "password", path: at, time, remedy });
     for (const name of found) remind(place + name, "An offboarded client may know its value: replace it");
-    const unnamed = `The records do not name ${known.length - found.length} of the secrets that the client knew: add earlier ones, or replace those in the report of the offboarding`;
+    const unnamed = `The records do not name ${known.includes("") ? "all" : known.length - found.length} of the secrets that the client knew: add earlier ones, or replace those in the report of the offboarding`;
     if (found.length < known.length) remind(path, unnamed);
   }
 
@@ -147,18 +158,14 @@ export class Repeater {
     const { place: mount, name, issuer, time } = revocation;
     const serial = await this.#inClear(name, `${mount}certs`);
     const stored = serial === undefined ? undefined : await this.#read(`${mount}cert/${serial}`);
+    const revoke = (subject: Data) => this.#write(`${mount}certs/import`, { ...subject, revocation_time: time });
     if (Number(stored?.["revocation_time"]) > 0) return false;
-    if (stored === undefined && serial !== undefined && (await this.#isListed(`${mount}certs/revoked`, serial)))
-      return false;
-    if (stored === undefined && issuer === undefined) {
-      this.#fail(revocation, "The certificate is not stored here: revoke it as a file");
-      return false;
-    }
+    if (stored !== undefined) return revoke({ certificate: stored["certificate"] });
+    if (serial !== undefined && (await this.#isListed(`${mount}certs/revoked`, serial))) return false;
+    if (issuer === undefined) return this.#fail(revocation, "The certificate is not stored here: revoke it as a file");
     // A mount or an issuer from after the backup has no CRL here.
-    if (stored === undefined && (await this.#read(`${mount}issuer/${issuer}`)) === undefined) return false;
-    const subject =
-      stored === undefined ? { serial_number: serial, issuer_ref: issuer } : { certificate: stored["certificate"] };
-    return this.#write(`${mount}certs/import`, { ...subject, revocation_time: time });
+    if ((await this.#read(`${mount}issuer/${issuer}`)) === undefined) return false;
+    return revoke({ serial_number: serial, issuer_ref: issuer });
   }
 
   /** Finds the name that has an HMAC among those below a folder. */
@@ -185,12 +192,15 @@ export class Repeater {
     return names;
   }
 
-  #fail({ path, time }: Revocation, remedy: string): void {
+  #fail({ path, time }: Revocation, remedy: string): false {
     this.tasks.push({ kind: "revocation", path, time, remedy });
+    return false;
   }
 
-  async #read(path: string, query: Readonly<Record<string, string>> = {}): Promise<Data | undefined> {
-    const { status, json } = await this.#api.call({ method: "GET", path, query }, [400, 404]);
+  /** A lookup with a body is a PUT. Returns undefined if there is no such object. */
+  async #read(path: string, { query = {}, body }: { query?: Record<string, string>; body?: Data } = {}) {
+    const request = body ? ({ method: "PUT", body: JSON.stringify(body) } as const) : ({ method: "GET" } as const);
+    const { status, json } = await this.#api.call({ ...request, path, query }, [400, 404]);
     return status === 200 ? (json?.data ?? {}) : undefined;
   }
 
@@ -199,11 +209,6 @@ export class Repeater {
     const query = { after: name.slice(0, -1), limit: "16" };
     const { json } = await this.#api.call({ method: "LIST", path, query }, [404]);
     return [json?.data?.["keys"]].flat().includes(name);
-  }
-
-  async #lookUp(path: string, body: Data): Promise<Data | undefined> {
-    const { status, json } = await this.#api.call({ method: "PUT", path, body: JSON.stringify(body) }, [400, 404]);
-    return status === 200 ? (json?.data ?? {}) : undefined;
   }
 
   async #write(path: string, body: Data): Promise<true> {

@@ -1,20 +1,13 @@
 /** Recognizes the audit records of revocations. */
-import { createHash } from "node:crypto";
-import { isWrite, placeOf, type RequestRecord } from "./recorded-request.ts";
+import { hash } from "node:crypto";
+import { type Data, hasSucceeded, isWrite, placeOf, type RequestRecord } from "./recorded-request.ts";
+
+const ENDED_KINDS = ["token", "parent_token", "secret_id", "lease", "certificate"] as const;
 
 export interface Revocation {
   /** `request` is repeated as it was, without a body. `unnamed` is a revocation whose record does not show its subject. */
-  readonly kind:
-    | "token"
-    | "parent_token"
-    | "secret_id"
-    | "lease"
-    | "certificate"
-    | "batch"
-    | "offboarding"
-    | "request"
-    | "unnamed";
-  /** The path of the role for a secret ID, the mount for a certificate, and otherwise the namespace. */
+  readonly kind: (typeof ENDED_KINDS)[number] | "logout" | "batch" | "offboarding" | "request" | "unnamed";
+  /** The path of the role for a secret ID, the mount for a certificate or an issuer, and otherwise the namespace. */
   readonly place: string;
   /** An accessor, a lease ID, a serial number or an entity ID, in clear or as an HMAC. The path for a `request` or an `offboarding`. */
   readonly name: string;
@@ -24,7 +17,9 @@ export interface Revocation {
   readonly isLogin?: true;
   /** The ID of a certificate's issuer. */
   readonly issuer?: string | undefined;
-  /** The HMACs of the paths of the secrets that an offboarded client knew. */
+  /** The ID, usually as an HMAC, of the issuer or the client that the path meant. In the backup, its name may be another's. */
+  readonly subject?: string | undefined;
+  /** The HMACs of the paths of the secrets that an offboarded client knew. "" stands for a report that was not recorded. */
   readonly known?: readonly string[];
   readonly time: string;
   /** The path of the request, with its namespace. */
@@ -33,11 +28,9 @@ export interface Revocation {
 
 type Found = Omit<Revocation, "time" | "path">;
 
-const KINDS = ["token", "parent_token", "secret_id", "lease", "certificate"] as const;
-
 /** Says whether a revocation ends all that exists at its time. To apply it again would end what was issued since. */
-export function isSweeping({ kind }: Revocation): boolean {
-  return kind === "request" || kind === "batch" || kind === "offboarding";
+export function isSweeping({ kind, subject }: Revocation): boolean {
+  return (kind === "request" && subject === undefined) || kind === "batch" || kind === "offboarding";
 }
 
 export function isWithinMount({ kind }: Revocation): boolean {
@@ -46,15 +39,12 @@ export function isWithinMount({ kind }: Revocation): boolean {
 
 /** Returns the ID under which the cluster remembers a revocation. Records of the same revocation at other times share it. */
 export function idOf({ kind, place, name }: Revocation): string {
-  return createHash("sha256")
-    .update(JSON.stringify([kind, place, name]))
-    .digest("base64url")
-    .slice(0, 16);
+  return hash("sha256", JSON.stringify([kind, place, name]), "base64url").slice(0, 16);
 }
 
 /** Returns what a request has ended, or may have ended if its outcome is unknown. */
 export function revocationOf(record: RequestRecord): Revocation | undefined {
-  if (!isWrite(record)) return undefined;
+  if (!isWrite(record) || record.shortened) return undefined;
   const { namespace, path } = placeOf(record);
   const found = byPath(record) ?? (record.status === "ok" ? byOutcome(record) : byBody(record));
   return found?.name ? { ...found, time: record.time, path: namespace + path } : undefined;
@@ -66,25 +56,31 @@ export function spentToken({ auth, time }: RequestRecord): Revocation | undefine
   return name === undefined ? undefined : { kind: "token", place: "", name, time, path: "auth/token/" };
 }
 
+/** Reads the report of an offboarding. */
+export function clientIdOf(report: Data): string | undefined {
+  return (report["client"] as Readonly<Record<string, string>> | undefined)?.["id"];
+}
+
 function byPath(record: RequestRecord): Found | undefined {
-  const { namespace, path, type, inMount } = placeOf(record);
-  const isRepeatable =
-    /^sys\/(?:leases\/)?revoke-(?:prefix|force)\/./.test(path) ||
-    (type === "pki" && /^issuer\/[^/]+\/revoke$/.test(inMount));
-  if (isRepeatable) return { kind: "request", place: namespace, name: path };
+  const { namespace, path, mount, type, inMount } = placeOf(record);
+  const data = record.response?.data ?? {};
+  if (/^sys\/(?:leases\/)?revoke-(?:prefix|force)\/./.test(path))
+    return { kind: "request", place: namespace, name: path };
+  const issuer = type === "pki" ? /^issuer\/([^/]+)\/revoke$/.exec(inMount)?.[1] : undefined;
+  if (issuer) return { kind: "request", place: mount, name: path, subject: (data["issuer_id"] ?? issuer) as string };
   if (path.startsWith("sys/offboard/")) {
-    const secrets = (record.response?.data?.["secrets"] ?? []) as readonly { readonly path: string }[];
-    return { kind: "offboarding", place: namespace, name: path, known: secrets.map((secret) => secret.path) };
+    const secrets = (data["secrets"] ?? [{ path: "" }]) as readonly { readonly path: string }[];
+    const subject = clientIdOf(data);
+    return { kind: "offboarding", place: namespace, name: path, subject, known: secrets.map((secret) => secret.path) };
   }
-  return path === "auth/token/revoke-batch"
-    ? { kind: "batch", place: namespace, name: given(record, "entity_id") }
-    : undefined;
+  if (path === "auth/token/revoke-batch") return { kind: "batch", place: namespace, name: given(record, "entity_id") };
+  return path === "auth/token/logout" ? { kind: "logout", place: "", name: record.auth?.accessor ?? "" } : undefined;
 }
 
 function byOutcome(record: RequestRecord): Found | undefined {
   const { namespace, mount, inMount } = placeOf(record);
   const { name = "", of } = record.ended ?? {};
-  const kind = KINDS.find((each) => each === record.ended?.kind);
+  const kind = ENDED_KINDS.find((each) => each === record.ended?.kind);
   if (kind === "secret_id") return { kind, place: `${mount}role/${of ?? inMount.split("/")[1]}`, name };
   if (kind === "certificate") return { kind, place: mount, name, issuer: of };
   return kind && { kind, place: kind === "lease" ? namespace : "", name };
@@ -93,11 +89,8 @@ function byOutcome(record: RequestRecord): Found | undefined {
 /** Reads a record of a release before 0.4.0, or one of a request without a clear outcome. */
 function byBody(record: RequestRecord): Found | undefined {
   const { namespace: place, path, mount, type, inMount } = placeOf(record);
-  const isAnswered = record.type === "response" && record.error === undefined;
-  const [, inPath] = /^sys\/(?:leases\/)?revoke\/(.+)$/.exec(path) ?? [];
-  if (inPath !== undefined || /^sys\/(?:leases\/)?revoke$/.test(path)) {
-    return { kind: "lease", place, name: inPath ?? given(record, "lease_id") };
-  }
+  const ofLease = /^sys\/(?:leases\/)?revoke(?:\/(.+))?$/.exec(path);
+  if (ofLease) return { kind: "lease", place, name: ofLease[1] ?? given(record, "lease_id") };
   const token = given(record, "token");
   switch (path) {
     case "auth/token/revoke-self":
@@ -113,8 +106,8 @@ function byBody(record: RequestRecord): Found | undefined {
   }
   if (type === "approle") return ofAppRole(record);
   // Clients without the right to revoke can send the other requests, so only their success counts.
-  if (type !== "pki" || !(inMount === "revoke" || (isAnswered && /^revoke-with-key$|\/revoke-cert$/.test(inMount))))
-    return undefined;
+  const revokes = inMount === "revoke" || (hasSucceeded(record) && /^revoke-with-key$|\/revoke-cert$/.test(inMount));
+  if (type !== "pki" || !revokes) return undefined;
   const serial = given(record, "serial_number");
   return serial === ""
     ? { kind: "unnamed", place: mount, name: record.time }

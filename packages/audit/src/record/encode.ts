@@ -139,6 +139,7 @@ export function requestJson(request: AuditRequest, auth: EncodedAuth | undefined
   const headers = headersJson(request.headers);
   if (headers !== "") parts.push(',"headers":', headers);
   if (request.via !== undefined) parts.push(',"via":', quote(request.via));
+  if (request.isHeld === true) parts.push(',"held":true');
   if (request.consumer !== undefined) parts.push(',"consumer":', quote(request.consumer));
   parts.push("}");
   return parts.join("");
@@ -172,7 +173,7 @@ export function responseJson(
 
 /** The member `ended`, with its comma. An accessor is enough to revoke its credential, so it is always an HMAC. */
 export function endedJson({ kind, name, of }: Ended, salt: AuditSalt): string {
-  const shown = kind === "lease" || kind === "certificate" ? name : salt.hash(name);
+  const shown = kind === "lease" || kind === "certificate" || kind === "object" ? name : salt.hash(name);
   return `,"ended":${new Members().text("kind", kind).text("name", shown).text("of", of).object()}`;
 }
 

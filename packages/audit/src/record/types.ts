@@ -50,6 +50,8 @@ export interface AuditRequest {
   readonly path: string;
   /** For a read that is part of another request, such as a copy: the path of that request. */
   readonly via?: string | undefined;
+  /** A gate has stopped the request, so it does not run. */
+  readonly isHeld?: boolean;
   /** For a read: the name that a consumer has sent with it. */
   readonly consumer?: string | undefined;
   /** The party whose share of the retained records the request uses; see `stream/owners.ts`. Default: `root`. */

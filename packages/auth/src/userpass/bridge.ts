@@ -70,20 +70,22 @@ export const USERPASS_BRIDGE: BridgeHooks = {
   ],
   imported: async (storage) =>
     (await USERS.all(storage)).flatMap(([name, { imported }]) => {
-      if (imported === undefined) return [];
+      if (imported === undefined || imported.gone) return [];
       const dependence = imported.checkedMs === undefined ? "the password was not learned" : "";
       return [{ path: `users/${name}`, source: imported.from, dependence, aliasName: name }];
     }),
   async sync(sync) {
-    const isLearned = (user: UserRow | undefined): user is UserRow =>
-      user?.imported?.from === sync.source && user.imported.checkedMs !== undefined;
     // Read before the list, so that a password that is learned in between stays.
-    const learned = (await sync.read((storage) => USERS.all(storage))).filter(([, user]) => isLearned(user));
+    const users = await sync.read((storage) => USERS.all(storage));
     const there = await sync.list("users");
-    for (const [name] of learned.filter(([each]) => !there.has(each))) {
+    for (const [name, { imported: before }] of users) {
+      const gone = !there.has(name);
+      if (before?.from !== sync.source || gone === (before.gone ?? false)) continue;
       await sync.write((storage) => {
         const user = USERS.read(storage, name);
-        if (isLearned(user)) USERS.write(storage, name, { ...user, ...forgotten(sync.source) });
+        const isJustLearned = before.checkedMs === undefined && user?.imported?.checkedMs !== undefined;
+        if (user?.imported?.from !== sync.source || isJustLearned) return;
+        USERS.write(storage, name, { ...user, ...forgotten(sync.source, gone) });
       });
     }
     return [];
@@ -107,6 +109,6 @@ async function check(
   throw new OldServerError(refusal.status === 403 ? REFUSED : `it answered with status ${refusal.status}`);
 }
 
-function forgotten(from: string): NonNullable<Verdict["change"]> {
-  return { passwordHash: "", imported: { from } };
+function forgotten(from: string, gone = false): NonNullable<Verdict["change"]> {
+  return { passwordHash: "", imported: { from, ...(gone && { gone }) } };
 }

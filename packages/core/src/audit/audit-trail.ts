@@ -50,6 +50,7 @@ export class AuditTrail {
   readonly #incoming: IncomingRequest;
   #recorded: RecordedRequest | undefined;
   #written: Promise<void> | undefined;
+  #isHeld = false;
   /** The other paths whose values the request takes, each with its namespace. */
   #reads: Map<string, RecordedRequest> | undefined;
   #readsWritten: Promise<void> | undefined;
@@ -71,6 +72,15 @@ export class AuditTrail {
     this.#version = dependencies.version;
     this.#incoming = incoming;
     this.operation = incoming.operation;
+  }
+
+  /** If an attempt finds other gates than the one before, the request is recorded anew. Throws `AuditUnavailableError`. */
+  setHeld(isHeld: boolean): void {
+    if (isHeld === this.#isHeld) return;
+    const reason = "the gates of the request have changed, so it starts again";
+    if (this.#recorded !== undefined) this.#log.response(this.#recorded, undefined, reason, { status: "conflict" });
+    this.#recorded = undefined;
+    this.#isHeld = isHeld;
   }
 
   /** Records the request before it is executed. Nothing may take effect before `written`. Throws `AuditUnavailableError`. */
@@ -190,6 +200,7 @@ export class AuditTrail {
       consumer:
         this.operation === "read" && entry?.numUses === 0 ? consumerHeaderIn(header?.(CONSUMER_HEADER)) : undefined,
       via: this.#incoming.via ?? this.#incoming.batch?.path,
+      isHeld: this.#isHeld,
       headers: headers.length === 0 || header === undefined ? undefined : this.#headers(headers, header),
     };
   }

@@ -78,6 +78,7 @@ async function serve(attempt: Attempt): Promise<Outcome> {
   } else if (state.approval !== undefined) {
     // An earlier attempt saw other policies.
     Object.assign(state, { approval: undefined, isRehearsal: false });
+    state.trail.setHeld(false);
   }
   await NEXT_STAGE;
   state.trail.request(services.auditTable.settings(tx));

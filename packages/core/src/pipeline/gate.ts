@@ -33,6 +33,7 @@ export function atGate(attempt: Attempt, resolved: Resolved, permit: Gated): Out
   state.approval = permit;
   if (admitted.context instanceof SystemContext) admitted.context.approval = permit;
   if (request.approved !== undefined) return ending(attempt, services.gatekeeper.pass(gated, request.approved));
+  state.trail.setHeld(true);
   if (attempt.preparing) return prepare(attempt, admitted);
   if (mode === "read") return MUST_WRITE;
   state.trail.request(services.auditTable.settings(tx));

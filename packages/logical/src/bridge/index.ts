@@ -5,5 +5,12 @@ export { countCheck } from "./bridge-metrics.ts";
 export { BRIDGE, type Bridge, bridgeTo, isOpen } from "./bridge-row.ts";
 export { IMPORTED_FROM, importedFrom, requireBridgeVersion } from "./imported-from.ts";
 export { IMPORTED_ID, importedId, isImportableId } from "./imported-id.ts";
-export { OldServer, OldServerError, type OldServerSettings, revocationPath, unexpected } from "./old-server.ts";
+export {
+  OldServer,
+  OldServerError,
+  type OldServerSettings,
+  oldServerAddress,
+  revocationPath,
+  unexpected,
+} from "./old-server.ts";
 export { bridged, syncBridge } from "./sync.ts";

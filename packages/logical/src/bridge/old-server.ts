@@ -1,6 +1,7 @@
 /** Calls to the Vault or OpenBao that a mount was imported from. */
 import { fromUtf8, LogicalError } from "@strongroom/runtime";
 import type { OldServerReply } from "../bridge-hooks.ts";
+import { invalid } from "../errors.ts";
 import { HttpCallError, type HttpResponse, sendHttp } from "../http.ts";
 
 export interface OldServerSettings {
@@ -49,6 +50,18 @@ export function unexpected({ status }: OldServerReply): OldServerError {
       ? "it refuses the bridge's token: check that the token is valid and has the policy of `bridge open -plan`"
       : `it answered with status ${status}: check that it still has the mount`,
   );
+}
+
+/** Returns the address without a final slash. Throws `LogicalError` if a bridge cannot lead there. */
+export function oldServerAddress(text: string): string {
+  const url = URL.parse(text);
+  if (url?.protocol !== "https:") {
+    throw invalid("address must be like https://old-vault:8200: passwords cross the bridge, so it needs verified TLS");
+  }
+  // A reverse proxy may serve the API below a path.
+  const address = url.origin + url.pathname;
+  if (url.href !== address) throw invalid("address must have no user, query or fragment");
+  return address.replace(/\/$/, "");
 }
 
 /** Returns the path that revokes the tokens of an auth mount, in the mount's own namespace. */

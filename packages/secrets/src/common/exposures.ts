@@ -53,7 +53,7 @@ export interface ExposedKind {
   restorable?(secret: Secret): Iterable<readonly SecretValue[]>;
   /** Is called only for a secret that has current values. The caller pauses between the items. */
   seen(secret: Secret, read: PastRead): Iterable<Seen>;
-  isCopy?(secret: Secret): boolean;
+  isCopy?(secret: Secret): boolean | undefined;
   /** Returns the path that rotates one of the keys, if there is one. */
   rotatePath(storage: RowReader, name: string, keys: readonly string[]): string | undefined;
 }
@@ -145,7 +145,7 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
     },
     isCopy({ mount, ...context }, path) {
       const name = nameOf(path, mount);
-      return name !== undefined && kind.isCopy?.({ ...context, name }) === true;
+      return name === undefined || kind.isCopy === undefined ? false : kind.isCopy({ ...context, name });
     },
     dismiss({ storage, mount, nowMs }, path) {
       const name = nameOf(path, mount);

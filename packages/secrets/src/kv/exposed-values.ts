@@ -57,8 +57,10 @@ export const EXPOSED_VERSIONED: ExposedKind = {
   *restorable(secret) {
     for (const version of historyOf(secret).versions) yield* valuesOf(secret, version);
   },
-  isCopy: ({ storage, name }) =>
-    decodeAuthors(KvRows.reader(storage).metadata(name)?.authors ?? NO_AUTHORS).at(-1)?.operation === "copy",
+  isCopy({ storage, name }) {
+    const first = decodeAuthors(KvRows.reader(storage).metadata(name)?.authors ?? NO_AUTHORS).at(-1);
+    return first?.operation === "copy" || (first?.firstVersion === 1 ? false : undefined);
+  },
   rotatePath(storage, name, keys) {
     const key = ROTATIONS.read(storage, name)?.key;
     return key && keys.includes(key) ? `rotate/${name}` : undefined;

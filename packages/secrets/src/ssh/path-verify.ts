@@ -7,6 +7,7 @@ const ECHO = { request: "verify-echo-request", response: "verify-echo-response" 
 
 export const pathVerify: PathDefinition = definePath({
   pattern: "verify",
+  effect: { loss: "end" },
   access: "login",
   fields: { otp: { type: "string", secret: true, description: "The one-time password.", default: "" } },
   operations: {

@@ -21,7 +21,7 @@ export function accessPath(services: RequestServices & Pick<CoreServices, "budge
   const { groups } = services.identities;
   return defineSystemPath({
     pattern: "approvals/access",
-    effect: "setting",
+    effect: { class: "setting", loss: "none" },
     access: "authenticated",
     follows: "token",
     fields: {
@@ -33,10 +33,9 @@ export function accessPath(services: RequestServices & Pick<CoreServices, "budge
       read: {
         summary: "List the groups that entities can ask to join.",
         handler: async (context) => {
-          const { transaction, identity, namespace } = context;
+          const { transaction, identity, namespace, pacer } = context;
           const { groupEndsMs = {} } = requireEntity(identity);
           const requests = new HeldRequests(services, context, namespace);
-          const { pacer } = context;
           const open: JsonMembers[] = [];
           for (const id of await groups.ids(transaction)) {
             await pacer.step(100);
@@ -74,7 +73,7 @@ export function accessPath(services: RequestServices & Pick<CoreServices, "budge
           const request = requests.add(asked, context.token);
           notify(requests, request, "requested");
           context.doAfterCommit(counted(services, "request"));
-          return { kind: "data", data: await withAwaited({ requests, request }, requestBody(requests, request)) };
+          return { kind: "data", data: await withAwaited({ requests, request }, requestBody({ requests, request })) };
         },
       },
     },

@@ -1,7 +1,7 @@
 /** The metric of held requests. */
 import type { AfterCommit, CoreServices } from "@strongroom/core/endpoint";
 
-export type ApprovalStep = "request" | "approval" | "refusal" | "withdrawal";
+type ApprovalStep = "request" | "approval" | "refusal" | "withdrawal";
 
 /** Counts the step once its transaction has committed, since a transaction may run several times. */
 export function counted({ dependencies }: Pick<CoreServices, "dependencies">, step: ApprovalStep): AfterCommit {

@@ -1,16 +1,12 @@
 /** The refusals that several steps of a held request share. The functions throw `LogicalError`. */
 import type { Entity, Identity } from "@strongroom/core/identity";
-import { invalidField, LogicalError, refused } from "@strongroom/logical";
+import { denied, invalidField, refused } from "@strongroom/logical";
 import { describeFactors, type Factor } from "@strongroom/policy";
 import type { FoundRequest, HeldRequests } from "./held-requests.ts";
 import type { HeldRequest } from "./request-rows.ts";
 
 const MAX_REASON_LENGTH = 500;
 const ENDS = { done: "has already taken effect", refused: "was refused", withdrawn: "was withdrawn" } as const;
-
-export function denied(text: string): LogicalError {
-  return new LogicalError("permission_denied", `permission denied: ${text}`, { fromState: true });
-}
 
 export function requireEntity({ entity }: Identity): Entity {
   if (entity !== undefined) return entity;

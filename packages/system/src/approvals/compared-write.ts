@@ -82,10 +82,8 @@ function fieldEntries(write: Write, stored: JsonNode | undefined, given: Members
   // Except in a patch, most fields take null for no value at all.
   const isGiven = (name: string, schema = fields[name]): boolean => {
     const value = given.get(name);
-    return (
-      value !== undefined &&
-      (operation === "patch" || !value.isNull() || elementsOf(schema as FieldSchema, value) !== undefined)
-    );
+    if (value === undefined) return false;
+    return operation === "patch" || !value.isNull() || elementsOf(schema as FieldSchema, value) !== undefined;
   };
   return Object.entries(fields).flatMap(([name, schema]): Entry[] => {
     if (route.comparison?.ignores?.includes(name)) return [];

@@ -1,21 +1,18 @@
-/** Approves, refuses and withdraws a held request. The functions throw `LogicalError`. */
+/** Approves a held request, and checks who may see it or decide about it. The functions throw `LogicalError`. */
 
+import type { SystemContext } from "@strongroom/core/endpoint";
 import type { Identity } from "@strongroom/core/identity";
-import type { TokenEntry } from "@strongroom/core/token";
-import { creatorEntities, refused } from "@strongroom/logical";
+import { creatorEntities, denied, refused } from "@strongroom/logical";
 import type { Acl } from "@strongroom/policy";
 import { grantAccess } from "./access.ts";
-import { denied, requireEntity, requireOpen } from "./checks.ts";
+import { requireEntity, requireOpen } from "./checks.ts";
 import { type FoundRequest, isMember, knownCreators } from "./held-requests.ts";
 import { type HeldWrite, isOutdated, isWrite } from "./held-write.ts";
 import { notify } from "./notices.ts";
 import type { HeldRequest } from "./request-rows.ts";
 
 /** The client that decides. */
-interface Approver {
-  readonly identity: Identity;
-  readonly token: TokenEntry;
-}
+type Approver = Pick<SystemContext, "identity" | "token">;
 
 /** Bounds the row. It is twice the number that a factor can require. */
 const MAX_APPROVALS = 64;
@@ -50,14 +47,14 @@ export function approve(found: FoundRequest, approver: Approver): HeldRequest {
   if (request.subject.kind === "call" && requests.payloadOf(request) === undefined) {
     throw refused("the namespace of the request is sealed, locked or deleted");
   }
-  const isNew = !requests.approversOf(request).some(({ entity }) => entity?.id === entityId);
+  const isNew = !requests.hasApproval(request, entityId);
   if (isNew && request.approvals.length >= MAX_APPROVALS)
     throw refused(`a request takes at most ${MAX_APPROVALS} approvals`);
   const others = creatorEntities(knownCreators(approver.token)).filter((id) => id !== approver.token.entityId);
   const creatorIds = others.length > 0 && requests.hasOrigins ? others : undefined;
   const approvals = [...request.approvals, { entityId, creatorIds, timeMs: requests.nowMs }];
   let approved = isNew ? { ...request, approvals } : request;
-  if (!requests.approversOf(approved).some(({ entity }) => entity?.id === entityId))
+  if (!requests.hasApproval(approved, entityId))
     throw denied("the person behind this token has already approved the request");
   if (isNew) requests.save(approved);
   if (requests.missing(approved).length > 0) return approved;
@@ -67,23 +64,6 @@ export function approve(found: FoundRequest, approver: Approver): HeldRequest {
   } else if (requests.missing(request).length === 0) return approved;
   notify(requests, approved, "approved");
   return approved;
-}
-
-/** One refusal ends the request, also after enough approvals. */
-export function refuse(found: FoundRequest, approver: Approver, reason: string): HeldRequest {
-  const { requests, request } = found;
-  const closed = requests.close(request, { state: "refused", entityId: requireApprover(found, approver), reason });
-  notify(requests, closed, "refused");
-  return closed;
-}
-
-export function withdraw(found: FoundRequest, requester: Identity): HeldRequest {
-  const { requests, request } = found;
-  requireRequester(found, requester);
-  requireOpen(request);
-  const closed = requests.close(request, { state: "withdrawn", entityId: request.requesterId, reason: "" });
-  notify(requests, closed, "withdrawn");
-  return closed;
 }
 
 export function requireRequester({ requests, request }: FoundRequest, identity: Identity): void {
@@ -98,9 +78,8 @@ export function requireInvolved({ requests, request }: FoundRequest, identity: I
 export function requireApprover({ requests, request }: FoundRequest, { identity, token }: Approver): string {
   const { id } = requireEntity(identity);
   const requesters = requests.requestersOf(request);
-  const isRequester = requests
-    .peopleOf(creatorEntities(knownCreators(token)))
-    .some((each) => requesters.includes(each));
+  const people = requests.peopleOf(creatorEntities(knownCreators(token)));
+  const isRequester = people.some((each) => requesters.includes(each));
   const reason = requests.isOwn(request, identity) ? "" : ", and each creator of a token counts as the requester";
   if (isRequester) throw denied(`a requester cannot decide about its own request${reason}`);
   if (!mayApprove(request, identity))

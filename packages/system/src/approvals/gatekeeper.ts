@@ -2,16 +2,17 @@
 import { unescape as unescapeQuery } from "node:querystring";
 import { enclosingOwner, namespaceOf, ownedBy } from "@strongroom/core/common";
 import type { CoreServices, GatedRequest, Gatekeeper, Requester } from "@strongroom/core/endpoint";
-import type { CoreRequest, CoreResult } from "@strongroom/core/request";
+import type { InspectedWrite } from "@strongroom/core/pipeline";
+import type { CoreRequest } from "@strongroom/core/request";
 import { creatorsWith } from "@strongroom/core/token";
 import { invalid, LogicalError, refused } from "@strongroom/logical";
 import { present, toHex } from "@strongroom/runtime";
 import { counted } from "./approval-metrics.ts";
 import { checkedReason, describeNamed, requireApproved, requireEntity, requireOpen, requireRequest } from "./checks.ts";
-import { type FoundRequest, HeldRequests } from "./held-requests.ts";
+import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
 import { heldWrite, isOutdated } from "./held-write.ts";
 import { notify } from "./notices.ts";
-import { changedGate, end, obstacleOfWrite, RESTORED, wasApprovedBeforeRestore } from "./obstacle.ts";
+import { changedGate, end, obstacleOfWrite, predatesRestore, RESTORED } from "./obstacle.ts";
 import { type HeldRequest, PAYLOAD_ROW, PAYLOADS } from "./request-rows.ts";
 import { sealToken } from "./sealed-token.ts";
 import { shownParameters, shownPath } from "./shown-parameters.ts";
@@ -71,14 +72,7 @@ function hold(gated: GatedRequest<CoreServices>): ReturnType<Gatekeeper<CoreServ
   });
   notify(requests, held, "requested");
   const warning = `This request has not run: it needs ${describeNamed(requests, gate.factors)}. Its ID is the accessor of the wrapping token. Unwrap that token once the request is approved.`;
-  const result: CoreResult = {
-    kind: "data",
-    status: 200,
-    data: null,
-    mountType: target.mount.type,
-    wrap,
-    warnings: [warning],
-  };
+  const result = { ...PLACEHOLDER, data: null, mountType: target.mount.type, wrap, warnings: [warning] };
   return { result, afterCommit: counted(services, "request") };
 }
 
@@ -86,19 +80,17 @@ function pass(gated: GatedRequest<CoreServices>, id: string): LogicalError | und
   const found = requireRequest(requestsOf(gated), id);
   const { requests, request } = found;
   requireApproved(found);
-  if (wasApprovedBeforeRestore(gated.services, found)) return ended(found, RESTORED);
+  if (predatesRestore(gated.services, found)) return ended(found, RESTORED);
   if (request.subject.kind !== "call" || request.subject.operation !== gated.asked.operation)
     return ended(found, "the path was created or deleted since the request was made: make a new request");
   const missing = requests.missing(request, gated.gate.factors);
   return missing.length === 0 ? undefined : ended(found, changedGate(found, missing));
 }
 
-async function requireUnchanged(
-  ...[run, id]: Parameters<Gatekeeper<CoreServices>["requireUnchanged"]>
-): Promise<LogicalError | undefined> {
+async function requireUnchanged(run: InspectedWrite, id: string): Promise<LogicalError | undefined> {
   const found = requireRequest(requestsOf(run), id);
   const payload = found.requests.payloadOf(found.request);
-  const write = payload?.basis ? await heldWrite(run, found, payload) : undefined;
+  const write = payload?.basis ? await heldWrite(run, found.request, payload) : undefined;
   const obstacle = write && obstacleOfWrite(write);
   if (obstacle !== undefined) return ended(found, obstacle, "object_changed");
   if (write === undefined || !isOutdated(write)) return;
@@ -122,7 +114,7 @@ function finish(requester: Requester<CoreServices>, id: string): void {
   requests.close(request, { state: "done", entityId: request.requesterId, reason: "" });
 }
 
-function requestsOf({ services, tx, nowMs, bearer }: Requester<CoreServices>): HeldRequests {
+function requestsOf({ services, tx, nowMs, bearer }: Requester<RequestServices>): HeldRequests {
   const home = present(enclosingOwner(namespaceOf(tx), bearer.entry), "a token works in its namespace and below");
   return new HeldRequests(services, { transaction: tx, nowMs }, home);
 }

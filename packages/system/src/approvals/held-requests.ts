@@ -8,13 +8,12 @@ import { ORIGINS } from "@strongroom/core/node";
 import { creatorsWith, joinedCreators, ORIGIN_LIST_MAX, type TokenEntry } from "@strongroom/core/token";
 import { creatorEntities, refused, type TokenCreators } from "@strongroom/logical";
 import type { Factor } from "@strongroom/policy";
-import { fromHex } from "@strongroom/runtime";
+import { fromHex, NO_BYTES } from "@strongroom/runtime";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { GENERATED_NAME } from "../clients/login-names.ts";
 import { authMountOf } from "../identity/identity-body.ts";
 import {
   deleteRequest,
-  type HeldCall,
   type HeldRequest,
   idAt,
   PAYLOAD_ROW,
@@ -30,7 +29,6 @@ import {
 } from "./request-rows.ts";
 
 export type RequestServices = Pick<CoreServices, "identities" | "mounts" | "namespaces" | "tokens">;
-export type RequestState = "pending" | "approved" | RequestEnd["state"];
 type Moment = Pick<SystemContext, "transaction" | "nowMs">;
 
 export interface FoundRequest {
@@ -43,7 +41,6 @@ const MAX_OF_AN_ENTITY = 32;
 const MAX_GROUPS = 64;
 /** Keeps a command small. Further requests must be made again. */
 const MAX_REPLACED = 256;
-const NOTHING = new Uint8Array(0);
 
 export class HeldRequests {
   readonly services: RequestServices;
@@ -81,9 +78,8 @@ export class HeldRequests {
 
   /** The requests of an entity, oldest first. */
   ofEntity(entityId: string): readonly HeldRequest[] {
-    return (REQUESTER_ROW.read(this.view, REQUESTERS + entityId)?.requests ?? []).flatMap(
-      ({ id }) => this.get(id) ?? [],
-    );
+    const own = REQUESTER_ROW.read(this.view, REQUESTERS + entityId)?.requests ?? [];
+    return own.flatMap(({ id }) => this.get(id) ?? []);
   }
 
   /** The positions of the open requests that name an approver or one of its groups, oldest first. */
@@ -104,7 +100,7 @@ export class HeldRequests {
    */
   add(asked: Omit<HeldRequest, "origin">, token: TokenEntry): HeldRequest {
     const request = this.hasOrigins ? { ...asked, origin: { creator: knownCreators(token) } } : asked;
-    const { id, requesterId } = request;
+    const { requesterId } = request;
     const queueRows = queueRowsOf(request);
     if (queueRows.length > MAX_GROUPS) throw refused(`the gates of a request can name at most ${MAX_GROUPS} groups`);
     let own = this.ofEntity(requesterId);
@@ -120,8 +116,8 @@ export class HeldRequests {
     }
     const requests = [...own, request].map((each) => ({ id: each.id, expiresMs: each.expiresMs }));
     REQUESTER_ROW.write(this.view, REQUESTERS + requesterId, { requests });
-    REQUEST_ROW.write(this.view, REQUESTS + id, request);
-    for (const path of queueRows) this.view.put(path, NOTHING);
+    this.save(request);
+    for (const path of queueRows) this.view.put(path, NO_BYTES);
     return request;
   }
 
@@ -144,7 +140,7 @@ export class HeldRequests {
       const factors = request.factors.map((each) => (each.groupNames.includes(name) ? replaced(each) : each));
       this.view.delete(path);
       this.save({ ...request, factors });
-      for (const row of queueRowsOf({ ...request, factors })) this.view.put(row, NOTHING);
+      for (const row of queueRowsOf({ ...request, factors })) this.view.put(row, NO_BYTES);
       await this.tx.pacer.step();
     }
   }
@@ -154,28 +150,26 @@ export class HeldRequests {
     const closed = { ...request, end: { ...end, timeMs: this.nowMs } };
     this.save(closed);
     for (const path of queueRowsOf(request)) this.view.delete(path);
-    if (request.subject.kind === "call") this.#payloads(request.subject)?.delete(PAYLOADS + request.id);
+    this.#payloads(request)?.delete(PAYLOADS + request.id);
     if (end.state === "done") this.#revokeToken(request);
     return closed;
   }
 
   /** Undefined after the request's end, and while its namespace is sealed, locked or deleted. */
-  payloadOf({ id, subject }: HeldRequest): Payload | undefined {
-    const view = subject.kind === "call" ? this.#payloads(subject) : undefined;
-    return view && PAYLOAD_ROW.read(view, PAYLOADS + id);
+  payloadOf(request: HeldRequest): Payload | undefined {
+    const view = this.#payloads(request);
+    return view && PAYLOAD_ROW.read(view, PAYLOADS + request.id);
   }
 
-  savePayload({ id, subject }: HeldRequest, payload: Payload): void {
-    const view = subject.kind === "call" ? this.#payloads(subject) : undefined;
-    if (view !== undefined) PAYLOAD_ROW.write(view, PAYLOADS + id, payload);
+  savePayload(request: HeldRequest, payload: Payload): void {
+    const view = this.#payloads(request);
+    if (view !== undefined) PAYLOAD_ROW.write(view, PAYLOADS + request.id, payload);
   }
 
   /** The namespace that a call runs in. Undefined while it is sealed, locked or deleted. */
-  placeOf({ subject }: Pick<HeldRequest, "subject">): Namespace | undefined {
+  placeOf({ subject }: HeldRequest): Namespace | undefined {
     const place = subject.kind === "call" ? this.services.namespaces.tree(this.tx, "read").ownerOf(subject) : undefined;
-    return place === undefined || place.closing || isBehindSeal(place) || lockedBy(place) !== undefined
-      ? undefined
-      : place;
+    return place && !place.closing && !isBehindSeal(place) && lockedBy(place) === undefined ? place : undefined;
   }
 
   /** Follows merges. Undefined for an entity that is disabled or deleted. */
@@ -192,6 +186,10 @@ export class HeldRequests {
       counted.push(...people);
       return identity;
     });
+  }
+
+  hasApproval(request: HeldRequest, entityId: string): boolean {
+    return this.approversOf(request).some(({ entity }) => entity?.id === entityId);
   }
 
   /** Returns the IDs of the requester and of the creators of its token, after merges. */
@@ -215,7 +213,7 @@ export class HeldRequests {
     });
   }
 
-  stateOf(request: HeldRequest): RequestState {
+  stateOf(request: HeldRequest): "pending" | "approved" | RequestEnd["state"] {
     return request.end?.state ?? (this.missing(request).length > 0 ? "pending" : "approved");
   }
 
@@ -264,8 +262,8 @@ export class HeldRequests {
     if (entry !== undefined) revoker.mark(this.tx, hash, entry, "tree");
   }
 
-  #payloads(call: HeldCall): BarrierView | undefined {
-    const place = this.placeOf({ subject: call });
+  #payloads(request: HeldRequest): BarrierView | undefined {
+    const place = this.placeOf(request);
     return place && this.#viewOf(place);
   }
 

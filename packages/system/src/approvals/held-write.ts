@@ -53,7 +53,11 @@ export async function withHeldWrite<T>(
   const { transaction: tx, nowMs, bearer } = context;
   const request = { ...context.request, namespace: payload.namespace, path: payload.path };
   return await inNamespaceAsync(tx, held.place, async () => {
-    const write = await heldWrite({ services, tx, nowMs, bearer, request, target: held.target }, found, payload);
+    const write = await heldWrite(
+      { services, tx, nowMs, bearer, request, target: held.target },
+      found.request,
+      payload,
+    );
     return write && body(write);
   });
 }
@@ -61,10 +65,10 @@ export async function withHeldWrite<T>(
 /** The transaction must be in the namespace of the write. Returns undefined for a read or a list. */
 export async function heldWrite(
   inspected: InspectedWrite,
-  { request: held }: FoundRequest,
+  held: HeldRequest,
   payload: Payload,
 ): Promise<HeldWrite | undefined> {
-  const { services, tx, nowMs, bearer, request, target } = inspected;
+  const { services, tx, target } = inspected;
   const route = target.match?.route;
   if (route === undefined || !isWrite(held)) return undefined;
   const write = { route, fields: fieldsOf(target), operation: held.subject.operation, body: bodyOf(payload) };
@@ -85,7 +89,7 @@ export async function heldWrite(
   // A write without fields to another route's object does something that no entry would show.
   const isSilent = object !== inspected && compared?.entries.length === 0;
   const comparison = whole !== undefined || isSilent ? undefined : compared;
-  return { services, tx, nowMs, bearer, request, target, ...write, payload, object, stored, comparison, basis };
+  return { ...inspected, ...write, payload, object, stored, comparison, basis };
 }
 
 /** For a write whose fields do not say what it replaces, returns one that replaces all of its object. */

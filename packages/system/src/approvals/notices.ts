@@ -17,14 +17,16 @@ import {
   type WebhookReceiver,
 } from "@strongroom/logical";
 import { requireApprovalsVersion } from "../identity/group-access.ts";
-import type { HeldRequests } from "./held-requests.ts";
+import type { FoundRequest, HeldRequests } from "./held-requests.ts";
 import { summaryOf } from "./request-body.ts";
-import { type HeldRequest, type NOTICE_EVENTS, NOTICES } from "./request-rows.ts";
+import { type HeldRequest, type NOTICE_EVENTS, NOTICES, type RequestEnd } from "./request-rows.ts";
 
 interface Webhook extends WebhookReceiver {
   /** Missing if it was set before cluster version 10. */
   readonly delegation?: Delegation | undefined;
 }
+
+type Abandonment = Omit<RequestEnd, "timeMs"> & { readonly state: "refused" | "withdrawn" };
 
 const WEBHOOK = "approval-webhook";
 const ROUTE = "approvals/webhook";
@@ -62,9 +64,16 @@ function whyStopped(mandate: Mandate): string | undefined {
 export function notify(requests: HeldRequests, request: HeldRequest, event: (typeof NOTICE_EVENTS)[number]): void {
   const { view, home, nowMs } = requests;
   if (!view.exists(WEBHOOK)) return;
-  const data = { namespace: home.path, ...summaryOf(requests, request) };
+  const data = { namespace: home.path, ...summaryOf({ requests, request }) };
   const body = { type: `approval.${event}`, timestamp: formatTimestamp(nowMs), data };
   NOTICE_ROW.write(view, `${NOTICES}${request.id}-${event}`, { body });
+}
+
+/** Ends a request that has not run, and notifies the webhook. */
+export function abandon({ requests, request }: FoundRequest, end: Abandonment): FoundRequest {
+  const closed = requests.close(request, end);
+  notify(requests, closed, end.state);
+  return { requests, request: closed };
 }
 
 /** A notice that fails is tried again until its request expires. A stopped webhook loses its notices. */

@@ -10,35 +10,31 @@ import { awaitedOf } from "./awaited-people.ts";
 import { describeNamed } from "./checks.ts";
 import type { FoundRequest } from "./held-requests.ts";
 import { type HeldWrite, type Inspector, isOutdated, withHeldWrite } from "./held-write.ts";
-import { notify } from "./notices.ts";
+import { abandon } from "./notices.ts";
 import type { HeldCall } from "./request-rows.ts";
 import { heldTarget } from "./shown-parameters.ts";
 
-export const RESTORED = "the cluster was restored after this request was approved: make a new request";
+export const RESTORED = "the cluster was restored after this request was made: make a new request";
 
 /** The former cluster may have run or refused such a request after its backup. */
-export function wasApprovedBeforeRestore(
-  services: Inspector["services"],
-  { requests, request }: FoundRequest,
-): boolean {
-  const restoredMs = findRestore(services, requests.tx)?.list.restoredMs ?? 0;
-  const approvals = request.approvals.filter(({ timeMs }) => timeMs < restoredMs);
-  return approvals.length > 0 && requests.missing({ ...request, approvals }).length === 0;
+export function predatesRestore(services: Inspector["services"], { requests, request }: FoundRequest): boolean {
+  return request.createdMs < (findRestore(services, requests.tx)?.list.restoredMs ?? 0);
 }
 
 /** Returns the reason why an open request can never run, if there is one. */
 export async function obstacleOf(inspector: Inspector, found: FoundRequest): Promise<string | undefined> {
   const { requests, request } = found;
   if (request.end !== undefined) return undefined;
-  if (wasApprovedBeforeRestore(inspector.services, found)) return RESTORED;
+  if (predatesRestore(inspector.services, found)) return RESTORED;
   const payload = requests.payloadOf(request);
   if (payload && !heldTarget(found, payload, inspector.systems)) return "no mount serves its path any more";
   const awaited = await awaitedOf(found);
   const short = awaited.flatMap(({ factor, people, isAll }) =>
     isAll && people.length < factor.approvals ? factor : [],
   );
+  const isRequester = requests.isOwn(request, inspector.context.identity);
   // An approver can still agree, and then find another.
-  if (short.length > 0 && requests.isOwn(request, inspector.context.identity))
+  if (short.length > 0 && isRequester)
     return `too few people can give ${describeNamed(requests, short)}: ask an administrator to add an approver, and make a new request`;
   // The best that can happen is that all of these approve.
   const possible = awaited.flatMap(({ people }) => people.map(({ id }) => ({ entityId: id, timeMs: 0 })));
@@ -49,7 +45,7 @@ export async function obstacleOf(inspector: Inspector, found: FoundRequest): Pro
   const exceeds = ({ approvals }: Factor): boolean => request.factors.every((own) => own.approvals < approvals);
   if (request.subject.kind === "access")
     return obstacleOfAccess(found, request.subject, (factors) => (factors.some(exceeds) ? factors : unmet(factors)));
-  const missing = payload ? unmet(currentFactors(inspector, found, request.subject)) : [];
+  const missing = payload && isRequester ? unmet(currentFactors(inspector, request.subject)) : [];
   return missing.length > 0 ? changedGate(found, missing) : withHeldWrite(inspector, found, obstacleOfWrite);
 }
 
@@ -60,10 +56,8 @@ export async function endIfFutile(inspector: Inspector, found: FoundRequest): Pr
 }
 
 /** Withdraws a request in no entity's name. */
-export function end({ requests, request: open }: FoundRequest, reason: string): FoundRequest {
-  const request = requests.close(open, { state: "withdrawn", entityId: "", reason });
-  notify(requests, request, "withdrawn");
-  return { requests, request };
+export function end(found: FoundRequest, reason: string): FoundRequest {
+  return abandon(found, { state: "withdrawn", entityId: "", reason });
 }
 
 export function changedGate({ requests }: FoundRequest, missing: readonly Factor[]): string {
@@ -71,17 +65,9 @@ export function changedGate({ requests }: FoundRequest, missing: readonly Factor
 }
 
 /** Gates follow from a token, so only the requester's shows them. The run also meets those of the call's effect. */
-function currentFactors(
-  { services, systems, context }: Inspector,
-  found: FoundRequest,
-  call: HeldCall,
-): readonly Factor[] {
-  if (!found.requests.isOwn(found.request, context.identity)) return [];
-  const { acl, asked } = policyCheckOf(services, systems, context.transaction, {
-    token: context.token,
-    path: call.path,
-  });
-  const { reason } = acl.check({ ...asked, operation: call.operation });
+function currentFactors({ services, systems, context }: Inspector, { path, operation }: HeldCall): readonly Factor[] {
+  const { acl, asked } = policyCheckOf(services, systems, context.transaction, { token: context.token, path });
+  const { reason } = acl.check({ ...asked, operation });
   return reason.type === "approval" ? reason.gate.factors : [];
 }
 

@@ -10,25 +10,22 @@ import {
   type SystemPath,
 } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
-import { type DataResponse, invalidField, NEEDS_PREPARE, refused } from "@strongroom/logical";
-import { present } from "@strongroom/runtime";
+import { invalidField, NEEDS_PREPARE, refused } from "@strongroom/logical";
 import { accessPath } from "./access.ts";
-import { type ApprovalStep, counted } from "./approval-metrics.ts";
+import { counted } from "./approval-metrics.ts";
 import { withAwaited } from "./awaited-people.ts";
-import { checkedReason, requireEntity, requireRequest } from "./checks.ts";
+import { checkedReason, requireEntity, requireOpen, requireRequest } from "./checks.ts";
 import {
   approve,
   rebased,
-  refuse,
   requireApprover,
   requireInvolved,
   requireRequester,
   requireRuleOrFolder,
-  withdraw,
 } from "./decisions.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
 import { type Inspector, isOutdated, withHeldWrite } from "./held-write.ts";
-import { webhookPath } from "./notices.ts";
+import { abandon, webhookPath } from "./notices.ts";
 import { endIfFutile, obstacleOf } from "./obstacle.ts";
 import { requestBody, summaryOf } from "./request-body.ts";
 import { type HeldRequest, idAt } from "./request-rows.ts";
@@ -61,18 +58,6 @@ export function approvalPaths(services: Services, systems: () => readonly System
   const inspector = (context: SystemContext): Inspector => ({ services, systems: systems(), context });
   const find = (context: SystemContext, id: string): FoundRequest =>
     requireRequest(new HeldRequests(services, context, context.namespace), id);
-  /** Returns the request after `change`. */
-  const answer = (
-    context: SystemContext,
-    id: string,
-    step: ApprovalStep,
-    change: (found: FoundRequest) => HeldRequest,
-  ): DataResponse => {
-    const found = find(context, id);
-    const changed = change(found);
-    if (changed !== found.request) context.doAfterCommit(counted(services, step));
-    return { kind: "data", data: requestBody(found.requests, changed, systems()) };
-  };
   return [
     defineSystemPath({
       ...OWN,
@@ -104,7 +89,7 @@ export function approvalPaths(services: Services, systems: () => readonly System
     defineSystemPath({
       ...OWN,
       pattern: "control-group/authorize",
-      effect: "setting",
+      effect: { class: "setting", loss: "none" },
       access: "policy",
       fields: { ...ID, change_id: CHANGE_ID },
       operations: {
@@ -124,7 +109,7 @@ export function approvalPaths(services: Services, systems: () => readonly System
             const request = approve(rebased(found, write, fields.get("change_id")), context);
             if (request !== found.request) context.doAfterCommit(counted(services, "approval"));
             const current = change ? { ...(change as JsonMembers), outdated: false } : null;
-            return { kind: "data", data: { ...shown, ...summaryOf(found.requests, request), change: current } };
+            return { kind: "data", data: { ...shown, ...summaryOf({ ...found, request }), change: current } };
           },
         },
       },
@@ -136,15 +121,18 @@ export function approvalPaths(services: Services, systems: () => readonly System
     defineSystemPath({
       ...OWN,
       pattern: "approvals/refuse",
-      effect: "setting",
+      effect: { class: "setting", loss: "none" },
       fields: { ...ID, reason: { type: "string", description: "The reason for the requester.", default: "" } },
       operations: {
         update: {
           summary: "Refuse a request.",
-          handler: (context, fields) =>
-            answer(context, fields.get("accessor"), "refusal", (found) =>
-              refuse(found, context, checkedReason(fields.get("reason"))),
-            ),
+          handler: (context, fields) => {
+            const found = find(context, fields.get("accessor"));
+            const reason = checkedReason(fields.get("reason"));
+            const ended = abandon(found, { state: "refused", entityId: requireApprover(found, context), reason });
+            context.doAfterCommit(counted(services, "refusal"));
+            return { kind: "data", data: requestBody(ended, systems()) };
+          },
         },
       },
       synopsis: "Refuse a request.",
@@ -153,13 +141,19 @@ export function approvalPaths(services: Services, systems: () => readonly System
     defineSystemPath({
       ...OWN,
       pattern: "approvals/withdraw",
-      effect: "setting",
+      effect: { class: "setting", loss: "none" },
       fields: ID,
       operations: {
         update: {
           summary: "Withdraw a request.",
-          handler: (context, fields) =>
-            answer(context, fields.get("accessor"), "withdrawal", (found) => withdraw(found, context.identity)),
+          handler: (context, fields) => {
+            const found = find(context, fields.get("accessor"));
+            requireRequester(found, context.identity);
+            requireOpen(found.request);
+            const ended = abandon(found, { state: "withdrawn", entityId: found.request.requesterId, reason: "" });
+            context.doAfterCommit(counted(services, "withdrawal"));
+            return { kind: "data", data: requestBody(ended, systems()) };
+          },
         },
       },
       synopsis: "Withdraw a request.",
@@ -181,7 +175,7 @@ export function approvalPaths(services: Services, systems: () => readonly System
             // The gatekeeper judges an approved one.
             const isPending = found.requests.stateOf(found.request) === "pending";
             if (isPending && (await failsAsFutile(inspector(context), found))) return { kind: "empty" };
-            return runHeld(context, found, { token: present(context.request.token, "the path needs a token") });
+            return runHeld(context, found);
           },
         },
       },
@@ -218,7 +212,7 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
       read: {
         summary: "List the requests that wait for the client's approval.",
         handler: async (context, fields) => {
-          const { identity } = context;
+          const { identity, pacer } = context;
           const entity = requireEntity(identity);
           const [after, limit] = [fields.get("after"), fields.get("limit")];
           if (limit < 1 || limit > MAX_PAGE) throw invalidField(`limit must be from 1 to ${MAX_PAGE}`);
@@ -233,13 +227,10 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
             }
             return { kind: "data", data: { requests: own, next: "" } };
           }
-          const { pacer } = context;
           const queue = await requests.queueOf(identity);
           const waits = (request: HeldRequest, { outdated, state }: JsonMembers): boolean =>
             requests.identityOf(request.requesterId) !== undefined &&
-            (outdated === true ||
-              (state === "pending" &&
-                !requests.approversOf(request).some((approver) => approver.entity?.id === entity.id)));
+            (outdated === true || (state === "pending" && !requests.hasApproval(request, entity.id)));
           const page: JsonMembers[] = [];
           let last = after;
           for (const position of queue.filter((each) => each > after)) {
@@ -263,5 +254,5 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
 /** Adds `outdated` to a write that needs its approvals again. */
 async function listed(inspector: Inspector, found: FoundRequest): Promise<JsonMembers> {
   const outdated = found.request.approvals.length > 0 && (await withHeldWrite(inspector, found, isOutdated));
-  return { ...requestBody(found.requests, found.request, inspector.systems), ...(outdated && { outdated }) };
+  return { ...requestBody(found, inspector.systems), ...(outdated && { outdated }) };
 }

@@ -3,23 +3,17 @@ import type { SystemBackend } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, type JsonValue } from "@strongroom/logical";
 import { describeNamed } from "./checks.ts";
-import { type FoundRequest, type HeldRequests, isMember } from "./held-requests.ts";
+import { type FoundRequest, isMember } from "./held-requests.ts";
 import { heldSecret } from "./held-secret.ts";
-import type { HeldRequest } from "./request-rows.ts";
 import { bodyOf, heldTarget, shownParameters } from "./shown-parameters.ts";
 
 /** The members of Vault's `sys/control-group/request`, and more. `systems` are the server's own routes. */
-export function requestBody(
-  requests: HeldRequests,
-  request: HeldRequest,
-  systems: readonly SystemBackend[] = [],
-): JsonMembers {
-  const { subject } = request;
-  const shown = subject.kind === "call" ? parametersOf({ requests, request }, systems) : { ttl: subject.ttlSeconds };
-  return { ...summaryOf(requests, request), ...heldSecret({ requests, request }), request_data: shown };
+export function requestBody(found: FoundRequest, systems: readonly SystemBackend[] = []): JsonMembers {
+  return { ...summaryOf(found), ...heldSecret(found), request_data: parametersOf(found, systems) };
 }
 
 function parametersOf(found: FoundRequest, systems: readonly SystemBackend[]): JsonValue {
+  if (found.request.subject.kind === "access") return { ttl: found.request.subject.ttlSeconds };
   const payload = found.requests.payloadOf(found.request);
   if (payload === undefined) return null;
   if (payload.basis !== undefined) return payload.shown;
@@ -27,7 +21,7 @@ function parametersOf(found: FoundRequest, systems: readonly SystemBackend[]): J
 }
 
 /** Leaves out the parameters. */
-export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMembers {
+export function summaryOf({ requests, request }: FoundRequest): JsonMembers {
   const { id, subject, requesterId, reason, end } = request;
   const decision = ({ entityId, timeMs }: { readonly entityId: string; readonly timeMs: number }): JsonMembers => {
     const entity = requests.identityOf(entityId)?.entity;
@@ -35,10 +29,8 @@ export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMem
     return { entity_id: entityId, ...names, time: formatTimestamp(timeMs) };
   };
   const requester = requests.identityOf(requesterId)?.entity;
-  const creators = requests
-    .requestersOf(request)
-    .slice(1)
-    .map((each) => requests.identityOf(each)?.entity?.name ?? each);
+  const [, ...creatorIds] = requests.requestersOf(request);
+  const creators = creatorIds.map((each) => requests.identityOf(each)?.entity?.name ?? each);
   const state = requests.stateOf(request);
   const approvers = requests.approversOf(request);
   return {

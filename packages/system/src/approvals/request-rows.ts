@@ -121,11 +121,7 @@ export function deleteRequest(storage: Pick<LogicalStorage, "delete">, request: 
 }
 
 /** The folders with an empty row for each open request that names one of these groups or entities. */
-export function queuesOf({
-  groupNames,
-  groupIds,
-  entityIds = [],
-}: Pick<Factor, "groupNames" | "groupIds" | "entityIds">): readonly string[] {
+export function queuesOf({ groupNames, groupIds, entityIds = [] }: Omit<Factor, "name" | "approvals">): string[] {
   const keys = [
     ...groupNames.map((name) => `name:${name.toLowerCase()}`),
     ...groupIds.map((id) => `id:${id}`),
@@ -134,13 +130,10 @@ export function queuesOf({
   return keys.map((key) => `approval-queue/${createHash("sha256").update(key).digest("hex").slice(0, 32)}/`);
 }
 
-export function queueRowsOf(request: HeldRequest): readonly string[] {
-  return [...new Set(request.factors.flatMap(queuesOf))].map((queue) => queue + positionOf(request));
-}
-
-/** The name of a request in a queue. Names sort by the time of creation. */
-function positionOf({ id, createdMs }: HeldRequest): string {
-  return createdMs.toString(16).padStart(TIME_DIGITS, "0") + id;
+/** A request's name in a queue is its position. Positions sort by the time of creation. */
+export function queueRowsOf({ id, createdMs, factors }: HeldRequest): readonly string[] {
+  const position = createdMs.toString(16).padStart(TIME_DIGITS, "0") + id;
+  return [...new Set(factors.flatMap(queuesOf))].map((queue) => queue + position);
 }
 
 export function idAt(position: string): string {

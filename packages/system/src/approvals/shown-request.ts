@@ -5,8 +5,7 @@
 import { namespaceOf } from "@strongroom/core/common";
 import { mayRead, systemContextOf } from "@strongroom/core/pipeline";
 import type { JsonMembers } from "@strongroom/core/request";
-import { type JsonNode, type JsonValue, publicValue, RawJson } from "@strongroom/logical";
-import { denied } from "./checks.ts";
+import { denied, type JsonNode, type JsonValue, publicValue, RawJson } from "@strongroom/logical";
 import type { Entry } from "./compared-write.ts";
 import { mayApprove, requireInvolved } from "./decisions.ts";
 import type { FoundRequest } from "./held-requests.ts";
@@ -31,7 +30,7 @@ export async function shownRequest(
   const { requests, request } = found;
   requireInvolved(found, context.identity);
   const isApprover = mayApprove(request, context.identity) && !requests.isFrom(request, context.identity);
-  const body = { ...requestBody(requests, request, systems), change: null };
+  const body = { ...requestBody(found, systems), change: null };
   const shown = await withHeldWrite(inspector, found, async (write): Promise<JsonMembers> => {
     const { target, comparison, stored, payload } = write;
     const isReader = mayRead(write.object, systems);
@@ -43,11 +42,7 @@ export async function shownRequest(
     const hasValues = hasKeys && isReader && comparison !== undefined;
     if (values && hasValues) context.recordRead(target.path, namespaceOf(write.tx));
     const entry = (each: Entry) => (hasKeys ? keyBody(each, isReader, values) : fieldBody(write, each, isReader));
-    const explained = {
-      ...write,
-      captures: target.match?.captures ?? new Map(),
-      listsHolders: isApprover && holders,
-    };
+    const explained = { ...write, captures: target.match?.captures ?? new Map(), listsHolders: isApprover && holders };
     const change = {
       id: write.basis,
       outdated,
@@ -56,11 +51,8 @@ export async function shownRequest(
       has_values: hasValues,
       ...(await explain?.(systemContextOf(write), explained)),
     };
-    return {
-      ...body,
-      request_data: shownParameters(target, { query: payload.query, body: write.body }, stored),
-      change,
-    };
+    const parameters = shownParameters(target, { query: payload.query, body: write.body }, stored);
+    return { ...body, request_data: parameters, change };
   });
   return shown ?? body;
 }
@@ -68,7 +60,7 @@ export async function shownRequest(
 function keyBody({ name, kind, before, after }: Entry, isReader: boolean, values: boolean): JsonMembers[] {
   if (!isReader && before !== undefined && after !== undefined) return [{ name, kind: "written" }];
   if (kind === "unchanged") return [];
-  return [{ name, kind, ...(values && sides(before, after, (node) => new RawJson(node.bytes()))) }];
+  return [{ name, kind, ...(values && sides({ before, after }, (node) => new RawJson(node.bytes()))) }];
 }
 
 function fieldBody(write: HeldWrite, { name, kind, before, after }: Entry, isReader: boolean): JsonMembers[] {
@@ -77,13 +69,9 @@ function fieldBody(write: HeldWrite, { name, kind, before, after }: Entry, isRea
   const shown = (input: JsonNode): JsonValue => publicValue(write.fields, { name, input }, field);
   // The result of a patch has stored values too.
   const given = after && write.body?.get(name);
-  return [{ name, kind, ...(isReader ? sides(before, after, shown) : sides(undefined, given, shown)) }];
+  return [{ name, kind, ...sides(isReader ? { before, after } : { after: given }, shown) }];
 }
 
-function sides(
-  before: JsonNode | undefined,
-  after: JsonNode | undefined,
-  shown: (node: JsonNode) => JsonValue,
-): JsonMembers {
+function sides({ before, after }: Partial<Entry>, shown: (node: JsonNode) => JsonValue): JsonMembers {
   return { ...(before && { before: shown(before) }), ...(after && { after: shown(after) }) };
 }

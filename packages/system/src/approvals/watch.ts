@@ -50,7 +50,12 @@ export function approvalsWatchPath(
       for (const position of queue.filter((each) => !known.has(each))) {
         budget.draw(POSITION_BYTES);
         await budget.take(REQUEST_MS);
-        const request = await read((requests) => describe(requests, { entityId, position }, systems()));
+        const request = await read((requests) => {
+          const [held, identity] = [requests.get(idAt(position)), requests.identityOf(entityId)];
+          if (held === undefined || identity === undefined || requests.isFrom(held, identity)) return undefined;
+          // The membership is checked again, since it may have ended after the queue was listed.
+          return mayApprove(held, identity) ? requestBody({ requests, request: held }, systems()) : undefined;
+        });
         known.set(position, request !== undefined);
         if (request !== undefined) yield { type: "request", request };
       }
@@ -92,15 +97,4 @@ export function approvalsWatchPath(
       "A WebSocket, or a response with one JSON object a line. It lists the open requests, and then reports each new and each " +
       "ended one within a second. It needs no rule of its own, and ends with the token.",
   });
-}
-
-/** The membership is checked again, since it may have ended after the queue was listed. */
-function describe(
-  requests: HeldRequests,
-  { entityId, position }: { readonly entityId: string; readonly position: string },
-  systems: readonly SystemBackend[],
-): JsonMembers | undefined {
-  const [request, identity] = [requests.get(idAt(position)), requests.identityOf(entityId)];
-  if (request === undefined || identity === undefined || requests.isFrom(request, identity)) return undefined;
-  return mayApprove(request, identity) ? requestBody(requests, request, systems) : undefined;
 }

@@ -9,10 +9,11 @@ export function requireAuditAccess(
   { streams }: Pick<CoreServices, "streams">,
   context: Omit<SystemContext, "transaction">,
   fields: FieldSchemas,
+  query: ReadonlyMap<string, readonly string[]> = context.request.query,
 ): () => void {
   const withAccess = streams.admit(context);
-  const authorize = (): void =>
-    withAccess((acl) => requireRequest(acl, { ...context.request, path: "sys/audit-tail" }, { sudo: true, fields }));
+  const request = { ...context.request, path: "sys/audit-tail", query };
+  const authorize = (): void => withAccess((acl) => requireRequest(acl, request, { sudo: true, fields }));
   authorize();
   return authorize;
 }

@@ -19,7 +19,6 @@ export function auditHeadersPath({ auditTable }: Pick<CoreServices, "auditTable"
     pattern: "config/auditing/request-headers",
     access: "sudo",
     reply: "top-level",
-    fields: {},
     operations: {
       read: {
         summary: "Show all audited headers.",

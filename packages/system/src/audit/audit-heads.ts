@@ -9,7 +9,6 @@ export function auditHeadsPath({ dependencies: { barrier } }: Pick<CoreServices,
   return defineSystemPath({
     pattern: "audit-heads",
     access: "policy",
-    fields: {},
     operations: {
       read: {
         summary: "Show the public keys and the latest heads of the audit streams.",

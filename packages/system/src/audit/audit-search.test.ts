@@ -75,6 +75,24 @@ async function world(clusterVersion = 9, namespace = "") {
 const OF_MIA = ["userpass-mia", "token-child", "token-orphan", "token-batch"];
 
 describe("sys/audit-search", () => {
+  it("refuses a search for untraced reads if the policy allows only one folder", async () => {
+    const { node, write } = await world();
+    const policy = `path "sys/audit-tail" {
+      capabilities = ["read", "sudo"]
+      required_parameters = ["path"]
+      allowed_parameters = { "path" = ["kv/data/shop/"], "*" = [] }
+    }`;
+    await write("sys/policies/acl/auditor", { policy });
+    const { token } = authOf(await write("auth/token/create", { policies: ["auditor"] }));
+    const query = new Map(Object.entries({ path: ["kv/data/shop/"], readers: ["true"] }));
+    const search = () => node.call("read", "sys/audit-search", { token, query });
+    expect(bodyOf(await search())).toMatchObject({ requests: [] });
+
+    query.set("untraced", ["true"]);
+
+    await expect(search()).rejects.toMatchObject({ code: "permission_denied" });
+  });
+
   it("names the token, role, person and parent of each request, and accepts each of these names", async () => {
     const { search, readers } = await world();
     const { requests } = await search({ path: DB, operations: "read" });

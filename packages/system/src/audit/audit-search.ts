@@ -9,12 +9,14 @@ import {
   type SearchQuery,
 } from "@strongroom/audit";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
-import { invalid, type LogicalResponse, withWarnings } from "@strongroom/logical";
+import { invalid, withWarnings } from "@strongroom/logical";
 import { verdictOf } from "@strongroom/runtime";
 import { readSnapshot } from "@strongroom/storage";
 import { resolveClient } from "../clients/resolve-client.ts";
+import { Trail } from "../offboard/trail.ts";
+import { searchTransfers, untracedReads } from "../offboard/transfers.ts";
 import { type Review, type ReviewServices, reviewOf } from "../policies/review.ts";
-import { namedSecret, otherPathsOf } from "../policies/secret-names.ts";
+import { namedSecret, otherPathsOf, storePathOf } from "../policies/secret-names.ts";
 import { requireAuditAccess } from "./audit-access.ts";
 import { followerReads } from "./follower-reads.ts";
 import { withNames } from "./name-people.ts";
@@ -51,6 +53,12 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
           'than "limit", a gap of the kind "cut" says so: divide the period.',
         default: false,
       },
+      untraced: {
+        type: "bool",
+        description:
+          'With "readers": search everywhere if secrets were moved or copied, and return as "untraced" the reads whose values may be in "path", a folder such as secret/data/shop/.',
+        default: false,
+      },
       since: { type: "string", description: `The start of the period: ${TIME}.`, default: "" },
       until: { type: "string", description: `The end of the period: ${TIME}.`, default: "" },
       limit: { type: "int", description: `The size of the page, at most ${LIMIT_MAX}.`, default: 1000 },
@@ -60,7 +68,10 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
       read: {
         summary: "Search the audit records of the whole cluster.",
         handler: async (context, fields) => {
-          const authorize = requireAuditAccess(services, context, fields.schemas);
+          const isUntraced = fields.get("readers") && fields.get("untraced");
+          // Such a search returns requests for any path, so the policy must allow one without a path.
+          const query = new Map([...context.request.query].filter(([name]) => !isUntraced || name !== "path"));
+          const authorize = requireAuditAccess(services, context, fields.schemas, query);
           const limit = fields.get("limit");
           if (limit < 1 || limit > LIMIT_MAX) throw invalid(`"limit" must be between 1 and ${LIMIT_MAX}`);
           const isOfReaders = fields.get("readers");
@@ -80,10 +91,11 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
             limit,
             tenant: tenantOf(services, context.namespace),
           };
-          const response = await search(services, context, given);
+          const data = await (isUntraced ? searchUntraced : search)(services, context, given);
           // The token may have been revoked during a long search.
           authorize();
-          return response;
+          const unknown = `no entity, login, role, token or searched record has the name ${JSON.stringify(given.client)}`;
+          return withWarnings({ kind: "data", data }, data.client_kind === "unknown" ? [unknown] : []);
         },
       },
     },
@@ -95,7 +107,7 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
   });
 }
 
-async function search(services: ReviewServices, context: Context, given: SearchQuery): Promise<LogicalResponse> {
+async function search(services: ReviewServices, context: Context, given: SearchQuery) {
   const { namespace } = context;
   const nowMs = services.dependencies.clock.wallMs();
   const parsed = parseSearchQuery(given, nowMs);
@@ -124,7 +136,7 @@ async function search(services: ReviewServices, context: Context, given: SearchQ
       requests.map((found) => followers.asReadOfSource(found)),
     ),
   );
-  const data = {
+  return {
     requests: named.map((found) => ({ ...found })),
     ...(kind && { client_kind: kind }),
     next: last === undefined ? "" : positionOf(last),
@@ -133,8 +145,23 @@ async function search(services: ReviewServices, context: Context, given: SearchQ
     gaps: [...unseen, ...(isCut ? [CUT] : [])].map((gap) => ({ ...gap })),
     verdict,
   };
-  const unknown = `no entity, login, role, token or searched record has the name ${JSON.stringify(asked.client)}`;
-  return withWarnings({ kind: "data", data }, kind === "unknown" ? [unknown] : []);
+}
+
+/** Adds the reads at other paths whose values may be in the folder of the query. */
+async function searchUntraced(services: ReviewServices, context: Context, given: SearchQuery) {
+  const { namespace } = context;
+  const trail = new Trail(services, namespace, parseSearchQuery(given, services.dependencies.clock.wallMs()).since);
+  const recorded = await searchTransfers(trail);
+  const alsoAt = await reviewed(services, context, async (review) => formerPathsOf(review, namespace, given.path));
+  const data = await search(services, context, { ...given, alsoAt, ...(recorded.transfers[0] && { path: "" }) });
+  const reads = data.requests.map((found) => ({ ...found, isWebhook: false }));
+  const doubted = await reviewed(services, context, (review) => untracedReads(review, namespace, recorded, reads));
+  const renamed = [...new Set(reads.map(({ path }) => path))]
+    .filter((path) => !path.startsWith(given.path) && alsoAt.some((each) => path.startsWith(each)))
+    .map((path) => ({ kind: "move", name: path, paths: [path] }));
+  const verdict = data.complete ? verdictOf({ doubts: [...trail.gaps] }) : data.verdict;
+  const untraced = [...doubted, ...renamed].map((each) => ({ ...each }));
+  return { ...data, complete: verdict.answer === "yes", verdict, untraced };
 }
 
 /** A search for reads asks who has got the values, so it leaves out a secret's other routes. */
@@ -143,6 +170,17 @@ function atAllPaths(review: Review, namespace: Context["namespace"], query: Sear
   const others = query.operations.join() === "read" ? [] : otherPathsOf(review, namespace, path);
   const alsoAt = path === query.path ? others : [query.path, ...others];
   return { ...query, path, ...(alsoAt.length > 0 && { alsoAt }) };
+}
+
+/** Returns the paths that a folder had before its mount was moved or got versions. */
+function formerPathsOf(review: Review, namespace: Context["namespace"], folder: string): readonly string[] {
+  const found = storePathOf(review, namespace, folder);
+  if (found?.target.kind !== "engine") return [];
+  const { below, engine } = found.target;
+  const { path, formerPaths, options } = engine.entry;
+  const names = options["upgraded"] === "true" ? [below, below.replace(/^data\//, "")] : [below];
+  const home = found.mount.slice(0, -path.length);
+  return [path, ...formerPaths].flatMap((mount) => names.map((name) => home + mount + name)).slice(1);
 }
 
 /** True if any record has the client's name, whatever the other conditions of the query. */

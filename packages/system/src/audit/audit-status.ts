@@ -6,7 +6,6 @@ export function auditStatusPath({ dependencies }: Pick<CoreServices, "dependenci
     pattern: "audit-status",
     access: "policy",
     run: "effect",
-    fields: {},
     operations: {
       read: {
         summary: "Show the audit devices of this node.",

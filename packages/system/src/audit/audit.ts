@@ -36,7 +36,6 @@ export function auditPath({ auditTable }: Pick<CoreServices, "auditTable">): Sys
     },
     access: "sudo",
     reply: "top-level",
-    fields: {},
     operations: {
       read: {
         summary: "Show all audit devices.",

@@ -50,6 +50,21 @@ export async function eachNamespace(
   return sealed;
 }
 
+/** Returns the open bridges of the transaction's namespace, each after the path of its mount. */
+export async function openBridges(
+  { mounts }: Pick<Services, "mounts">,
+  tx: Transaction,
+  nowMs: number,
+): Promise<[string, Bridge][]> {
+  const open: [string, Bridge][] = [];
+  for (const mount of mounts.table(tx, "read").byPath.values()) {
+    const bridge = mount.backend.bridge && BRIDGE.read(mounts.storage(tx, mount));
+    if (bridge && isOpen(bridge, nowMs)) open.push([mount.info.path, bridge]);
+    await tx.pacer.step();
+  }
+  return open;
+}
+
 /** Reads every imported user and every entity of the transaction's namespace. */
 export async function dependenceIn(services: Services, tx: Transaction, nowMs: number): Promise<Dependence> {
   const closed = new Set((await new GapRows(services.namespaceKeys, tx).all("closed")).map(({ path }) => path));

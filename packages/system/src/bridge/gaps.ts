@@ -15,7 +15,7 @@ import { invalid, type JsonNode, type JsonValue, refused } from "@strongroom/log
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { hasImportRecord } from "../tools/import-record.ts";
 import type { Services } from "./bridged-mounts.ts";
-import { dependenceIn, eachNamespace, type Gap, storedGaps } from "./dependence.ts";
+import { dependenceIn, eachNamespace, type Gap, openBridges, storedGaps } from "./dependence.ts";
 import { IMPORT_GAPS } from "./move-conditions.ts";
 
 /** A gap changes two rows, and a command has room for about 4,000. */
@@ -32,7 +32,6 @@ function listPath(services: Services): SystemPath {
     access: "sudo",
     effect: "none",
     run: "effect",
-    fields: {},
     conditions: gapConditions(services),
     operations: {
       update: {
@@ -149,11 +148,14 @@ function gapConditions(services: Services): ConditionSource {
         namespace !== undefined &&
         (inNamespace(tx, namespace, () => hasImportRecord(services, tx)) || isImported(namespace.parent));
       await eachNamespace(services, tx, async (prefix, namespace) => {
-        // The record exists only during a move, so a cluster in its ordinary life reads no users and no entities here.
-        const gaps = isImported(namespace)
-          ? (await dependenceIn(services, tx, nowMs)).gaps
-          : await storedGaps(services, tx);
-        for (const { path, reason, sinceMs } of gaps) {
+        const bridges = await openBridges(services, tx, nowMs);
+        const failures = bridges.flatMap<Gap>(([path, { problems }]) =>
+          problems.length === 0 ? [] : { path, reason: `mend or close its bridge: ${problems[0]}`, bridged: false },
+        );
+        // Records and bridges exist only during a move, so a cluster in its ordinary life reads no users or entities here.
+        const isMoving = bridges.length > 0 || isImported(namespace);
+        const gaps = isMoving ? (await dependenceIn(services, tx, nowMs)).gaps : await storedGaps(services, tx);
+        for (const { path, reason, sinceMs } of [...failures, ...gaps]) {
           if (viewer.may("read", prefix + path)) add(IMPORT_GAPS, { name: prefix + path, detail: reason, sinceMs });
           await tx.pacer.step();
         }

@@ -158,7 +158,6 @@ function cutOverPath({ namespaceKeys }: Services): SystemPath {
     pattern: "move/cut-over",
     access: "sudo",
     effect: { class: "access", also: "move" },
-    fields: {},
     operations: {
       update: {
         summary: "End the move.",

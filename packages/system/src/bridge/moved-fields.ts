@@ -10,6 +10,7 @@ import {
   type TouchContext,
   VaultData,
 } from "@strongroom/logical";
+import { orUndefined } from "@strongroom/runtime";
 
 interface Form<Item, S extends FieldSchemas> {
   /** A plural for the help. */
@@ -227,10 +228,6 @@ function textsOf(node: JsonNode): Record<string, string> {
 }
 
 function isJsonObject(value: string): boolean {
-  try {
-    const parsed: unknown = JSON.parse(value);
-    return typeof parsed === "object" && parsed !== null && !Array.isArray(parsed);
-  } catch {
-    return false;
-  }
+  const parsed: unknown = orUndefined(() => JSON.parse(value));
+  return typeof parsed === "object" && parsed !== null && !Array.isArray(parsed);
 }

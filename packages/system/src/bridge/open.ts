@@ -15,6 +15,7 @@ import {
   isOpen,
   type OldServerRule,
   type OldServerSettings,
+  oldServerAddress,
   requireBridgeVersion,
 } from "@strongroom/logical/bridge";
 import { toHex } from "@strongroom/runtime";
@@ -236,17 +237,11 @@ function untilMsOf(text: string, nowMs: number): number {
 }
 
 function settingsOf(fields: Fields<typeof OPEN_FIELDS>): OldServerSettings {
-  const url = URL.parse(fields.get("address"));
-  if (url?.protocol !== "https:") {
-    throw invalid("address must be like https://old-vault:8200: passwords cross the bridge, so it needs verified TLS");
-  }
-  // A reverse proxy may serve the API below a path.
-  const address = url.origin + url.pathname;
-  if (url.href !== address) throw invalid("address must have no user, query or fragment");
+  const address = oldServerAddress(fields.get("address"));
   const [token, caCertificate] = [fields.get("token").trim(), fields.get("ca_cert")];
   if (!/^[\x21-\x7e]+$/.test(token)) throw invalid("token must be a token of the old server");
   if (caCertificate !== "" && readPemField("ca_cert", caCertificate, ["certificate"]).length === 0) {
     throw invalid("ca_cert has no certificate in PEM");
   }
-  return { address: address.replace(/\/$/, ""), caCertificate, token, namespace: remoteNamespaceOf(fields) };
+  return { address, caCertificate, token, namespace: remoteNamespaceOf(fields) };
 }

@@ -8,7 +8,7 @@ import { type Context, type Services, searchMounts, syncMounts } from "./bridged
 import { dependenceIn, eachNamespace, type ImportedMount } from "./dependence.ts";
 
 export function bridgeStatusPaths(services: Services): readonly SystemPath[] {
-  const endpoint = { access: "sudo", run: "effect", fields: {} } as const;
+  const endpoint = { access: "sudo", run: "effect" } as const;
   return [
     defineSystemPath({
       ...endpoint,

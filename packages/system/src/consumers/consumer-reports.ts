@@ -17,6 +17,7 @@ import {
   type JsonNode,
   LASTING_REPORTS_VERSION,
   LogicalError,
+  type LogicalStorage,
   NAMED_READS_VERSION,
   objectFields,
   REPORT_REFRESH_MS,
@@ -86,14 +87,11 @@ export function consumerReportsPath(services: Services, systems: () => readonly 
           const consumer = clusterVersion < LASTING_REPORTS_VERSION ? name : { ...name, ...process };
           const isUpgraded = clusterVersion >= NAMED_READS_VERSION;
           const namesReads = isUpgraded && consumerNamed(consumerHeaderIn(headers?.get(CONSUMER_HEADER))) !== undefined;
-          const reporting = new Reporting(services, systems(), context, {
-            ...consumer,
-            ...(namesReads && { namesReads }),
-          });
+          const reports = reportsOf(services, systems(), context, { ...consumer, ...(namesReads && { namesReads }) });
           for (const path of released)
-            reporting.release(checkedPath(path), { isPassedOn: fields.get("passed_on"), isUpgraded });
+            reports.release(checkedPath(path), { isPassedOn: fields.get("passed_on"), isUpgraded });
           const refusals = secrets.flatMap(({ path, held }) => {
-            const error = reporting.hold(path, held);
+            const error = reports.hold(path, held);
             return error === undefined ? [] : { path, error };
           });
           return { kind: "data", data: { refresh_seconds: REPORT_REFRESH_MS / 1000, refused: refusals } };
@@ -107,52 +105,48 @@ export function consumerReportsPath(services: Services, systems: () => readonly 
   });
 }
 
-class Reporting {
-  readonly #services: Services;
-  readonly #secrets: TokenSecrets;
-  readonly #context: SystemContext;
-  readonly #identity: string;
-  readonly #sender: Omit<ConsumerReport, "held">;
-
-  constructor(
-    services: Services,
-    systems: readonly SystemBackend[],
-    context: SystemContext,
-    consumer: ConsumerName & Pick<ConsumerReport, "namesReads">,
-  ) {
-    const { token, request, nowMs } = context;
-    const { key, name } = identityOf(token);
-    const hmac = services.dependencies.audit.hash(token.accessor || fromUtf8(request.token ?? new Uint8Array(0)));
-    this.#services = services;
-    this.#secrets = new TokenSecrets(services, systems, context);
-    this.#context = context;
-    this.#identity = key;
-    this.#sender = {
-      ...consumer,
-      identity: name,
-      entityId: token.entityId,
-      token: tokenIdOf(hmac) ?? "",
-      address: request.remoteAddress,
-      reportedMs: Math.floor(nowMs),
-    };
-  }
+/** Returns the functions that change the reports of one consumer. */
+function reportsOf(
+  services: Services,
+  systems: readonly SystemBackend[],
+  context: SystemContext,
+  consumer: ConsumerName & Pick<ConsumerReport, "namesReads">,
+) {
+  const { transaction: tx, token: entry, request, nowMs } = context;
+  const identity = identityOf(entry);
+  const hmac = services.dependencies.audit.hash(entry.accessor || fromUtf8(request.token ?? new Uint8Array(0)));
+  const secrets = new TokenSecrets(services, systems, context);
+  const sender = {
+    ...consumer,
+    identity: identity.name,
+    entityId: entry.entityId,
+    token: tokenIdOf(hmac) ?? "",
+    address: request.remoteAddress,
+    reportedMs: Math.floor(nowMs),
+  };
+  const atReport = <T>({ namespace, mount, name }: Consumed, use: (place: ReportPlace, rows: LogicalStorage) => T): T =>
+    inNamespace(tx, namespace, () =>
+      use(ReportPlace.of(name, identity.key, sender), services.mounts.storage(tx, mount)),
+    );
+  const read = (secret: Consumed) => atReport(secret, (place, rows) => place.read(rows));
+  const write = (secret: Consumed, report: ConsumerReport | undefined): void =>
+    atReport(secret, (place, rows) => (report === undefined ? place.delete(rows) : place.write(rows, report)));
 
   /** Returns the reason for a refusal. A token learns nothing about a path that it may not read. */
-  hold(path: string, held: SecretVersion): string | undefined {
-    const { transaction: tx, nowMs } = this.#context;
-    const secret = this.#secrets.readable(path);
+  function hold(path: string, held: SecretVersion): string | undefined {
+    const secret = secrets.readable(path);
     if (secret === undefined) return "permission denied, or not a KV secret or static role";
-    const before = this.#read(secret);
+    const before = read(secret);
     // Without this, a client could fill the mount with rows under names of its choice.
-    if (before === undefined && currentVersionOf(this.#services, tx, secret, nowMs) === undefined) {
+    if (before === undefined && currentVersionOf(services, tx, secret, nowMs) === undefined) {
       return "the secret does not exist";
     }
-    const { token, address, namesReads, reportedMs } = this.#sender;
+    const { token, address, namesReads, reportedMs } = sender;
     const isSameSender = before?.token === token && before.address === address && before.namesReads === namesReads;
     const isRepeated = isSameSender && !before.stopped && JSON.stringify(before.held) === JSON.stringify(held);
     if (isRepeated && reportedMs < before.reportedMs + REWRITE_MS) return undefined;
     try {
-      this.#write(secret, { ...this.#sender, held, ...(before?.passedOn && { passedOn: before.passedOn }) });
+      write(secret, { ...sender, held, ...(before?.passedOn && { passedOn: before.passedOn }) });
       return undefined;
     } catch (error) {
       if (error instanceof LogicalError) return error.message;
@@ -161,33 +155,22 @@ class Reporting {
   }
 
   /** Needs no right to read, so that a consumer that has lost it can still leave. */
-  release(path: string, { isPassedOn, isUpgraded }: Readonly<Record<"isPassedOn" | "isUpgraded", boolean>>): void {
-    const secret = this.#secrets.find(path);
-    const before = secret && this.#read(secret);
+  function release(
+    path: string,
+    { isPassedOn, isUpgraded }: Readonly<Record<"isPassedOn" | "isUpgraded", boolean>>,
+  ): void {
+    const secret = secrets.find(path);
+    const before = secret && read(secret);
     if (secret === undefined || before === undefined || before.stopped) return;
     // The clock of the audit trail tells the reads before the stop from those of a restart.
-    const [logMs, wallMs] = [this.#sender.reportedMs, Math.floor(this.#services.dependencies.clock.wallMs())];
+    const [logMs, wallMs] = [sender.reportedMs, Math.floor(services.dependencies.clock.wallMs())];
     const reportedMs = Math.min(Math.max(wallMs, logMs - CLOCK_SKEW_MS), logMs + CLOCK_SKEW_MS);
     const passedOn = isPassedOn && { passedOn: { held: before.held, atMs: reportedMs } };
     // Older members do not know `passedOn`. Without a report, they too count the read as that of a reader.
-    this.#write(secret, isPassedOn && !isUpgraded ? undefined : { ...before, ...passedOn, stopped: true, reportedMs });
+    write(secret, isPassedOn && !isUpgraded ? undefined : { ...before, ...passedOn, stopped: true, reportedMs });
   }
 
-  #read({ namespace, mount, name }: Consumed): ConsumerReport | undefined {
-    const tx = this.#context.transaction;
-    const place = ReportPlace.of(name, this.#identity, this.#sender);
-    return inNamespace(tx, namespace, () => place.read(this.#services.mounts.storage(tx, mount)));
-  }
-
-  #write({ namespace, mount, name }: Consumed, report: ConsumerReport | undefined): void {
-    const tx = this.#context.transaction;
-    const place = ReportPlace.of(name, this.#identity, this.#sender);
-    inNamespace(tx, namespace, () => {
-      const storage = this.#services.mounts.storage(tx, mount);
-      if (report === undefined) place.delete(storage);
-      else place.write(storage, report);
-    });
-  }
+  return { hold, release };
 }
 
 function secretsOf(list: JsonNode | undefined): readonly { readonly path: string; readonly held: SecretVersion }[] {

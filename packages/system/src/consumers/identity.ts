@@ -5,15 +5,11 @@ import type { TokenEntry } from "@strongroom/core/token";
 import { shortHash } from "@strongroom/logical";
 import { FORMER_PREFIX } from "../shares/former-share.ts";
 
-export interface ClientIdentity {
-  /** Is safe as a segment of a path. */
-  readonly key: string;
-  /** For display. Several identities may have the same name. */
-  readonly name: string;
-}
-
-/** Tokens without an entity are one client if they have the same policies, as for the `client_id` of audit records. */
-export function identityOf(token: TokenEntry): ClientIdentity {
+/**
+ * Tokens without an entity are one client if they have the same policies, as for the `client_id` of audit records. `key` is safe
+ * as a segment of a path. `name` is for display, and several identities may have the same one.
+ */
+export function identityOf(token: TokenEntry): { readonly key: string; readonly name: string } {
   const { entityId, displayName, policies, origin } = token;
   if (entityId === "") {
     const sorted = policies.toSorted();

@@ -3,9 +3,10 @@ import type { FoundRequest, SearchGap } from "@strongroom/audit";
 import { inNamespace, type Namespace } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { findMount } from "@strongroom/core/mounts";
-import { isSameVersion, type Pacer, type SecretVersion } from "@strongroom/logical";
+import { isSameVersion, type SecretVersion } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { followersOf, type MountedFollower } from "../followers.ts";
+import type { Review } from "../policies/review.ts";
 import { readGroups, type Turn, turnStateOf } from "../rollouts/groups.ts";
 import { type Reader, SecretReaders } from "./readers.ts";
 import { type Consumed, covers, currentVersionOf, type FoundReport, pathOf, visitReports } from "./reports.ts";
@@ -16,11 +17,7 @@ export type SurveyServices = Pick<
   "dependencies" | "identities" | "mounts" | "namespaceKeys" | "namespaces"
 >;
 
-export interface Moment {
-  readonly tx: Transaction;
-  readonly nowMs: number;
-  readonly pacer: Pacer;
-}
+export type Moment = Omit<Review, "services">;
 
 /** A silent consumer counts as current if its last report was. */
 export type ConsumerState = "outdated" | "silent" | "current" | "stopped";

@@ -1,54 +1,42 @@
 /** What the audit trail knows of a client. */
-import { EVERY_REQUEST, type FoundRequest, NO_NAMES, type SearchGap, type SearchQuery } from "@strongroom/audit";
+import { type FoundRequest, NO_NAMES } from "@strongroom/audit";
 import type { Namespace } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
 import type { Standing } from "@strongroom/core/standing";
-import { searchMembers, tenantOf } from "../audit/search-members.ts";
 import type { Client } from "../clients/client.ts";
 import { type ClientRead, readsOf } from "../clients/client-reads.ts";
+import { Trail } from "./trail.ts";
 
 /** The path of a link: its mount and its name. */
 const LINK_PATH = /^(.+\/)links\/([^/]+)$/;
 const LINK_WRITES_MAX = 1000;
-const WRITTEN_PATHS_MAX = 50_000;
 
-type Services = Pick<CoreServices, "dependencies" | "namespaceKeys" | "namespaces">;
-
-export class History {
+export class History extends Trail {
   /** The client with the tokens that only the trail can trace to it. */
   client: Client;
   /** True if one of those is a batch token. */
   tracedBatch = false;
   readonly reads: ClientRead[] = [];
-  /** Says what the searches could not see. */
-  readonly gaps: Set<string> = new Set();
-  readonly #services: Services;
-  readonly #within: Namespace;
-  readonly #since: string;
 
-  /** `since` is an ISO time, or empty for all records. */
-  constructor(services: Services, within: Namespace, client: Client, since: string) {
-    this.#services = services;
-    this.#within = within;
-    this.#since = since;
+  constructor(services: Trail["services"], within: Namespace, client: Client, since: string) {
+    super(services, within, since);
     this.client = client;
   }
 
   /** Adds the client's reads from `since` on. */
-  async addReads(since: string = this.#since): Promise<void> {
-    const { reads, gaps, names, tracedBatch } = await readsOf(this.#services, this.#within, this.client, { since });
+  async addReads(since: string = this.since): Promise<void> {
+    const { reads, gaps, names, tracedBatch } = await readsOf(this.services, this.within, this.client, { since });
     this.tracedBatch ||= tracedBatch;
     this.client = { ...this.client, names };
     for (const read of reads) this.reads.push(read);
-    this.#addGaps(gaps);
+    this.addGaps(gaps);
   }
 
   /** Adds the reads of the client's links from before cluster version 9, whose records name no owner. */
   async addReadsOf(standing: readonly Standing[]): Promise<void> {
     for (const { kind, owner, name, namespace, uses } of standing) {
       if (kind !== "link" || owner?.sinceMs !== undefined) continue;
-      const folders = uses.map((use) => namespace.path.slice(this.#within.path.length) + use.path);
-      await this.#addLink(name, folders, this.#since);
+      const folders = uses.map((use) => namespace.path.slice(this.within.path.length) + use.path);
+      await this.#addLink(name, folders, this.since);
     }
     await this.#addFormerLinks();
   }
@@ -57,70 +45,36 @@ export class History {
   async #addFormerLinks(): Promise<void> {
     const { name: client, names } = this.client;
     const asked = { client, names, path: "*/links/*", operations: ["create", "update"], limit: LINK_WRITES_MAX };
-    const writes = await this.#search(asked);
+    const writes = await this.search(asked);
     if (writes.length >= LINK_WRITES_MAX) this.gaps.add("the client has written more links than one search can list");
     const done = new Set<string>();
     for (const { path, time, error } of writes) {
       const [, mount, name] = LINK_PATH.exec(path) ?? [];
       if (mount === undefined || name === undefined || error !== "" || done.has(path)) continue;
       done.add(path);
-      const [folder, since] = [`${mount}data/`, time > this.#since ? time : this.#since];
-      const [first] = await this.#search({ client: `link-${name}`, path: folder, since, limit: 1 });
+      const [folder, since] = [`${mount}data/`, time > this.since ? time : this.since];
+      const [first] = await this.search({ client: `link-${name}`, path: folder, since, limit: 1 });
       if (first?.parent === "") await this.#addLink(name, [folder], since);
     }
   }
 
   async #addLink(name: string, folders: readonly string[], since: string): Promise<void> {
     const names = { ...NO_NAMES, displayNames: [`link-${name}`] };
-    const link: Client = { kind: "unknown", name, namespace: this.#within, names };
-    const { reads, gaps } = await readsOf(this.#services, this.#within, link, { since });
+    const link: Client = { kind: "unknown", name, namespace: this.within, names };
+    const { reads, gaps } = await readsOf(this.services, this.within, link, { since });
     for (const read of reads) if (folders.some((folder) => read.path.startsWith(folder))) this.reads.push(read);
-    this.#addGaps(gaps);
+    this.addGaps(gaps);
   }
 
   /** Returns the client's last write of each path. */
   writes(): Promise<readonly FoundRequest[]> {
     const { name: client, names } = this.client;
-    return this.#lastWrites({ client, names }, "the client has written more paths");
-  }
-
-  /** Returns the last move and the last copy of each secret or folder, by any client. */
-  transfers(): Promise<readonly FoundRequest[]> {
-    return this.#lastWrites({ path: "*/move*", alsoAt: ["*/copy*"] }, "more secrets were moved or copied");
-  }
-
-  /** Returns some writes of any client that may belong to an import. */
-  imports(limit: number): Promise<readonly FoundRequest[]> {
-    return this.#lastWrites({ path: "*/restore/*", alsoAt: ["*sys/import-record/*"], limit }, "there are more imports");
-  }
-
-  /** Leaves out the writes that have failed. */
-  async #lastWrites(conditions: Partial<SearchQuery>, tooMany: string): Promise<readonly FoundRequest[]> {
-    const asked = { since: this.#since, operations: ["create", "update", "patch"], limit: WRITTEN_PATHS_MAX };
-    // This selection keeps the last request of each path, whatever its operation.
-    const writes = await this.#search({ ...asked, ...conditions, only: "reads" });
-    if (writes.length >= WRITTEN_PATHS_MAX) this.gaps.add(`${tooMany} than one search can list`);
-    return writes;
+    return this.lastWrites({ client, names }, "the client has written more paths");
   }
 
   /** Returns the first request of the client that each member has, at `path` or anywhere. */
   firstRequests(path = ""): Promise<readonly FoundRequest[]> {
     const { name, names } = this.client;
-    return this.#search({ client: name, names, path, limit: 1 });
-  }
-
-  /** Returns the requests that all members have, oldest first. */
-  async #search(conditions: Partial<SearchQuery>): Promise<readonly FoundRequest[]> {
-    const tenant = tenantOf(this.#services, this.#within);
-    const pages = await searchMembers(this.#services, { ...EVERY_REQUEST, tenant, ...conditions });
-    // The search for reads reports expired and departed records, as far as they matter.
-    this.#addGaps(pages.flatMap(({ gaps }) => gaps.filter(({ kind }) => kind !== "expired" && kind !== "departed")));
-    return pages.flatMap(({ requests }) => requests).sort((a, b) => (a.time < b.time ? -1 : 1));
-  }
-
-  #addGaps(gaps: readonly SearchGap[]): void {
-    for (const { node, message } of gaps) {
-      this.gaps.add(`the audit search is incomplete: ${node === "" ? "" : `${node}: `}${message}`);
-    }
+    return this.search({ client: name, names, path, limit: 1 });
   }
 }

@@ -11,11 +11,6 @@ import type { Offboarding } from "./offboarding.ts";
 
 export const REMEDY = "repeat with -destroy-secret-ids, or with -adopt-secret-ids to keep them";
 
-interface Credential {
-  readonly accessor: string;
-  readonly namespace: Namespace;
-}
-
 /** Returns what still works, unless one of the `valid` secret IDs stands for it. A record of batch tokens names no secret ID. */
 export function loginsWithout({ issued }: Holdings, valid: ReadonlySet<string>): Holdings["issued"] {
   return {
@@ -53,7 +48,7 @@ export async function adoptLogins(run: Offboarding, tokens: readonly HeldToken[]
 export async function endLogins(
   run: Offboarding,
   holdings: Holdings,
-  own: readonly Credential[],
+  own: readonly { readonly accessor: string; readonly namespace: Namespace }[],
 ): Promise<HeldLease[]> {
   const { issued } = holdings;
   // A wrapping may name the secret ID of another owner: after a rewrap, or if a batch token made it after an adoption.

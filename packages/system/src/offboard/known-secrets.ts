@@ -33,14 +33,14 @@ export interface KnownSecret extends Pick<Exposure, "keys" | "isCertain" | "isDu
   readonly reads: readonly PastRead[];
 }
 
-/** The reads of one secret, and the paths of the followers among them. */
+/** The reads of one secret, also through its followers. */
 interface ReadPlace {
   readonly place: Place;
   readonly flows: Flows;
-  readonly reads: PastRead[];
-  readonly via: Set<string>;
+  readonly reads: ReadAt[];
 }
 
+type ReadAt = PastRead & { readonly path: string };
 type Receivers = Pick<Holdings, "standing" | "ownerless">;
 type Context = Parameters<ExposureHooks["assess"]>[0];
 
@@ -56,7 +56,7 @@ export async function knownSecrets(
   );
   const secrets: KnownSecret[] = [];
   const places = await readPlaces(review, within, [...reads.map(pastRead), ...calls]);
-  for (const { place, flows, reads: past, via } of places) {
+  for (const { place, flows, reads: past } of places) {
     await pacer.step();
     const secret = await atPlace(services, review, place, async (hooks, context) => {
       const exposure = await hooks.assess(context, place.path, past);
@@ -75,6 +75,7 @@ export async function knownSecrets(
         obstacle: obstacleAt(holdings, place.namespace, own, open),
       };
     });
+    const via = new Set(past.flatMap(({ path, through }) => (through ? path : [])));
     if (secret !== undefined) secrets.push({ ...secret, place, reads: past, via: [...via].sort() });
   }
   return secrets.sort((a, b) => (a.path < b.path ? -1 : 1));
@@ -84,32 +85,29 @@ export async function knownSecrets(
 export async function readPlaces(
   review: Review,
   within: Namespace,
-  reads: readonly (PastRead & { readonly path: string })[],
+  reads: readonly ReadAt[],
 ): Promise<Iterable<ReadPlace>> {
   const { services, tx, pacer } = review;
   const flowsIn = new Map<string, Flows>();
   const found = new Map<string, ReadPlace>();
-  for (const { path: given, ...read } of reads) {
+  for (const read of reads) {
     await pacer.step();
-    const { namespace, path: below } = services.namespaces.tree(tx, "read").resolve(within, given);
+    const { namespace, path: below } = services.namespaces.tree(tx, "read").resolve(within, read.path);
     if (!isOpen(namespace)) continue;
     const flows = flowsIn.get(namespace.id) ?? (await Flows.of(review, namespace));
     flowsIn.set(namespace.id, flows);
     const entryOf = ({ mountUuid, path }: Omit<Place, "namespace">): ReadPlace => {
       const key = `${mountUuid}/${path}`;
-      const entry = found.get(key) ?? { place: { namespace, mountUuid, path }, flows, reads: [], via: new Set() };
+      const entry = found.get(key) ?? { place: { namespace, mountUuid, path }, flows, reads: [] };
       found.set(key, entry);
       return entry;
     };
-    const places = placesOf(services, tx, within, given);
+    const places = placesOf(services, tx, within, read.path);
     for (const place of places) entryOf(place).reads.push(read);
     // A webhook gets only the new values of its own secret.
     for (const follower of read.isWebhook ? [] : [...places, ...flows.disabledAt(below)]) {
-      for (const { secret, keys, untilMs } of await flows.sourcesOf(follower)) {
-        const source = entryOf(secret);
-        source.reads.push({ ...read, through: { follower, keys, untilMs } });
-        source.via.add(given);
-      }
+      for (const { secret, keys, untilMs } of await flows.sourcesOf(follower))
+        entryOf(secret).reads.push({ ...read, through: { follower, keys, untilMs } });
     }
   }
   return found.values();
@@ -160,7 +158,7 @@ export async function atPlace<T>(
 
 const EVERY_CALL: PastRead = { timeMs: Number.MAX_SAFE_INTEGER, version: 0, isWebhook: true };
 
-export function pastRead({ path, time, version, isWebhook }: ClientRead): PastRead & { readonly path: string } {
+export function pastRead({ path, time, version, isWebhook }: ClientRead): ReadAt {
   return { path, timeMs: Date.parse(time), version, isWebhook };
 }
 

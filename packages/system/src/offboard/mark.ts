@@ -12,7 +12,7 @@ const VERSIONS_MAX = 1000;
 export function markPath(services: Offboarding["services"]): SystemPath {
   return defineSystemPath({
     pattern: "expiring/mark/*path",
-    effect: "setting",
+    effect: { class: "setting", loss: "mark" },
     access: "policy",
     mountedPath: "path",
     run: "effect",

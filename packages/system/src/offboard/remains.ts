@@ -119,7 +119,7 @@ async function reportFolders(run: Offboarding, { client: { namespace }, entity }
     inNamespaceAsync(review.tx, namespace, () => foldersWithoutApprover(review, entity.id)),
   );
   for (const folder of folders)
-    run.report.warn(
+    run.report.warnings.add(
       `The folder ${run.report.pathOf(namespace, folder)} is left without an approver: name one with \`strongroom kv protect\`.`,
     );
 }

@@ -23,7 +23,7 @@ export class Report {
   readonly problems: Set<string> = new Set();
   /** What could not be examined, or may be the client's. */
   readonly doubts: Set<string> = new Set();
-  readonly #warnings = new Set<string>();
+  readonly warnings: Set<string> = new Set();
   readonly #within: Namespace;
   readonly #lists: Readonly<Record<List, Map<string, Item>>> = {
     logins: new Map(),
@@ -36,10 +36,6 @@ export class Report {
 
   constructor(within: Namespace) {
     this.#within = within;
-  }
-
-  warn(text: string): void {
-    this.#warnings.add(text);
   }
 
   pathOf(namespace: Namespace, path: string): string {
@@ -85,7 +81,7 @@ export class Report {
     const { path, name, isCertain, rotatePath, obstacle, via } = secret;
     const keys = secret.keys.slice(0, KEYS_MAX);
     if (keys.length < secret.keys.length)
-      this.#warnings.add(`Only ${KEYS_MAX} of the known keys of ${path} are listed.`);
+      this.warnings.add(`Only ${KEYS_MAX} of the known keys of ${path} are listed.`);
     const canRotate = rotatePath !== undefined && obstacle === "";
     this.#lists.secrets.set(path, { can_rotate: canRotate, certain: isCertain, detail, keys, name, path, state, via });
   }
@@ -111,6 +107,6 @@ export class Report {
     };
     const cut = lists.filter(([, { size }]) => size > ITEMS_MAX);
     const warnings = cut.map(([name, { size }]) => `Only ${ITEMS_MAX} of ${size} ${name} are listed.`);
-    return withWarnings({ kind: "data", data }, [...warnings, ...this.#warnings]);
+    return withWarnings({ kind: "data", data }, [...warnings, ...this.warnings]);
   }
 }

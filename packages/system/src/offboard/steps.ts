@@ -9,6 +9,7 @@ import { clusterVersionOf } from "@strongroom/storage";
 import { requireAuditAccess } from "../audit/audit-access.ts";
 import { unknownClient } from "../clients/resolve-client.ts";
 import { awaitLeases, suspectsAmong } from "./await-leases.ts";
+import { reportBridges } from "./bridged-logins.ts";
 import { endHoldings, endLogins, heldBy } from "./end-access.ts";
 import { type HeldLease, strayLeases } from "./held-leases.ts";
 import { History } from "./history.ts";
@@ -54,6 +55,7 @@ export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since" |
   if (!isUpgraded) report.problems.add(NEEDS_UPGRADE);
   if (history) await reportUntraced(run, history, wish.setUp);
   if (history) await reportSetUp(run, history, wish.setUp);
+  await reportBridges(run, wish.setUp);
   await reportJoinTokens(run, history?.client ?? target.client);
   await reportInvitations(run, history?.client ?? target.client, holdings.namespaces);
   await reportLimits(run, opened, holdings);
@@ -91,7 +93,8 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   if (history) await reportUntraced(run, history, wish.setUp);
   const hasNoLogin = history === undefined || (await reportSetUp(run, history, wish.setUp));
   const isShutOut = hasNoLogin && !(await mayLogIn(run, target)) && !holdings.tokens.some(({ isLive }) => isLive);
-  const rotates = wish.rotates && isShutOut && settled.isShutOut && target.doubt === undefined;
+  const hasNoBridge = await reportBridges(run, wish.setUp);
+  const rotates = wish.rotates && hasNoBridge && isShutOut && settled.isShutOut && target.doubt === undefined;
   if (wish.rotates && !rotates)
     report.problems.add("nothing was rotated, because the client could read the new values");
   const rotated = rotates ? await rotate(run, () => secretsOf(run, history, holdings)) : undefined;

@@ -4,10 +4,12 @@
  */
 import { type Namespace, ROOT_NAMESPACE } from "@strongroom/core/common";
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { ORIGINS } from "@strongroom/core/node";
 import { requestCommands } from "@strongroom/core/pipeline";
 import { type Closing, liveTokens } from "@strongroom/core/token";
 import { invalid } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
+import { clusterVersionOf } from "@strongroom/storage";
 import { tokensNamed } from "../clients/find-token.ts";
 import { type Review, type ReviewServices, reviewOf } from "../policies/review.ts";
 import { requireLatestRestore } from "./restore-row.ts";
@@ -29,7 +31,7 @@ function tokensPath(services: ReviewServices): SystemPath {
   const { store, revoker } = services.tokens;
   return defineSystemPath({
     pattern: "storage/raft/hold/tokens",
-    effect: "revocation",
+    effect: { class: "revocation", loss: "lock" },
     access: "sudo",
     run: "effect",
     fields: {
@@ -40,6 +42,7 @@ function tokensPath(services: ReviewServices): SystemPath {
         description: "Make the children orphans, and do not revoke them.",
         default: false,
       },
+      log_out: { type: "bool", description: "Log the tokens out, and keep what they have issued.", default: false },
       plan: { type: "bool", description: "Only find the tokens.", default: false },
     },
     operations: {
@@ -48,11 +51,13 @@ function tokensPath(services: ReviewServices): SystemPath {
         async handler({ namespace, request, pacer, nowMs, bearer }, fields) {
           const commands = requestCommands(services.dependencies.store, namespace, { ...request, pacer });
           const closing: Closing = fields.get("keep_children") ? "orphan" : "tree";
+          const logsOut = fields.get("log_out");
           const { found, own } = await commands.read(async (transaction) => {
             requireLatestRestore(services, transaction);
             const review = reviewOf(services, { transaction, nowMs });
-            const all = await findTokens(review, new Set(fields.get("names")));
-            const ending = closing === "tree" ? withAncestors(review, bearer.hash) : new Set([toHex(bearer.hash)]);
+            const all = await findTokens(review, new Set(fields.get("names")), logsOut);
+            const ending =
+              closing === "tree" && !logsOut ? withAncestors(review, bearer.hash) : new Set([toHex(bearer.hash)]);
             const inside = all.filter((one) => one.namespace.path.startsWith(fields.get("within")));
             const isOwn = ({ hash }: Found): boolean => ending.has(toHex(hash));
             return { found: inside.filter((one) => !isOwn(one)), own: inside.filter(isOwn) };
@@ -62,7 +67,11 @@ function tokensPath(services: ReviewServices): SystemPath {
             const begun = await commands.write((tx) =>
               hashes.flatMap((hash) => {
                 const entry = store.lookup(tx, hash, "write");
-                return entry === undefined ? [] : [{ hash, mode: revoker.begin(tx, hash, entry, closing, nowMs) }];
+                if (entry === undefined) return [];
+                if (!logsOut || clusterVersionOf(tx) < ORIGINS)
+                  return { hash, mode: revoker.begin(tx, hash, entry, closing, nowMs) };
+                store.put(tx, hash, { ...entry, isLoggedOut: true });
+                return [];
               }),
             );
             for (const { hash, mode } of begun) {
@@ -104,13 +113,13 @@ function hashesPath(services: ReviewServices): SystemPath {
 }
 
 /** An HMAC cannot be reversed, so this computes that of each valid token's accessor, once for all names. */
-async function findTokens(review: Review, names: ReadonlySet<string>): Promise<readonly Found[]> {
+async function findTokens(review: Review, names: ReadonlySet<string>, logsOut: boolean): Promise<readonly Found[]> {
   const { services, tx, nowMs, pacer } = review;
   const found: Found[] = [];
-  for await (const { accessor } of liveTokens(services.tokens.store, tx, nowMs)) {
+  for await (const { accessor, entry } of liveTokens(services.tokens.store, tx, nowMs)) {
     await pacer.step();
     const name = [accessor, services.dependencies.audit.hash(accessor)].find((each) => names.has(each));
-    if (name === undefined) continue;
+    if (name === undefined || (logsOut && entry.isLoggedOut)) continue;
     for (const { hash, namespace } of await tokensNamed(review, ROOT_NAMESPACE, accessor))
       found.push({ name, hash, namespace });
   }

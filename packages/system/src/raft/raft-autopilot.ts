@@ -78,7 +78,6 @@ export function raftAutopilotStatePath({ dependencies }: Pick<CoreServices, "dep
     pattern: "storage/raft/autopilot/state",
     access: "policy",
     run: "effect",
-    fields: {},
     operations: {
       read: {
         summary: "Show the members' health, as the leader sees it.",

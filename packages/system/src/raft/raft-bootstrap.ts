@@ -5,6 +5,7 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { invalid, noEffect } from "@strongroom/logical";
+import { toBase64 } from "@strongroom/runtime";
 
 const OF_VAULT = "Only the nodes of Vault send it, and they cannot join.";
 
@@ -25,7 +26,7 @@ export function raftBootstrapPaths({ dependencies }: Pick<CoreServices, "depende
             type,
             name,
             key_id: keyId,
-            ciphertext: base64(ciphertext),
+            ciphertext: toBase64(ciphertext),
           }));
           return { kind: "data", data: { period, seals } };
         },
@@ -73,7 +74,7 @@ export function raftBootstrapPaths({ dependencies }: Pick<CoreServices, "depende
             publicKey: Buffer.from(publicKey, "base64"),
             mac: Buffer.from(mac, "base64"),
           });
-          const data = { token: base64(admission.sealedToken), mac: base64(admission.mac) };
+          const data = { token: toBase64(admission.sealedToken), mac: toBase64(admission.mac) };
           return { kind: "data", data };
         },
       },
@@ -82,9 +83,4 @@ export function raftBootstrapPaths({ dependencies }: Pick<CoreServices, "depende
     description: "The join token is encrypted to the node's key.",
   });
   return [challenge, answer];
-}
-
-/** For bytes that are encrypted or public. */
-function base64(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("base64");
 }

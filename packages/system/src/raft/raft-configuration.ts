@@ -8,7 +8,6 @@ export function raftConfigurationPath({ dependencies }: Pick<CoreServices, "depe
     pattern: "storage/raft/configuration",
     access: "policy",
     run: "effect",
-    fields: {},
     operations: {
       read: {
         summary: "Show the members of the cluster.",

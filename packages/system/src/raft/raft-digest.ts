@@ -6,7 +6,6 @@ export function raftDigestPath({ dependencies }: Pick<CoreServices, "dependencie
     pattern: "storage/raft/digest",
     access: "policy",
     run: "effect",
-    fields: {},
     operations: {
       read: {
         summary: "Show the digest of this node's state.",

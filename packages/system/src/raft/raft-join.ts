@@ -13,7 +13,6 @@ export function raftJoinPath(): SystemPath {
     run: "effect",
     reply: "plain",
     body: "ignored",
-    fields: {},
     operations: {
       update: {
         summary: "Rejected: nodes join with a token.",

@@ -24,7 +24,6 @@ export function raftSnapshotPath({ dependencies: { cluster } }: Pick<CoreService
     access: "policy",
     run: "effect",
     body: "ignored",
-    fields: {},
     requestHeaders: ["user-agent"],
     operations: {
       read: {
@@ -53,7 +52,6 @@ export function raftSnapshotForcePath(): SystemPath {
     access: "policy",
     run: "effect",
     body: "ignored",
-    fields: {},
     operations: { update: RESTORE },
     synopsis: "Rejected: restores are offline.",
     description:

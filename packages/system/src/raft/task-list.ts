@@ -1,5 +1,5 @@
 /** The list of a restore's tasks. A task stays on it until a reconciliation has settled it, or an operator has marked it as done. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { formatTimestamp } from "@strongroom/logical";
 import type { Hold } from "@strongroom/storage";
 
@@ -20,7 +20,7 @@ export interface TaskList extends Hold {
   readonly unlisted: number;
   /** The paths, and the folders of paths, that were marked as done. */
   readonly done: readonly string[];
-  /** The IDs of the urgent tasks that were listed when their paths were marked. */
+  /** The IDs of the urgent tasks and the missing records that were listed when their paths were marked. */
   readonly closed: readonly string[];
   /** The IDs of the revocations that a reconciliation must not apply again. */
   readonly repeated: readonly string[];
@@ -117,18 +117,24 @@ export function withFindings(list: TaskList, findings: Findings): TaskList {
 /** Marks paths as done. That covers an urgent task only if it is listed now, since the operator cannot have done one that is found later. */
 export function withDone(list: TaskList, paths: readonly string[]): TaskList {
   const isNamed = matcherOf(paths);
-  const closed = listedTasks(list).filter((task) => isUrgent(task) && isNamed(task.path));
+  const closed = listedTasks(list).filter((task) => (isUrgent(task) || task.loss) && isNamed(task.path));
+  // Each reconciliation numbers its gaps from 1, so only their IDs are kept.
+  const lasting = paths.filter((path) => !closed.some((task) => task.loss && task.path === path));
   return {
     ...list,
     unlisted: paths.includes(OVERFLOW) ? 0 : list.unlisted,
-    done: [...new Set([...list.done, ...paths])],
+    done: [...new Set([...list.done, ...lasting])],
     closed: [...list.closed, ...closed.map(idOf)],
   };
 }
 
 function notDone(tasks: readonly Task[], { done, closed }: TaskList): Task[] {
   const [isNamed, ids] = [matcherOf(done), new Set(closed)];
-  return tasks.filter((task) => !isNamed(task.path) || (isUrgent(task) && !ids.has(idOf(task))));
+  // Up to release 0.5.0, only the ID of a revocation had its time.
+  const isClosed = (task: Task): boolean => ids.has(idOf(task)) || ids.has(idOf({ ...task, time: "" }));
+  return tasks.filter((task) =>
+    isNamed(task.path) ? isUrgent(task) && !isClosed(task) : !(task.loss && isClosed(task)),
+  );
 }
 
 function matcherOf(marked: readonly string[]): (path: string) => boolean {
@@ -136,13 +142,13 @@ function matcherOf(marked: readonly string[]): (path: string) => boolean {
   return (path) => paths.has(path) || folders.some((folder) => path.startsWith(folder));
 }
 
-/** Many revocations have one path, such as `pki/revoke`. */
-function keyOf({ kind, path, time }: Task): string {
-  return JSON.stringify([kind, path, kind === "revocation" ? time : ""]);
+/** Many revocations have one path, such as `pki/revoke`. Only its remedy says which records a gap lacks. */
+function keyOf({ kind, path, time, remedy, loss }: Task): string {
+  return JSON.stringify([kind, path, kind === "revocation" ? time : "", loss && remedy]);
 }
 
-function idOf(task: Task): string {
-  return createHash("sha256").update(keyOf(task)).digest("base64url").slice(0, 12);
+function idOf({ kind, path, time, remedy, loss }: Task): string {
+  return hash("sha256", JSON.stringify([kind, path, loss ? remedy : time]), "base64url").slice(0, 12);
 }
 
 function isUrgent({ kind }: Task): boolean {

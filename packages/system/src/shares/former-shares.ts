@@ -4,20 +4,16 @@ import { defineSystemPath, type SystemContext, type SystemPath } from "@strongro
 import { type Share, whyUnshareable } from "@strongroom/core/shares";
 import { canonicalPolicyName, refused } from "@strongroom/logical";
 import type { ShareHolder } from "@strongroom/policy";
-import type { Transaction } from "@strongroom/storage";
 import { HeldRequests } from "../approvals/held-requests.ts";
 import { VersionedPolicy } from "../policies/policy-history.ts";
+import type { Review } from "../policies/review.ts";
 import { FORMER_PREFIX, type FormerShare, forgetFormerShare, formerShareOf, notedShares } from "./former-share.ts";
 import { formerShareConditions } from "./share-conditions.ts";
 import { currentHolder, type Scope, type ShareServices } from "./share-holders.ts";
 import { folderAt } from "./share-list.ts";
 import { requireShares } from "./shares.ts";
 
-export interface Conversion {
-  readonly services: ShareServices;
-  readonly tx: Transaction;
-  readonly nowMs: number;
-}
+export type Conversion = Pick<Review, "tx" | "nowMs"> & { readonly services: ShareServices };
 
 const MEMBERS_MAX = 100;
 export const STILL_NAMED = "the gate of another former share names its group: convert or end that one first";

@@ -12,10 +12,9 @@ import {
   type Share,
   type SharedFolder,
 } from "@strongroom/core/shares";
-import type { Origin } from "@strongroom/logical";
+import { denied, type Origin } from "@strongroom/logical";
 import { includesGate } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
-import { denied } from "../approvals/checks.ts";
 import { type CurrentHolder, holdersNamed, type Scope } from "./share-holders.ts";
 
 /**
@@ -27,11 +26,8 @@ export async function requireGiver(
   context: SystemContext,
   given: SharedFolder & Pick<Share, "role">,
 ): Promise<Origin> {
-  const {
-    transaction: tx,
-    namespace,
-    bearer: { entry, identity },
-  } = context;
+  const { transaction: tx, namespace } = context;
+  const { entry, identity } = context.bearer;
   const home = present(enclosingOwner(namespace, entry), "a token works in its namespace and below");
   const lackingFor = (assumed: Identity, sudo: boolean) => {
     const acl = policies.acl(tx, allPolicies(entry.policies, assumed), assumed.templates, "write", home);
@@ -51,11 +47,8 @@ export async function requireGiver(
 export async function requireOtherNames(
   services: Scope["services"],
   { transaction: tx, token, approval }: SystemContext,
-  {
-    holder,
-    operation,
-    ...given
-  }: SharedFolder & Pick<Share, "role"> & { readonly holder: CurrentHolder; readonly operation: "update" | "delete" },
+  given: SharedFolder & Pick<Share, "role">,
+  { holder, operation }: { readonly holder: CurrentHolder; readonly operation: "update" | "delete" },
 ): Promise<void> {
   const acl = services.policies.aclOf(tx, token, "write");
   const start = `sys/shares/${pathOfFolder(given)}${given.role}:`;

@@ -31,10 +31,8 @@ const GENERATED_GROUP = /^group_[0-9a-f]{8}/;
 
 /** Follows merges and new names. */
 export function currentHolder(scope: Scope, holder: ShareHolder): CurrentHolder {
-  const {
-    services: { identities, policies },
-    tx,
-  } = scope;
+  const { tx } = scope;
+  const { identities, policies } = scope.services;
   const { kind, id } = holder;
   const entity = kind === "entity" ? identities.entities.surviving(tx, id) : undefined;
   if (entity !== undefined) {

@@ -25,18 +25,15 @@ export function keyOfShare(mount: SharedFolder["mount"], { folder, role }: Share
 
 /** Returns the shares below a path by the rest of their own, and as `enclosing` those of the folders around it. */
 export async function shareList(scope: Scope, path: string): Promise<JsonMembers> {
-  const {
-    services: { shares },
-    tx,
-  } = scope;
+  const { services, tx } = scope;
   const start = path === "" ? "" : path.replace(/\/?$/, "/");
   const place = folderAt(scope, start);
   const places = place ? [place] : foldersBelow(scope, start);
   const [below, enclosing] = [new Map<string, JsonMembers>(), new Map<string, JsonMembers>()];
   for (const { mount, folder } of places) {
-    const all = [...(await shares.at(tx, { mount, folder }))];
+    const all = [...(await services.shares.at(tx, { mount, folder }))];
     for (const each of lineageOf(folder).slice(0, -1))
-      all.push(...(await shares.at(tx, { mount, folder: each }, "own")));
+      all.push(...(await services.shares.at(tx, { mount, folder: each }, "own")));
     // After a merge, an entity can have one role twice. The later end counts.
     for (const share of all.sort(byEnd)) {
       await tx.pacer.step();

@@ -96,7 +96,7 @@ export function sharesPath(services: ShareServices): SystemPath {
           // Without its last approver, a folder gives its editors more.
           if (named.role === "approver") await requireGiver(services, context, named);
           const { holder, stored } = lookUp(scopeOf(context), named);
-          if (holder) await requireOtherNames(services, context, { ...named, holder, operation: "delete" });
+          if (holder) await requireOtherNames(services, context, named, { holder, operation: "delete" });
           for (const share of stored) services.shares.delete(context.transaction, share);
           return withWarnings({ kind: "empty" }, holder ? [] : [noHolder(named)]);
         },
@@ -141,7 +141,7 @@ async function putShare(
   const { bounds, ...origin } = await requireGiver(services, context, named);
   const { holder, stored } = lookUp({ services, tx }, named);
   if (holder === undefined || holder.state === "deleted") throw refused(noHolder(named));
-  await requireOtherNames(services, context, { ...named, holder, operation: "update" });
+  await requireOtherNames(services, context, named, { holder, operation: "update" });
   const { kind, id, name } = holder;
   if (role === "approver" && (askedMs !== undefined || kind === "policy"))
     throw invalid("an approver is a person or a group, and has no end");

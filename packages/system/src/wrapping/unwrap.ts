@@ -21,7 +21,7 @@ export function unwrapPath(services: RequestServices & Pick<CoreServices, "wrapp
           const token = presentedToken(context, fields.get("token"));
           const found = wrapper.find(context.transaction, token, context.nowMs);
           const held = HeldRequests.find(services, context, found.namespace, found.entry.accessor);
-          if (held !== undefined) return runHeld(context, held, { wrappingToken: token });
+          if (held !== undefined) return runHeld(context, held, token);
           context.recordRead(found.creationPath, found.namespace);
           context.recordEnd?.({ kind: "token", name: found.entry.accessor });
           return { kind: "data", data: new RawJson(wrapper.unwrap(context.transaction, found)) };

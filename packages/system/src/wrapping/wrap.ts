@@ -9,7 +9,6 @@ export function wrapPath(): SystemPath {
     pattern: "wrapping/wrap",
     effect: "session",
     access: "policy",
-    fields: {},
     takesArbitraryInput: true,
     operations: {
       update: {

@@ -11,7 +11,7 @@ import { type Body, type Item, type Kind, pick, secretsOf, without } from "./kin
 import { LoginEntities } from "./login-entities.ts";
 import { backendOfMount } from "./mount-kinds.ts";
 import { command, differences, emptied, isSet, normal, otherSettings } from "./settings.ts";
-import { AUTH_MOUNTS, ENTITY_ALIASES, MOUNTS, POLICY } from "./system-kinds.ts";
+import { AUTH_MOUNTS, ENTITIES, ENTITY_ALIASES, MOUNTS, POLICY } from "./system-kinds.ts";
 import { Writable } from "./writable.ts";
 import { creationPath, fieldsApart, writeItem } from "./write-item.ts";
 
@@ -63,6 +63,8 @@ export class Copier {
   readonly #loginEntities: LoginEntities;
   /** The paths of the objects that the source no longer has, by the paths of their copies. */
   readonly #formerPaths = new Map<string, string>();
+  /** The IDs of the imported entities that were disabled here, as by an offboarding. */
+  readonly #disabled = new Set<unknown>();
   readonly #mounts = new Map<string, Item>();
   /** Why the static roles of a mount wait. Each attempt with a wrong password brings the account closer to a lockout. */
   readonly #waiting = new Map<string, string>();
@@ -74,6 +76,9 @@ export class Copier {
     this.#loginEntities = new LoginEntities(run.to.items, run.record);
     for (const [path, imported] of run.record.entries()) {
       if (!run.from.items.has(path)) this.#formerPaths.set(imported.path ?? path, path);
+      const copy = run.to.items.get(imported.path ?? path);
+      if (copy?.kind === ENTITIES && copy.body["disabled"] && !this.isAsImported(copy, path))
+        this.#disabled.add(copy.id);
     }
     for (const item of run.to.items.values()) {
       if (item.kind.byId)
@@ -100,6 +105,11 @@ export class Copier {
   /** True if an object of the destination is as the import has left it. `path` is the one at the source. */
   isAsImported(found: Item, path: string): boolean {
     return this.#run.record.get(path)?.digest === this.#digest(found);
+  }
+
+  /** True for an entity that was disabled here, and for its aliases. Without them, its client could log in again. */
+  locksOut({ kind, id, body }: Item): boolean {
+    return this.#disabled.has(kind === ENTITY_ALIASES ? body["canonical_id"] : id);
   }
 
   async copy(item: Item, options: CopyOptions = {}): Promise<Result> {
@@ -139,13 +149,8 @@ export class Copier {
     // New settings would not fit the secret here. An object without a `body` consists of its secrets alone.
     const isOther = !isEqual || earlier === undefined || (kind.body === undefined && kind.obstacle !== undefined);
     if (hidden.join && hidden.problem !== undefined && isOther) return { state: "different", reason: hidden.problem };
-    if (found !== undefined && isEqual && restricting.length === 0 && !areSecretsDue) {
-      if (!item.selected) return { state: "equal" };
-      this.#remember(item, found, { partial });
-      const isBuiltIn =
-        isDefault && (!isMount(kind) || item.body["type"] === "token") && earlier?.created === undefined;
-      return { state: isBuiltIn ? "default" : "equal", lost: wanted.lost, partial };
-    }
+    if (found !== undefined && isEqual && restricting.length === 0 && !areSecretsDue)
+      return this.#equal(item, found, { ...wanted, partial }, options);
     if (found !== undefined && kind.keepsNamesake)
       return { state: "default", note: "This cluster keeps its own of this name" };
     if (obstacle !== undefined) return obstacle;
@@ -167,6 +172,15 @@ export class Copier {
     if (kept !== undefined) return { state: "different", reason: kept, partial };
     if (options.withhold !== undefined) return { state: "withheld", reason: options.withhold };
     return this.#write(item, found, { ...wanted, partial }, isOwn ? hidden : undefined);
+  }
+
+  #equal(item: Item, found: Item, { lost, partial }: Wanted, { override }: CopyOptions): Result {
+    if (!item.selected) return { state: "equal" };
+    const wasCreated = this.#run.record.get(item.path)?.created !== undefined;
+    // A later run takes an override back, so the record must not claim what an operator has disabled.
+    if (override === undefined || !this.locksOut(found)) this.#remember(item, found, { partial });
+    const isBuiltIn = isDefaultOf(item, item.body) && (!isMount(item.kind) || item.body["type"] === "token");
+    return { state: isBuiltIn && !wasCreated ? "default" : "equal", lost, partial };
   }
 
   /** Finds the counterpart of an object that has not been copied yet. `body` has the destination's IDs. */
@@ -293,6 +307,7 @@ export class Copier {
     }
     if (!sourceWins && !this.isAsImported(found, item.path))
       return `it was changed here, and ${found.path} differs in ${fields}${remedy}`;
+    if (this.locksOut(found)) return `its entity was disabled here${remedy}`;
     if (item.kind.replacesAll && secretsOf(item).length > 0 && !rejoins) {
       return `the source has changed ${fields}, and writing it would remove its secret here`;
     }

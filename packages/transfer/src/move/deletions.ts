@@ -75,7 +75,8 @@ export async function planDeletions(run: ImportRun, copier: Copier, secrets: Pla
   }
   found.push(...(await deletedSecrets(run, secrets, { wasRead, isAbsent, own })));
   own.push(...found.filter(({ kept }) => kept !== undefined).map(({ path }) => path));
-  return collapsed(found, own).reverse();
+  const guarded = found.map((each) => (each.item && copier.locksOut(each.item) ? { ...each, ...LOCKS_OUT } : each));
+  return collapsed(guarded, own).reverse();
 }
 
 /** Adds the secrets that no import has written to `own`. */
@@ -186,6 +187,7 @@ export class Deleter {
 }
 
 const CHANGED = "it was changed here";
+const LOCKS_OUT = { login: false, kept: "it keeps out a disabled client. Delete the entity once its logins are gone" };
 
 function keptReason(item: Item, isCopy: boolean): string | undefined {
   // An operator deletes a static role at the source in order to cut it over.

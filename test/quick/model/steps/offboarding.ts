@@ -103,8 +103,8 @@ async function send(world: World, client: string, { rotate, gated, fate }: Offbo
   const gate = gated && (gated === "deletion" ? home + client : world.secret("*", "rotate"));
   // This caller waits at gates, so the server could hold a step.
   const caller = gate && { token: (await gateOfficer(world, gate)).officer, headers: {} };
-  // Each step that moves a secret deletes it at its new path.
-  const accept = `${world.place}secret/`.slice(home.length);
+  // Each step that moves a secret deletes it at its new path. After a copy and a move, a follower is doubted too.
+  const accept = ["secret/", "followers/"].map((mount) => (world.place + mount).slice(home.length)).join();
   const body = { rotate, accept, destroy_secret_ids: fate === "destroy", adopt_secret_ids: fate === "adopt" };
   const request = world.ask("update", `${home}sys/offboard/${client}`, { ...caller, body });
   const { result, data, text } = await cluster.sweepDuring(request);

@@ -1,3 +1,5 @@
+import { oldServerAddress } from "@strongroom/logical/bridge";
+import { asError } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
@@ -40,6 +42,11 @@ Exit codes: 0 if the bridge works, 3 if it is open and has problems, 1 and 2 for
     const connection = connectionFrom(context, flags);
     const places = { mounts, remote_namespace: flags["remote-namespace"] ?? "" };
     if (flags.plan) {
+      try {
+        oldServerAddress(address);
+      } catch (error) {
+        throw new LocalError(`The ${asError(error).message}.`);
+      }
       const body = (await callInRoot(connection, "sys/bridge/policy", places)).json ?? {};
       return print(context, format, { body, table: () => TOKEN_STEPS + String(body.data?.["policy"]) });
     }

@@ -23,7 +23,7 @@ export const BINDING_KEYS: NamedRows<BindingKey> = new NamedRows({
 
 /** Verifies the binding of a new account, deletes its key and returns the key's ID. Throws `AcmeProblem`. */
 export async function redeemBinding(
-  { context: { storage }, directory, url, key }: SignedCall,
+  { context: { storage, recordEnd }, directory, url, key }: SignedCall,
   binding: JsonNode,
 ): Promise<string> {
   const jws = parseJws(binding);
@@ -39,5 +39,6 @@ export async function redeemBinding(
     throw new AcmeProblem("unauthorized", "the binding's key is unknown, used, or for another directory");
   await verifyJws(jws, createSecretKey(stored.key, "base64url"));
   BINDING_KEYS.delete(storage, id);
+  recordEnd?.({ kind: "object", name: `eab/${id}` });
   return id;
 }

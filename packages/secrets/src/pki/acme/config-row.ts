@@ -1,5 +1,5 @@
 /** The stored settings of ACME, and the key of its nonces. */
-import { JsonRow, type RequestContext, type RowReader, type SettingsOf } from "@strongroom/logical";
+import { type RequestContext, type RowReader, type SettingsOf, SingleRow } from "@strongroom/logical";
 import { SettingsRow } from "../settings.ts";
 import { randomText } from "./ids.ts";
 
@@ -46,18 +46,16 @@ export const ACME_SETTINGS: SettingsRow<typeof FIELDS> = new SettingsRow("config
   allowed_roles: ["*"],
 });
 
-const NONCE_KEY = "acme/nonce-key";
 const NONCE_KEY_BYTES = 32;
 
-const NONCE_KEY_ROW = new JsonRow<{ readonly key: string }>("the key of nonces", { format: 1 });
+const NONCE_KEY = new SingleRow<{ readonly key: string }>({ path: "acme/nonce-key", format: 1, cached: true });
 
 /** Undefined if ACME has never been configured. */
 export function readAcmeConfig(storage: RowReader): AcmeConfig | undefined {
-  const row = NONCE_KEY_ROW.readCached(storage, NONCE_KEY);
+  const row = NONCE_KEY.read(storage);
   return row && { settings: ACME_SETTINGS.read(storage), nonceKey: row.key };
 }
 
 export function ensureNonceKey({ storage, entropy }: RequestContext): void {
-  if (storage.get(NONCE_KEY) === undefined)
-    NONCE_KEY_ROW.write(storage, NONCE_KEY, { key: randomText(entropy, NONCE_KEY_BYTES) });
+  if (NONCE_KEY.read(storage) === undefined) NONCE_KEY.write(storage, { key: randomText(entropy, NONCE_KEY_BYTES) });
 }

@@ -3,6 +3,7 @@
  * whose job deletes them.
  */
 import { expiringRows, type JobKind, JsonRow, type LogicalStorage } from "@strongroom/logical";
+import { DAY_MS } from "@strongroom/runtime";
 
 interface Marker {
   /** The rows to delete with the marker. */
@@ -17,7 +18,6 @@ interface Expiry {
 
 const FOLDER = "acme/expiry/";
 const PERIOD_MS = 10 * 60_000;
-const DAY_MS = 86_400_000;
 
 const MARKER = new JsonRow<Marker>("an expiry marker", { format: 1 });
 

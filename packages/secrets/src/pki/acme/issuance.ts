@@ -2,9 +2,8 @@
 
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { JsonRow, LogicalError, type LogicalStorage } from "@strongroom/logical";
+import { JsonRow, type LogicalStorage } from "@strongroom/logical";
 import { addressBytes, certificatePem, type ParsedCsr, parseCsr, publicObjectOf, withColons } from "@strongroom/x509";
-import { X509Error } from "@strongroom/x509/pem";
 import { nameBreach } from "../issuance/chain-limits.ts";
 import { signCsr } from "../issuance/leaf.ts";
 import { EMPTY_REQUEST } from "../issuance/request.ts";
@@ -17,7 +16,7 @@ import { endOfDay, scheduleDeletion } from "./expiry.ts";
 import { canonical, type Identifier } from "./identifier.ts";
 import { isSameKey } from "./jws.ts";
 import type { OrderedCertificate } from "./order-row.ts";
-import { AcmeProblem } from "./problem.ts";
+import { AcmeProblem, rethrowAs } from "./problem.ts";
 
 /** The account and the names of a certificate, for its revocation. Kept until the certificate expires. */
 export interface Ownership {
@@ -58,11 +57,7 @@ export async function issueCertificate(
   csrDer: Uint8Array,
 ): Promise<OrderedCertificate> {
   const { storage } = call.context;
-  const issued = await sign(call, identifiers, csrDer).catch((error: unknown) => {
-    throw error instanceof LogicalError || error instanceof X509Error
-      ? new AcmeProblem("badCSR", error.message)
-      : error;
-  });
+  const issued = await sign(call, identifiers, csrDer).catch((error: unknown) => rethrowAs("badCSR", error));
   const { der, serial, notAfterMs, chain } = issued;
   writeOwnership(storage, issued, { accountId: call.account.id, names: identifiers.map(({ value }) => value) });
   keepAccount(storage, call.account, notAfterMs);

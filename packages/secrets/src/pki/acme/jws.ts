@@ -1,7 +1,7 @@
 /** Signed messages (RFC 8555 §6.2), and the keys of accounts. */
 import { createPublicKey, hash, type KeyObject } from "node:crypto";
 import { type JsonNode, parseJson } from "@strongroom/logical";
-import { fromUtf8 } from "@strongroom/runtime";
+import { fromUtf8, orUndefined } from "@strongroom/runtime";
 import { AcmeProblem } from "./problem.ts";
 
 export interface Jws {
@@ -82,11 +82,7 @@ function isAcceptable({ asymmetricKeyType: type, asymmetricKeyDetails: details }
 }
 
 function decodeObject(base64: string): JsonNode {
-  try {
-    const object = parseJson(Buffer.from(base64, "base64url")).object();
-    if (object !== undefined) return object;
-  } catch {
-    // Refused below.
-  }
+  const object = orUndefined(() => parseJson(Buffer.from(base64, "base64url")).object());
+  if (object !== undefined) return object;
   throw new AcmeProblem("malformed", "the header and the payload of a JWS must be JSON objects");
 }

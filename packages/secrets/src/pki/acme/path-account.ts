@@ -56,6 +56,7 @@ function update(call: AccountCall): AcmeReply {
   const status = payload.at("status")?.asString() === "deactivated" ? "deactivated" : account.status;
   const changed: Account = { ...account, status, contact: contactOf(payload) ?? account.contact };
   writeAccount(context.storage, changed);
+  if (status !== account.status) context.recordEnd?.({ kind: "object", name: `acme/account/${account.id}` });
   return accountReply(call, changed);
 }
 
@@ -77,6 +78,7 @@ async function changeKey(call: AccountCall): Promise<AcmeReply> {
   }
   deleteAccount(context.storage, account);
   writeAccount(context.storage, { ...account, publicKey: pemOf(newKey) });
+  context.recordEnd?.({ kind: "object", name: `acme/account/${account.id}` });
   return accountReply(call, account);
 }
 

@@ -35,6 +35,7 @@ function showOrDeactivate(call: AccountCall): AcmeReply {
     throw new AcmeProblem("malformed", "an invalid authorization cannot be deactivated");
   const deactivated: Authorization = { ...authorization, status: "deactivated" };
   writeAuthorization(call.context.storage, order, index, deactivated);
+  call.context.recordEnd?.({ kind: "object", name: `acme/authorization/${order.orderId}.${index}` });
   return authorizationReply(call, order, deactivated);
 }
 

@@ -1,9 +1,7 @@
 /** `revoke-cert` (RFC 8555 §7.6). */
 
 import { X509Certificate } from "node:crypto";
-import { LogicalError } from "@strongroom/logical";
 import { parseCertificate } from "@strongroom/x509";
-import { X509Error } from "@strongroom/x509/pem";
 import { readRevocation } from "../revocation/revocation-row.ts";
 import { revokeCertificate } from "../revocation/revoke.ts";
 import type { WriteContext } from "../settings.ts";
@@ -12,7 +10,7 @@ import type { AcmeOutcome, AcmeReply, Endpoint } from "./endpoint.ts";
 import { readOwnership } from "./issuance.ts";
 import { isSameKey } from "./jws.ts";
 import { type Order, ordersOf } from "./order-row.ts";
-import { AcmeProblem } from "./problem.ts";
+import { AcmeProblem, rethrowAs } from "./problem.ts";
 
 /** Those of RFC 5280 §5.3.1 that a subscriber can have. The CRL does not record them. */
 const REASONS: readonly (number | undefined)[] = [0, 1, 3, 4, 5, 9];
@@ -47,11 +45,7 @@ async function revokeOnce(context: WriteContext, der: Uint8Array): Promise<AcmeR
   const { serial } = await parseCertificate(der);
   if (readRevocation(context.storage, serial) !== undefined)
     throw new AcmeProblem("alreadyRevoked", "the certificate is revoked already");
-  await revokeCertificate(context, der).catch((error: unknown) => {
-    throw error instanceof LogicalError || error instanceof X509Error
-      ? new AcmeProblem("malformed", error.message)
-      : error;
-  });
+  await revokeCertificate(context, der).catch((error: unknown) => rethrowAs("malformed", error));
   return {};
 }
 

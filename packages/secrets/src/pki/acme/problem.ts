@@ -1,5 +1,6 @@
 /** The errors of ACME, which clients receive as problem documents (RFC 8555 §6.7). */
-import { StrongroomError } from "@strongroom/runtime";
+import { LogicalError, StrongroomError } from "@strongroom/runtime";
+import { X509Error } from "@strongroom/x509/pem";
 
 export type ProblemType =
   | "accountDoesNotExist"
@@ -49,4 +50,9 @@ export class AcmeProblem extends StrongroomError {
 
 export function notFound(what: string): AcmeProblem {
   return new AcmeProblem("malformed", `the account has no such ${what}`, { status: 404 });
+}
+
+/** Throws a refusal of the engine as a problem of this type, and any other error unchanged. */
+export function rethrowAs(type: ProblemType, error: unknown): never {
+  throw error instanceof LogicalError || error instanceof X509Error ? new AcmeProblem(type, error.message) : error;
 }

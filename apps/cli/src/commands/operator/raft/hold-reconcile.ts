@@ -14,6 +14,7 @@ import { tasksText } from "./hold-tasks-text.ts";
 const NOUNS: Readonly<Record<Revocation["kind"], string>> = {
   token: "tokens and wrapped responses",
   parent_token: "tokens without their children",
+  logout: "tokens that were logged out",
   secret_id: "secret IDs",
   lease: "leases",
   certificate: "certificates",
@@ -27,7 +28,7 @@ export const operatorRaftHoldReconcile: Command = defineCommand({
   usage: "[options] [PATH...]",
   description: `Reads the audit records that the old cluster wrote after the backup, and brings this restored cluster in line with them. Each PATH is an audit directory of an old node, a file of an audit device, a directory of such files, a pipe, or - for standard input. Give those of all nodes. It works with and without a hold. The token needs sudo in the root namespace.
 
-It repeats offboardings and the revocations of tokens, secret IDs, leases and certificates, and spends what was unwrapped. It raises the numbers of CRLs, and skips the lost versions of transit keys. It lists the other lost writes, withdrawn access first, and the periods without records. "operator raft hold status" shows that list again.
+It repeats offboardings, logouts and the revocations of tokens, secret IDs, leases and certificates, and spends what was unwrapped. It raises the numbers of CRLs, and skips the lost versions of transit keys. It lists the other lost writes, withdrawn access first, and the periods without records. "operator raft hold status" shows that list again.
 
 The command can be repeated: it applies each revocation once, and adds its tasks to those of earlier runs. The exit code is 2 if a revocation could not be repeated, or if records are missing.
 
@@ -44,11 +45,8 @@ The command can be repeated: it applies each revocation once, and adds its tasks
     for (const place of positional) files.push(await rereadable(context.terminal, place));
     const api = transferApi({ ...connectionFrom(context, flags), namespace: undefined }, 0);
     const progress = (label: string, total: number): ProgressBar => new ProgressBar(context.terminal, label, total);
-    const { backupTime, repeated, advanced, tasks, open, taskCount, isComplete } = await reconcile(
-      api,
-      { files, isPlan: flags.plan },
-      progress,
-    );
+    const result = await reconcile(api, { files, isPlan: flags.plan }, progress);
+    const { backupTime, repeated, advanced, tasks, open, taskCount, isComplete } = result;
     const data = {
       complete: isComplete,
       snapshot_time: backupTime,
@@ -61,7 +59,7 @@ The command can be repeated: it applies each revocation once, and adds its tasks
       `The backup is from ${backupTime}.${counts.length === 0 ? " The records show nothing to revoke again." : ""}\n` +
       listed(flags.plan ? "Will revoke again" : "Revoked again", counts) +
       listed(flags.plan ? "Will publish CRLs with higher numbers" : "Published CRLs with higher numbers", advanced) +
-      tasksText(open ?? tasks, taskCount);
+      tasksText(open, taskCount);
     await print(context, format, { body: { data }, table });
     return isComplete || flags.plan ? EXIT.ok : EXIT.remote;
   },

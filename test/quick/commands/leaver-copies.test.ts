@@ -1,0 +1,110 @@
+/** Random chains of copies, against a model of who knows which value. */
+import type { Verdict } from "@strongroom/runtime";
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { Site } from "./site.ts";
+
+const PEOPLE = ["ann", "bob", "eve"];
+const KINDS = ["read", "copy", "move", "copy folder", "move folder", "write", "delete", "remount", "unmount"] as const;
+/** The numbers choose an existing secret, and a person or a new path. */
+type Step = readonly [kind: (typeof KINDS)[number], first: number, second: number];
+
+const STEP = fc.tuple(fc.constantFrom("read", "read", "copy", "move", ...KINDS), fc.nat(7), fc.nat(7));
+/** Chains that random steps seldom make. */
+const CHAINS = [
+  "copy 0 2, move 0 4, read 1 0",
+  "copy 0 2, copy 0 4, read 1 0",
+  "read 0 0, move 0 2, write 0 0, read 1 0",
+  "write 0 4, copy 0 2, read 2 0, delete 2 0, move 1 2",
+  "read 0 0, remount 0 0, copy 0 4, unmount 0 0",
+  "copy 0 4, remount 0 0, move 0 6, write 0 0, unmount 2 0, read 1 0",
+  `copy 0 2, read 1 0${", write 0 2".repeat(12)}`,
+].map((chain) => chain.split(", ").map((step) => step.split(" ").map((word, i) => (i > 0 ? Number(word) : word))));
+
+const at = (section: string, name: string): string => name.replace("/", `/${section}/`);
+const folderOf = (name: string): string => name.slice(0, name.lastIndexOf("/"));
+
+/** Returns the value of each secret, and the values that each person has read. */
+async function play(site: Site, steps: readonly Step[]) {
+  const mounts = ["secret", "other"];
+  const live = new Map<string, string>();
+  const people = [];
+  await site.write("sys/mounts/other", { type: "kv-v2" });
+  await site.policy("staff", { "+/data/*": "read" });
+  for (const name of PEOPLE) people.push({ ...(await site.person(name, ["staff"])), knows: new Set() });
+  const below = (path: string) => [...live].filter(([name]) => `${name}/`.startsWith(`${path}/`));
+  const carry = (from: string, to: string | undefined, keeps = false) => {
+    for (const [name, value] of below(from)) {
+      if (to !== undefined) live.set(to + name.slice(from.length), value);
+      if (!keeps) live.delete(name);
+    }
+  };
+  const transfer = async (kind: string, from: string, destination: string, recursive = false) => {
+    if (below(destination).length > 0) return;
+    await site.write(at(kind, from), { destination, recursive });
+    carry(from, destination, kind === "copy");
+  };
+  for (const [i, [kind, first, second]] of [["write", 0, 0] as const, ...steps].entries()) {
+    const from = [...live.keys()][first % live.size] ?? "";
+    const [mount = ""] = from.split("/");
+    const to = `${mounts[second >> 2]}/${["a/x", "a/y", "b/x", "b/y"][second % 4]}`;
+    const { token = "", knows } = people[second % people.length] ?? {};
+    const actions = {
+      read: () => site.read(at("data", from), { token }).then(() => knows?.add(live.get(from))),
+      copy: () => transfer("copy", from, to),
+      move: () => transfer("move", from, to),
+      "copy folder": () => transfer("copy", folderOf(from), folderOf(to), true),
+      "move folder": () => transfer("move", folderOf(from), folderOf(to), true),
+      write: () => site.write(at("data", to), { data: { password: `v${i}` } }).then(() => live.set(to, `v${i}`)),
+      delete: () => site.data("delete", at("metadata", from)).then(() => live.delete(from)),
+      async remount() {
+        await site.write("sys/remount", { from: mount, to: `kv${i}` });
+        mounts[mounts.indexOf(mount)] = `kv${i}`;
+        carry(mount, `kv${i}`);
+      },
+      async unmount() {
+        await site.data("delete", `sys/mounts/${mount}`);
+        await site.write(`sys/mounts/${mount}`, { type: "kv-v2" });
+        carry(mount, undefined);
+      },
+    };
+    await actions[from === "" ? "write" : kind]();
+    await site.pass(5);
+  }
+  return { live, people };
+}
+
+/** Each returns whether its list is complete, and the secrets that it names. */
+const COMMANDS = {
+  async offboard(site: Site, id: string) {
+    type Body = { data: { verdict: Verdict; secrets: { name: string }[] } };
+    const { data } = await site.json<Body>(`offboard -plan -format=json ${id}`);
+    return [data.verdict.answer, data.secrets.map(({ name }) => name)] as const;
+  },
+  async "kv unshare"(site: Site, id: string, folder: string) {
+    type Body = { data: { read_verdict: Verdict; read: string[] } };
+    const { data } = await site.json<Body>(`kv unshare -plan -format=json ${folder} ${id}`);
+    return [data.read_verdict.answer, data.read.map((path) => path.replace("/data/", "/"))] as const;
+  },
+};
+
+describe.each(Object.entries(COMMANDS))("%s", (_name, command) => {
+  it("names each secret with a known value, or has a doubt", { timeout: 60_000 }, async () => {
+    const answers = new Set<string>();
+    const holds = async (steps: readonly Step[]) => {
+      const site = await Site.open();
+      const { live, people } = await play(site, steps);
+      for (const { id, knows } of people) {
+        for (const [name] of [...live].filter(([, value]) => knows.has(value))) {
+          const [answer, named] = await command(site, id, folderOf(name));
+          answers.add(answer);
+          if (answer === "yes") expect(named).toContain(name);
+        }
+      }
+    };
+    const examples = CHAINS.map((chain): [Step[]] => [chain as unknown as Step[]]);
+    const steps = fc.array<Step>(STEP, { minLength: 4, maxLength: 10 });
+    await fc.assert(fc.asyncProperty(steps, holds), { seed: 1, numRuns: 25, examples, endOnFailure: true });
+    expect(answers).toEqual(new Set(["yes", "unknown"]));
+  });
+});
