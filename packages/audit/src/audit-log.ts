@@ -246,7 +246,7 @@ export class AuditLog {
     // After a login the identity is known.
     const auth = to.auth !== "" || given === "" ? to.auth : `,"auth":${given}`;
     to.bytes += this.#streams.add(
-      `{"time":"${this.#writer.time()}","type":"response"${auth}${to.request}${member}${errorJson(error)}${outcomeJson(outcome)}${outcome?.ended === undefined ? "" : endedJson(outcome.ended, options.salt)}`,
+      `{"time":"${this.#writer.time()}","type":"response"${auth}${to.request}${member}${errorJson(error)}${outcomeJson(outcome, options.salt)}`,
       to,
       "response",
     );
@@ -447,9 +447,11 @@ export class AuditLog {
 const NOTHING: AuditResponse = {};
 const DONE: Promise<void> = Promise.resolve();
 
-function outcomeJson(outcome: AuditOutcome | undefined): string {
+function outcomeJson(outcome: AuditOutcome | undefined, salt: AuditSalt): string {
   if (outcome === undefined) return "";
-  return `,"status":"${outcome.status}"${outcome.version === undefined ? "" : `,"kv_version":${outcome.version}`}`;
+  const { status, isCommitted, version, ended } = outcome;
+  const details = (isCommitted ? ',"committed":true' : "") + (version === undefined ? "" : `,"kv_version":${version}`);
+  return `,"status":"${status}"${details}${ended === undefined ? "" : endedJson(ended, salt)}`;
 }
 
 function errorJson(error: string | undefined): string {

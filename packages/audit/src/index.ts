@@ -4,9 +4,8 @@
  * docs/formats/audit.md defines the format.
  */
 export { DEVICE_CONDITIONS } from "./audit-conditions.ts";
-export type { AuditLogOptions, AuditLogParts, RecordedRequest, Refusal } from "./audit-log.ts";
+export type { RecordedRequest, Refusal } from "./audit-log.ts";
 export { AuditLog } from "./audit-log.ts";
-export type { AuditDevicesOptions, AuditDevicesParts } from "./consumer/audit-devices.ts";
 export { AuditDevices, DEVICE_STATUS_FILE } from "./consumer/audit-devices.ts";
 export type { DeviceStatus } from "./consumer/device-consumer.ts";
 export type { DeviceConfig } from "./devices/device.ts";
@@ -16,19 +15,17 @@ export { AuditOutcomeError, AuditUnavailableError, DeviceOptionError } from "./e
 export { tokenIdOf } from "./record/token-id.ts";
 export type {
   AuditAuth,
-  AuditDecision,
   AuditMount,
   AuditOutcome,
   AuditRequest,
   AuditResponse,
-  AuditWrap,
 } from "./record/types.ts";
 export type { SaltSource } from "./salt.ts";
 export { AuditSalt } from "./salt.ts";
 export type { ClientNames, Principal } from "./search/client-names.ts";
 export { isNamed, literalNames, NO_NAMES, roleNameOf } from "./search/client-names.ts";
 export { mayHaveValue } from "./search/found-request.ts";
-export { readStreams, type Silence, surveyFiles } from "./search/lost-period.ts";
+export { type OldStream, readStreams, type Silence, surveyFiles } from "./search/lost-period.ts";
 export { describeGap, mergePages, positionOf } from "./search/page.ts";
 export { AUDITED_OPERATIONS, EVERY_REQUEST, parseSearchQuery } from "./search/parse-query.ts";
 export { searchFiles } from "./search/search-files.ts";
@@ -40,17 +37,14 @@ export { updatedHeads } from "./signing/head-update.ts";
 export type { AuditHeads, StreamHeads } from "./signing/heads.ts";
 export { MAX_HEADS } from "./signing/heads.ts";
 export { auditPublicKey } from "./signing/signature.ts";
-export type { ControlEvent } from "./stream/control-record.ts";
-export type { AuditDisk, AuditFile } from "./stream/disk.ts";
+export type { AuditDisk } from "./stream/disk.ts";
 export { NodeAuditDisk } from "./stream/node-disk.ts";
 export { LOGINS_OWNER, REFUSED_OWNER } from "./stream/owners.ts";
-export type { RecoveredStream } from "./stream/recovery.ts";
 export { recoverStreams } from "./stream/recovery.ts";
 export { shareBytesOf } from "./stream/worker-streams.ts";
 export { AuditTail } from "./tail/audit-tail.ts";
 export type { ClusterTailEvent, TailBatch, TailedMember, TailQuestion } from "./tail/cluster-tail.ts";
 export { clusterTail, parseClusterCursor, tailBatch } from "./tail/cluster-tail.ts";
-export type { TailCursor } from "./tail/tail-cursor.ts";
 export { formatTailCursor, parseTailCursor } from "./tail/tail-cursor.ts";
 export { verifyStream } from "./verify.ts";
-export type { AuditProblem, VerifiedStream, VerifyReport } from "./verify-report.ts";
+export type { AuditProblem, VerifyReport } from "./verify-report.ts";

@@ -5,9 +5,10 @@
  * that need the cluster's keys and heads.
  */
 import { lineHash, NO_RECORD, type ParsedLink, parseLink, parseRecord } from "./stream/chain.ts";
+import { wholeLines } from "./stream/lines.ts";
 import { numberOf } from "./stream/names.ts";
 import { addPiece, remember, type StreamPiece } from "./stream-pieces.ts";
-import { auditFilesOf, type LineReader, readLines, readLinesOrGzip } from "./verify-files.ts";
+import { auditFilesOf, LineSplitter, readPlain, readPlainOrGzip } from "./verify-files.ts";
 import type { AuditProblem, VerifyOptions, VerifyReport } from "./verify-report.ts";
 import { SignedCheck, type Statement } from "./verify-signed.ts";
 
@@ -24,14 +25,14 @@ export function verifyStream(...paths: readonly string[]): VerifyReport {
 /** Works like `verifyStream`, and with `options.heads` also checks the signatures and that nothing is missing. */
 export function verifyAudit(paths: readonly string[], options: VerifyOptions = {}): VerifyReport {
   const verifier = new Verifier(options.heads && new SignedCheck(options.heads, options));
-  for (const [file, reader] of verifier.readings(paths)) readLines(file, reader);
+  for (const [file, splitter] of verifier.readings(paths)) readPlain(file, splitter);
   return verifier.report();
 }
 
 /** Works like `verifyAudit`, and also reads the files that log rotation has compressed with gzip. */
 export async function verifyAuditFiles(paths: readonly string[], options: VerifyOptions = {}): Promise<VerifyReport> {
   const verifier = new Verifier(options.heads && new SignedCheck(options.heads, options));
-  for (const [file, reader] of verifier.readings(paths)) await readLinesOrGzip(file, reader);
+  for (const [file, splitter] of verifier.readings(paths)) await readPlainOrGzip(file, splitter);
   return verifier.report();
 }
 
@@ -41,7 +42,7 @@ interface Range {
   readonly toSeq: number;
 }
 
-class Verifier implements LineReader {
+class Verifier {
   /** Pieces of the present file. */
   readonly #inFile = new Map<string, StreamPiece>();
   /** Pieces of earlier files. */
@@ -70,21 +71,23 @@ class Verifier implements LineReader {
     this.#signed = signed;
   }
 
-  /** Yields each file with the reader for its lines, and once more if repeated records have yet to be compared. */
-  *readings(paths: readonly string[]): Generator<readonly [string, LineReader]> {
+  /** Yields each file with the splitter for its lines, and once more if repeated records have yet to be compared. */
+  *readings(paths: readonly string[]): Generator<readonly [string, LineSplitter]> {
     const files = new Set(paths.flatMap(auditFilesOf));
     for (const file of files) {
-      yield [file, this];
+      const { line, tornBytes } = yield* eachLine(file, this.#line.bind(this));
+      const message = `the last line is incomplete: it has ${tornBytes} bytes and no line break`;
+      if (tornBytes > 0) this.#report(problem({ file, line: line + 1, kind: "torn", message }));
       this.#settleFragment(0);
       for (const piece of this.#inFile.values()) this.#endPiece(piece);
     }
     if (this.#uncompared.size === 0) return;
-    for (const file of files) yield [file, { line: this.#compare.bind(this), torn() {} }];
+    for (const file of files) yield* eachLine(file, this.#compare.bind(this));
   }
 
-  line(file: string, line: number, bytes: Uint8Array): void {
+  #line(file: string, line: number, bytes: Buffer): void {
     if (bytes.length === 0) return;
-    const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("utf8");
+    const text = bytes.toString("utf8");
     const link = parseLink(text);
     const record = link === undefined ? undefined : parseRecord(text);
     if (link === undefined || record === undefined) {
@@ -106,17 +109,6 @@ class Verifier implements LineReader {
     else if (!this.#next(state, link, hash, at)) return;
     // The content of a converted record is not covered by the chain.
     if (link.original === undefined) this.#control(record, link.stream, at);
-  }
-
-  torn(file: string, line: number, bytes: number): void {
-    this.#report(
-      problem({
-        file,
-        line,
-        kind: "torn",
-        message: `the last line is incomplete: it has ${bytes} bytes and no line break`,
-      }),
-    );
   }
 
   report(): VerifyReport {
@@ -217,8 +209,8 @@ class Verifier implements LineReader {
     this.#inFile.delete(stream);
   }
 
-  #compare(file: string, line: number, bytes: Uint8Array): void {
-    const link = parseLink(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1"));
+  #compare(file: string, line: number, bytes: Buffer): void {
+    const link = parseLink(bytes.toString("latin1"));
     const other = link && this.#uncompared.get(`${link.stream} ${link.seq}`);
     if (link === undefined || other === undefined || other === (link.original ?? lineHash(bytes))) return;
     const message = `record ${link.seq} is in two files, with different content`;
@@ -300,6 +292,16 @@ class Verifier implements LineReader {
     const { file, line, kind, stream, seq, message } = one;
     this.#problems.push({ file, line, kind, stream, seq, message });
   }
+}
+
+/** Yields the file to be read, and returns the number of its last whole line and the length of what follows it. */
+function* eachLine(file: string, onLine: (file: string, line: number, bytes: Buffer) => void) {
+  let line = 0;
+  const splitter = new LineSplitter((lines) => {
+    for (const bytes of wholeLines(lines)) onLine(file, ++line, bytes.subarray(0, -1));
+  });
+  yield [file, splitter] as const;
+  return { line, tornBytes: splitter.rest.length };
 }
 
 function problem(

@@ -1,7 +1,8 @@
 /** What a restore means for held requests, ended credentials, moved names and due secrets. */
 import { createSecretKey } from "node:crypto";
+import { invalid } from "@strongroom/logical";
 import { jwkOf, jws, newKey } from "@strongroom/secrets/testing";
-import { expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { BridgeEnds } from "../logins/bridge-ends.ts";
 import { asWritten, type Change, HOLD, restored, works } from "./restored-site.ts";
 import { Site } from "./site.ts";
@@ -128,9 +129,9 @@ it("lists the deletion of an object that was then written anew", async () => {
 });
 
 it.each([
-  ["response", false, "password team/sys/offboard/mia"],
-  ["request|response", true, "access sys/offboard/mia"],
-])("does not offboard a namesake if a device has shortened the %s", async (types, isEnabled, task) => {
+  ["response", "withdrawn team/sys/offboard/mia"],
+  ["request|response", "access sys/offboard/mia"],
+])("does not offboard a namesake if a device has shortened the %s", async (types, task) => {
   const old = await Site.open();
   const { token } = await old.person("mia");
   await old.write("sys/namespaces/team");
@@ -144,7 +145,7 @@ it.each([
   });
   expect.soft(await tasks()).toContain(task);
   expect(await works(site.read("auth/token/lookup-self", { token }))).toBe(true);
-  expect(await site.read("team/identity/entity/name/mia")).toMatchObject({ disabled: !isEnabled });
+  expect(await site.read("team/identity/entity/name/mia")).toMatchObject({ disabled: false });
 });
 
 it("counts a request whose gate was removed while the node was about to hold it", async () => {
@@ -262,16 +263,97 @@ it("does not offboard the earlier holder of a name", async () => {
   expect(await tasks()).toContain("withdrawn sys/offboard/lead");
 });
 
-it("lists the writes that a slow clock has dated before the backup", async () => {
+it.each([
+  ["2030-01-01T00:20:00", "2030-01-01T00:09:59"],
+  ["2030-01-01T", "1970-01-01T"],
+])("finds the writes that a slow clock has dated before the backup: %s as %s", async (time, shownTime) => {
   const old = await Site.open();
-  const { token } = await old.person("ann");
+  const [{ token }, bob] = [await old.person("ann"), await old.person("bob")];
   const { site, reconcile, tasks } = await restored(old, async () => {
     await old.put("db");
     await old.write("sys/offboard/ann");
+    await old.write("auth/token/revoke-self", {}, { token: bob.token });
   });
-  const shown = await reconcile((line) => line.replace("T00:20:00", "T00:09:59"));
+  const slow: Change = (line) => line.replace(time, shownTime);
+  const shown = await reconcile(slow);
   expect(await tasks()).toEqual(["withdrawn sys/offboard/ann", "no records node-1", "write secret/data/db"]);
   expect(shown).toContain("The backup may have it");
+  expect(await works(site.read("auth/token/lookup-self", { token }))).toBe(true);
+  expect(await works(site.read("auth/token/lookup-self", { token: bob.token }))).toBe(false);
+  expect(await reconcile((line) => (line.includes("data/db") ? "" : slow(line)))).toMatch(/lack records.*exit 2$/s);
+});
+
+it("does not repeat an offboarding that a fast clock has dated after the backup", async () => {
+  const old = await Site.open();
+  const { id } = await old.person("ann");
+  await old.write("sys/offboard/ann");
+  await old.write(`identity/entity/id/${id}`, { disabled: false });
+  const { reconcile, tasks } = await restored(old, async () => {});
+  expect(await reconcile((line) => line.replace("T00:00:", "T00:15:"))).toContain("nothing to revoke again");
+  expect(await tasks()).toEqual(["no records node-1"]);
+});
+
+it("lists a write that a slow clock has dated before another node's deletion", async () => {
+  const old = await Site.open();
+  const { reconcile, tasks } = await restored(old, async () => {
+    await old.data("delete", "sys/policies/acl/staff");
+    await old.policy("staff", { a: "read" });
+  });
+  const moved = (line: string) => line.replace("T00:20", "T00:15").replace(/"stream":"\d{6}/, '"stream":"000009');
+  await reconcile((line) => (/"operation":"(?:create|update)".*acl.staff/.test(line) ? moved(line) : line));
+  expect(await tasks()).toContain("write sys/policies/acl/staff");
+});
+
+it("repeats an offboarding without a recorded response only if its path has the client's ID", async () => {
+  const old = await Site.open();
+  const [mia, ann, bob] = [await old.person("mia"), await old.person("ann"), await old.person("bob")];
+  await old.write(`identity/entity/id/${mia.id}`, { name: "lead" });
+  const { site, reconcile, tasks } = await restored(old, async () => {
+    await old.write(`identity/entity/id/${mia.id}`, { name: "mia" });
+    await old.write(`identity/entity/id/${ann.id}`, { name: "lead" });
+    for (const name of ["lead", bob.id]) await old.write(`sys/offboard/${name}`);
+  });
+  const valid = () =>
+    Promise.all([mia, ann, bob].map(({ token }) => works(site.read("auth/token/lookup-self", { token }))));
+  await reconcile((line) => (line.includes("sys/offboard/") ? unanswered(line) : line));
+  expect(await valid()).toEqual([true, true, false]);
+  expect(await tasks()).toContain("withdrawn sys/offboard/lead");
+
+  await site.write(`identity/entity/id/${mia.id}`, { name: "mia" });
+  await site.write(`identity/entity/id/${ann.id}`, { name: "lead" });
+  await reconcile();
+  expect(await valid()).toEqual([true, false, false]);
+});
+
+it.each<[string, Change]>([
+  ["its commit", (line) => line.replace(/"error":"[^"]*"/, '"error":"in other words"')],
+  ["the error of release 0.5.0", (line) => line.replace(/,"committed":true(?:,"ended":\{[^}]*\})?/, "")],
+])("repeats a revocation that has failed after its commit, if the record has %s", async (_title, change) => {
+  const old = await Site.open();
+  const { token } = await old.person("ci");
+  const { site, reconcile } = await restored(old, async () => {
+    // The wait for the other systems begins with this call.
+    using wait = vi.spyOn(old.node.store, "onInvalidation");
+    wait.mockImplementationOnce(() => {
+      throw invalid("failed to revoke: the database is down; retrying");
+    });
+    await expect(old.write("sys/leases/revoke-prefix/auth/userpass")).rejects.toThrow("the database is down");
+  });
+  await reconcile(change);
+  expect(await works(site.read("auth/token/lookup-self", { token }))).toBe(false);
+});
+
+it("does not repeat a refused revocation whose error quotes its path", async () => {
+  const old = await Site.open();
+  const { token } = await old.person("ci");
+  const path = "sys/leases/revoke-prefix/auth/userpass";
+  await old.write("sys/quotas/config", { enable_rate_limit_audit_logging: true });
+  const { site, reconcile } = await restored(old, async () => {
+    await old.write("sys/quotas/rate-limit/all", { rate: 1, interval: "1h" });
+    await works(old.write(path, {}, { token }));
+    await expect(old.write(path, {}, { token })).rejects.toThrow(/revoke.*quota/);
+  });
+  expect(await reconcile()).toContain("nothing to revoke again");
   expect(await works(site.read("auth/token/lookup-self", { token }))).toBe(true);
 });
 
@@ -302,4 +384,52 @@ it.each(["before", "after", "never"])("lists the logins of a bridge that has ope
   expect((await tasks()).filter((task) => task.startsWith("withdrawn "))).toEqual(
     opened === "never" ? [] : ["withdrawn auth/approle/login", "withdrawn auth/userpass/login"],
   );
+});
+
+describe("the credentials that a bridge has learned", () => {
+  const ROLE = "auth/approle/role/app";
+
+  /** After the backup, the old server loses `ada` and the secret ID `there`. `here` is destroyed only in the cluster. */
+  async function bridged(later: (ends: BridgeEnds) => unknown) {
+    const old = await Site.open();
+    const ends = await BridgeEnds.open(old);
+    await ends.openBridge();
+    for (const secret_id of ["there", "here", "kept"]) await ends.old.write(`${ROLE}/custom-secret-id`, { secret_id });
+    expect([await ends.user("pw"), await ends.app("there"), await ends.app("kept")]).toEqual(["ok", "ok", "ok"]);
+    const { site, reconcile } = await restored(old, async () => {
+      await ends.old.call("delete", "auth/userpass/users/ada");
+      await ends.old.write(`${ROLE}/secret-id/destroy`, { secret_id: "there" });
+      await old.write(`${ROLE}/secret-id/destroy`, { secret_id: "here" });
+      await later(ends);
+    });
+    const valid = async () => {
+      const names = (await works(site.write("auth/userpass/login/ada", { password: "pw" }))) ? ["ada"] : [];
+      for (const secret_id of ["there", "here", "kept"])
+        if (await works(site.write("auth/approle/login", { role_id: "app", secret_id }))) names.push(secret_id);
+      return names;
+    };
+    return { site, reconcile, valid };
+  }
+
+  it("end if the old server has deleted them, and the task's remedy ends the others", async () => {
+    const { site, reconcile, valid } = await bridged(() => {});
+    await reconcile(asWritten, "-plan ");
+    expect(await works(site.write("auth/approle/login", { role_id: "app", secret_id: "there" }))).toBe(true);
+    expect(await reconcile()).toContain("What the old server has deleted has ended");
+    expect(await valid()).toEqual(["here", "kept"]);
+    await site.write(`${ROLE}/secret-id/destroy`, { secret_id: "here" });
+    expect(await valid()).toEqual(["kept"]);
+  });
+
+  it.each<[string, (ends: BridgeEnds) => unknown]>([
+    ["the old server is down", (ends) => Object.assign(ends, { intercept: () => 503 })],
+    ["the bridge was closed since", (ends) => ends.ours.write("sys/bridge/close")],
+  ])("are left to the task's remedy if %s", async (_title, later) => {
+    const { site, reconcile, valid } = await bridged(later);
+    expect(await reconcile()).toContain("It was not compared with the old server");
+    expect(await valid()).toEqual(expect.arrayContaining(["ada", "there", "kept"]));
+    await site.write("auth/userpass/users/ada/password", { password: "new" });
+    for (const secret_id of ["there", "here"]) await site.write(`${ROLE}/secret-id/destroy`, { secret_id });
+    expect(await valid()).toEqual(["kept"]);
+  });
 });

@@ -108,8 +108,8 @@ describe("operator raft hold reconcile", () => {
             The records do not name 1 of the secrets that the client knew: add earlier ones, or replace those in the report of the offboarding
         no records: gap-1 (2030-01-01T00:10:00.000Z)
             the files lack records 1 to N of the stream <stream>, before 2030-01-01T00:20:00.000Z. Find them, and reconcile again with all files. If they are gone, withdraw by hand what they may show, and run: strongroom operator raft hold done 'gap-1'
-        no records: <stream> (2030-01-01T00:20:00.000Z)
-            there are no records of <stream> from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files"
+        no records: node-1 (2030-01-01T00:20:00.000Z)
+            there are no records of node-1 from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files"
     `);
     expect([await isValid(mia.token), await isValid(ci.token)]).toEqual([true, true]);
     expect(await reconcile()).toMatchInlineSnapshot(`

@@ -1,6 +1,7 @@
 /** A node that starts with the rows of a backup and a hold. */
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { AuditHeadWriter } from "@strongroom/core";
 import { encodeHold, HOLD_KEY, runTransaction } from "@strongroom/storage";
 import type { Site } from "./site.ts";
 
@@ -17,9 +18,11 @@ interface Restored {
   readonly tasks: () => Promise<string[]>;
 }
 
-/** Makes a backup at 00:10, runs `later` at 00:20, and restores the backup at 00:30. */
+/** Makes a backup with the current audit heads at 00:10, runs `later` at 00:20, and restores the backup at 00:30. */
 export async function restored(old: Site, later: () => Promise<unknown>): Promise<Restored> {
   old.time.jumpWall(10 * MINUTE_MS);
+  const heads = old.node.dependencies.audit.heads.map((head) => ({ stream: head.stream, head }));
+  await new AuditHeadWriter({ id: 1, name: "node-1" }, old.node).commit(heads, new AbortController().signal);
   const [snapshotMs, restore] = [old.time.wallMs(), await old.backUp()];
   old.time.jumpWall(10 * MINUTE_MS);
   await later();

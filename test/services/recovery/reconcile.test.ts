@@ -6,6 +6,7 @@ import { run } from "@strongroom/cli/testing";
 import { Postgres } from "@strongroom/secrets/testing";
 import { EXTENSION, readCrl } from "@strongroom/x509";
 import { expect, it } from "vitest";
+import { headsReported } from "../../long/chaos/audit-heads.ts";
 import { mountDatabase } from "../../long/chaos/database-users.ts";
 import { destroy, joiningNodes } from "../joining-nodes.ts";
 import { configure } from "../local-cluster.ts";
@@ -125,6 +126,7 @@ it("finds after a restore that what was revoked works again", async () => {
   await write("auth/userpass/users/ci", { password: "pw" });
   tokens["ci"] = await logIn("auth/userpass/login/ci");
   await write("kv/last", { pin: "1" });
+  await headsReported(cluster);
   await command(`operator raft snapshot save ${join(home, "backup.snap")}`);
   backupTime = new Date().toISOString();
   const password = await command("read -field=password database/static-creds/due");
@@ -247,12 +249,7 @@ it("lets no CRL number fall, and uses no version of a transit key again", async 
 });
 
 it("lists what is still to be done, withdrawn access first", async () => {
-  // The last write before the backup may be listed too.
-  expect(
-    (await tasks())
-      .filter((task) => task !== "write kv/last")
-      .map((task) => task.replace(/^(no records|.*offboard\/).*/, "$1")),
-  ).toEqual([
+  expect((await tasks()).map((task) => task.replace(/^(no records|.*offboard\/).*/, "$1"))).toEqual([
     // That token is newer than the backup.
     "withdrawn team/sys/offboard/",
     "withdrawn sys/policies/acl/old",

@@ -1,17 +1,17 @@
 /** Collects from audit files what a cluster has done after its backup. */
-import { readStreams, type Silence, surveyFiles } from "@strongroom/audit";
+import { type OldStream, readStreams, type Silence, surveyFiles } from "@strongroom/audit";
 import { type LostWrite, lostWriteOf, type Renamable } from "./lost-writes.ts";
 import { type Data, isWrite, placeOf, type RequestRecord, wasHeld } from "./recorded-request.ts";
 import { isSweeping, type Revocation, revocationOf, spentToken } from "./revocations.ts";
 
-/** The clocks of the nodes differ from the log's, and repeating the revocation of one credential does no harm. */
+/** The margin for the difference between a node's clock and the log's. */
 export const OVERLAP_MS = 60_000;
-/** A cluster reports a clock that is further off. */
-const SKEW_MS = 2000;
-/** The errors after which a request may have taken effect. */
-const UNCERTAIN = /outcome_unknown|deadline/;
+/** The codes of the errors after which a request may have taken effect. */
+const UNCERTAIN = ["outcome_unknown", "audit_outcome_unknown"];
+/** Up to release 0.5.0, only these errors show a revocation of leases that was committed. */
+const COMMITTED_TEXT = /^(?:failed to revoke: |the leases can no longer be used, )/;
 const REPLACED = "It was deleted and then written anew, and the older one is back: repeat both";
-const IN_DOUBT = ". The backup may have it, unless its node's clock was slow: check first";
+const IN_DOUBT = ". The backup may have it: check first";
 const KEY_PATH = /^(?:(?:encrypt|rewrap|sign|keys)|datakey\/[^/]+)\/([^/]+)/;
 
 export interface History {
@@ -23,7 +23,7 @@ export interface History {
   readonly keyVersions: ReadonlyMap<string, { readonly version: number; readonly time: string }>;
   readonly silences: readonly Silence[];
   /** The streams of the old cluster that the files have. */
-  readonly streams: ReadonlySet<string>;
+  readonly streams: ReadonlyMap<string, OldStream>;
   /** The paths that were read at any time, with their namespaces. Empty unless an offboarded client knew secrets. */
   readonly readPaths: ReadonlySet<string>;
 }
@@ -34,17 +34,15 @@ export async function readHistory(
   period: Parameters<typeof surveyFiles>[1],
 ): Promise<History> {
   const { streams, silences } = await surveyFiles(files, period);
-  const since = new Date(Date.parse(period.backupTime) - OVERLAP_MS).toISOString();
-  // The clock of a single node is that of the log.
-  const collector = new Collector(period.backupTime, period.members?.length === 1 ? 0 : SKEW_MS);
-  await readStreams(files, { streams, since }, (record) => collector.read(record as RequestRecord));
+  const collector = new Collector(period.backupTime);
+  await readStreams(files, streams, (record, stream) => collector.read(record as RequestRecord, stream));
   const { revocations, ...rest } = collector.finish();
   const wanted = new Set(revocations.filter(({ byValue }) => byValue).map(({ name }) => name));
   const names = new Map<string, { readonly accessor: string; readonly uses?: unknown }>();
   const needsReads = revocations.some(({ known = [] }) => known.length > 0);
   const readPaths = new Set<string>();
   if (wanted.size > 0 || needsReads) {
-    await readStreams(files, { streams, since: "" }, (record) => {
+    await readStreams(files, streams, (record) => {
       const { request, error } = record as RequestRecord;
       if (needsReads && request?.operation === "read" && error === undefined)
         readPaths.add(`${request.namespace?.path ?? ""}${request.path}`);
@@ -64,47 +62,52 @@ export async function readHistory(
 
 class Collector {
   readonly #backupTime: string;
-  readonly #skewMs: number;
   readonly #revocations = new Map<string, Revocation>();
-  readonly #writes = new Map<string, LostWrite>();
+  /** The last write of each node, by path. */
+  readonly #writes = new Map<string, Map<string, LostWrite>>();
   readonly #deletions = new Map<string, LostWrite>();
   readonly #renamed = new Set<Renamable>();
   readonly #keyVersions = new Map<string, { readonly version: number; readonly time: string }>();
   /** The writes whose responses have not been read, by request ID. */
-  readonly #unanswered = new Map<string, RequestRecord>();
+  readonly #unanswered = new Map<string, readonly [RequestRecord, node: string]>();
   /** The IDs of responses that were read before their requests, as in files that are given out of order. */
   readonly #early = new Set<string>();
   /** The accessors and lease IDs that were issued after the backup, and so need no revocation. */
   readonly #later = new Set<unknown>();
 
-  constructor(backupTime: string, skewMs: number) {
+  constructor(backupTime: string) {
     this.#backupTime = backupTime;
-    this.#skewMs = skewMs;
   }
 
-  read(record: RequestRecord): void {
+  /** A request from before the backup may have been committed after it, unless its response is that old too. */
+  read(record: RequestRecord, { node, backupSeq }: OldStream): void {
+    if (backupSeq === Number.POSITIVE_INFINITY) return;
     const id = record.request?.id ?? "";
-    this.#note(spentToken(record));
+    const mayBeLost = (record.seq ?? Number.POSITIVE_INFINITY) > backupSeq;
+    if (mayBeLost) this.#note(spentToken(record));
     if (record.type === "request") {
-      if (isWrite(record) && !this.#early.delete(id)) this.#unanswered.set(id, record);
-    } else if (record.type === "response" && !record.shortened) {
+      if (isWrite(record) && !this.#early.delete(id)) this.#unanswered.set(id, [record, node]);
+    } else if (record.type === "response" && !(record.shortened && mayBeLost)) {
       if (isWrite(record) && !this.#unanswered.delete(id)) this.#early.add(id);
-      if (mayHaveTakenEffect(record)) this.#add(record);
+      if (mayBeLost && mayHaveTakenEffect(record)) this.#add(record, node);
     }
   }
 
   finish(): Omit<History, "silences" | "streams" | "readPaths"> {
-    for (const record of this.#unanswered.values()) if (record.error === undefined) this.#add(record);
+    for (const [record, node] of this.#unanswered.values()) if (record.error === undefined) this.#add(record, node);
     const revocations = [...this.#revocations.values()].filter(({ name }) => !this.#later.has(name));
-    const writes = [...this.#writes.values()].map((write) => {
+    const writes = [...this.#writes.values()].map((ofNodes) => {
+      const all = [...ofNodes.values()];
+      const write = all.reduce((last, each) => (each.time >= last.time ? each : last));
       const deletion = this.#deletions.get(write.path);
       const { kind, remedy, time } = deletion && !write.isCheckable ? { ...deletion, remedy: REPLACED } : write;
-      return { ...write, kind, remedy: time > this.#backupTime ? remedy : remedy + IN_DOUBT };
+      const mayBeRewritten = all.some(({ isCheckable }) => !isCheckable);
+      return { ...write, kind, remedy: time > this.#backupTime ? remedy : remedy + IN_DOUBT, mayBeRewritten };
     });
     return { revocations, writes, renamed: this.#renamed, keyVersions: this.#keyVersions };
   }
 
-  #add(record: RequestRecord): void {
+  #add(record: RequestRecord, node: string): void {
     if (wasHeld(record)) return;
     const { time, response } = record;
     const revocation = revocationOf(record);
@@ -116,10 +119,12 @@ class Collector {
         this.#later.add(name);
     }
     this.#noteKeyVersion(record);
-    const write = afterMs > -this.#skewMs && !isRepeated ? lostWriteOf(record, !!revocation) : undefined;
-    for (const kind of write?.renames ?? []) this.#renamed.add(kind);
-    if (write?.isCheckable) this.#deletions.set(write.path, write);
-    if (write !== undefined && time >= (this.#writes.get(write.path)?.time ?? "")) this.#writes.set(write.path, write);
+    const write = isRepeated ? undefined : lostWriteOf(record, !!revocation);
+    if (write === undefined) return;
+    for (const kind of write.renames) this.#renamed.add(kind);
+    if (write.isCheckable) this.#deletions.set(write.path, write);
+    const ofNodes = this.#writes.get(write.path) ?? new Map<string, LostWrite>();
+    if (time >= (ofNodes.get(node)?.time ?? "")) this.#writes.set(write.path, ofNodes.set(node, write));
   }
 
   #note(revocation: Revocation | undefined): void {
@@ -148,10 +153,9 @@ class Collector {
 }
 
 /** The revocation of a lease is committed before the other system is called, whose errors the response then has. */
-function mayHaveTakenEffect({ error, status = "", request }: RequestRecord): boolean {
-  if (error === undefined || UNCERTAIN.test(status)) return true;
-  const endsLeases = /^sys\/(?:leases\/)?revoke/.test(request?.path ?? "");
-  return endsLeases && /revocation|revoke/.test(error) && !error.includes("permission denied");
+function mayHaveTakenEffect({ error, status = "", committed, request }: RequestRecord): boolean {
+  if (error === undefined || committed || UNCERTAIN.includes(status)) return true;
+  return /^sys\/(?:leases\/)?revoke/.test(request?.path ?? "") && COMMITTED_TEXT.test(error);
 }
 
 /** The HMAC and the accessor of each credential in a record, and the number of uses of a new secret ID. */

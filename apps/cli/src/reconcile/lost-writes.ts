@@ -11,6 +11,8 @@ export type Renamable = NonNullable<StaticEffect["renames"]>;
 export interface LostWrite extends Task {
   /** A read of the path shows whether the deletion is still to be repeated. */
   readonly isCheckable: boolean;
+  /** The clocks of two nodes cannot show whether the deletion by one has followed the write by the other. */
+  readonly mayBeRewritten?: boolean;
   readonly renames: readonly Renamable[];
   readonly namedBy: readonly Renamable[];
 }

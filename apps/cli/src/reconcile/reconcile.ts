@@ -5,9 +5,9 @@ import { Failures, inventoryOf, type PacedApi, type Progress, put, Selection } f
 import { LocalError } from "../errors.ts";
 import { type History, OVERLAP_MS, readHistory } from "./history.ts";
 import { byUrgency, type Renamable } from "./lost-writes.ts";
-import type { Task } from "./recorded-request.ts";
+import { HOLD, type Task } from "./recorded-request.ts";
 import { mayHaveRenamed } from "./renames.ts";
-import { HOLD, Repeater } from "./repeater.ts";
+import { Repeater } from "./repeater.ts";
 import { isWithinMount, type Revocation } from "./revocations.ts";
 
 /** The server keeps the first thousand that are not done. */
@@ -16,8 +16,12 @@ const MAY_BE_BACK =
   "It may be back under another name, or as a converted share: end it there. `strongroom kv share MOUNT` lists shares";
 const MAY_BE_MISSED =
   "A mount may have moved, and revocations and lost key versions are applied at their recorded paths. Move it there, reconcile again, and repeat its revocations by prefix";
+const MAY_BE_REWRITTEN =
+  "One node has written it and another has deleted it, in an unknown order: see whether it should exist";
 const MAY_BE_BRIDGED =
-  "Passwords and secret IDs of the old server that have ended since the backup, there or here, may work again: set or destroy each here";
+  "It was not compared with the old server, so passwords and secret IDs that have ended since the backup, there or here, may work again: set or destroy each here";
+const MAY_BE_ASKED =
+  "What the old server has deleted has ended. A secret ID that was destroyed only here may work again, as may a former password while that server is down: destroy or set each here";
 /** Release 0.5.0 has ended a share by deleting such a policy, which the restored cluster has converted. */
 const FORMER_SHARE = /\/share\/[^/]{1,99}-(?:viewer|editor|approver)-\w{8}$/;
 
@@ -153,13 +157,25 @@ async function advanceCrls({ api, isPlan, failures }: Run): Promise<readonly str
   return mounts.filter((mount) => !failures.reasons.has(mount));
 }
 
-/** No record shows what a bridge has ended after a comparison, or names a destroyed secret ID that the backup lacks. */
-async function bridgedLogins({ api, restoreTime: time, failures }: Run, { writes }: History): Promise<readonly Task[]> {
+/**
+ * Ends the learned credentials that the old server has deleted, by the comparison that a hold delays. The tasks stay, because no
+ * record names a destroyed secret ID that the backup lacks.
+ */
+async function bridgedLogins(
+  { api, isPlan, restoreTime: time, failures }: Run,
+  { writes }: History,
+): Promise<readonly Task[]> {
   const reply = await failures.attempt("sys/bridge", () => api.call({ method: "GET", path: "sys/bridge" }, [404]));
-  const hasOpened = writes.some(({ path }) => path === "sys/bridge/open");
-  return ((reply?.json?.data?.["mounts"] ?? []) as readonly Record<"path" | "state", string>[])
-    .filter(({ path, state }) => /(?:^|\/)auth\//.test(path) && (hasOpened || state !== "closed"))
-    .map(({ path }) => ({ kind: "withdrawn", path: `${path}login`, time, remedy: MAY_BE_BRIDGED }));
+  const hasLost = (step: string): boolean => writes.some(({ path }) => path === `sys/bridge/${step}`);
+  const mounts = ((reply?.json?.data?.["mounts"] ?? []) as readonly Record<"path" | "state", string>[]).filter(
+    ({ path, state }) => /(?:^|\/)auth\//.test(path) && (state !== "closed" || hasLost("open")),
+  );
+  // After a close, the old server may have been cleaned of credentials that clients still use here.
+  const compares = !isPlan && mounts.length > 0 && !hasLost("close");
+  const result = compares ? await failures.attempt("sys/bridge", () => put(api, "sys/bridge/sync", {})) : undefined;
+  const problems = (result?.["problems"] ?? {}) as Readonly<Record<string, readonly string[]>>;
+  const remedyOf = (mount: string): string => (problems[mount]?.length === 0 ? MAY_BE_ASKED : MAY_BE_BRIDGED);
+  return mounts.map(({ path }) => ({ kind: "withdrawn", path: `${path}login`, time, remedy: remedyOf(path) }));
 }
 
 /** Returns the tasks for lost writes and renames. `absent` has the deleted paths that exist here under no name. */
@@ -172,13 +188,14 @@ async function checkPaths({ api, restoreTime }: Run, history: History, heads: Au
   if (renamed.has("mount") && (keyVersions.size > 0 || revocations.some(isWithinMount)))
     lost.push({ kind: "withdrawn", path: "sys/remount", time: restoreTime, remedy: MAY_BE_MISSED });
   const absent = new Set<string>();
-  for (const { isCheckable, namedBy, renames: _, ...task } of writes) {
+  for (const { isCheckable, mayBeRewritten, namedBy, renames: _, ...task } of writes) {
     const { status } = isCheckable ? await api.send({ method: "GET", path: task.path }) : { status: 200 };
     const isAbsent = status === 404 || (status === 400 && /(?:^|\/)sys\/(?:auth|mounts)\//.test(task.path));
     if (!isAbsent) lost.push(task);
     else if (FORMER_SHARE.test(task.path) || namedBy.some((kind) => renamed.has(kind)))
       lost.push({ ...task, remedy: MAY_BE_BACK });
     else absent.add(task.path);
+    if (isAbsent && mayBeRewritten) lost.push({ ...task, kind: "write", remedy: MAY_BE_REWRITTEN });
   }
   return { lost, absent };
 }

@@ -12,6 +12,7 @@ interface RecordedAuth {
 export interface RequestRecord {
   readonly time: string;
   readonly type: string;
+  readonly seq?: number;
   /** A device has cut the record to its ID, operation and path. It lacks even the namespace and the error. */
   readonly shortened?: true;
   readonly auth?: RecordedAuth;
@@ -36,6 +37,8 @@ export interface RequestRecord {
   readonly error?: string;
   /** Missing before release 0.4.0, like `ended`. */
   readonly status?: string;
+  /** The error came after the commit. Missing up to release 0.5.0. */
+  readonly committed?: true;
   readonly ended?: { readonly kind: string; readonly name: string; readonly of?: string };
 }
 
@@ -49,6 +52,8 @@ export interface Place {
   readonly type: string;
   readonly inMount: string;
 }
+
+export const HOLD = "sys/storage/raft/hold";
 
 /** Something that an operator must still do. */
 export interface Task {

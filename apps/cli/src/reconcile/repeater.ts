@@ -2,10 +2,9 @@
 import { scan } from "@strongroom/client/commands";
 import { Failures, type PacedApi, put } from "@strongroom/transfer";
 import type { History } from "./history.ts";
-import type { Data, Task } from "./recorded-request.ts";
-import { clientIdOf, idOf, isSweeping, type Revocation } from "./revocations.ts";
+import { type Data, HOLD, type Task } from "./recorded-request.ts";
+import { clientIdOf, idOf, isSweeping, OFFBOARD, type Revocation } from "./revocations.ts";
 
-export const HOLD = "sys/storage/raft/hold";
 const NAMES_AT_ONCE = 5000;
 const HASHES_AT_ONCE = 1000;
 /** A token whose children were to stay comes first, since one of its ancestors may have been revoked later. */
@@ -122,7 +121,7 @@ export class Repeater {
   }
 
   /** It rotates nothing, because the hold leaves other systems alone. */
-  async #offboarding({ path, time, subject }: Revocation): Promise<boolean> {
+  async #offboarding({ path, time, name, subject }: Revocation): Promise<boolean> {
     const { isPlan, since } = this.#options;
     const remind = (remedy: string): void => void this.followUps.push({ kind: "withdrawn", path, time, remedy });
     const plan = await this.#read(path, { query: { since } });
@@ -130,8 +129,12 @@ export class Repeater {
       remind("This name finds no client here. If the client is older than the backup, offboard it by another name");
       return false;
     }
-    const id = clientIdOf(plan);
-    if (id && subject?.startsWith("hmac-") && !(await this.#byHmac([id])).has(subject)) {
+    const id = clientIdOf(plan) ?? "";
+    if (subject === undefined && name !== OFFBOARD + id) {
+      remind("The records do not show whose name this was. Offboard the client that was meant");
+      return false;
+    }
+    if (subject !== undefined && subject !== id && !(await this.#byHmac([id])).has(subject)) {
       remind("This name has another ID here, as after a rename or a merge. Offboard the client that was meant");
       return false;
     }

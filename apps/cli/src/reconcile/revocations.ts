@@ -2,6 +2,7 @@
 import { hash } from "node:crypto";
 import { type Data, hasSucceeded, isWrite, placeOf, type RequestRecord } from "./recorded-request.ts";
 
+export const OFFBOARD = "sys/offboard/";
 const ENDED_KINDS = ["token", "parent_token", "secret_id", "lease", "certificate"] as const;
 
 export interface Revocation {
@@ -38,15 +39,17 @@ export function isWithinMount({ kind }: Revocation): boolean {
 }
 
 /** Returns the ID under which the cluster remembers a revocation. Records of the same revocation at other times share it. */
-export function idOf({ kind, place, name }: Revocation): string {
-  return hash("sha256", JSON.stringify([kind, place, name]), "base64url").slice(0, 16);
+export function idOf({ kind, place, name, subject }: Revocation): string {
+  // An offboarding without a recorded client must not stand for the one that further records identify.
+  const doubt = kind === "offboarding" && subject === undefined ? ["unidentified"] : [];
+  return hash("sha256", JSON.stringify([kind, place, name, ...doubt]), "base64url").slice(0, 16);
 }
 
 /** Returns what a request has ended, or may have ended if its outcome is unknown. */
 export function revocationOf(record: RequestRecord): Revocation | undefined {
   if (!isWrite(record) || record.shortened) return undefined;
   const { namespace, path } = placeOf(record);
-  const found = byPath(record) ?? (record.status === "ok" ? byOutcome(record) : byBody(record));
+  const found = byPath(record) ?? (record.status === "ok" || record.committed ? byOutcome(record) : byBody(record));
   return found?.name ? { ...found, time: record.time, path: namespace + path } : undefined;
 }
 
@@ -68,7 +71,7 @@ function byPath(record: RequestRecord): Found | undefined {
     return { kind: "request", place: namespace, name: path };
   const issuer = type === "pki" ? /^issuer\/([^/]+)\/revoke$/.exec(inMount)?.[1] : undefined;
   if (issuer) return { kind: "request", place: mount, name: path, subject: (data["issuer_id"] ?? issuer) as string };
-  if (path.startsWith("sys/offboard/")) {
+  if (path.startsWith(OFFBOARD)) {
     const secrets = (data["secrets"] ?? [{ path: "" }]) as readonly { readonly path: string }[];
     const subject = clientIdOf(data);
     return { kind: "offboarding", place: namespace, name: path, subject, known: secrets.map((secret) => secret.path) };

@@ -9,6 +9,7 @@ import { DevicePausedError } from "../errors.ts";
 import type { DeviceMark, RecordMark } from "../signing/heads.ts";
 import { lineHash, type ParsedLink, parseLink } from "../stream/chain.ts";
 import type { AuditDisk } from "../stream/disk.ts";
+import { bufferOf, timeOf } from "../stream/lines.ts";
 import { type SegmentName, segmentFile } from "../stream/names.ts";
 import { cursorFile, decodeCursor, encodeCursor, type Position } from "./position.ts";
 import type { Rewriter } from "./rewrite.ts";
@@ -55,8 +56,6 @@ const BACKOFF = { minMs: 200, maxMs: 10_000 } as const;
 const SAVE_MS = 500;
 const CLOSE_MS = 1_000;
 const EPOCH = "1970-01-01T00:00:00.000Z";
-const TIME_AT = '{"time":"'.length;
-const TIME_LENGTH = "2030-01-01T00:00:00.000Z".length;
 
 export class DeviceConsumer {
   readonly #parts: DeviceConsumerParts;
@@ -388,13 +387,6 @@ export class DeviceConsumer {
   }
 }
 
-/** All records begin with their time, in one format. */
-function timeOf(line: Uint8Array): string {
-  return Buffer.from(line.buffer, line.byteOffset + TIME_AT, Math.min(TIME_LENGTH, line.length - TIME_AT)).toString(
-    "latin1",
-  );
-}
-
 function markOf(line: Uint8Array | undefined, round: Round): RoundMark | undefined {
   const link = line && linkOf(line);
   if (line === undefined || link === undefined) return undefined;
@@ -402,10 +394,5 @@ function markOf(line: Uint8Array | undefined, round: Round): RoundMark | undefin
 }
 
 function linkOf(line: Uint8Array): ParsedLink | undefined {
-  const end = Buffer.from(line.buffer, line.byteOffset, line.length).toString(
-    "utf8",
-    Math.max(0, line.length - 401),
-    line.length - 1,
-  );
-  return parseLink(end);
+  return parseLink(bufferOf(line).toString("utf8", Math.max(0, line.length - 401), line.length - 1));
 }

@@ -1,5 +1,6 @@
 /** A device's position: for each stream the segment, the offset in it, and the last record. */
-import { fromUtf8, utf8 } from "@strongroom/runtime";
+import { utf8 } from "@strongroom/runtime";
+import { parseRecord } from "../stream/chain.ts";
 
 export interface Position {
   readonly segment: number;
@@ -25,14 +26,7 @@ export function encodeCursor({ uuid, positions }: Cursor): Uint8Array {
 
 /** Undefined for an invalid cursor, such as one damaged by a loss of power. */
 export function decodeCursor(bytes: Uint8Array): Cursor | undefined {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(fromUtf8(bytes));
-  } catch {
-    return undefined;
-  }
-  if (typeof parsed !== "object" || parsed === null) return undefined;
-  const { version, uuid, positions } = parsed as Record<string, unknown>;
+  const { version, uuid, positions } = parseRecord(Buffer.from(bytes).toString()) ?? {};
   if (version !== VERSION || typeof uuid !== "string" || typeof positions !== "object" || positions === null) {
     return undefined;
   }

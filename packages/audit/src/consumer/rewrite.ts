@@ -6,6 +6,7 @@ import { elidedList } from "../record/encode.ts";
 import { onOneLine, quote } from "../record/quote.ts";
 import type { AuditSalt } from "../salt.ts";
 import { lineHash, parseLink, parseRecord } from "../stream/chain.ts";
+import { bufferOf } from "../stream/lines.ts";
 
 export interface RewriteOptions {
   readonly elideListResponses: boolean;
@@ -36,7 +37,7 @@ export class Rewriter {
   /** True if none of these whole lines changes. It costs less than `rewrite` for each. */
   keepsAll(lines: Uint8Array): boolean {
     const { elideListResponses, hmacAccessor, maxLineBytes } = this.#options;
-    const bytes = Buffer.from(lines.buffer, lines.byteOffset, lines.length);
+    const bytes = bufferOf(lines);
     if (bytes.length > maxLineBytes || (elideListResponses && bytes.includes(LIST))) return false;
     if (!hmacAccessor) return true;
     for (let start = 0; start < bytes.length; ) {
@@ -49,7 +50,7 @@ export class Rewriter {
 
   /** Returns the line itself if nothing changes. */
   rewrite(line: Uint8Array): Uint8Array {
-    const bytes = Buffer.from(line.buffer, line.byteOffset, line.length);
+    const bytes = bufferOf(line);
     const elides = this.#options.elideListResponses && bytes.includes(LIST) && bytes.includes(RESPONSE);
     const hides = this.#options.hmacAccessor && CLEAR_ACCESSOR.test(bytes.toString("latin1"));
     const changed = elides || hides ? this.#changed(bytes, elides, hides) : line;

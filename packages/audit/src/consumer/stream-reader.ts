@@ -7,6 +7,7 @@
 
 import { LINE_FEED, NO_BYTES } from "@strongroom/runtime";
 import type { AuditDisk } from "../stream/disk.ts";
+import { wholeLines } from "../stream/lines.ts";
 import { type SegmentName, segmentFile, segmentsOf } from "../stream/names.ts";
 import type { Position, Positions } from "./position.ts";
 
@@ -101,15 +102,4 @@ export class StreamReader {
     }
     return bytes.subarray(0, end + 1);
   }
-}
-
-/** The lines up to the last line break, as views that include their line breaks. */
-export function wholeLines(bytes: Uint8Array): Uint8Array[] {
-  const lines: Uint8Array[] = [];
-  let start = 0;
-  for (let end = bytes.indexOf(LINE_FEED); end >= 0; end = bytes.indexOf(LINE_FEED, start)) {
-    lines.push(bytes.subarray(start, end + 1));
-    start = end + 1;
-  }
-  return lines;
 }

@@ -20,7 +20,6 @@ export class Connection {
   /** Resolves when the kernel has all of `bytes`. Connects first if necessary. */
   async write(bytes: Uint8Array, signal: AbortSignal): Promise<void> {
     const socket = this.#socket ?? (await this.#within(signal, () => this.#connect()));
-    this.#socket = socket;
     await this.#within(
       signal,
       () =>

@@ -9,6 +9,7 @@ import { basename, dirname, join } from "node:path";
 import { type Clock, LINE_FEED, type Slots } from "@strongroom/runtime";
 import { diskLevel, mebibytes, sharesDisk, spareBytes } from "@strongroom/storage";
 import { DeviceFailedError, DevicePausedError } from "../errors.ts";
+import { RECORD_START } from "../stream/lines.ts";
 import type { AuditDevice } from "./device.ts";
 
 export interface FileDeviceParts {
@@ -26,7 +27,6 @@ const FLAGS = constants.O_RDWR | constants.O_APPEND | constants.O_CREAT | consta
 const CHECK_INTERVAL_MS = 1000;
 /** A paused device resumes once this part of `min_free_bytes` is spare. */
 const RESUME_SHARE = 1 / 4;
-const FIRST_BYTES = '{"time":"';
 
 interface OpenFile {
   readonly handle: FileHandle;
@@ -116,8 +116,8 @@ export class FileDevice implements AuditDevice {
       const { dev: device, ino: inode, size, mode, uid } = found;
       if (uid !== process.getuid?.()) throw new DeviceFailedError(`${this.#path} belongs to another user`);
       if (size > 0) {
-        const { bytesRead, buffer } = await handle.read(Buffer.alloc(FIRST_BYTES.length), 0, FIRST_BYTES.length, 0);
-        if (buffer.toString("latin1", 0, bytesRead) !== FIRST_BYTES) {
+        const { bytesRead, buffer } = await handle.read(Buffer.alloc(RECORD_START.length), 0, RECORD_START.length, 0);
+        if (buffer.toString("latin1", 0, bytesRead) !== RECORD_START) {
           throw new DeviceFailedError(`${this.#path} contains something other than audit records`);
         }
         const { buffer: last } = await handle.read(Buffer.alloc(1), 0, 1, size - 1);

@@ -2,7 +2,7 @@
 import type { Clock, Slots, Timers } from "@strongroom/runtime";
 import type { AuditDevice } from "./device.ts";
 import { FileDevice } from "./file-device.ts";
-import { HttpDevice } from "./http-device.ts";
+import { httpDevice } from "./http-device.ts";
 import { checkFilePath, type DeviceTarget } from "./options.ts";
 import { socketDevice } from "./socket-device.ts";
 import { syslogDevice } from "./syslog-device.ts";
@@ -39,7 +39,7 @@ export function openDevice(target: DeviceTarget, world: DeviceWorld): AuditDevic
     case "syslog":
       return syslogDevice(target, world.timers);
     case "http":
-      return new HttpDevice(target);
+      return httpDevice(target);
   }
 }
 

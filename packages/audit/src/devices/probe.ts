@@ -1,5 +1,4 @@
 /** Tests a device before it is enabled, by opening its file or connection. */
-import type { Clock, Timers } from "@strongroom/runtime";
 import { Slots } from "@strongroom/runtime";
 import { inTime } from "./in-time.ts";
 import { type DeviceWorld, openDevice } from "./open-device.ts";
@@ -11,7 +10,7 @@ const PROBE_MS = 5_000;
 export async function probeDevice(
   type: string,
   options: Readonly<Record<string, string>>,
-  world: Pick<DeviceWorld, "fileDirectories" | "ownDirectories"> & { readonly clock: Clock; readonly timers: Timers },
+  world: Pick<DeviceWorld, "fileDirectories" | "ownDirectories" | "clock" | "timers">,
 ): Promise<void> {
   const device = openDevice(parseDevice(type, options).target, {
     ...world,
@@ -20,12 +19,9 @@ export async function probeDevice(
     stdout: async () => {},
   });
   const abort = new AbortController();
+  const { signal } = abort;
   try {
-    await inTime(() => device.write([], abort.signal), {
-      timers: world.timers,
-      timeoutMs: PROBE_MS,
-      signal: abort.signal,
-    });
+    await inTime(() => device.write([], signal), { timers: world.timers, timeoutMs: PROBE_MS, signal });
   } finally {
     abort.abort(new Error("the audit device was tested"));
     await device.close();

@@ -7,6 +7,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { hostname } from "node:os";
 import type { Timers } from "@strongroom/runtime";
 import { DeviceFailedError } from "../errors.ts";
+import { timeOf } from "../stream/lines.ts";
 import type { AuditDevice } from "./device.ts";
 import { inTime } from "./in-time.ts";
 import type { DeviceTarget } from "./options.ts";
@@ -18,7 +19,6 @@ const SEVERITY_INFO = 6;
 /** The default limit of syslog servers (rsyslog: 8 KiB), which RFC 5425 also recommends for streams. */
 const MAX_UDP_BYTES = 8000;
 const MAX_STREAM_BYTES = 64_000;
-const TIME_AT = '{"time":"'.length;
 
 export function syslogDevice(target: SyslogTarget, timers: Timers): AuditDevice {
   const { server, facility, tag, writeTimeoutMs } = target;
@@ -28,10 +28,8 @@ export function syslogDevice(target: SyslogTarget, timers: Timers): AuditDevice 
   const before = `<${facility * 8 + SEVERITY_INFO}>1 `;
   const after = ` ${hostname().replaceAll(/[^\x21-\x7e]/g, "-") || "-"} ${tag} ${process.pid} audit - `;
   const framed = (line: Uint8Array): readonly Buffer[] => {
-    const text = Buffer.from(line.buffer, line.byteOffset, line.length);
     // The message has the record's own time.
-    const time = text.toString("latin1", TIME_AT, text.indexOf(0x22, TIME_AT));
-    const message = Buffer.concat([Buffer.from(before + time + after), text.subarray(0, -1)]);
+    const message = Buffer.concat([Buffer.from(before + timeOf(line) + after), line.subarray(0, -1)]);
     return socketType === "tcp" ? [Buffer.from(`${message.length} `), message] : [message];
   };
   return {
@@ -86,16 +84,14 @@ class LocalSyslog implements AuditDevice {
 
   reopen(): void {
     const child = this.#child;
-    this.#child = undefined;
-    child?.stdin?.end();
+    void this.close();
     child?.kill();
   }
 
   async close(): Promise<void> {
-    const child = this.#child;
-    this.#child = undefined;
     // At the end of its input it sends the rest and exits.
-    child?.stdin?.end();
+    this.#child?.stdin?.end();
+    this.#child = undefined;
   }
 
   #start(): ChildProcess {

@@ -1,5 +1,5 @@
 /** The record of a step of a ceremony. docs/formats/audit.md defines it. */
-import { quote } from "./quote.ts";
+import { onOneLine } from "./quote.ts";
 
 export interface CeremonyStepRecord {
   readonly kind: string;
@@ -14,8 +14,5 @@ export interface CeremonyStepRecord {
 
 export function ceremonyJson(record: CeremonyStepRecord): string {
   const { kind, nonce, step, progress, required, share, custodian } = record;
-  const given = share === undefined ? "" : `,"share":${share}`;
-  const by = custodian === undefined ? "" : `,"custodian":${quote(custodian)}`;
-  const head = `{"kind":${quote(kind)},"nonce":${quote(nonce)},"step":${quote(step)}${given}${by}`;
-  return `${head},"progress":${progress},"required":${required}}`;
+  return onOneLine(JSON.stringify({ kind, nonce, step, share, custodian, progress, required }));
 }

@@ -47,7 +47,7 @@ export function encodeAuth(auth: AuditAuth, options: EncodeOptions): EncodedAuth
     .texts("identity_policies", auth.identityPolicies)
     .flag("no_default_policy", auth.noDefaultPolicy);
   const after = new Members()
-    .json("metadata", metadataJson(auth.metadata))
+    .json("metadata", mapJson(auth.metadata, quote))
     .number("num_uses", auth.numUses)
     .number("remaining_uses", auth.remainingUses)
     .text("entity_id", auth.entityId)
@@ -136,7 +136,7 @@ export function requestJson(request: AuditRequest, auth: EncodedAuth | undefined
   if (request.remoteAddress !== "") parts.push(',"remote_address":', quote(request.remoteAddress));
   if (request.remotePort !== 0) parts.push(',"remote_port":', String(request.remotePort));
   if ((request.wrapTtlSeconds ?? 0) !== 0) parts.push(',"wrap_ttl":', String(request.wrapTtlSeconds));
-  const headers = headersJson(request.headers);
+  const headers = mapJson(request.headers, quoteAll);
   if (headers !== "") parts.push(',"headers":', headers);
   if (request.via !== undefined) parts.push(',"via":', quote(request.via));
   if (request.isHeld === true) parts.push(',"held":true');
@@ -162,12 +162,13 @@ export function responseJson(
   if (mount !== undefined) members.splice(mountJson(mount).response);
   if (response.leaseId !== undefined && response.leaseId !== "")
     members.json("secret", `{"lease_id":${quote(response.leaseId)}}`);
+  const headers = mapJson(response.headers, (value) => quoteAll([salt.hash(value)]));
   return members
     .json("data", responseData(response, mount, isList, salt))
     .texts("warnings", response.warnings)
     .text("redirect", response.redirect)
     .json("wrap_info", response.wrap === undefined ? "" : wrapJson(response.wrap, options))
-    .json("headers", headersJson(hashedHeaders(response.headers, salt)))
+    .json("headers", headers)
     .object();
 }
 
@@ -233,18 +234,9 @@ function hashedAccessor(accessor: string | undefined, { salt, clearAccessors }: 
   return clearAccessors ? accessor : salt.hash(accessor);
 }
 
-function metadataJson(metadata: ReadonlyMap<string, string> | undefined): string {
-  if (metadata === undefined || metadata.size === 0) return "";
-  return `{${[...metadata].map(([name, value]) => `${quote(name)}:${quote(value)}`).join(",")}}`;
-}
-
-function headersJson(headers: AuditRequest["headers"]): string {
-  if (headers === undefined || headers.size === 0) return "";
-  return `{${[...headers].map(([name, values]) => `${quote(name)}:${quoteAll(values)}`).join(",")}}`;
-}
-
-function hashedHeaders(headers: AuditResponse["headers"], salt: AuditSalt): AuditRequest["headers"] {
-  return headers && new Map([...headers].map(([name, value]) => [name, [salt.hash(value)]]));
+function mapJson<Value>(map: ReadonlyMap<string, Value> | undefined, encode: (value: Value) => string): string {
+  if (map === undefined || map.size === 0) return "";
+  return `{${[...map].map(([name, value]) => `${quote(name)}:${encode(value)}`).join(",")}}`;
 }
 
 /** The `auth` of a record that counts refusals, without the members whose length the client chooses. */

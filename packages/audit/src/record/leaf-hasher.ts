@@ -19,12 +19,7 @@ const BACKSLASH = 0x5c;
 const NO_KEYS: ReadonlySet<string> = new Set();
 
 /** `data` as JSON with HMACs, or `{"elided":true,"hmac":…}` if that would be too long. */
-export function hashedData(
-  data: JsonValue | undefined,
-  salt: AuditSalt,
-  clearKeys: ReadonlySet<string> = NO_KEYS,
-): string {
-  if (data === undefined) return "null";
+export function hashedData(data: JsonValue, salt: AuditSalt, clearKeys: ReadonlySet<string> = NO_KEYS): string {
   try {
     return new LeafHasher(salt, clearKeys).value(data, "", 0);
   } catch (error) {
@@ -130,25 +125,6 @@ class LeafHasher {
         case 0x3a: // :
           keyNext = false;
           break;
-        case 0x2d: // -
-        case 0x30:
-        case 0x31:
-        case 0x32:
-        case 0x33:
-        case 0x34:
-        case 0x35:
-        case 0x36:
-        case 0x37:
-        case 0x38:
-        case 0x39: {
-          if (!password || this.#clearKeys.has(key)) break;
-          const end = endOfNumber(json, at);
-          text += between(json, from, at) + this.#hash(json.subarray(at, end));
-          this.#grow(at - from);
-          from = end;
-          at = end;
-          continue;
-        }
         case 0x20:
         case 0x09:
         case 0x0a:
@@ -158,6 +134,16 @@ class LeafHasher {
           this.#grow(at - from);
           from = at + 1;
           break;
+        default: {
+          // What is left is a number, or the letters of true, false and null, which lie above the digits.
+          if (!password || (json[at] as number) > 0x39 || this.#clearKeys.has(key)) break;
+          const end = endOfNumber(json, at);
+          text += between(json, from, at) + this.#hash(json.subarray(at, end));
+          this.#grow(at - from);
+          from = end;
+          at = end;
+          continue;
+        }
       }
       at++;
     }

@@ -29,7 +29,9 @@ export interface AuditOutcome {
   readonly status: string;
   /** The version of the KV secret that the response describes. */
   readonly version?: number;
-  readonly ended?: Ended;
+  /** The request has failed after its commit. */
+  readonly isCommitted?: boolean;
+  readonly ended?: Ended | undefined;
 }
 
 export interface AuditMount {

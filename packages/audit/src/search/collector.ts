@@ -3,14 +3,13 @@
  * request is listed by the record of its response. The record of the request itself is kept until that one appears.
  */
 import { LINE_FEED } from "@strongroom/runtime";
+import { RECORD_START, TIME_END, TIME_LENGTH } from "../stream/lines.ts";
 import { summaryOf } from "../tail/record-filter.ts";
 import type { SearchedRecord } from "./found-request.ts";
-import { firstPage, positionOf, TIME_LENGTH } from "./page.ts";
+import { firstPage, positionOf } from "./page.ts";
 import { Selection } from "./selection.ts";
 import type { FoundRequest, SearchGap, SearchPage, SearchQuery } from "./types.ts";
 
-export const RECORD_START = '{"time":"';
-const TIME_END = RECORD_START.length + TIME_LENGTH;
 const TYPE_START = TIME_END + '","type":"'.length;
 const ID = '"request":{"id":"';
 const LAST_TIME = "9999-01-01T00:00:00.000Z";

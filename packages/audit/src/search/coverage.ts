@@ -1,8 +1,6 @@
 /** Finds the records that a set of files lacks, by the numbers of those that it has, in any order. */
-import { LINE_FEED } from "@strongroom/runtime";
 import { parseLink } from "../stream/chain.ts";
-import { RECORD_START } from "./collector.ts";
-import { TIME_LENGTH } from "./page.ts";
+import { timeOf, wholeLines } from "../stream/lines.ts";
 import type { SearchGap } from "./types.ts";
 
 /** Records of one stream with consecutive numbers. */
@@ -20,17 +18,11 @@ const GAPS_NAMED = 100;
 export class Coverage {
   readonly #streams = new Map<string, Run[]>();
 
-  get isEmpty(): boolean {
-    return this.#streams.size === 0;
-  }
-
   /** Reads whole lines, each with its line break. */
   read(lines: Buffer): void {
-    for (let [start, end] = [0, lines.indexOf(LINE_FEED)]; end >= 0; end = lines.indexOf(LINE_FEED, start)) {
-      const link = parseLink(lines.toString("latin1", Math.max(start, end - LINK_BYTES), end));
-      const at = start + RECORD_START.length;
-      if (link !== undefined) this.#add(link, lines.toString("latin1", at, at + TIME_LENGTH));
-      start = end + 1;
+    for (const line of wholeLines(lines)) {
+      const link = parseLink(line.toString("latin1", Math.max(0, line.length - LINK_BYTES), line.length - 1));
+      if (link !== undefined) this.#add(link, timeOf(line));
     }
   }
 
@@ -47,15 +39,19 @@ export class Coverage {
     this.#streams.delete(stream);
   }
 
-  /** Returns the gaps that reach into a period. Empty times leave it open. */
-  gaps({ since, until }: { readonly since: string; readonly until: string }): SearchGap[] {
+  /** Returns the gaps that reach into a period, which empty times leave open, and those beyond a stream's `afterSeq`. */
+  gaps(
+    { since, until }: { readonly since: string; readonly until: string },
+    afterSeq: (stream: string) => number = () => Number.POSITIVE_INFINITY,
+  ): SearchGap[] {
     const messages: string[] = [];
     for (const [stream, runs] of this.#streams) {
       let before = { lastSeq: 0, lastTime: "" };
       for (const run of runs.toSorted((a, b) => a.firstSeq - b.firstSeq)) {
         const { lastSeq, lastTime } = before;
         if (run.lastSeq > lastSeq) before = run;
-        if (run.firstSeq <= lastSeq + 1 || run.firstTime < since || (until !== "" && lastTime > until)) continue;
+        const isEarlier = run.firstTime < since && run.firstSeq - 1 <= afterSeq(stream);
+        if (run.firstSeq <= lastSeq + 1 || isEarlier || (until !== "" && lastTime > until)) continue;
         const period = lastSeq === 0 ? `before ${run.firstTime}` : `between ${lastTime} and ${run.firstTime}`;
         messages.push(
           `the files lack records ${lastSeq + 1} to ${run.firstSeq - 1} of the stream ${stream}, ${period}`,

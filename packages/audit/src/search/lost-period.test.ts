@@ -9,6 +9,8 @@ import { readStreams, surveyFiles } from "./lost-period.ts";
 const at = (minute: number) => new Date(Date.UTC(2030, 0, 1, 0, minute)).toISOString();
 const [BACKUP, RESTORE] = [at(10), at(20)];
 const [A, B, C, D] = ["a", "b", "c", "d"].map((digit) => digit.repeat(32)) as [string, string, string, string];
+const MARK = { seq: 3, hash: "" };
+const END = { ...MARK, recovered: false };
 
 const line = (stream: string, seq: number, minute: number, members: object = { type: "request" }) =>
   `${closeLine(JSON.stringify({ time: at(minute), ...members }).slice(0, -1), { seq, stream, prev: NO_RECORD })}\n`;
@@ -43,7 +45,12 @@ describe("the survey of a lost period", () => {
   it("says when the records of each node end, which is no loss", async () => {
     const lines = [start(A, 15, "n1"), start(B, 12, "n1"), line(C, 1, 3), line(D, 1, 11), line(D, 2, 20)];
     expect(await survey(lines, [head(C)])).toEqual({
-      streams: new Set([A, B, C, D]),
+      streams: new Map(
+        Object.entries({ [A]: "n1", [B]: "n1", [C]: "n2", [D]: D }).map(([stream, node]) => [
+          stream,
+          { node, backupSeq: 0 },
+        ]),
+      ),
       silences: [
         { source: "n1", time: at(15), message: `there are no records of n1 from ${at(15)} to ${RESTORE}` },
         { source: "n2", time: at(3), message: `there are no records of n2 from ${BACKUP} to ${RESTORE}` },
@@ -68,9 +75,24 @@ describe("the survey of a lost period", () => {
     });
     expect((await survey([start(B, 20, "n1")])).silences).toEqual([none("")]);
     expect((await survey([signed("other")])).silences).toEqual([none(" of this cluster")]);
-    expect((await survey([signed("own"), line(B, 1, 12, { type: "request", key: "other" })])).streams).toEqual(
-      new Set([A, B]),
-    );
+    const { streams } = await survey([signed("own"), line(B, 1, 12, { type: "request", key: "other" })]);
+    expect([...streams.keys()]).toEqual([A, B]);
+  });
+
+  it.each<[string, Partial<StreamHeads>, number[]]>([
+    ["its head, and all of the streams before it", { head: MARK }, [Infinity, Infinity, 3]],
+    ["all of a stream that had ended", { end: END }, [Infinity, Infinity, Infinity]],
+    ["all of a node that had left", { member: "c/2" }, [Infinity, Infinity, Infinity]],
+    [
+      "no end that the restored cluster has reported",
+      { head: MARK, end: END, member: "c/2", time: RESTORE },
+      [0, 0, 3],
+    ],
+  ])("finds in the backup %s", async (_title, row, expected) => {
+    const [first = "", second = "", third = ""] = [1, 2, 3].map((number) => `00000${number}-aaaaaaaa`);
+    const lines = [start(first, 1, "n1"), start(second, 2, "n1", first), start(third, 3, "n1", second)];
+    const { streams } = await survey(lines, [head(third, { member: "c/1", ...row })], ["1"]);
+    expect([...streams.values()].map(({ backupSeq }) => backupSeq)).toEqual(expected);
   });
 
   it.each([
@@ -84,7 +106,21 @@ describe("the survey of a lost period", () => {
       [],
     ],
     ["no stream of the restored cluster", [start(C, 20, "n1", D)], [head(B, { time: RESTORE })], []],
-    ["nothing from before the backup", [start(C, 10, "n1", B), line(A, 3, 9)], [], []],
+    [
+      "nothing from before the backup",
+      [start(C, 10, "n1", B), line(A, 3, 9)],
+      [head(A, { head: MARK }), head(C, { head: MARK })],
+      [],
+    ],
+    [
+      "what a slow clock has dated before the backup",
+      [start(C, 9, "n1", B), line(A, 5, 9)],
+      [head(A, { head: MARK })],
+      [
+        [B, B],
+        ["gap-1", "records 2 to 4"],
+      ],
+    ],
   ])("reports as lost %s", async (_title, lines, heads, expected) => {
     const { silences } = await survey([start(A, 1, "n1"), ...lines], heads);
     expect(silences.filter(({ isLoss }) => isLoss)).toEqual(
@@ -99,10 +135,10 @@ describe("the survey of a lost period", () => {
 });
 
 describe("readStreams", () => {
-  it("passes on the records of the given streams from a time on, and skips a damaged line", async () => {
+  it("passes on the records of the given streams, and skips a damaged line", async () => {
     const records: object[] = [];
     const lines = [line(A, 1, 9), line(A, 2, 10), line(B, 1, 11), `{"time":"${at(11)}"\n`, line(A, 3, 12)];
-    await readStreams(fileOf(lines), { streams: new Set([A]), since: BACKUP }, (record) => records.push(record));
-    expect(records).toMatchObject([2, 3].map((seq) => ({ stream: A, seq })));
+    await readStreams(fileOf(lines), new Map([[A, { node: "n1", backupSeq: 0 }]]), (record) => records.push(record));
+    expect(records).toMatchObject([1, 2, 3].map((seq) => ({ stream: A, seq })));
   });
 });

@@ -1,9 +1,9 @@
 /** Reads what a cluster has recorded between its backup and the restore of that backup, and finds what the files lack of it. */
 import type { AuditHeads } from "../signing/heads.ts";
 import { parseRecord } from "../stream/chain.ts";
-import { RECORD_START } from "./collector.ts";
+import { TIME_END, wholeLines } from "../stream/lines.ts";
+import { numberOf } from "../stream/names.ts";
 import { Coverage } from "./coverage.ts";
-import { TIME_LENGTH } from "./page.ts";
 import { readFiles } from "./search-files.ts";
 
 /** Times are ISO texts with milliseconds. */
@@ -26,9 +26,16 @@ export interface Silence {
   readonly isLoss: boolean;
 }
 
+export interface OldStream {
+  /** The stream's own name, if its node is unknown. */
+  readonly node: string;
+  /** The records up to this one are older than the backup, whatever their times say. Infinite if the stream had ended. */
+  readonly backupSeq: number;
+}
+
 export interface Survey {
   /** The streams of the old cluster. */
-  readonly streams: ReadonlySet<string>;
+  readonly streams: ReadonlyMap<string, OldStream>;
   readonly silences: readonly Silence[];
 }
 
@@ -40,7 +47,6 @@ interface ControlRecord {
   readonly after?: readonly { readonly stream: string }[];
 }
 
-const TIME_END = RECORD_START.length + TIME_LENGTH;
 const CONTROL = '","type":"stream"';
 
 /** The files may also have the records of the restored cluster and of other clusters, which do not count. */
@@ -52,7 +58,7 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
   const starts: ControlRecord[] = [];
   await readFiles(paths, (lines) => {
     coverage.read(lines);
-    for (const line of linesOf(lines)) {
+    for (const line of wholeLines(lines)) {
       if (line.toString("latin1", TIME_END, TIME_END + CONTROL.length) !== CONTROL) continue;
       const record = parseRecord(line.toString()) as ControlRecord | undefined;
       if (record?.node !== undefined) {
@@ -67,7 +73,12 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
   }
   const spans = coverage.spans();
   const lost = (source: string, message: string): Silence => ({ source, time: backupTime, message, isLoss: true });
-  const streams = new Set(spans.keys());
+  const left = heads.streams.filter(({ member }) => members?.every((id) => !member.endsWith(`/${id}`)));
+  const departed = new Set(left.map(({ stream }) => stream));
+  const backupSeq = backupSeqs(period, departed, starts);
+  const streams = new Map<string, OldStream>();
+  for (const stream of spans.keys())
+    streams.set(stream, { node: nodes.get(stream) ?? stream, backupSeq: backupSeq(stream) });
   if (spans.size === 0) {
     const whose = foreign.size === 0 ? "" : " of this cluster";
     return {
@@ -75,11 +86,9 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
       silences: [lost("all nodes", `there are no records${whose} from ${backupTime} to ${restoreTime}`)],
     };
   }
-  const known = new Map(heads.streams.map((one) => [one.stream, one]));
-  const left = heads.streams.filter(({ member }) => members?.every((id) => !member.endsWith(`/${id}`)));
-  const departed = new Set(left.map(({ stream }) => stream));
+  const known = new Set(heads.streams.map(({ stream }) => stream));
   const open = heads.streams.filter(({ stream, end, time }) => !end && time < restoreTime && !departed.has(stream));
-  const later = starts.filter(({ stream, time }) => streams.has(stream) && time > backupTime);
+  const later = starts.filter(({ stream }) => streams.get(stream)?.backupSeq === 0);
   const named = later
     .flatMap(({ after = [] }) => after.map(({ stream }) => stream))
     .filter((stream) => !known.has(stream));
@@ -97,7 +106,9 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
         `the files lack the stream ${stream}${whose}, which may have records from ${backupTime} to ${restoreTime}`,
       );
     }),
-    ...coverage.gaps({ since: backupTime, until: "" }).map(({ message }, i) => lost(`gap-${i + 1}`, message)),
+    ...coverage
+      .gaps({ since: backupTime, until: "" }, backupSeq)
+      .map(({ message }, i) => lost(`gap-${i + 1}`, message)),
     ...[...lastTimes].map(([node, time]) => ({
       source: node,
       time,
@@ -111,24 +122,36 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
   return { streams, silences };
 }
 
-/** Calls `onRecord` for the records of `streams` from the time `since` on, in the order of the files. */
+/** Calls `onRecord` for the records of `streams`, in the order of the files. */
 export function readStreams(
   paths: readonly string[],
-  { streams, since }: { readonly streams: ReadonlySet<string>; readonly since: string },
-  onRecord: (record: object) => void,
+  streams: Survey["streams"],
+  onRecord: (record: object, stream: OldStream) => void,
 ): Promise<void> {
   return readFiles(paths, (lines) => {
-    for (const line of linesOf(lines)) {
-      if (line.toString("latin1", RECORD_START.length, TIME_END) < since) continue;
-      const record = parseRecord(line.toString()) as { readonly stream?: string } | undefined;
-      if (streams.has(record?.stream ?? "") && record !== undefined) onRecord(record);
+    for (const line of wholeLines(lines)) {
+      const record = parseRecord(line.toString());
+      const stream = streams.get(String(record?.["stream"]));
+      if (record !== undefined && stream !== undefined) onRecord(record, stream);
     }
   });
 }
 
-function* linesOf(lines: Buffer): Generator<Buffer> {
-  for (let [start, end] = [0, lines.indexOf(0x0a)]; end >= 0; end = lines.indexOf(0x0a, start)) {
-    yield lines.subarray(start, end);
-    start = end + 1;
-  }
+/**
+ * Only a stream's own worker reports its head, so a restore leaves that as it was. A restored node with the old directory
+ * reports ends too, so these count only in rows that have not changed since the backup. Both times are the log's.
+ */
+function backupSeqs(
+  { backupTime, heads }: LostPeriod,
+  departed: ReadonlySet<string>,
+  starts: readonly ControlRecord[],
+): (stream: string) => number {
+  const unchanged = heads.streams.filter(({ time }) => time <= backupTime);
+  const begun = new Set(unchanged.map(({ stream }) => stream));
+  const ended = new Set(unchanged.filter(({ stream, end }) => end || departed.has(stream)).map(({ stream }) => stream));
+  // The cluster forgets the oldest heads, but each stream names those that had ended when it began.
+  for (const { stream, after = [] } of starts.toSorted((a, b) => numberOf(b.stream) - numberOf(a.stream)))
+    if (begun.has(stream) || ended.has(stream)) for (const earlier of after) ended.add(earlier.stream);
+  const seqs = new Map(heads.streams.map(({ stream, head }) => [stream, head?.seq]));
+  return (stream) => (ended.has(stream) ? Number.POSITIVE_INFINITY : (seqs.get(stream) ?? 0));
 }

@@ -1,9 +1,6 @@
 /** Orders found requests and cuts them into pages. */
 import type { FoundRequest, SearchGap, SearchPage } from "./types.ts";
 
-/** The length of a time in a record, with which a position begins. */
-export const TIME_LENGTH = 24;
-
 /** A page holds about this much text for each request of its limit, so that long paths do not multiply its size. */
 const AVERAGE_LENGTH_MAX = 200;
 const PAGE_LENGTH_MIN = 1024 * 1024;
@@ -22,14 +19,8 @@ export function firstPage(found: readonly FoundRequest[], limit: number): Pick<S
   for (const [, request] of sorted) {
     if (requests.length === limit || room < 0) break;
     requests.push(request);
-    room -=
-      request.path.length +
-      request.via.length +
-      (request.consumer?.length ?? 0) +
-      request.client.length +
-      request.role.length +
-      request.person.length +
-      request.error.length;
+    const { path, via, consumer = "", client, role, person, error } = request;
+    for (const text of [path, via, consumer, client, role, person, error]) room -= text.length;
   }
   return { requests, more: requests.length < sorted.length };
 }

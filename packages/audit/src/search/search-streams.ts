@@ -1,11 +1,10 @@
 /** Searches the audit directory of a node. It blocks its thread, so a server gives it one of its own. */
 import { LINE_FEED } from "@strongroom/runtime";
-import { wholeLines } from "../consumer/stream-reader.ts";
 import type { AuditDisk } from "../stream/disk.ts";
+import { bufferOf, RECORD_START, TIME_END, wholeLines } from "../stream/lines.ts";
 import { type SegmentName, segmentsOf } from "../stream/names.ts";
-import { Collector, RECORD_START } from "./collector.ts";
+import { Collector } from "./collector.ts";
 import { Expiry, type Segment } from "./expiry.ts";
-import { TIME_LENGTH } from "./page.ts";
 import type { SearchPage, SearchQuery } from "./types.ts";
 
 /** Small enough to stay in the processor's cache between the read and the search. */
@@ -48,7 +47,7 @@ export function searchStreams(disk: AuditDisk, query: SearchQuery, progress?: Se
 /** Leaves out the segments that have no record yet, or that retention has just deleted. */
 function described(disk: AuditDisk, names: readonly SegmentName[]): Segment[] {
   return names.flatMap((segment) => {
-    const start = readIfPresent(disk, segment.name, 0, RECORD_START.length + TIME_LENGTH);
+    const start = readIfPresent(disk, segment.name, 0, TIME_END);
     const stat = disk.stat(segment.name);
     if (start === undefined || stat === undefined || start.length === 0) return [];
     return [{ ...segment, firstMs: timeMsOf(start), changedMs: stat.changedMs }];
@@ -86,14 +85,13 @@ function lastTimeMs(disk: AuditDisk, { name }: Segment): number {
 
 /** Returns NaN, for which no comparison holds and so nothing is skipped, unless `line` begins a record. */
 function timeMsOf(line: Uint8Array): number {
-  const text = Buffer.from(line.subarray(0, RECORD_START.length + TIME_LENGTH)).toString("latin1");
+  const text = bufferOf(line).toString("latin1", 0, TIME_END);
   return text.startsWith(RECORD_START) && text.endsWith("Z") ? Date.parse(text.slice(RECORD_START.length)) : Number.NaN;
 }
 
 function readIfPresent(disk: AuditDisk, ...[name, ...range]: Parameters<AuditDisk["read"]>): Buffer | undefined {
   try {
-    const bytes = disk.read(name, ...range);
-    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    return bufferOf(disk.read(name, ...range));
   } catch (error) {
     if (disk.stat(name) === undefined) return undefined;
     throw error;

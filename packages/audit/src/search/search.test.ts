@@ -196,7 +196,7 @@ describe("a search of files", () => {
 
   it.each([
     [{ "log.gz": gzipSync(part(0, 10)).subarray(0, 100) }, "unexpected end"],
-    [{ log: part(0, 10), "log.1.zst": "x" }, "only gzip"],
+    [{ log: part(0, 10), "log.1.zst": "x" }, "decompress it first"],
     [{ notes: "other" }, "no audit records"],
   ])("refuses files that it cannot read to their end: %#", async (files, message) => {
     await expect(searchFiles([directoryWith(files)], ALL)).rejects.toThrow(message);

@@ -1,6 +1,6 @@
 /** What the cluster knows of its audit streams, in the form of `sys/audit-heads` and of the file for an auditor. */
 import { createPublicKey } from "node:crypto";
-import { StrongroomError } from "@strongroom/runtime";
+import { orUndefined, StrongroomError } from "@strongroom/runtime";
 
 /** The cluster keeps the heads of this number of streams: those that changed last. */
 export const MAX_HEADS = 2048;
@@ -67,12 +67,8 @@ type Members = Readonly<Record<string, unknown>>;
 
 /** Parses what `strongroom audit heads` wrote. Throws an error with the code `invalid_audit_heads`. */
 export function parseHeads(text: string): AuditHeads {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(text);
-  } catch {
-    throw new HeadsFormatError("the audit heads are not JSON");
-  }
+  const parsed: unknown = orUndefined(() => JSON.parse(text));
+  if (parsed === undefined) throw new HeadsFormatError("the audit heads are not JSON");
   const { version, keys, streams } = members(parsed);
   if (version !== 1) throw new HeadsFormatError("this is not version 1 of the output of strongroom audit heads");
   if (!isListOf(keys, isKey) || keys.length === 0) throw new HeadsFormatError("the audit heads have no valid key");
@@ -93,11 +89,8 @@ function areStrings(...values: readonly unknown[]): boolean {
 }
 
 function isKey({ id, public_key }: Members): boolean {
-  try {
-    return areStrings(id, public_key) && createPublicKey(String(public_key)).asymmetricKeyType === "ed25519";
-  } catch {
-    return false;
-  }
+  const key = orUndefined(() => createPublicKey(String(public_key)));
+  return areStrings(id, public_key) && key?.asymmetricKeyType === "ed25519";
 }
 
 function isMark({ seq, hash }: Members): boolean {

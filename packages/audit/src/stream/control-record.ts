@@ -1,5 +1,5 @@
 /** The records that a stream writes about itself. docs/formats/audit.md defines them. */
-import { quote } from "../record/quote.ts";
+import { onOneLine } from "../record/quote.ts";
 
 /** How a stream ended. */
 export interface StreamEnd {
@@ -33,25 +33,22 @@ export type ControlEvent =
 
 /** A record's JSON without its closing brace. */
 export function controlRecord(time: string, control: ControlEvent): string {
-  const open = `{"time":"${time}","type":"stream","event":"${control.event}"`;
-  switch (control.event) {
-    case "start": {
-      const after = control.after.map(
-        ({ stream, seq, hash, owner }) => `{"stream":"${stream}","seq":${seq},"hash":"${hash}"${ownerJson(owner)}}`,
-      );
-      return `${open},"node":${quote(control.node)},"worker":${quote(control.worker)}${ownerJson(control.owner)},"after":[${after.join(",")}]`;
-    }
-    case "end":
-      return `${open},"reason":"${control.reason}"${control.tornBytes === undefined ? "" : `,"torn_bytes":${control.tornBytes}`}`;
-    case "resumed":
-      return `${open},"error":${quote(control.error)},"refused":${control.refused}`;
-    case "dropped": {
-      const devices = control.devices.map(quote).join(",");
-      return `${open},"dropped":{"stream":"${control.stream}","from_seq":${control.fromSeq},"to_seq":${control.toSeq},"devices":[${devices}]}`;
-    }
-  }
+  return onOneLine(JSON.stringify({ time, type: "stream", event: control.event, ...membersOf(control) })).slice(0, -1);
 }
 
-function ownerJson(owner: string | undefined): string {
-  return owner === undefined ? "" : `,"owner":${quote(owner)}`;
+function membersOf(control: ControlEvent): object {
+  switch (control.event) {
+    case "start": {
+      const after = control.after.map(({ stream, seq, hash, owner }) => ({ stream, seq, hash, owner }));
+      return { node: control.node, worker: control.worker, owner: control.owner, after };
+    }
+    case "end":
+      return { reason: control.reason, torn_bytes: control.tornBytes };
+    case "resumed":
+      return { error: control.error, refused: control.refused };
+    case "dropped": {
+      const { stream, fromSeq, toSeq, devices } = control;
+      return { dropped: { stream, from_seq: fromSeq, to_seq: toSeq, devices } };
+    }
+  }
 }

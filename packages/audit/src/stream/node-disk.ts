@@ -16,6 +16,7 @@ import {
 } from "node:fs";
 import { readdir, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { type Cancel, StrongroomError } from "@strongroom/runtime";
 import { type DiskLevel, diskLevel, makePrivateDirectory, onNextChange, syncPath } from "@strongroom/storage";
 import type { AuditDisk, AuditFile } from "./disk.ts";
@@ -49,9 +50,7 @@ export class NodeAuditDisk implements AuditDisk {
   }
 
   create(name: string): AuditFile {
-    return new NodeAuditFile(
-      openSync(join(this.directory, name), APPEND | constants.O_CREAT | constants.O_EXCL, 0o600),
-    );
+    return fileOf(openSync(join(this.directory, name), APPEND | constants.O_CREAT | constants.O_EXCL, 0o600));
   }
 
   syncNames(): Promise<void> {
@@ -59,7 +58,7 @@ export class NodeAuditDisk implements AuditDisk {
   }
 
   open(name: string): AuditFile {
-    return new NodeAuditFile(openSync(join(this.directory, name), APPEND));
+    return fileOf(openSync(join(this.directory, name), APPEND));
   }
 
   stat(name: string): { readonly bytes: number; readonly changedMs: number } | undefined {
@@ -120,37 +119,19 @@ export class NodeAuditDisk implements AuditDisk {
   }
 }
 
-class NodeAuditFile implements AuditFile {
-  readonly #fd: number;
-
-  constructor(fd: number) {
-    this.#fd = fd;
-  }
-
-  append(bytes: Uint8Array): void {
-    const written = writeSync(this.#fd, bytes);
-    if (written === bytes.length) return;
-    // A nearly full disk accepts a part; the second write returns the reason.
-    if (writeSync(this.#fd, bytes, written) !== bytes.length - written) {
-      throw new ShortWriteError(`the file system wrote only a part of ${bytes.length} bytes`);
-    }
-  }
-
-  truncate(bytes: number): void {
-    ftruncateSync(this.#fd, bytes);
-  }
-
-  sync(): Promise<void> {
-    return new Promise((done, reject) => {
-      fdatasync(this.#fd, (error) => (error === null ? done() : reject(error)));
-    });
-  }
-
-  syncBlocking(): void {
-    fdatasyncSync(this.#fd);
-  }
-
-  close(): void {
-    closeSync(this.#fd);
-  }
+function fileOf(fd: number): AuditFile {
+  return {
+    append(bytes) {
+      const written = writeSync(fd, bytes);
+      if (written === bytes.length) return;
+      // A nearly full disk accepts a part; the second write returns the reason.
+      if (writeSync(fd, bytes, written) !== bytes.length - written) {
+        throw new ShortWriteError(`the file system wrote only a part of ${bytes.length} bytes`);
+      }
+    },
+    truncate: (bytes) => ftruncateSync(fd, bytes),
+    sync: () => promisify(fdatasync)(fd),
+    syncBlocking: () => fdatasyncSync(fd),
+    close: () => closeSync(fd),
+  };
 }

@@ -142,7 +142,7 @@ describe("after a crash", () => {
     const disk = new MemoryAuditDisk();
     const { write, stream } = writer(disk);
     write("a", "b");
-    const name = `${stream.stream ?? ""}.000001.jsonl`;
+    const name = `${stream.head?.stream ?? ""}.000001.jsonl`;
     const line = `{"time":"x","type":"request","request":{"path":"${"c".repeat(2000)}`;
     disk.files.set(name, Buffer.concat([disk.files.get(name) ?? Buffer.alloc(0), Buffer.from(line.slice(0, torn))]));
     expect(recoverStreams(disk, new VirtualTime())).toMatchObject([{ seq: 3, tornBytes: torn }]);

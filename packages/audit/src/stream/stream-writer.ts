@@ -81,10 +81,6 @@ export class StreamWriter {
     this.#entropy = parts.entropy;
   }
 
-  get stream(): string | undefined {
-    return this.#open?.name;
-  }
-
   /** The last written record of the open stream. */
   get head(): StreamEnd | undefined {
     const open = this.#open;

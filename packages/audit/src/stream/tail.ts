@@ -2,6 +2,7 @@
 import { LINE_FEED } from "@strongroom/runtime";
 import { lineHash, type ParsedLink, parseLink, parseRecord } from "./chain.ts";
 import type { AuditDisk } from "./disk.ts";
+import { bufferOf, wholeLines } from "./lines.ts";
 import type { SegmentName } from "./names.ts";
 
 export interface StreamHead {
@@ -14,6 +15,8 @@ export interface StreamHead {
   readonly recovered: boolean;
 }
 
+type PlacedHead = StreamHead & { readonly segment: number; readonly offset: number };
+
 export interface SegmentTail {
   /** Undefined if the segment has no whole record. */
   readonly head: StreamHead | undefined;
@@ -25,14 +28,21 @@ export interface SegmentTail {
   readonly midLine: boolean;
 }
 
-const STEP_BYTES = 64 * 1024;
+interface Lines {
+  /** The offset of the first line. */
+  readonly start: number;
+  /** Including line breaks. */
+  readonly lines: readonly Uint8Array[];
+}
+
+const CHUNK_BYTES = 64 * 1024;
 const ENDED = /"type":"stream","event":"end"(,"reason":"recovered")?/;
 
-/** The end of `segments`, which are one stream's in order; undefined if it has no record. */
-export function streamHead(disk: AuditDisk, segments: readonly SegmentName[]): StreamHead | undefined {
-  for (const { name } of [...segments].reverse()) {
-    const { head } = segmentTail(disk, name);
-    if (head !== undefined) return head;
+/** The last record of `segments`, which are one stream's in order, and the position after it; undefined if there is none. */
+export function streamHead(disk: AuditDisk, segments: readonly SegmentName[]): PlacedHead | undefined {
+  for (const { name, segment } of segments.toReversed()) {
+    const { head, endOffset } = segmentTail(disk, name);
+    if (head !== undefined) return { ...head, segment, offset: endOffset };
   }
   return undefined;
 }
@@ -40,39 +50,32 @@ export function streamHead(disk: AuditDisk, segments: readonly SegmentName[]): S
 /** Reads backwards to the last whole record. */
 export function segmentTail(disk: AuditDisk, name: string): SegmentTail {
   const size = disk.stat(name)?.bytes ?? 0;
-  let start = size;
-  let bytes: Uint8Array = new Uint8Array(0);
-  while (start > 0) {
-    const more = Math.min(STEP_BYTES, start);
-    start -= more;
-    bytes = Buffer.concat([disk.read(name, start, more), bytes]);
-    const found = lastRecord(bytes, start === 0);
-    if (found === undefined) continue;
-    return {
-      head: found.head,
-      endOffset: start + found.end,
-      tornBytes: bytes.length - found.end,
-      midLine: bytes.at(-1) !== LINE_FEED,
-    };
+  const midLine = size > 0 && disk.read(name, size - 1, 1)[0] !== LINE_FEED;
+  for (let end = size; end > 0; ) {
+    const { start, lines } = linesBefore(disk, name, end);
+    end = lines.reduce((offset, line) => offset + line.length, start);
+    for (const line of lines.toReversed()) {
+      const head = headOf(line.subarray(0, -1));
+      if (head !== undefined) return { head, endOffset: end, tornBytes: size - end, midLine };
+      end -= line.length;
+    }
   }
-  return { head: undefined, endOffset: 0, tornBytes: size, midLine: size > 0 && bytes.at(-1) !== LINE_FEED };
+  return { head: undefined, endOffset: 0, tornBytes: size, midLine };
 }
 
-function lastRecord(bytes: Uint8Array, whole: boolean): { head: StreamHead; end: number } | undefined {
-  let end = bytes.lastIndexOf(LINE_FEED);
-  while (end >= 0) {
-    const before = end === 0 ? -1 : bytes.lastIndexOf(LINE_FEED, end - 1);
-    if (before < 0 && !whole) return undefined;
-    const line = bytes.subarray(before + 1, end);
-    const head = headOf(line);
-    if (head !== undefined) return { head, end: end + 1 };
-    end = before;
+/** The last whole lines before the offset `end`: about a chunk, and at least one if there is any. */
+export function linesBefore(disk: AuditDisk, name: string, end: number): Lines {
+  for (let length = CHUNK_BYTES; ; length *= 2) {
+    const from = Math.max(0, end - length);
+    const bytes = disk.read(name, from, end - from);
+    const first = from === 0 ? 0 : bytes.indexOf(LINE_FEED) + 1;
+    const lines = wholeLines(bytes.subarray(first));
+    if (lines.length > 0 || from === 0) return { start: from + first, lines };
   }
-  return undefined;
 }
 
 function headOf(line: Uint8Array): StreamHead | undefined {
-  const text = Buffer.from(line.buffer, line.byteOffset, line.length).toString("utf8");
+  const text = bufferOf(line).toString("utf8");
   const link = parseLink(text);
   if (link === undefined || parseRecord(text) === undefined) return undefined;
   const end = ENDED.exec(text.slice(0, 200));

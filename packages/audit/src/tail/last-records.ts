@@ -3,8 +3,8 @@ import { copyBytes, sleep, type Timers } from "@strongroom/runtime";
 import type { Position, Positions } from "../consumer/position.ts";
 import type { AuditDisk } from "../stream/disk.ts";
 import type { SegmentName } from "../stream/names.ts";
+import { linesBefore } from "../stream/tail.ts";
 import { type RecordFilter, selects, summaryOf } from "./record-filter.ts";
-import { linesBefore } from "./seek.ts";
 
 /** The account of the client. */
 export interface TailBudget {

@@ -1,5 +1,5 @@
 /** Selects audit records by their clear text. */
-import { fromUtf8 } from "@strongroom/runtime";
+import { fromUtf8, orUndefined } from "@strongroom/runtime";
 
 /** A record must meet all conditions. Empty ones select everything. */
 export interface RecordFilter {
@@ -34,12 +34,8 @@ export interface RecordSummary {
 
 /** Undefined for a line that a crash left incomplete. */
 export function summaryOf(line: Uint8Array): RecordSummary | undefined {
-  try {
-    const record = JSON.parse(fromUtf8(line)) as RecordSummary;
-    return typeof record.seq === "number" ? record : undefined;
-  } catch {
-    return undefined;
-  }
+  const record = orUndefined(() => JSON.parse(fromUtf8(line))) as RecordSummary | undefined;
+  return typeof record?.seq === "number" ? record : undefined;
 }
 
 export function selects(filter: RecordFilter, { type, error = "", auth, request }: RecordSummary): boolean {

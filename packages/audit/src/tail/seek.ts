@@ -1,28 +1,16 @@
 /** Finds places in the segments of a stream without reading all of them. */
-import { LINE_FEED } from "@strongroom/runtime";
 import type { Position } from "../consumer/position.ts";
-import { wholeLines } from "../consumer/stream-reader.ts";
 import type { AuditDisk } from "../stream/disk.ts";
 import type { SegmentName } from "../stream/names.ts";
-import { segmentTail } from "../stream/tail.ts";
+import { linesBefore, segmentTail, streamHead } from "../stream/tail.ts";
 import { summaryOf } from "./record-filter.ts";
 
 const CHUNK_BYTES = 64 * 1024;
 
-interface Lines {
-  /** The offset of the first line. */
-  readonly start: number;
-  /** Including line breaks. */
-  readonly lines: readonly Uint8Array[];
-}
-
 /** The position after the last whole record of a stream. */
 export function endOf(disk: AuditDisk, segments: readonly SegmentName[]): Position & { readonly ended: boolean } {
-  for (const { name, segment } of segments.toReversed()) {
-    const { head, endOffset } = segmentTail(disk, name);
-    if (head !== undefined) return { segment, offset: endOffset, seq: head.link.seq, ended: head.ended };
-  }
-  return { segment: 1, offset: 0, seq: 0, ended: false };
+  const { segment = 1, offset = 0, link, ended = false } = streamHead(disk, segments) ?? {};
+  return { segment, offset, seq: link?.seq ?? 0, ended };
 }
 
 /** The beginning of a line at or shortly before the record that follows `seq`, by binary search. */
@@ -38,15 +26,4 @@ export function seek(disk: AuditDisk, segments: readonly SegmentName[], seq: num
     else high = middle;
   }
   return { segment: found.segment, offset, seq };
-}
-
-/** The last whole lines before the offset `end`: about a chunk, and at least one if there is any. */
-export function linesBefore(disk: AuditDisk, name: string, end: number): Lines {
-  for (let length = CHUNK_BYTES; ; length *= 2) {
-    const from = Math.max(0, end - length);
-    const bytes = disk.read(name, from, end - from);
-    const first = from === 0 ? 0 : bytes.indexOf(LINE_FEED) + 1;
-    const lines = wholeLines(bytes.subarray(first));
-    if (lines.length > 0 || from === 0) return { start: from + first, lines };
-  }
 }

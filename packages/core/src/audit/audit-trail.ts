@@ -63,6 +63,8 @@ export class AuditTrail {
   body: JsonObject | undefined;
   grantedBy: readonly string[] = [];
   ended: Ended | undefined;
+  /** The handler has accepted the write, which stays even if the request fails later. */
+  isCommitted = false;
   /** The size of the request's records, once its response or its error is recorded. */
   bytes = 0;
 
@@ -155,7 +157,11 @@ export class AuditTrail {
     try {
       if (this.#recorded !== undefined) {
         for (const read of this.#reads?.values() ?? []) this.#log.response(read, undefined, message, { status: code });
-        this.#log.response(this.#recorded, undefined, message, { status: code });
+        const { isCommitted, ended } = this;
+        this.#log.response(this.#recorded, undefined, message, {
+          status: code,
+          ...(isCommitted && { isCommitted, ended }),
+        });
         this.#count();
         await this.#log.recorded();
       } else if (this.#log.refusal(this.#request(this.#table.latest, true), { code, message }, this.#who(false))) {
@@ -205,10 +211,7 @@ export class AuditTrail {
     };
   }
 
-  #headers(
-    audited: AuditSettings["headers"],
-    header: (name: string) => readonly string[],
-  ): ReadonlyMap<string, readonly string[]> {
+  #headers(audited: AuditSettings["headers"], header: (name: string) => readonly string[]): AuditRequest["headers"] {
     const recorded = new Map<string, readonly string[]>();
     for (const { name, hmac } of audited) {
       const values = header(name);

@@ -233,6 +233,7 @@ export class Pipeline {
     await state.trail.written();
     switch (outcome.kind) {
       case "answer":
+        state.trail.isCommitted = state.changes;
         await outcome.afterCommit?.(this.#commands(state), state.revision);
         return outcome.result;
       case "effect":

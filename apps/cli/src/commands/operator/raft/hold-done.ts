@@ -2,9 +2,7 @@ import { type Command, defineCommand } from "../../../command.ts";
 import { EXIT, LocalError } from "../../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
-import type { Task } from "../../../reconcile/recorded-request.ts";
-
-const HOLD = "sys/storage/raft/hold";
+import { HOLD, type Task } from "../../../reconcile/recorded-request.ts";
 
 export const operatorRaftHoldDone: Command = defineCommand({
   usage: "[options] PATH...",

@@ -28,7 +28,7 @@ export const operatorRaftHoldReconcile: Command = defineCommand({
   usage: "[options] [PATH...]",
   description: `Reads the audit records that the old cluster wrote after the backup, and brings this restored cluster in line with them. Each PATH is an audit directory of an old node, a file of an audit device, a directory of such files, a pipe, or - for standard input. Give those of all nodes. It works with and without a hold. The token needs sudo in the root namespace.
 
-It repeats offboardings, logouts and the revocations of tokens, secret IDs, leases and certificates, and spends what was unwrapped. It raises the numbers of CRLs, and skips the lost versions of transit keys. It lists the other lost writes, withdrawn access first, and the periods without records. "operator raft hold status" shows that list again.
+It repeats offboardings, logouts and the revocations of tokens, secret IDs, leases and certificates, and spends what was unwrapped. It raises the numbers of CRLs, and skips the lost versions of transit keys. It compares bridged auth methods with the old server. It lists the other lost writes, withdrawn access first, and the periods without records. "operator raft hold status" shows that list again.
 
 The command can be repeated: it applies each revocation once, and adds its tasks to those of earlier runs. The exit code is 2 if a revocation could not be repeated, or if records are missing.
 

@@ -3,7 +3,7 @@ import { EXIT } from "../../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
 import { confirm } from "../../../input/question.ts";
-import type { Task } from "../../../reconcile/recorded-request.ts";
+import { HOLD, type Task } from "../../../reconcile/recorded-request.ts";
 import { tasksText } from "./hold-tasks-text.ts";
 
 const UNRECONCILED =
@@ -19,7 +19,7 @@ Run "operator raft hold reconcile" first. While access is unreconciled, the comm
   flags: { ...CONNECTION_FLAGS, yes: { kind: "switch", help: "Do not ask at a terminal." } },
   async run(context, { flags }) {
     const { terminal } = context;
-    const [api, path] = [new ServerApi(connectionFrom(context, flags)), "sys/storage/raft/hold"];
+    const [api, path] = [new ServerApi(connectionFrom(context, flags)), HOLD];
     const { status, json } = await api.call({ method: "GET", path }, [403]);
     const { held, tasks = [], task_count: count = 0, access_reconciled: isReconciled = count === 0 } = json?.data ?? {};
     terminal.error(tasksText(tasks as readonly Task[], Number(count)));

@@ -3,7 +3,7 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../../output/format.ts";
 import { display, keyValueTable, print, table } from "../../../output/output.ts";
-import type { Task } from "../../../reconcile/recorded-request.ts";
+import { HOLD, type Task } from "../../../reconcile/recorded-request.ts";
 import { tasksText } from "./hold-tasks-text.ts";
 
 type Json = Readonly<Record<string, unknown>>;
@@ -19,7 +19,7 @@ To keep the credential of a listed lease, delete the lease with "lease revoke -f
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
   async run(context, { flags, format }) {
     const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
-    const data = (await api.get("sys/storage/raft/hold")).data ?? {};
+    const data = (await api.get(HOLD)).data ?? {};
     const { jobs, leases, repeated: _, snapshot_members: _ids, tasks = [], ...summary } = data;
     const sections = () => [
       keyValueTable(summary),
