@@ -167,7 +167,7 @@ export type { MemoryGenerationsOptions } from "./state/memory-generations.ts";
 export { MemoryGenerations } from "./state/memory-generations.ts";
 export { DirectoryInUseError, whileNodeStands } from "./state/node-lock.ts";
 export type { NodeRecord } from "./state/node-record.ts";
-export { decodeNodeRecord, demotedNodeKey, encodeNodeRecord, nodeKey, removedNodeKey } from "./state/node-record.ts";
+export { decodeNodeRecord, demotedNodeKey, encodeNodeRecord, nodeKey } from "./state/node-record.ts";
 export type { SnapshotTrailer } from "./state/origin.ts";
 export { SEQUENCE_WINDOW } from "./state/proposer-table.ts";
 export { REGISTRATION_SEQUENCE, registrationMutation } from "./state/registration.ts";

@@ -318,6 +318,19 @@ describe("a KV secret", () => {
     expect([idle.token === token, delivery.status.watches]).toEqual([false, 0]);
   });
 
+  it("is in doubt while the token has ended and the login is refused", async () => {
+    const { cluster, delivery, follow } = start({ pollMs: 600_000 });
+    const { subscription } = follow(kv("a"));
+    await cluster.pass(1);
+    cluster.denied = ["auth/approle/login"];
+    cluster.revoke(delivery.token ?? "");
+    await cluster.pass(35);
+    expect(subscription.status.doubt?.message).toContain("cannot confirm");
+    cluster.denied = [];
+    await cluster.pass(1200);
+    expect(subscription.status.doubt).toBeUndefined();
+  });
+
   it("is no longer followed once no render reads it", async () => {
     const { cluster, follow } = start();
     cluster.put("pointer", "a");

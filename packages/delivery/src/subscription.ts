@@ -119,9 +119,11 @@ export class Subscriber<Value> implements Subscription, Dependent {
   }
 
   #doubt(): Error | undefined {
-    const { outage } = this.#around;
+    const { outage, session } = this.#around;
     if (this.validForMs === 0) return new ResponseError("a credential has expired or was revoked");
-    const cause = [...this.#delivered.keys()].map((source) => source.doubt ?? outage.error).find(Boolean);
+    // Without a token, no stream or poll learns of a change.
+    const lost = outage.error ?? (session.isAuthenticated ? undefined : session.loginError);
+    const cause = [...this.#delivered.keys()].map((source) => source.doubt ?? lost).find(Boolean);
     return cause && new ResponseError(`the cluster cannot confirm the value: ${cause.message}`);
   }
 

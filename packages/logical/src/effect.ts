@@ -21,6 +21,8 @@ export interface EngineTransactions {
   readonly signal: AbortSignal;
   /** The log's time in milliseconds since 1970. */
   nowMs(): number;
+  /** The version that all members support. It never falls. */
+  clusterVersion(): Promise<number>;
   /** Logs a warning with the path of the mount. The text must not contain a secret. */
   warn(text: string): void;
   /** A new password by the policy of `sys/policies/password` with this name. Throws `LogicalError` if there is none. */

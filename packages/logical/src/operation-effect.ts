@@ -79,8 +79,11 @@ export interface StaticEffect {
   readonly renames?: Renamable;
   /** The path of a deletion has the names of such things, apart from that of the route's own mount. */
   readonly namedBy?: readonly Renamable[];
-  /** What a restore loses with the write, if the class does not say it: nothing, a lock, a due secret's mark, or a credential's end. */
-  readonly loss?: "none" | "lock" | "mark" | "end";
+  /**
+   * What a restore loses with the write, if the class does not say it: nothing, a lock, a due secret's mark, a credential's end,
+   * a node, or a person's new password.
+   */
+  readonly loss?: "none" | "lock" | "mark" | "end" | "node" | "password";
 }
 
 /** One name of an object: values for the captures of its routes. A capture without a value stands for all names. */

@@ -27,7 +27,7 @@ interface Request {
 
 interface Found {
   readonly requests: readonly Request[];
-  /** An item without paths concerns all readers. */
+  /** An item without paths concerns all readers. A member of release 0.5.0 ignores the question. */
   readonly untraced?: readonly { kind: keyof typeof DOUBTS; name: string; paths: readonly string[] }[];
 }
 
@@ -92,6 +92,8 @@ async function searchTrail(api: Api, query: Readonly<Record<string, string>>, do
     return { requests: [] };
   }
   for (const reason of found.verdict.answer === "yes" ? [] : found.verdict.reasons) doubts.add(reason);
+  if (query["untraced"] && found.untraced === undefined)
+    doubts.add("the server does not search for reads of moved, copied or imported secrets: upgrade all members");
   if (found.next !== "") doubts.add(`only the first ${REQUESTS_MAX} requests for ${query["path"]} were examined`);
   return found;
 }

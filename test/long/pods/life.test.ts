@@ -324,7 +324,7 @@ describe.each(["synced", "plain"])("a %s release", (life) => {
       const restore = () =>
         machine.shell(`${block("Recover from a lost majority", 1)} -yes`, [PASSWORD, ...shop.shares]);
       const lookUp = () => machine.shell('strongroom token lookup "$(cat token)"');
-      await restore();
+      expect(await restore()).toContain("only copies of later values");
       await lookUp();
       const [reconcile = "", release = ""] = block("Recover from a lost majority", 2).split("\n");
       // The volumes that earlier steps have lost belonged to no member of the backup, so no records are missing.

@@ -92,6 +92,26 @@ it.each(["run", "refuse", "withdraw"])("does not revive a request that `approval
   expect(await works(site.write("sys/approvals/run", fresh, { token: ann.token }))).toBe(true);
 });
 
+it("names each client whose change of access has the same path as another's", async () => {
+  const old = await Site.open();
+  await old.policy("groups", { "identity/group": "update" });
+  const people = [await old.person("dan", ["groups"]), await old.person("ann", ["groups"])];
+  const { reconcile } = await restored(old, async () => {
+    for (const [i, { token }] of [...people, ...people].entries())
+      await old.write("identity/group", { name: `g${i}` }, { token });
+  });
+  expect((await reconcile()).replace(/\s+/g, " ")).toContain(
+    "The records have 4 such requests, by userpass-dan, userpass-ann",
+  );
+});
+
+it("leaves a task about access if a node may have joined after the backup", async () => {
+  const old = await Site.open();
+  const { reconcile, tasks } = await restored(old, () => old.write("sys/storage/raft/join-token"));
+  await reconcile();
+  expect(await tasks()).toContain("access sys/storage/raft/join-token");
+});
+
 it("keeps expiring from an all-clear while a mark is lost", async () => {
   const old = await Site.open();
   await old.put("db");

@@ -142,6 +142,19 @@ describe("kv unshare of a folder without a read", () => {
   const NONE = "has no read by";
   const unshared = (site: Site) => site.session("kv share other/team lea viewer", "kv unshare other/team lea");
 
+  it("has a doubt if the server ignores the question for untraced reads, as release 0.5.0 does", async () => {
+    const { site } = await open();
+    await site.session("kv put other/team/key a=b");
+    expect(await unshared(site)).toContain(NONE);
+    const { core } = site.node;
+    const handle = core.handle.bind(core);
+    core.handle = (request) =>
+      handle({ ...request, query: new Map([...request.query].filter(([name]) => name !== "untraced")) });
+    const shown = await unshared(site);
+    expect(shown).toContain("does not search for reads of moved");
+    expect(shown).not.toContain(NONE);
+  });
+
   it.each([
     ["secret/shop/ other/team/", "shop/db", "may be copies: secret/data/shop/db."],
     ["other/team/key secret/twin", "twin", "may be copies: secret/data/twin."],

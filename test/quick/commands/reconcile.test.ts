@@ -400,7 +400,7 @@ it("asks to repeat an unclean offboarding for the period whose records the resto
   const { token } = await old.person("mia", ["issuer"]);
   await old.write("auth/approle/role/web/secret-id", {}, { token });
   const { reconcile } = await restored(old, () => old.write("sys/offboard/mia"));
-  expect(await reconcile()).toContain("offboard -since=2030-01-01T00:30:00.000Z until it is clean");
+  expect(await reconcile()).toContain("offboard -since=2030-01-01T00:30:00.000Z 'mia' until it is clean");
 });
 
 describe("a deletion of what has another name in the backup", () => {

@@ -5,7 +5,6 @@ import {
   DEFAULT_TOKEN_SETTINGS,
   givenHash,
   grantOf,
-  hasPolicies,
   Lockout,
   lockedNames,
   loginSettings,
@@ -16,6 +15,7 @@ import {
   TOKEN_FIELDS,
   type TokenSettings,
   unlock,
+  withSamePolicies,
 } from "@strongroom/auth/testing";
 import {
   type BackendFactory,
@@ -107,12 +107,11 @@ const backend = defineBackend({
     ({ metadata }) => metadata.get("number"),
     (_badge, name) => ({ alias: { name, metadata: new Map() } }),
   ),
-  renewLogin({ storage }, { metadata, policies }) {
-    const number = metadata.get("number") ?? "";
+  renewLogin({ storage }, login) {
+    const number = login.metadata.get("number") ?? "";
     const badge = BADGES.read(storage, number);
-    if (badge === undefined || !hasPolicies(policies, badge.token))
-      throw refused("the badge is deleted, or has other policies: log in again");
-    return grantFor(number, badge.token);
+    if (badge === undefined) throw refused("the badge is deleted: log in again");
+    return withSamePolicies(login, grantFor(number, badge.token));
   },
   movedLogin: (_storage, { metadata }) => ({ rolePath: BADGES.path(metadata.get("number") ?? ""), internal: {} }),
   lockedNames,

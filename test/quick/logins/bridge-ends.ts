@@ -53,7 +53,7 @@ export class BridgeEnds {
   }
 
   async openBridge(fields: Body = {}, options: CallOptions = {}): Promise<void> {
-    const { policy } = await this.ours.write("sys/bridge/policy", { mounts: MOUNTS });
+    const { policy } = await this.ours.write("sys/bridge/policy", { mounts: fields["mounts"] ?? MOUNTS });
     await this.old.write("sys/policies/acl/bridge", { policy });
     const body = { policies: ["bridge"], period: "2h", no_default_policy: true };
     const { token } = authOf(await this.old.call("update", "auth/token/create-orphan", { body }));

@@ -62,9 +62,12 @@ describe("a password", () => {
     expect(await world.user("pw")).toBe(WRONG);
   });
 
-  it("is not waited for while the old server lacks its user", async () => {
+  it("is not waited for while the old server lacks its user, from cluster version 11 on", async () => {
     const waiting = async () => JSON.stringify([await sync(), await read("sys/bridge")]);
+    await setClusterVersion(world.ours.node, 10);
     await world.old.call("delete", "auth/userpass/users/ada");
+    expect(await waiting()).toContain("users/ada");
+    await setClusterVersion(world.ours.node, 11);
     expect(await waiting()).not.toContain("users/ada");
     await world.old.write("auth/userpass/users/ada", { password: "second" });
     expect(await waiting()).toContain("users/ada");
@@ -300,6 +303,25 @@ describe("the bridge", () => {
     await world.ours.call("delete", "auth/people/users/ada");
     await world.ours.write("auth/people/users/ada", { password: "own" });
     expect(await moved()).toBe(WRONG);
+  });
+
+  it.each(["open", "closed"])("can be opened again after its mounts have moved, if it is %s", async (state) => {
+    await oldId("old");
+    await world.ours.write("sys/remount", { from: "auth/userpass", to: "auth/people" });
+    await world.ours.write("sys/remount", { from: "auth/approle", to: "auth/userpass" });
+    if (state === "closed") await world.ours.write("sys/bridge/close");
+    await world.openBridge({ mounts: ["auth/people/", "auth/userpass/"] });
+    const logIn = (path: string, body: object) => wireCode(world.ours.write(path, body, { token: null }));
+    expect(await logIn("auth/people/login/ada", { password: "pw" })).toBe("ok");
+    expect(await logIn("auth/userpass/login", { role_id: "app", secret_id: "old" })).toBe("ok");
+  });
+
+  it("leads to no mount that only the writer of a user has named", async () => {
+    await world.ours.write("sys/auth/team", { type: "userpass" });
+    await world.ours.write("auth/team/users/eve", { password: "pw", imported_from: "old-cluster/auth/admins/" });
+    const { policy } = await world.ours.write("sys/bridge/policy", { mounts: ["auth/team/"] });
+    expect(policy).toContain("auth/team/users/");
+    expect(policy).not.toContain("admins");
   });
 
   it("asks nothing after its date", async () => {

@@ -3,10 +3,10 @@
  * Only changes that would leave no living majority are excluded. A row that every change writes and guards keeps two
  * changes from being decided on the same state.
  */
-import { decodeReplicaState, membershipMutation, REPLICA_STATE_KEY, removedNodeKey } from "@strongroom/cluster";
+import { decodeReplicaState, membershipMutation, REPLICA_STATE_KEY } from "@strongroom/cluster";
 import type { ConfChangeSingle, ConfChangeV2, ConfState, NodeId } from "@strongroom/raft";
 import { utf8 } from "@strongroom/runtime";
-import { decodeRow, type Guard, KEY_KIND, type Mutation, makeKey } from "@strongroom/storage";
+import { decodeRow, type Guard, KEY_KIND, type Mutation, makeKey, removedNodeKey } from "@strongroom/storage";
 import type { ReplicaProcess } from "./replica-process.ts";
 import type { ReplicaWorld } from "./replica-world.ts";
 

@@ -2,10 +2,9 @@
  * A table that loses power: batches are visible once written and durable once flushed. After a crash any prefix of the
  * later batches remains, as in LevelDB without its own log.
  */
-import { removedNodeKey } from "@strongroom/cluster";
 import { type NodeId, toNodeId } from "@strongroom/raft";
 import { ByteReader, type Random } from "@strongroom/runtime";
-import { decodeRow, mapKey, type SnapshotReader, type TableOp } from "@strongroom/storage";
+import { decodeRow, mapKey, removedNodeKey, type SnapshotReader, type TableOp } from "@strongroom/storage";
 import { violated } from "./violation.ts";
 
 const REMOVED = mapKey(removedNodeKey(1).subarray(0, 1));

@@ -110,12 +110,24 @@ describe("a complete move", () => {
     const { id } = await to.read("identity/entity/name/leaver");
     expect(gaps[`identity/entity/id/${String(id)}/settings`]).toContain("End its access at the source too");
     await from.write("identity/entity/name/leaver", { disabled: true });
-    expect((await imported("-delete"))["gaps"]).toEqual({});
+    expect(await imported("-delete", "-plan")).toMatchObject({ overwritten: ["kv/app"] });
+    const report = await imported("-delete");
+    expect([report["gaps"], report["overwritten"]]).toEqual([{}, ["kv/app"]]);
     expect(await to.read("kv/app")).toEqual({ key: "there" });
     expect(await to.read("identity/entity/name/leaver")).toMatchObject({ disabled: true });
     expect((await to.read("identity/entity/name/again"))["id"]).toBe(
       (await from.read("identity/entity/name/again"))["id"],
     );
+  });
+
+  it.each(["table", "json"])("names a secret that was written here, and asks before it is lost: %s", async (format) => {
+    await to.write("kv/app", { key: "here" });
+    const options = { other: from, typed: old.share, environment: { VAULT_FORMAT: format } };
+    const { out, err } = await to.run(["import", "-complete", "-delete"], { ...options, answer: "no" });
+    expect(out + err).toContain("Will delete what was written here to these copies:\n  kv/app\n");
+    expect(await to.read("kv/app")).toEqual({ key: "here" });
+    expect(await imported("-delete", "-yes")).toMatchObject({ overwritten: ["kv/app"] });
+    expect(await imported("-delete", "-plan")).toMatchObject({ overwritten: [] });
   });
 
   it("has no gap once the source has ended a role too, has renamed a twin, and shows all to the token", async () => {

@@ -111,6 +111,13 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
       "false",
     ],
   ]),
+  ...mutantsOf({ file: `${MOVE}/system-kinds.ts`, test: "test/quick/transfer/leavers.test.ts" }, [
+    ["import-enables-leaver", "an import enables an offboarded entity", "offboarded: isOffboarded(data),"],
+    ["import-overtakes-offboarding", "a write undoes a later offboarding", 'cas: found?.body["settings_digest"]'],
+  ]),
+  ...mutantsOf({ file: `${MOVE}/guard.ts`, test: "test/quick/transfer/leavers.test.ts" }, [
+    ["import-renames-leaver", "a leaver's tokens come with another entity", "leaver !== undefined", "false"],
+  ]),
   ...mutantsOf({ file: "packages/system/src/tools/chosen-id.ts", test: MOVED_IDENTITY }, [
     [
       "tenant-chooses-id",

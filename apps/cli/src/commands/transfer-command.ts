@@ -197,13 +197,15 @@ async function runImport({ context, kind, flags, progress }: Invocation, given: 
   const options = { replace: isWhole || flags.replace || flags.delete, keepIds: isWhole || flags["keep-ids"] };
   const selection = given.exported?.selection ?? new Selection(flags.only);
   const plan = await planMove({ ...given, ...options, deletes: flags.delete, accepted: flags.accept }, selection);
-  if (flags.plan || format === "table") {
-    const foreseen = await foresee(plan, { findsGaps: flags.plan });
+  const foresees = flags.plan || format === "table" || (isWhole && flags.delete && !flags.yes);
+  const foreseen = foresees ? await foresee(plan, { findsGaps: flags.plan }) : undefined;
+  const doomed = deletionsText(plan, foreseen);
+  if (foreseen && (flags.plan || format === "table")) {
     const planned = movePlanReport(plan, foreseen, table);
     if (flags.plan) return print(context, format, withMounts(planned, foreseen.completeMove, { table, plans: true }));
     context.terminal.out(`${planned.preview()}\n`);
-  } else context.terminal.error(deletionsText(plan));
-  if (deletionsText(plan) !== "" && !flags.yes) await confirm(context.terminal, { question: "Delete these here?" });
+  } else context.terminal.error(doomed);
+  if (doomed !== "" && !flags.yes) await confirm(context.terminal, { question: "Delete these here?" });
   const outcome = await move(plan, progress);
   const { report, complete, gained, failed } = moveReport(plan, outcome);
   await print(context, format, withMounts(report, outcome.completeMove, { table, plans: false }));

@@ -70,6 +70,8 @@ interface Progress {
 
 const EARLIER_CHART =
   "The StatefulSet gets an init container, in which the pods wait. It stays until an upgrade of the chart takes it over.";
+const FOLLOWERS =
+  "The controller and the agents will replace Secrets and files with the backup's values, or delete those that it lacks. They may have the only copies of later values: save those first.";
 const UNCHECKED =
   "No pod can check your login before the first node is unsealed. If it is refused then, run the command again with another.";
 
@@ -126,6 +128,7 @@ export class Recovery {
     const loss = await lossOf(release, lost);
     const lines = [
       notice,
+      options.snapshot !== undefined && FOLLOWERS,
       !canCheck && UNCHECKED,
       release.hasEarlierChart && !recovery.#progress.isJoining && EARLIER_CHART,
       views.length === 0 &&

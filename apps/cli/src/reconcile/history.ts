@@ -1,6 +1,6 @@
 /** Collects from audit files what a cluster has done after its backup. */
 import { type OldStream, readStreams, type Silence, surveyFiles } from "@strongroom/audit";
-import { type LostWrite, lostWriteOf, type Renamable } from "./lost-writes.ts";
+import { type LostWrite, lostWriteOf, othersText, type Renamable } from "./lost-writes.ts";
 import { type Data, isWrite, placeOf, type RequestRecord, wasHeld } from "./recorded-request.ts";
 import { isSweeping, type Revocation, revocationOf, spentToken } from "./revocations.ts";
 
@@ -65,6 +65,8 @@ class Collector {
   readonly #revocations = new Map<string, Revocation>();
   /** The last write of each node, by path. */
   readonly #writes = new Map<string, Map<string, LostWrite>>();
+  /** The number of writes of each client, by path. */
+  readonly #clients = new Map<string, Map<string, number>>();
   readonly #deletions = new Map<string, LostWrite>();
   readonly #renamed = new Set<Renamable>();
   readonly #keyVersions = new Map<string, { readonly version: number; readonly time: string }>();
@@ -102,7 +104,8 @@ class Collector {
       const deletion = this.#deletions.get(write.path);
       const { kind, remedy, time } = deletion && !write.isCheckable ? { ...deletion, remedy: REPLACED } : write;
       const mayBeRewritten = all.some(({ isCheckable }) => !isCheckable);
-      return { ...write, kind, remedy: time > this.#backupTime ? remedy : remedy + IN_DOUBT, mayBeRewritten };
+      const others = othersText(kind, this.#clients.get(write.path) ?? new Map());
+      return { ...write, kind, remedy: remedy + (time > this.#backupTime ? "" : IN_DOUBT) + others, mayBeRewritten };
     });
     return { revocations, writes, renamed: this.#renamed, keyVersions: this.#keyVersions };
   }
@@ -123,6 +126,8 @@ class Collector {
     if (write === undefined) return;
     for (const kind of write.renames) this.#renamed.add(kind);
     if (write.isCheckable) this.#deletions.set(write.path, write);
+    const clients = this.#clients.get(write.path) ?? new Map<string, number>();
+    this.#clients.set(write.path, clients.set(write.client, (clients.get(write.client) ?? 0) + 1));
     const ofNodes = this.#writes.get(write.path) ?? new Map<string, LostWrite>();
     if (time >= (ofNodes.get(node)?.time ?? "")) this.#writes.set(write.path, ofNodes.set(node, write));
   }

@@ -22,7 +22,6 @@ describe("lostWriteOf", () => {
     "sys/import-record",
     "sys/rollouts/take",
     "sys/storage/raft/demote",
-    "sys/storage/raft/join-token",
     "sys/storage/raft/promote",
     "sys/storage/raft/remove-peer",
     "sys/storage/raft/snapshot-auto/snapshot-load/hourly",
@@ -51,11 +50,22 @@ describe("lostWriteOf", () => {
     ["sys/namespaces/api-lock/lock/team", "withdrawn"],
     ["transit/newer-route", "access"],
     ["newer-engine/encrypt/app", "access"],
+    ["sys/storage/raft/join-token", "access"],
+    ["sys/storage/raft/bootstrap/answer", "access"],
+    ["identity/invitation/zoe/accept", "withdrawn"],
     ["sys/bridge/open", "write"],
     ["sys/rollouts/resume", "write"],
     ["sys/storage/raft/snapshot-auto/config/hourly", "write"],
   ])("lists %s as %s", (path, kind) => {
     expect(kindOf(path)).toBe(kind);
+  });
+
+  it("asks a person whose change of password is lost to end their logins again", () => {
+    const request = { operation: "update", path: "identity/password" };
+    expect(lostWriteOf({ time: "", type: "response", request })).toMatchObject({
+      kind: "access",
+      remedy: expect.stringContaining("-end-other-logins"),
+    });
   });
 
   it("lists a revocation without a subject only if its outcome is unknown", () => {

@@ -5,6 +5,7 @@ import { hasSucceeded, isWrite, type Place, placeOf, type RequestRecord, type Ta
 
 /** The kinds of tasks, the most urgent first. */
 const KINDS = ["revocation", "withdrawn", "access", "password", "key", "no records", "credential", "deletion", "write"];
+const NAMED_MAX = 20;
 
 export type Renamable = NonNullable<StaticEffect["renames"]>;
 
@@ -13,6 +14,8 @@ export interface LostWrite extends Task {
   readonly isCheckable: boolean;
   /** The clocks of two nodes cannot show whether the deletion by one has followed the write by the other. */
   readonly mayBeRewritten?: boolean;
+  /** The display name of the client, or empty. */
+  readonly client: string;
   readonly renames: readonly Renamable[];
   readonly namedBy: readonly Renamable[];
 }
@@ -33,6 +36,14 @@ const LOSSES: Readonly<Record<EffectClass | NonNullable<StaticEffect["loss"]>, L
   lock: REOPENED,
   end: ["withdrawn", "A credential that was used up, deactivated or replaced may work again: revoke it"],
   access: ["access", "The change may have withdrawn access: make it again"],
+  node: [
+    "access",
+    "A node may have joined. If the files lack its records, reconcile again with them, or withdraw by hand what they may show",
+  ],
+  password: [
+    "access",
+    "The old password works again, and so do the logins that ended with it: have each person run `strongroom password change -end-other-logins`",
+  ],
   "root-rotation": ["password", "The stored credential is dead: replace it in that system and in the engine"],
   rotation: ["password", "Clients get a dead password or a replaced value: rotate it again"],
   mark: ["password", "The secret is no longer due: mark it again, or replace its value"],
@@ -59,13 +70,14 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
   if (hasRevoked || (classes.includes("revocation") && !hasSucceeded(record))) losses.push(REOPENED);
   const [loss] = classes.length === 0 ? [hasLease ? LEASED : UNKNOWN] : losses.toSorted(([a], [b]) => byUrgency(a, b));
   if (loss === undefined) return undefined;
-  const client = record.auth?.display_name;
+  const client = record.auth?.display_name ?? "";
   const doubt = hasSucceeded(record) ? "" : " (its outcome is unknown)";
   return {
     kind: loss[0],
     path: object ?? place.namespace + place.path,
     time: record.time,
     remedy: `${loss[1]}${client ? `. Last by ${client}` : ""}${doubt}`,
+    client,
     // The deletion of a stored value may only have hidden one version of it.
     isCheckable: deletes && classes.some((each) => each !== "secret" && each !== "none"),
     renames: effects.flatMap(({ renames }) => renames ?? []),
@@ -99,4 +111,13 @@ function lossOf(effect: keyof typeof LOSSES, deletes: boolean, hasLease: boolean
 
 export function byUrgency(kind: string, other: string): number {
   return KINDS.indexOf(kind) - KINDS.indexOf(other);
+}
+
+/** One path can stand for many objects, as `identity/password` does, so a task about access accounts for each request. */
+export function othersText(kind: string, clients: ReadonlyMap<string, number>): string {
+  const count = [...clients.values()].reduce((sum, each) => sum + each, 0);
+  if (count < 2 || (kind !== "access" && kind !== "withdrawn")) return "";
+  const names = [...clients.keys()].filter((name) => name !== "");
+  const more = names.length > NAMED_MAX ? ", and others that `strongroom audit search FILES` lists" : "";
+  return `. The records have ${count} such requests${names.length === 0 ? "" : `, by ${names.slice(0, NAMED_MAX).join(", ")}${more}`}`;
 }

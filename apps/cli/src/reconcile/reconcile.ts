@@ -188,7 +188,7 @@ async function checkPaths({ api, restoreTime }: Run, history: History, heads: Au
   if (renamed.has("mount") && (keyVersions.size > 0 || revocations.some(isWithinMount)))
     lost.push({ kind: "withdrawn", path: "sys/remount", time: restoreTime, remedy: MAY_BE_MISSED });
   const absent = new Set<string>();
-  for (const { isCheckable, mayBeRewritten, namedBy, renames: _, ...task } of writes) {
+  for (const { isCheckable, mayBeRewritten, namedBy, renames: _, client: __, ...task } of writes) {
     const { status } = isCheckable ? await api.send({ method: "GET", path: task.path }) : { status: 200 };
     const isAbsent = status === 404 || (status === 400 && /(?:^|\/)sys\/(?:auth|mounts)\//.test(task.path));
     if (!isAbsent) lost.push(task);

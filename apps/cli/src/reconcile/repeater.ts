@@ -1,5 +1,6 @@
 /** Repeats revocations at the restored cluster, through its API. The cluster remembers those that must be applied only once. */
 import { scan } from "@strongroom/client/commands";
+import { shellQuoted } from "@strongroom/runtime";
 import { Failures, type PacedApi, put } from "@strongroom/transfer";
 import type { History } from "./history.ts";
 import { type Data, HOLD, type Task } from "./recorded-request.ts";
@@ -121,7 +122,7 @@ export class Repeater {
   }
 
   /** It rotates nothing, because the hold leaves other systems alone. */
-  async #offboarding({ path, time, name, subject }: Revocation): Promise<boolean> {
+  async #offboarding({ path, place, time, name, subject }: Revocation): Promise<boolean> {
     const { isPlan, since } = this.#options;
     const remind = (remedy: string): void => void this.followUps.push({ kind: "withdrawn", path, time, remedy });
     const plan = await this.#read(path, { query: { since } });
@@ -141,7 +142,9 @@ export class Repeater {
     const held = ["logins", "tokens", "leases", "standing"].flatMap((list) => plan[list] as readonly Data[]);
     const { problems } = isPlan ? plan : await put(this.#api, path, { since });
     const reasons = problems as readonly string[];
-    if (reasons.length > 0) remind(`Run strongroom offboard -since=${since} until it is clean: ${reasons.join("; ")}`);
+    const namespace = place === "" ? "" : `-namespace=${shellQuoted(place)} `;
+    const command = `strongroom offboard ${namespace}-since=${since} ${shellQuoted(name.slice(OFFBOARD.length))}`;
+    if (reasons.length > 0) remind(`Run ${command} until it is clean: ${reasons.join("; ")}`);
     return held.some(({ state }) => state !== "disabled" && state !== "stopped");
   }
 

@@ -1,18 +1,9 @@
 /** The AppRole auth method: machines log in with a role's id and a secret id. */
 
-import {
-  type Backend,
-  type BackendFactory,
-  defineBackend,
-  type HeldLogin,
-  type RequestContext,
-  refused,
-  type TokenGrant,
-} from "@strongroom/logical";
+import { type Backend, type BackendFactory, defineBackend, type RequestContext } from "@strongroom/logical";
 import { bridged } from "@strongroom/logical/bridge";
 import { lockedNames, unlock } from "../common/lockout.ts";
-import { movedRoleLogin, roleHooks } from "../common/login-roles.ts";
-import { grantOf } from "../common/token-settings.ts";
+import { movedRoleLogin, renewedBy, roleHooks } from "../common/login-roles.ts";
 import { APPROLE_BRIDGE } from "./bridge.ts";
 import { SECRET_IDS } from "./issued-secret-ids.ts";
 import { MOVED_SECRET_IDS } from "./moved-secret-ids.ts";
@@ -59,7 +50,12 @@ const approle: Backend = defineBackend({
     const name = (data.text("role_name") || (metadata.get("role_name") ?? "")).toLowerCase();
     return movedRoleLogin("role/", name, () => ({ name, number: ROLES.read(storage, name)?.number ?? "" }));
   },
-  renewLogin,
+  renewLogin({ storage }, login) {
+    const name = login.internal["name"] as string;
+    const role = ROLES.read(storage, name);
+    // Another role may have its name now.
+    return renewedBy(name, role?.number === login.internal["number"] ? role?.token : undefined, login, role?.roleId);
+  },
   roleOfLogin: (storage, body) => findRole(storage, body.get("role_id")?.asString()?.trim() ?? "")?.name,
   lockedNames: lockedRoleIds,
   unlock: unlockRole,
@@ -76,14 +72,4 @@ async function lockedRoleIds(context: RequestContext): Promise<readonly string[]
 /** Accepts the role's id or its name. */
 function unlockRole({ storage }: RequestContext, identifier: string): void {
   unlock(storage, findRole(storage, identifier)?.name ?? identifier);
-}
-
-/** Throws `LogicalError` if the role no longer exists, or if another role has its name now. */
-function renewLogin(context: RequestContext, { displayName, metadata, internal }: HeldLogin): TokenGrant {
-  const name = internal["name"] as string;
-  const role = ROLES.read(context.storage, name);
-  if (role === undefined || role.number !== internal["number"]) {
-    throw refused(`role ${name} does not exist during renewal`);
-  }
-  return grantOf(role.token, { displayName, aliasName: role.roleId, metadata, internal });
 }

@@ -6,7 +6,6 @@
 import {
   awaitsCutOver,
   beforeCutOver,
-  definePath,
   invalid,
   type LogicalError,
   type LogicalRequest,
@@ -18,6 +17,7 @@ import {
 } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
 import { Lockout } from "../common/lockout.ts";
+import { loginPath } from "../common/login-path.ts";
 import { boundCidrs, grantOf } from "../common/token-settings.ts";
 import { endSecretId, locateSecretId } from "./moved-secret-ids.ts";
 import { askAboutSecretId, oldSecretId } from "./old-secret-id.ts";
@@ -28,26 +28,19 @@ import { looksGenerated } from "./uuid.ts";
 const INVALID = "invalid role or secret ID";
 const NO_ROLE = { number: "none" };
 
-export const pathLogin: PathDefinition = definePath({
-  pattern: "login",
+export const pathLogin: PathDefinition = loginPath({
   fields: {
     role_id: { type: "string", secret: true, description: "The role ID.", default: "" },
     secret_id: { type: "string", secret: true, size: "medium", description: "A secret ID of the role.", default: "" },
   },
-  access: "login",
-  operations: {
-    update: {
-      summary: "Log in.",
-      prepare: (context, request, fields) =>
-        askAboutSecretId(context, request, {
-          roleId: fields.get("role_id").trim(),
-          secretId: fields.get("secret_id").trim(),
-        }),
-      preparesOnDemand: true,
-      handler: (context, request, fields) =>
-        login(context, request, fields.get("role_id").trim(), fields.get("secret_id").trim()),
-    },
-  },
+  prepare: (context, request, fields) =>
+    askAboutSecretId(context, request, {
+      roleId: fields.get("role_id").trim(),
+      secretId: fields.get("secret_id").trim(),
+    }),
+  preparesOnDemand: true,
+  handler: (context, request, fields) =>
+    login(context, request, fields.get("role_id").trim(), fields.get("secret_id").trim()),
   synopsis: "Log in with a role ID and a secret ID.",
   description:
     "Too many failed logins in a row lock out the role's custom secret IDs for a while. A generated one is never locked out.",

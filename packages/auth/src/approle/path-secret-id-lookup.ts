@@ -13,6 +13,7 @@ import {
   refused,
 } from "@strongroom/logical";
 import { bridgeTo } from "@strongroom/logical/bridge";
+import { credentialField } from "../common/login-path.ts";
 import { endSecretId, locateSecretId } from "./moved-secret-ids.ts";
 import { ROLE_NAME, requireRole, roleName } from "./role-fields.ts";
 import type { RoleRow } from "./role-row.ts";
@@ -21,14 +22,7 @@ import { isSettled, settle } from "./settled-row.ts";
 
 const BY_ID = {
   role_name: ROLE_NAME,
-  secret_id: {
-    type: "string",
-    secret: true,
-    meaning: "trimmed",
-    size: "medium",
-    description: "The secret ID.",
-    default: "",
-  },
+  secret_id: { ...credentialField("The secret ID."), meaning: "trimmed" },
 } as const satisfies FieldSchemas;
 
 const BY_ACCESSOR = {

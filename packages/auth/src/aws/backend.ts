@@ -14,7 +14,7 @@ import { CLIENT } from "./client-row.ts";
 import { pathConfigClient } from "./path-config-client.ts";
 import { pathConfigIdentity } from "./path-config-identity.ts";
 import { pathConfigSts, pathConfigStsList } from "./path-config-sts.ts";
-import { movedLogin, pathLogin, prepareRenewal, renewLogin } from "./path-login.ts";
+import { pathLogin, RENEWAL_HOOKS } from "./path-login.ts";
 import { pathRole, pathRoleLists } from "./path-role.ts";
 import { ROLES } from "./role-row.ts";
 
@@ -53,9 +53,7 @@ const aws: Backend = defineBackend({
     },
   ],
   ...roleHooks(ROLES, "role/", roleNameOf),
-  movedLogin,
-  prepareRenewal,
-  renewLogin,
+  ...RENEWAL_HOOKS,
   roleOfLogin: (_storage, body) => body.get("role")?.asString()?.toLowerCase(),
   jobs: [rotation.job, root.job],
 });

@@ -2,25 +2,22 @@
 
 import { isDeepStrictEqual } from "node:util";
 import {
+  type Backend,
   boundedWait,
-  definePath,
   type FieldSchemas,
   type Fields,
-  type HeldLogin,
   type LogicalStorage,
-  type MovedLogin,
   NEEDS_PREPARE,
   noEffect,
   type PathDefinition,
   type PrepareContext,
-  type RequestContext,
   refused,
   type TokenGrant,
-  type VaultLogin,
 } from "@strongroom/logical";
+import { loginPath } from "../common/login-path.ts";
 import { movedRoleLogin } from "../common/login-roles.ts";
 import { nameOf } from "../common/names.ts";
-import { grantOf, hasPolicies, loginSettings } from "../common/token-settings.ts";
+import { grantOf, loginSettings, withSamePolicies } from "../common/token-settings.ts";
 import { dependsOnPath, isBound } from "./binding.ts";
 import { type Caller, identifyCaller } from "./caller-identity.ts";
 import { CLIENT, type ClientRow, DEFAULT_CLIENT } from "./client-row.ts";
@@ -49,61 +46,56 @@ interface Identified {
   readonly client: ClientRow | undefined;
 }
 
-export const pathLogin: PathDefinition = definePath({
-  pattern: "login",
-  access: "login",
+export const pathLogin: PathDefinition = loginPath({
   fields: FIELDS,
-  operations: {
-    update: {
-      summary: "Log in.",
-      prepare: (context, _request, fields) => identify(context, fields),
-      handler: ({ storage, prepared }, { remoteAddress }) => {
-        const { login, client } = prepared as Identified;
-        if (!isDeepStrictEqual(client, CLIENT.read(storage))) return NEEDS_PREPARE;
-        const role = admittingRole(storage, login);
-        return { kind: "auth", grant: grantFor(storage, role, login, remoteAddress) };
-      },
-    },
+  prepare: (context, _request, fields) => identify(context, fields),
+  handler: ({ storage, prepared }, { remoteAddress }) => {
+    const { login, client } = prepared as Identified;
+    if (!isDeepStrictEqual(client, CLIENT.read(storage))) return NEEDS_PREPARE;
+    const role = admittingRole(storage, login);
+    return { kind: "auth", grant: grantFor(storage, role, login, remoteAddress) };
   },
   synopsis: "Log in with credentials of AWS.",
   description: "The client signs a request for its own identity, and STS verifies it.",
 });
 
-/**
- * Asks IAM whether a principal that the role binds by its unique ID still exists. For other bindings the method may have no
- * access to the caller's account.
- */
-export async function prepareRenewal(context: PrepareContext, { internal }: HeldLogin): Promise<Login> {
-  const { signal } = boundedWait(context.signal);
-  // A login that a move has brought lacks the path of its role.
-  const login = await withPath(context, internal as Login, signal);
-  const { caller } = login;
-  if (!admittingRole(context.storage, login).uniqueIds.includes(caller.uniqueId)) return login;
-  const found = await findPrincipal(context, caller, signal);
-  if (found?.uniqueId !== caller.uniqueId)
-    throw refused(`IAM Principal "${caller.arn}" no longer exists, not renewing`);
-  return login;
-}
-
-export function renewLogin({ storage, prepared }: RequestContext, { policies }: HeldLogin): TokenGrant {
-  const login = prepared as Login;
-  const role = admittingRole(storage, login);
-  if (!hasPolicies(policies, role.token)) throw refused("policies have changed, not renewing");
-  return grantFor(storage, role, login);
-}
-
-/** Older releases of Vault have the caller only in the token's metadata. */
-export function movedLogin(_storage: unknown, { data, metadata }: VaultLogin): MovedLogin {
-  const fact = (name: string): string => data.text(name) || (metadata.get(name) ?? "");
-  const [roleName, arn, uniqueId] = [fact("role_name").toLowerCase(), fact("client_arn"), fact("client_user_id")];
-  const principal = parsePrincipal(arn);
-  return movedRoleLogin(
-    "role/",
-    roleName,
-    (): Login | undefined =>
-      principal && { roleName, caller: { ...principal, arn, uniqueId }, fullArn: principal.type === "user" ? arn : "" },
-  );
-}
+export const RENEWAL_HOOKS: Pick<Backend, "movedLogin" | "prepareRenewal" | "renewLogin"> = {
+  /**
+   * Asks IAM whether a principal that the role binds by its unique ID still exists. For other bindings the method may have no
+   * access to the caller's account.
+   */
+  async prepareRenewal(context, { internal }) {
+    const { signal } = boundedWait(context.signal);
+    // A login that a move has brought lacks the path of its role.
+    const login = await withPath(context, internal as Login, signal);
+    const { caller } = login;
+    if (!admittingRole(context.storage, login).uniqueIds.includes(caller.uniqueId)) return login;
+    const found = await findPrincipal(context, caller, signal);
+    if (found?.uniqueId !== caller.uniqueId)
+      throw refused(`IAM Principal "${caller.arn}" no longer exists, not renewing`);
+    return login;
+  },
+  renewLogin({ storage, prepared }, held) {
+    const login = prepared as Login;
+    return withSamePolicies(held, grantFor(storage, admittingRole(storage, login), login));
+  },
+  /** Older releases of Vault have the caller only in the token's metadata. */
+  movedLogin(_storage, { data, metadata }) {
+    const fact = (name: string): string => data.text(name) || (metadata.get(name) ?? "");
+    const [roleName, arn, uniqueId] = [fact("role_name").toLowerCase(), fact("client_arn"), fact("client_user_id")];
+    const principal = parsePrincipal(arn);
+    return movedRoleLogin(
+      "role/",
+      roleName,
+      (): Login | undefined =>
+        principal && {
+          roleName,
+          caller: { ...principal, arn, uniqueId },
+          fullArn: principal.type === "user" ? arn : "",
+        },
+    );
+  },
+};
 
 async function identify(context: PrepareContext, fields: Fields<typeof FIELDS>): Promise<Identified> {
   const { storage } = context;

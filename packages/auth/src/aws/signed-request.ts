@@ -5,24 +5,13 @@
  */
 import { endpointUrl, isRegion, SERVER_ID_HEADER, stsUrl } from "@strongroom/cloud/aws";
 import { type Fields, type JsonNode, parseJson, refused } from "@strongroom/logical";
+import { type CredentialField, credentialField } from "../common/login-path.ts";
 import type { ClientRow } from "./client-row.ts";
 
 export const SIGNED_REQUEST_FIELDS = {
   iam_http_request_method: { type: "string", description: "POST, or GET for a presigned URL.", default: "" },
-  iam_request_url: {
-    type: "string",
-    secret: true,
-    size: "medium",
-    description: "The URL of the signed request in base64.",
-    default: "",
-  },
-  iam_request_body: {
-    type: "string",
-    secret: true,
-    size: "medium",
-    description: "The body of the signed request in base64.",
-    default: "",
-  },
+  iam_request_url: credentialField("The URL of the signed request in base64.") as CredentialField,
+  iam_request_body: credentialField("The body of the signed request in base64.") as CredentialField,
   iam_request_headers: {
     type: "json",
     secret: true,

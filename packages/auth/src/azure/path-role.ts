@@ -1,13 +1,8 @@
 /** `role/NAME`: binds principals of Entra ID, and the resources that they run on, to policies. */
-import {
-  definePath,
-  type OperationDefinition,
-  type PathDefinition,
-  refusedField,
-  updatedSettings,
-} from "@strongroom/logical";
+import { type PathDefinition, refusedField, updatedSettings } from "@strongroom/logical";
 import { roleName } from "../common/names.ts";
-import { changedSettings, DELETE_ROLE_SUMMARY, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { rolePath } from "../common/role-path.ts";
+import { changedSettings, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { type AzureRole, BOUND_FIELDS, bindsResource, ROLES, restricts } from "./rows.ts";
 
 const FIELDS = {
@@ -16,21 +11,7 @@ const FIELDS = {
   ...TOKEN_FIELDS,
 } as const;
 
-const write: OperationDefinition<typeof FIELDS> = {
-  summary: "Create or change a role; omitted settings are kept.",
-  handler: ({ storage }, _request, fields) => {
-    const before = ROLES.read(storage, roleName(fields));
-    const token = changedSettings(before?.token, fields);
-    const role = { ...updatedSettings(BOUND_FIELDS, before, fields), token };
-    checkBounds(role);
-    ROLES.write(storage, roleName(fields), role);
-    return { kind: "empty" };
-  },
-};
-
-export const pathRole: PathDefinition = definePath({
-  pattern: "role/:name",
-  object: { noun: "role", list: "role", grantsLogins: true },
+export const pathRole: PathDefinition = rolePath(ROLES, {
   form: {
     common: [
       "bound_service_principal_ids",
@@ -42,19 +23,16 @@ export const pathRole: PathDefinition = definePath({
       "token_max_ttl",
     ],
   },
-  caseless: true,
   fields: FIELDS,
-  operations: {
-    create: write,
-    update: write,
-    read: ROLES.readOperation("Show a role.", roleName, ({ token, ...bounds }) => ({
-      ...bounds,
-      ...settingsBody(token),
-    })),
-    delete: ROLES.deleteOperation(DELETE_ROLE_SUMMARY, roleName),
+  handler: ({ storage }, _request, fields) => {
+    const before = ROLES.read(storage, roleName(fields));
+    const token = changedSettings(before?.token, fields);
+    const role = { ...updatedSettings(BOUND_FIELDS, before, fields), token };
+    checkBounds(role);
+    ROLES.write(storage, roleName(fields), role);
+    return { kind: "empty" };
   },
-  existence: ROLES.existence(roleName),
-  synopsis: "Manage a role.",
+  bodyOf: (bounds) => bounds,
   description: "A principal that meets all bounds gets a token with the role's settings.",
 });
 

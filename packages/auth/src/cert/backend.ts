@@ -5,12 +5,10 @@ import {
   defineBackend,
   type HeldLogin,
   type PrepareContext,
-  type RequestContext,
   refused,
-  type TokenGrant,
 } from "@strongroom/logical";
-import { movedRoleLogin, roleHooks } from "../common/login-roles.ts";
-import { grantOf, hasPolicies } from "../common/token-settings.ts";
+import { movedRoleLogin, renewedBy, roleHooks } from "../common/login-roles.ts";
+import { withSamePolicies } from "../common/token-settings.ts";
 import { admit, presentedChain } from "./admission.ts";
 import { CRL_REFRESH } from "./crl-fetch.ts";
 import { CRLS } from "./crl-row.ts";
@@ -45,7 +43,10 @@ function create(): Backend {
       const name = metadata.get("cert_name")?.toLowerCase() ?? "";
       return movedRoleLogin("certs/", name, () => ({ name }));
     },
-    renewLogin,
+    renewLogin({ storage }, login) {
+      const name = login.internal["name"] as string;
+      return withSamePolicies(login, renewedBy(name, ROLES.read(storage, name)?.token, login));
+    },
     roleOfLogin: (_storage, body) => body.get("name")?.asString()?.toLowerCase() || undefined,
     jobs: [CRL_REFRESH],
   });
@@ -65,12 +66,4 @@ async function checkBinding(
   if (fingerprint !== undefined) return;
   // A login that a move has brought has no fingerprint. Its metadata names the certificate.
   if (identityOf(presented[0]).some(([key, value]) => value !== (metadata.get(key) ?? ""))) throw refused(OTHER_CLIENT);
-}
-
-function renewLogin({ storage }: RequestContext, { displayName, policies, metadata, internal }: HeldLogin): TokenGrant {
-  const name = internal["name"] as string;
-  const role = ROLES.read(storage, name);
-  if (role === undefined) throw refused(`role ${name} does not exist during renewal`);
-  if (!hasPolicies(policies, role.token)) throw refused("policies have changed, not renewing");
-  return grantOf(role.token, { displayName, aliasName: "", metadata, internal });
 }

@@ -1,7 +1,6 @@
 /** `login`: exchanges the client certificate of the connection for a token. */
 import { isDeepStrictEqual } from "node:util";
 import {
-  definePath,
   LogicalError,
   type LogicalRequest,
   type LogicalResponse,
@@ -11,6 +10,7 @@ import {
   refused,
 } from "@strongroom/logical";
 import { keyIdsOf, type PeerCertificate, withColons } from "@strongroom/x509";
+import { loginPath } from "../common/login-path.ts";
 import { nameOf } from "../common/names.ts";
 import { grantOf, loginSettings } from "../common/token-settings.ts";
 import { type Admission, admit, presentedChain } from "./admission.ts";
@@ -21,26 +21,19 @@ import { ROLES } from "./role-row.ts";
 const MAX_DESCRIBED_LENGTH = 100;
 
 export function pathLogin(ocsp: OcspClient): PathDefinition {
-  return definePath({
-    pattern: "login",
+  return loginPath({
     fields: { name: { type: "string", description: "The role (default: the first that admits the certificate)." } },
-    access: "login",
-    operations: {
-      update: {
-        summary: "Log in.",
-        prepare: async (context, request, fields) => {
-          const presented = presentedChain(request.clientCertificates);
-          const name = fields.get("name");
-          const names = name ? [nameOf(name, "role name")] : await context.storage.list(ROLES.folder);
-          const namesClient = readConfig(context.storage).enable_metadata_on_failures;
-          return admit(context, ocsp, presented, names).catch((error: unknown) => {
-            if (!namesClient || !(error instanceof LogicalError) || error.code !== "invalid_request") throw error;
-            throw refused(`${error.message} (${described(presented[0])})`);
-          });
-        },
-        handler: login,
-      },
+    prepare: async (context, request, fields) => {
+      const presented = presentedChain(request.clientCertificates);
+      const name = fields.get("name");
+      const names = name ? [nameOf(name, "role name")] : await context.storage.list(ROLES.folder);
+      const namesClient = readConfig(context.storage).enable_metadata_on_failures;
+      return admit(context, ocsp, presented, names).catch((error: unknown) => {
+        if (!namesClient || !(error instanceof LogicalError) || error.code !== "invalid_request") throw error;
+        throw refused(`${error.message} (${described(presented[0])})`);
+      });
     },
+    handler: login,
     synopsis: "Log in with a TLS client certificate.",
     description: "The common name of the certificate names the alias.",
   });

@@ -4,21 +4,26 @@ import {
   type AuthResponse,
   type Backend,
   type HeldLogin,
+  invalid,
   type JsonNode,
-  LogicalError,
+  type LogicalRequest,
   type LogicalResponse,
   type MovedLogin,
+  NEEDS_PREPARE,
   type PrepareContext,
   type RequestContext,
+  type RowReader,
   refused,
+  type SingleRow,
   type TokenGrant,
   type VaultLogin,
 } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
+import { isStale } from "./config-row.ts";
 import { normalUsername } from "./external-names.ts";
 import { Lockout, lockedNames, unlock } from "./lockout.ts";
 import { passwordOf } from "./password-field.ts";
-import { hasPolicies } from "./token-settings.ts";
+import { withSamePolicies } from "./token-settings.ts";
 
 /** Stored with the token's lease, so that a renewal fails once the account is disabled or its password has changed. */
 export type Credentials = { readonly username: string; readonly password: string };
@@ -26,14 +31,54 @@ export type Credentials = { readonly username: string; readonly password: string
 /** Hides whether the other system has hashed a password, which it does only for users that exist. */
 const MIN_REFUSAL_MS = 100;
 
-/** Failures are counted by lower-case name. */
-export const LOCKOUT_HOOKS: Pick<Backend, "lockedNames" | "unlock"> = {
-  lockedNames,
-  unlock: (context, name) => {
-    unlock(context.storage, name);
-    lockoutOf(context, name).succeeded(context.storage);
-  },
-};
+interface PasswordMethod<Config extends object, Prepared> {
+  readonly config: SingleRow<Config>;
+  /** Asks the other system again, for a renewal. */
+  reverify(context: PrepareContext, credentials: Credentials): Promise<Prepared>;
+  /** Returns undefined if the other system has refused the user. */
+  responseOf(storage: RowReader, prepared: Prepared, remoteAddress?: string): AuthResponse | undefined;
+  refusalOf(prepared: Prepared): string;
+  /** Replaces `lockoutOf` for a system that says whether the user exists. */
+  lockoutOf?(context: RequestContext, prepared: Prepared): Lockout;
+}
+
+export interface PasswordLogin {
+  readonly handler: (context: RequestContext, request: LogicalRequest) => LogicalResponse;
+  readonly hooks: Pick<Backend, "lockedNames" | "movedLogin" | "prepareRenewal" | "renewLogin" | "unlock">;
+}
+
+/** Returns the handler of a login that its path has prepared, and the hooks of the backend that belong to it. */
+export function passwordLogin<Config extends object, Prepared extends { config: Config; credentials: Credentials }>(
+  method: PasswordMethod<Config, Prepared>,
+): PasswordLogin {
+  return {
+    handler(context, { remoteAddress }) {
+      if (isStale(method.config, context)) return NEEDS_PREPARE;
+      const prepared = context.prepared as Prepared;
+      const lockout = method.lockoutOf?.(context, prepared) ?? lockoutOf(context, prepared.credentials.username);
+      const granted = method.responseOf(context.storage, prepared, remoteAddress);
+      // Guesses that ran in parallel are refused here, once the name is locked out.
+      lockout.check();
+      if (granted === undefined) lockout.failed(context.storage);
+      else lockout.succeeded(context.storage);
+      return granted ?? { kind: "refusal", error: invalid(method.refusalOf(prepared)) };
+    },
+    hooks: {
+      movedLogin,
+      prepareRenewal: (context, { internal }) => method.reverify(context, internal as Credentials),
+      renewLogin: (context, login) =>
+        isStale(method.config, context)
+          ? NEEDS_PREPARE
+          : concludeRenewal(login, method.responseOf(context.storage, context.prepared as Prepared)?.grant),
+      lockedNames,
+      unlock(context, name) {
+        unlock(context.storage, name);
+        // Failures are counted by lower-case name.
+        lockoutOf(context, name).succeeded(context.storage);
+      },
+    },
+  };
+}
 
 /** Returns the name and the password of a login. Throws `LogicalError` if one is missing or invalid. */
 export function credentialsOf(username: string | undefined, password: JsonNode | undefined): Credentials {
@@ -53,30 +98,14 @@ export async function delayRefusal<T extends { readonly user: unknown }>(verify:
   return verdict;
 }
 
-/** Counts the attempt and answers it. Guesses that ran in parallel are refused here, once the name is locked out. */
-export function concludeLogin(
-  { storage }: RequestContext,
-  lockout: Lockout,
-  { granted, refusal }: { readonly granted: AuthResponse | undefined; readonly refusal: string },
-): LogicalResponse {
-  lockout.check();
-  if (granted === undefined) {
-    lockout.failed(storage);
-    return { kind: "refusal", error: new LogicalError("invalid_request", refusal) };
-  }
-  lockout.succeeded(storage);
-  return granted;
-}
-
 /** `grant` is the result of a login now. Throws `LogicalError` if there is none, or if it has other policies. */
-export function concludeRenewal(login: HeldLogin, grant: TokenGrant | undefined): TokenGrant {
-  if (grant !== undefined && hasPolicies(login.policies, grant)) return grant;
-  const reason = grant === undefined ? "the user's password is no longer accepted" : "policies have changed";
-  throw refused(`${reason}, not renewing`);
+function concludeRenewal(login: HeldLogin, grant: TokenGrant | undefined): TokenGrant {
+  if (grant === undefined) throw refused("the user's password is no longer accepted, not renewing");
+  return withSamePolicies(login, grant);
 }
 
 /** Vault stores the password with the token's lease too. */
-export function movedPasswordLogin(_storage: unknown, { metadata, data }: VaultLogin): MovedLogin {
+function movedLogin(_storage: unknown, { metadata, data }: VaultLogin): MovedLogin {
   const credentials: Credentials = { username: metadata.get("username") ?? "", password: data.text("password") };
   return { internal: credentials.username && credentials.password ? credentials : undefined };
 }

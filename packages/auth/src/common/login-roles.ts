@@ -1,14 +1,17 @@
 /** The hooks with which an auth method shows its roles and their policies to reviews of access. */
-import type {
-  Backend,
-  Internal,
-  LogicalStorage,
-  LoginRole,
-  MovedLogin,
-  NamedRows,
-  PastLogin,
+import {
+  type Backend,
+  type HeldLogin,
+  type Internal,
+  type LogicalStorage,
+  type LoginRole,
+  type MovedLogin,
+  type NamedRows,
+  type PastLogin,
+  refused,
+  type TokenGrant,
 } from "@strongroom/logical";
-import type { TokenSettings } from "./token-settings.ts";
+import { grantOf, type TokenSettings } from "./token-settings.ts";
 
 export type RoleHooks = Required<Pick<Backend, "loginRoles" | "loginRole" | "rolesOfLogin">>;
 
@@ -44,6 +47,18 @@ export function roleHooks<Row extends { readonly token: TokenSettings }>(
 export function loginRole(path: string, settings: TokenSettings, added: readonly string[] = []): LoginRole {
   const { policies, noDefaultPolicy, aliasCustomMetadata } = settings;
   return { path, policies: [...policies, ...added], noDefaultPolicy, aliasCustomMetadata };
+}
+
+/** Renews a token with the settings that its role has now. Throws `LogicalError` if there are none. */
+export function renewedBy(
+  role: string,
+  token: TokenSettings | undefined,
+  login: HeldLogin,
+  aliasName = "",
+): TokenGrant {
+  if (token === undefined) throw refused(`role ${role} does not exist during renewal`);
+  const { displayName, metadata, internal } = login;
+  return grantOf(token, { displayName, aliasName, metadata, internal });
 }
 
 /** Describes a login at Vault through the role `name` in `folder`. One without a name cannot be renewed. */

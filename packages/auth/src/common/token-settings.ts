@@ -12,6 +12,7 @@ import {
   type JsonValue,
   metadataOf,
   type RowFormat,
+  refused,
   type TokenGrant,
   type TokenType,
 } from "@strongroom/logical";
@@ -183,14 +184,12 @@ function policyNames(given: readonly string[] | undefined): readonly string[] | 
   return given && [...new Set(given.map((name) => name.trim()).filter((name) => name !== ""))];
 }
 
-/**
- * True if a token with the policies `held` has those of `settings`. "default", which tokens get automatically, does not
- * count.
- */
-export function hasPolicies(held: readonly string[], settings: Pick<TokenSettings, "policies">): boolean {
+/** Returns the grant of a renewal. Throws `LogicalError` if its policies, apart from "default", are not the token's. */
+export function withSamePolicies(held: Pick<TokenGrant, "policies">, grant: TokenGrant): TokenGrant {
   const canonical = (names: readonly string[]): string =>
     JSON.stringify([...new Set(names.map(canonicalPolicyName))].filter((name) => name !== "default").sort());
-  return canonical(held) === canonical(settings.policies);
+  if (canonical(held.policies) === canonical(grant.policies)) return grant;
+  throw refused("policies have changed, not renewing");
 }
 
 /** Validates a list of networks. Throws `LogicalError` for invalid networks. */

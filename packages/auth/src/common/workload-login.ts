@@ -6,7 +6,6 @@ import { isDeepStrictEqual } from "node:util";
 import {
   type Backend,
   boundedWait,
-  definePath,
   type FieldSchemas,
   type Fields,
   type Internal,
@@ -20,9 +19,10 @@ import {
   refused,
   type TokenGrant,
 } from "@strongroom/logical";
+import { loginPath } from "./login-path.ts";
 import { movedRoleLogin, type RoleHooks, roleHooks } from "./login-roles.ts";
 import { nameOf } from "./names.ts";
-import { grantOf, hasPolicies, loginSettings, type TokenSettings } from "./token-settings.ts";
+import { grantOf, loginSettings, type TokenSettings, withSamePolicies } from "./token-settings.ts";
 
 export const WORKLOAD_FIELDS = {
   role: { type: "string", description: "The name of the role." },
@@ -99,23 +99,16 @@ export function workloadLogin<
       internal: { role: roleName, subject },
     });
   };
-  const path = definePath<S>({
-    pattern: "login",
-    access: "login",
+  const path = loginPath<S>({
     fields: method.fields,
-    operations: {
-      update: {
-        summary: "Log in.",
-        async prepare(context, _request, fields) {
-          const given = fields.get("role") as string | undefined;
-          if (!given) throw invalid("missing role");
-          const attempt = attemptOf(context, nameOf(given, "role name"), false);
-          return prepare(attempt, await method.identify(attempt, fields));
-        },
-        handler: (context, { remoteAddress }) =>
-          isStale(context) ? NEEDS_PREPARE : { kind: "auth", grant: grantFor(context, remoteAddress) },
-      },
+    async prepare(context, _request, fields) {
+      const given = fields.get("role") as string | undefined;
+      if (!given) throw invalid("missing role");
+      const attempt = attemptOf(context, nameOf(given, "role name"), false);
+      return prepare(attempt, await method.identify(attempt, fields));
     },
+    handler: (context, { remoteAddress }) =>
+      isStale(context) ? NEEDS_PREPARE : { kind: "auth", grant: grantFor(context, remoteAddress) },
     synopsis: `Log in with a token of ${method.cloud}.`,
     description: "The workload must meet all bounds of the role, at the login and at each renewal.",
   });
@@ -136,8 +129,7 @@ export function workloadLogin<
       const grant = hasSubject
         ? grantFor(context)
         : grantOf(settings(), { displayName, aliasName: "", metadata, internal });
-      if (!hasPolicies(policies, grant)) throw refused("policies have changed, not renewing");
-      return grant;
+      return withSamePolicies({ policies }, grant);
     },
   };
   return { path, hooks };

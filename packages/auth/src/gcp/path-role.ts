@@ -5,7 +5,6 @@ import {
   isChoice,
   type LogicalResponse,
   type LogicalStorage,
-  type OperationDefinition,
   type PathDefinition,
   refusedField,
   updatedSettings,
@@ -14,7 +13,8 @@ import {
 import { toUuid } from "@strongroom/runtime";
 import { roleName } from "../common/names.ts";
 import { pathRoleId } from "../common/path-role-id.ts";
-import { changedSettings, DELETE_ROLE_SUMMARY, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { rolePath } from "../common/role-path.ts";
+import { changedSettings, TOKEN_FIELDS } from "../common/token-settings.ts";
 import {
   BOUND_FIELDS,
   comparedPlace,
@@ -59,36 +59,9 @@ const OLDER_NAMES = {
   bound_instance_groups: "bound_instance_group",
 } as const;
 
-const write: OperationDefinition<typeof FIELDS> = {
-  summary: "Create or change a role; omitted settings are kept.",
-  handler: ({ storage, entropy }, _request, fields) => {
-    const before = ROLES.read(storage, roleName(fields));
-    const type = fields.get("type") || before?.type;
-    if (!isChoice(FIELDS.type, type)) throw refusedField("type must be iam or gce");
-    if (before !== undefined && type !== before.type) throw refusedField("the type of a role cannot be changed");
-    const settings = updatedSettings(SETTINGS, before, fields);
-    const bound = (name: keyof typeof OLDER_NAMES) =>
-      fields.get(fields.nameUsed(name, OLDER_NAMES[name])) ?? settings[name];
-    return store(storage, roleName(fields), {
-      ...settings,
-      bound_projects: bound("bound_projects"),
-      bound_service_accounts: bound("bound_service_accounts"),
-      bound_zones: bound("bound_zones").map(placeName),
-      bound_regions: bound("bound_regions").map(placeName),
-      bound_instance_groups: bound("bound_instance_groups"),
-      max_jwt_exp: settings.max_jwt_exp || IAM_FIELDS.max_jwt_exp.default,
-      type,
-      role_id: before?.role_id ?? toUuid(entropy.bytes(16)),
-      token: changedSettings(before?.token, fields),
-    });
-  },
-};
-
 export const rolePaths: readonly PathDefinition[] = [
   ...["role", "roles"].map((pattern) => ROLES.listPath(pattern, { paged: true, sameAs: "role" })),
-  definePath({
-    pattern: "role/:name",
-    object: { noun: "role", list: "role", grantsLogins: true },
+  rolePath(ROLES, {
     form: {
       required: ["type"],
       common: [
@@ -109,17 +82,30 @@ export const rolePaths: readonly PathDefinition[] = [
         },
       ],
     },
-    caseless: true,
     emptyIsAbsent: "duration",
     fields: FIELDS,
-    operations: {
-      create: write,
-      update: write,
-      read: ROLES.readOperation("Show a role.", roleName, bodyOf),
-      delete: ROLES.deleteOperation(DELETE_ROLE_SUMMARY, roleName),
+    handler: ({ storage, entropy }, _request, fields) => {
+      const before = ROLES.read(storage, roleName(fields));
+      const type = fields.get("type") || before?.type;
+      if (!isChoice(FIELDS.type, type)) throw refusedField("type must be iam or gce");
+      if (before !== undefined && type !== before.type) throw refusedField("the type of a role cannot be changed");
+      const settings = updatedSettings(SETTINGS, before, fields);
+      const bound = (name: keyof typeof OLDER_NAMES) =>
+        fields.get(fields.nameUsed(name, OLDER_NAMES[name])) ?? settings[name];
+      return store(storage, roleName(fields), {
+        ...settings,
+        bound_projects: bound("bound_projects"),
+        bound_service_accounts: bound("bound_service_accounts"),
+        bound_zones: bound("bound_zones").map(placeName),
+        bound_regions: bound("bound_regions").map(placeName),
+        bound_instance_groups: bound("bound_instance_groups"),
+        max_jwt_exp: settings.max_jwt_exp || IAM_FIELDS.max_jwt_exp.default,
+        type,
+        role_id: before?.role_id ?? toUuid(entropy.bytes(16)),
+        token: changedSettings(before?.token, fields),
+      });
     },
-    existence: ROLES.existence(roleName),
-    synopsis: "Manage a role.",
+    bodyOf,
     description: "A service account or an instance that meets all bounds gets a token with the role's settings.",
   }),
   pathRoleId(ROLES, "role_id", "role/:name"),
@@ -204,13 +190,12 @@ function unmatchedBound(role: GcpRole): string | undefined {
     : undefined;
 }
 
-function bodyOf({ token, max_jwt_exp, allow_gce_inference, ...role }: GcpRole) {
+function bodyOf({ max_jwt_exp, allow_gce_inference, ...role }: Omit<GcpRole, "token">) {
   const { bound_zones, bound_regions, bound_instance_groups, bound_labels: labels, ...common } = role;
   const bound_labels = Object.fromEntries(labels.map(labelOf));
   return {
     ...common,
     ...(role.type === "iam" && { max_jwt_exp, allow_gce_inference }),
     ...(role.type === "gce" && { bound_zones, bound_regions, bound_instance_groups, bound_labels }),
-    ...settingsBody(token),
   };
 }

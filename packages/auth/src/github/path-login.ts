@@ -2,7 +2,6 @@
 import {
   type Backend,
   boundedWait,
-  definePath,
   invalid,
   NEEDS_PREPARE,
   type PathDefinition,
@@ -12,9 +11,9 @@ import {
 } from "@strongroom/logical";
 import { isStale } from "../common/config-row.ts";
 import { groupAliasesOf } from "../common/external-names.ts";
-import { concludeRenewal } from "../common/external-password.ts";
+import { loginPath } from "../common/login-path.ts";
 import { readMappings } from "../common/mappings.ts";
-import { grantOf, loginSettings } from "../common/token-settings.ts";
+import { grantOf, loginSettings, withSamePolicies } from "../common/token-settings.ts";
 import type { Github, Member } from "./github.ts";
 import { CONFIG, type GithubConfig, memberSettings, TEAMS, USERS } from "./rows.ts";
 
@@ -25,20 +24,13 @@ interface Prepared {
 }
 
 export function pathLogin(github: Github): PathDefinition {
-  return definePath({
-    pattern: "login",
-    access: "login",
+  return loginPath({
     fields: {
       token: { type: "string", secret: true, description: "A personal access token with the scope read:org." },
     },
-    operations: {
-      update: {
-        summary: "Log in.",
-        prepare: (context, _request, fields) => verify(github, context, fields.get("token") ?? ""),
-        handler: (context, { remoteAddress }) =>
-          isStale(CONFIG, context) ? NEEDS_PREPARE : { kind: "auth", grant: grantFor(context, remoteAddress) },
-      },
-    },
+    prepare: (context, _request, fields) => verify(github, context, fields.get("token") ?? ""),
+    handler: (context, { remoteAddress }) =>
+      isStale(CONFIG, context) ? NEEDS_PREPARE : { kind: "auth", grant: grantFor(context, remoteAddress) },
     synopsis: "Log in with a token of GitHub.",
     description: "The GitHub token is stored with the lease, because each renewal checks it again.",
   });
@@ -49,7 +41,7 @@ export function renewalHooks(github: Github): Pick<Backend, "movedLogin" | "prep
     movedLogin: (_storage, { data }) => ({ internal: data.text("token") ? { token: data.text("token") } : undefined }),
     prepareRenewal: (context, { internal }) => verify(github, context, internal["token"] as string),
     renewLogin: (context, login) =>
-      isStale(CONFIG, context) ? NEEDS_PREPARE : concludeRenewal(login, grantFor(context)),
+      isStale(CONFIG, context) ? NEEDS_PREPARE : withSamePolicies(login, grantFor(context)),
   };
 }
 

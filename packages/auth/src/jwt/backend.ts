@@ -1,18 +1,9 @@
 /** The JWT auth method, also mounted as `oidc`: logins with a signed token, or in a browser at an OIDC provider. */
 
 import { PerMount } from "@strongroom/cloud/providers";
-import {
-  type Backend,
-  type BackendFactory,
-  defineBackend,
-  type HeldLogin,
-  type LoginRole,
-  type RequestContext,
-  refused,
-  type TokenGrant,
-} from "@strongroom/logical";
-import { movedRoleLogin, type RoleHooks, roleHooks } from "../common/login-roles.ts";
-import { grantOf, type TokenSettings } from "../common/token-settings.ts";
+import { type Backend, type BackendFactory, defineBackend, type LoginRole } from "@strongroom/logical";
+import { movedRoleLogin, type RoleHooks, renewedBy, roleHooks } from "../common/login-roles.ts";
+import type { TokenSettings } from "../common/token-settings.ts";
 import { aliasCaseOf } from "./alias-case.ts";
 import { pathCelLogin } from "./cel/path-login.ts";
 import { CEL_ROLES, pathCelRole } from "./cel/path-role.ts";
@@ -79,7 +70,13 @@ function create({ type }: { readonly type: string }): Backend {
       const role = data.text("role").toLowerCase();
       return movedRoleLogin("role/", role, () => ({ role }));
     },
-    renewLogin,
+    renewLogin({ storage }, login) {
+      const name = login.internal["role"] as string;
+      // The token of a CEL role keeps the settings that its program chose, because the claims are gone.
+      const chosen = login.internal["celToken"] as TokenSettings | undefined;
+      const token = chosen === undefined ? ROLES.read(storage, name)?.token : CEL_ROLES.read(storage, name) && chosen;
+      return renewedBy(name, token, login);
+    },
     aliasCase: aliasCaseOf,
     roleOfLogin: (storage, body) => {
       const given = body.get("role");
@@ -88,15 +85,6 @@ function create({ type }: { readonly type: string }): Backend {
     jobs: [OUTCOME_EXPIRY],
     release: () => providers.clear(),
   });
-}
-
-/** The token of a CEL role keeps the settings that its program chose, because the claims are gone. */
-function renewLogin({ storage }: RequestContext, { displayName, metadata, internal }: HeldLogin): TokenGrant {
-  const name = internal["role"] as string;
-  const chosen = internal["celToken"] as TokenSettings | undefined;
-  const token = chosen === undefined ? ROLES.read(storage, name)?.token : CEL_ROLES.read(storage, name) && chosen;
-  if (token === undefined) throw refused(`role ${name} does not exist during renewal`);
-  return grantOf(token, { displayName, aliasName: "", metadata, internal });
 }
 
 function celRole(path: string): LoginRole {

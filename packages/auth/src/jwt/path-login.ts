@@ -1,6 +1,5 @@
 /** `login`: exchanges a signed JWT for a token. */
 import {
-  definePath,
   type Fields,
   NEEDS_PREPARE,
   noEffect,
@@ -8,6 +7,7 @@ import {
   type PrepareContext,
   refused,
 } from "@strongroom/logical";
+import { loginPath } from "../common/login-path.ts";
 import type { Claims } from "../common/signed-jwt.ts";
 import { CONFIG, type JwtConfig } from "./config-row.ts";
 import type { ProviderCache } from "./provider.ts";
@@ -27,8 +27,7 @@ export interface VerifiedLogin {
 }
 
 export function pathLogin(providers: ProviderCache): PathDefinition {
-  return definePath({
-    pattern: "login",
+  return loginPath({
     fields: {
       ...LOGIN_FIELDS,
       distributed_claim_access_token: {
@@ -37,22 +36,16 @@ export function pathLogin(providers: ProviderCache): PathDefinition {
         size: "medium",
       },
     },
-    access: "login",
-    operations: {
-      update: {
-        summary: "Log in.",
-        prepare: (context, _request, fields) => verifyLogin(providers, context, fields),
-        handler: ({ storage, nowMs, prepared }, { remoteAddress }) => {
-          const { config, roleName, claims } = prepared as VerifiedLogin;
-          if (CONFIG.differsFrom(storage, config)) return NEEDS_PREPARE;
-          const role = requireRole(storage, roleName, "jwt");
-          checkValidity(claims, role, nowMs);
-          if (role.bound_audiences.length === 0 && audiencesOf(claims).length > 0) {
-            throw refused("the JWT names an audience, so the role needs bound_audiences");
-          }
-          return { kind: "auth", grant: roleGrant(claims, { config, roleName, role, remoteAddress }) };
-        },
-      },
+    prepare: (context, _request, fields) => verifyLogin(providers, context, fields),
+    handler: ({ storage, nowMs, prepared }, { remoteAddress }) => {
+      const { config, roleName, claims } = prepared as VerifiedLogin;
+      if (CONFIG.differsFrom(storage, config)) return NEEDS_PREPARE;
+      const role = requireRole(storage, roleName, "jwt");
+      checkValidity(claims, role, nowMs);
+      if (role.bound_audiences.length === 0 && audiencesOf(claims).length > 0) {
+        throw refused("the JWT names an audience, so the role needs bound_audiences");
+      }
+      return { kind: "auth", grant: roleGrant(claims, { config, roleName, role, remoteAddress }) };
     },
     synopsis: "Log in with a JWT.",
     description: "The role must have the role_type jwt.",

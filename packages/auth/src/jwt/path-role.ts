@@ -1,17 +1,8 @@
 /** `role/:name`: creates, shows and deletes roles. */
-import {
-  checkChoice,
-  definePath,
-  type Fields,
-  type LogicalRequest,
-  type LogicalResponse,
-  type PathDefinition,
-  type RequestContext,
-  refused,
-  updatedSettings,
-} from "@strongroom/logical";
+import { checkChoice, type PathDefinition, refused, updatedSettings } from "@strongroom/logical";
 import { roleName } from "../common/names.ts";
-import { changedSettings, DELETE_ROLE_SUMMARY, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { rolePath } from "../common/role-path.ts";
+import { changedSettings, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { claimText } from "./claim-value.ts";
 import { checkPolicyTemplates } from "./policy-templates.ts";
 import { VALIDITY_FIELDS } from "./registered-claims.ts";
@@ -24,9 +15,7 @@ const FIELDS = {
   ...TOKEN_FIELDS,
 } as const;
 
-export const pathRole: PathDefinition = definePath({
-  pattern: "role/:name",
-  object: { noun: "role", list: "role", grantsLogins: true },
+export const pathRole: PathDefinition = rolePath(ROLES, {
   form: {
     required: ["user_claim"],
     common: [
@@ -46,40 +35,28 @@ export const pathRole: PathDefinition = definePath({
       { when: "callback_mode", is: ["direct"], fields: ["oidc_disable_confirmation"] },
     ],
   },
-  caseless: true,
   fields: FIELDS,
-  operations: {
-    read: ROLES.readOperation("Show a role.", roleName, ({ token, ...settings }) => ({
-      ...settings,
-      ...settingsBody(token),
-    })),
-    delete: ROLES.deleteOperation(DELETE_ROLE_SUMMARY, roleName),
-    create: { summary: "Create a role.", handler: write },
-    update: { summary: "Change a role; omitted settings are kept.", handler: write },
+  handler({ storage }, _request, fields) {
+    const name = roleName(fields);
+    const before = ROLES.read(storage, name);
+    const role = {
+      ...updatedSettings(SETTINGS, before, fields),
+      token: changedSettings(before?.token, fields),
+    };
+    for (const field of ["role_type", "bound_claims_type", "callback_mode"] as const) {
+      role[field] ||= ROLE_FIELDS[field].default;
+      checkChoice(role, field, ROLE_FIELDS[field].choices);
+    }
+    checkClaims(role);
+    if (role.role_type === "jwt") checkBound(role);
+    else checkOidc(role);
+    ROLES.write(storage, name, role);
+    if (!role.verbose_oidc_logging) return { kind: "empty" };
+    return { kind: "empty", warnings: ["verbose_oidc_logging has no effect: tokens and claims are never logged"] };
   },
-  existence: ROLES.existence(roleName),
-  synopsis: "Manage a role.",
+  bodyOf: (settings) => settings,
   description: "A role says which claims a token must have, and which policies the login gets.",
 });
-
-function write({ storage }: RequestContext, _request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
-  const name = roleName(fields);
-  const before = ROLES.read(storage, name);
-  const role = {
-    ...updatedSettings(SETTINGS, before, fields),
-    token: changedSettings(before?.token, fields),
-  };
-  for (const field of ["role_type", "bound_claims_type", "callback_mode"] as const) {
-    role[field] ||= ROLE_FIELDS[field].default;
-    checkChoice(role, field, ROLE_FIELDS[field].choices);
-  }
-  checkClaims(role);
-  if (role.role_type === "jwt") checkBound(role);
-  else checkOidc(role);
-  ROLES.write(storage, name, role);
-  if (!role.verbose_oidc_logging) return { kind: "empty" };
-  return { kind: "empty", warnings: ["verbose_oidc_logging has no effect: tokens and claims are never logged"] };
-}
 
 function checkClaims(role: JwtRole): void {
   if (role.user_claim === "") throw refused("a user claim must be defined on the role");

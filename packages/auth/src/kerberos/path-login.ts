@@ -13,6 +13,7 @@ import {
   refused,
 } from "@strongroom/logical";
 import { groupAliasesOf } from "../common/external-names.ts";
+import { credentialField } from "../common/login-path.ts";
 import { readMappings } from "../common/mappings.ts";
 import { grantOf, loginSettings } from "../common/token-settings.ts";
 import { findGroups } from "../ldap/group-search.ts";
@@ -32,14 +33,7 @@ interface Prepared {
 
 export const pathLogin: PathDefinition = definePath({
   pattern: "login",
-  fields: {
-    authorization: {
-      type: "string",
-      secret: true,
-      size: "medium",
-      description: '"Negotiate TOKEN", in place of the Authorization header.',
-    },
-  },
+  fields: { authorization: credentialField('"Negotiate TOKEN", in place of the Authorization header.') },
   access: "login",
   requestHeaders: ["authorization"],
   operations: {

@@ -2,7 +2,7 @@
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
 import { roleHooks } from "../common/login-roles.ts";
 import { pathConfig } from "./path-config.ts";
-import { movedLogin, pathLogin, prepareRenewal, renewLogin } from "./path-login.ts";
+import { pathLogin, RENEWAL_HOOKS } from "./path-login.ts";
 import { pathRole, pathRoleList } from "./path-role.ts";
 import { ROLES } from "./role-row.ts";
 
@@ -11,10 +11,8 @@ const kubernetes: Backend = defineBackend({
   title: "Kubernetes",
   help: 'The "kubernetes" method lets pods log in with the tokens of their service accounts.',
   paths: [pathConfig, pathRoleList, pathRole, pathLogin],
-  movedLogin,
-  prepareRenewal,
+  ...RENEWAL_HOOKS,
   ...roleHooks(ROLES, "role/", ({ metadata }) => metadata.get("role")),
-  renewLogin,
   roleOfLogin: (_storage, body) => body.get("role")?.asString()?.toLowerCase(),
 });
 

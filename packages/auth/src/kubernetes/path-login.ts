@@ -4,28 +4,24 @@ import { isDeepStrictEqual } from "node:util";
 import { apiServerOf, selectsNamespace } from "@strongroom/cloud/engines";
 import type { ApiServer } from "@strongroom/cloud/kubernetes";
 import {
+  type Backend,
   boundedWait,
-  definePath,
   denied,
-  type HeldLogin,
   invalid,
-  type MovedLogin,
   matchesGlob,
   metadataOf,
   NEEDS_PREPARE,
-  type NeedResponse,
   type PathDefinition,
   type PrepareContext,
-  type RequestContext,
   refused,
   type TokenGrant,
-  type VaultLogin,
 } from "@strongroom/logical";
+import { credentialField, loginPath } from "../common/login-path.ts";
 import { movedRoleLogin } from "../common/login-roles.ts";
 import { nameOf } from "../common/names.ts";
 import { parsePublicKeys } from "../common/public-keys.ts";
 import { verifiedClaims } from "../common/signed-jwt.ts";
-import { grantOf, hasPolicies, loginSettings } from "../common/token-settings.ts";
+import { grantOf, loginSettings, withSamePolicies } from "../common/token-settings.ts";
 import { annotatedMetadata, checkAccountExists } from "./account-check.ts";
 import { type AccountToken, parseAccountToken, type ServiceAccount } from "./account-token.ts";
 import { CONFIG, type ConfigRow } from "./config-row.ts";
@@ -58,80 +54,66 @@ interface Reviewed {
 const ISSUER_OF_SECRETS = "kubernetes/serviceaccount";
 const CLOCK_LEEWAY_MS = 60_000;
 
-export const pathLogin: PathDefinition = definePath({
-  pattern: "login",
-  access: "login",
+export const pathLogin: PathDefinition = loginPath({
   fields: {
     role: { type: "string", description: "The name of the role.", default: "" },
-    jwt: {
-      type: "string",
-      secret: true,
-      size: "medium",
-      description: "The token of the service account.",
-      default: "",
-    },
+    jwt: credentialField("The token of the service account."),
   },
-  operations: {
-    update: {
-      summary: "Log in.",
-      prepare: (context, _request, fields) => {
-        const missing = (["role", "jwt"] as const).find((name) => fields.get(name) === "");
-        if (missing !== undefined) throw invalid(`missing ${missing}`);
-        const jwt = fields.get("jwt").trim();
-        return review(context, { roleName: nameOf(fields.get("role"), "role name"), jwt, isLogin: true });
-      },
-      handler: ({ storage, prepared }, { remoteAddress }) => {
-        const { login, rules, annotated } = prepared as Reviewed;
-        if (!isDeepStrictEqual(rules, readRules(storage, login.roleName))) return NEEDS_PREPARE;
-        const token = loginSettings(rules.role.token, [], remoteAddress);
-        return { kind: "auth", grant: grantFor({ ...rules.role, token }, login, annotated) };
-      },
-    },
+  prepare: (context, _request, fields) => {
+    const missing = (["role", "jwt"] as const).find((name) => fields.get(name) === "");
+    if (missing !== undefined) throw invalid(`missing ${missing}`);
+    const jwt = fields.get("jwt").trim();
+    return review(context, { roleName: nameOf(fields.get("role"), "role name"), jwt, isLogin: true });
+  },
+  handler: ({ storage, prepared }, { remoteAddress }) => {
+    const { login, rules, annotated } = prepared as Reviewed;
+    if (!isDeepStrictEqual(rules, readRules(storage, login.roleName))) return NEEDS_PREPARE;
+    const token = loginSettings(rules.role.token, [], remoteAddress);
+    return { kind: "auth", grant: grantFor({ ...rules.role, token }, login, annotated) };
   },
   synopsis: "Log in with the token of a service account.",
   description: "The API server reviews the token at each login. A renewal asks it again.",
 });
 
-/**
- * Repeats the review of the login's token while that is valid, which also notices a deleted pod. Afterwards it asks for the
- * account itself.
- */
-export async function prepareRenewal(context: PrepareContext, { internal }: HeldLogin): Promise<Reviewed> {
-  const { reviewed, ...login } = internal as Login;
-  const { roleName, account } = login;
-  const rules = readRules(context.storage, roleName);
-  const { config, role } = rules;
-  checkBinding(role, account);
-  // The client gave its token to this server only, whatever the mount's administrator has configured since.
-  const token = reviewed?.host === config.connection.host ? parseAccountToken(reviewed.jwt) : undefined;
-  if (token !== undefined && context.nowMs + CLOCK_LEEWAY_MS < token.expiryMs) {
-    return review(context, { roleName, jwt: token.jwt, isLogin: false });
-  }
-  const { signal } = boundedWait(context.signal);
-  const server = await apiServerOf(context.mount, config.connection);
-  await checkAccountExists(server, account, { signal, isOptional: login.isMoved === true });
-  if (!isListed(role.namespaces, account.namespace)) await checkSelector(server, { role, account }, signal);
-  return { login, rules };
-}
-
-export function renewLogin({ storage, prepared }: RequestContext, { policies }: HeldLogin): TokenGrant | NeedResponse {
-  const { login, rules } = prepared as Reviewed;
-  if (!isDeepStrictEqual(rules, readRules(storage, login.roleName))) return NEEDS_PREPARE;
-  if (!hasPolicies(policies, rules.role.token)) throw refused("policies have changed, not renewing");
-  return grantFor(rules.role, login);
-}
-
-export function movedLogin(_storage: unknown, { data, metadata }: VaultLogin): MovedLogin {
-  const fact = (name: string): string => metadata.get(`service_account_${name}`) ?? "";
-  const roleName = data.text("role").toLowerCase();
-  const account = {
-    namespace: fact("namespace"),
-    name: fact("name"),
-    uid: fact("uid"),
-    secretName: fact("secret_name"),
-  };
-  return movedRoleLogin("role/", roleName, (): Login => ({ roleName, account, isMoved: true }));
-}
+export const RENEWAL_HOOKS: Pick<Backend, "movedLogin" | "prepareRenewal" | "renewLogin"> = {
+  /**
+   * Repeats the review of the login's token while that is valid, which also notices a deleted pod. Afterwards it asks for the
+   * account itself.
+   */
+  async prepareRenewal(context, { internal }) {
+    const { reviewed, ...login } = internal as Login;
+    const { roleName, account } = login;
+    const rules = readRules(context.storage, roleName);
+    const { config, role } = rules;
+    checkBinding(role, account);
+    // The client gave its token to this server only, whatever the mount's administrator has configured since.
+    const token = reviewed?.host === config.connection.host ? parseAccountToken(reviewed.jwt) : undefined;
+    if (token !== undefined && context.nowMs + CLOCK_LEEWAY_MS < token.expiryMs) {
+      return review(context, { roleName, jwt: token.jwt, isLogin: false });
+    }
+    const { signal } = boundedWait(context.signal);
+    const server = await apiServerOf(context.mount, config.connection);
+    await checkAccountExists(server, account, { signal, isOptional: login.isMoved === true });
+    if (!isListed(role.namespaces, account.namespace)) await checkSelector(server, { role, account }, signal);
+    return { login, rules };
+  },
+  renewLogin({ storage, prepared }, held) {
+    const { login, rules } = prepared as Reviewed;
+    if (!isDeepStrictEqual(rules, readRules(storage, login.roleName))) return NEEDS_PREPARE;
+    return withSamePolicies(held, grantFor(rules.role, login));
+  },
+  movedLogin(_storage, { data, metadata }) {
+    const fact = (name: string): string => metadata.get(`service_account_${name}`) ?? "";
+    const roleName = data.text("role").toLowerCase();
+    const account = {
+      namespace: fact("namespace"),
+      name: fact("name"),
+      uid: fact("uid"),
+      secretName: fact("secret_name"),
+    };
+    return movedRoleLogin("role/", roleName, (): Login => ({ roleName, account, isMoved: true }));
+  },
+};
 
 function readRules(storage: PrepareContext["storage"], roleName: string): Rules {
   const [config, role] = [CONFIG.read(storage), ROLES.read(storage, roleName)];

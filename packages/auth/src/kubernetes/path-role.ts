@@ -1,16 +1,9 @@
 /** `role` and `role/:name`: binds service accounts to policies. */
 import { type LabelSelector, NO_SELECTOR, parseSelector } from "@strongroom/cloud/kubernetes";
-import {
-  definePath,
-  type FieldSchemas,
-  type Fields,
-  isChoice,
-  type OperationDefinition,
-  type PathDefinition,
-  refusedField,
-} from "@strongroom/logical";
+import { type FieldSchemas, type Fields, isChoice, type PathDefinition, refusedField } from "@strongroom/logical";
 import { roleName } from "../common/names.ts";
-import { changedSettings, DELETE_ROLE_SUMMARY, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { rolePath } from "../common/role-path.ts";
+import { changedSettings, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 
 const FIELDS = {
@@ -36,8 +29,12 @@ const FIELDS = {
 
 type RoleFields = Fields<typeof FIELDS>;
 
-const write: OperationDefinition<typeof FIELDS> = {
-  summary: "Create or change a role; omitted settings are kept.",
+export const pathRole: PathDefinition = rolePath(ROLES, {
+  form: {
+    required: ["bound_service_account_names"],
+    common: ["bound_service_account_namespaces", "audience", "token_policies", "token_ttl", "token_max_ttl"],
+  },
+  fields: FIELDS,
   prepare: async (_context, _request, fields) => {
     const field = "bound_service_account_namespace_selector";
     const text = fields.get(field);
@@ -48,32 +45,13 @@ const write: OperationDefinition<typeof FIELDS> = {
     ROLES.write(storage, name, changedRole(ROLES.read(storage, name), fields, prepared as LabelSelector | undefined));
     return { kind: "empty" };
   },
-};
-
-export const pathRole: PathDefinition = definePath({
-  pattern: "role/:name",
-  object: { noun: "role", list: "role", grantsLogins: true },
-  form: {
-    required: ["bound_service_account_names"],
-    common: ["bound_service_account_namespaces", "audience", "token_policies", "token_ttl", "token_max_ttl"],
-  },
-  caseless: true,
-  fields: FIELDS,
-  operations: {
-    create: write,
-    update: write,
-    read: ROLES.readOperation("Show a role.", roleName, (role) => ({
-      alias_name_source: role.aliasSource,
-      ...(role.audience !== "" && { audience: role.audience }),
-      bound_service_account_names: role.names,
-      bound_service_account_namespace_selector: role.selector.text,
-      bound_service_account_namespaces: role.namespaces,
-      ...settingsBody(role.token),
-    })),
-    delete: ROLES.deleteOperation(DELETE_ROLE_SUMMARY, roleName),
-  },
-  existence: ROLES.existence(roleName),
-  synopsis: "Manage a role.",
+  bodyOf: (role) => ({
+    alias_name_source: role.aliasSource,
+    ...(role.audience !== "" && { audience: role.audience }),
+    bound_service_account_names: role.names,
+    bound_service_account_namespace_selector: role.selector.text,
+    bound_service_account_namespaces: role.namespaces,
+  }),
   description: "A service account that is bound to a role gets a token with the role's settings.",
 });
 

@@ -1,9 +1,8 @@
 /** The ldap auth method: users log in with their password in a directory, whose groups give them policies. */
 import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from "@strongroom/logical";
-import { LOCKOUT_HOOKS, movedPasswordLogin } from "../common/external-password.ts";
 import { mappedRoleHooks, mappingPaths } from "../common/mappings.ts";
 import { pathLdapConfig } from "./path-config.ts";
-import { pathLogin, prepareRenewal, renewLogin } from "./path-login.ts";
+import { login, pathLogin } from "./path-login.ts";
 import { ROTATION_RECOVERY, ROTATION_SETTINGS, SEARCH_ACCOUNT } from "./root-rotation.ts";
 import { CONFIG, GROUPS, USERS } from "./rows.ts";
 
@@ -16,12 +15,9 @@ const ldap: Backend = defineBackend({
   help: 'The "ldap" method lets users log in with their password in an LDAP directory.',
   paths: [...root.paths, ...mappingPaths(USERS), ...mappingPaths(GROUPS), pathLogin],
   aliasCase: (storage) => (USERS.isCaseSensitive(storage) ? "significant" : "ignored"),
-  prepareRenewal,
   ...mappedRoleHooks({ users: USERS, groups: GROUPS, config: CONFIG }),
-  movedLogin: movedPasswordLogin,
-  renewLogin,
   jobs: [ROTATION_RECOVERY, root.job],
-  ...LOCKOUT_HOOKS,
+  ...login.hooks,
 });
 
 export const ldapAuthFactory: BackendFactory = { type: "ldap", category: "auth", create: () => ldap };

@@ -3,28 +3,21 @@ import { DirectoryError, RESULT } from "@strongroom/ldap";
 import {
   type AuthResponse,
   boundedWait,
-  definePath,
-  type HeldLogin,
   LogicalError,
-  type LogicalRequest,
-  type LogicalResponse,
-  NEEDS_PREPARE,
-  type NeedResponse,
   type PathDefinition,
   type PrepareContext,
-  type RequestContext,
-  type TokenGrant,
+  type RowReader,
 } from "@strongroom/logical";
-import { isStale } from "../common/config-row.ts";
 import { canonicalUsername, groupAliasesOf } from "../common/external-names.ts";
 import {
   type Credentials,
-  concludeLogin,
-  concludeRenewal,
   credentialsOf,
   delayRefusal,
+  type PasswordLogin,
+  passwordLogin,
 } from "../common/external-password.ts";
 import { Lockout } from "../common/lockout.ts";
+import { loginPath } from "../common/login-path.ts";
 import { readMappings } from "../common/mappings.ts";
 import { PASSWORD_FIELD } from "../common/password-field.ts";
 import { grantOf, loginSettings } from "../common/token-settings.ts";
@@ -32,49 +25,40 @@ import { CONFIG, GROUPS, USERS } from "./rows.ts";
 import type { LdapConfig } from "./settings.ts";
 import { type Verdict, verifyPassword } from "./verify-password.ts";
 
-interface Verified extends Verdict {
-  readonly config: LdapConfig;
-  readonly credentials: Credentials;
-}
-
 /** The directory has rejected the search account, whose password may have been rotated since `config` was read. */
 interface Rejected {
-  readonly config: LdapConfig;
   readonly rejection: string;
 }
 
-type Prepared = Verified | Rejected;
+type Prepared = (Verdict | Rejected) & { readonly config: LdapConfig; readonly credentials: Credentials };
 
-export const pathLogin: PathDefinition = definePath({
+export const login: PasswordLogin = passwordLogin({
+  config: CONFIG,
+  reverify,
+  responseOf,
+  refusalOf: () => "ldap operation failed: failed to bind as user",
+  lockoutOf(context, prepared) {
+    const { name, exists } = verified(prepared).account;
+    return new Lockout(context, name, exists);
+  },
+});
+
+export const pathLogin: PathDefinition = loginPath({
   pattern: "login/*username",
   names: { username: canonicalUsername },
   keepsSpelling: true,
   fields: { username: { type: "string", description: "The user's name in the directory." }, password: PASSWORD_FIELD },
-  access: "login",
-  operations: {
-    update: {
-      summary: "Log in.",
-      prepare: (context, _request, fields) =>
-        prepareLogin(context, credentialsOf(fields.get("username"), fields.get("password"))),
-      handler: logIn,
-    },
-  },
+  prepare: (context, _request, fields) =>
+    prepareLogin(context, credentialsOf(fields.get("username"), fields.get("password"))),
+  handler: login.handler,
   synopsis: "Log in with a directory password.",
   description: "Too many failed logins in a row lock the user out for a while.",
 });
 
-export function prepareRenewal({ storage, signal, mount }: PrepareContext, login: HeldLogin): Promise<Prepared> {
+function reverify({ storage, signal, mount }: PrepareContext, credentials: Credentials): Promise<Prepared> {
   const config = CONFIG.require(storage);
-  const credentials = login.internal as Credentials;
-  return preparedBy(
-    verifyPassword(config, credentials, { wait: { ...boundedWait(signal), mount } }),
-    config,
-    credentials,
-  );
-}
-
-export function renewLogin(context: RequestContext, login: HeldLogin): TokenGrant | NeedResponse {
-  return isStale(CONFIG, context) ? NEEDS_PREPARE : concludeRenewal(login, responseOf(context)?.grant);
+  const verdict = verifyPassword(config, credentials, { wait: { ...boundedWait(signal), mount } });
+  return preparedBy(verdict, config, credentials);
 }
 
 function prepareLogin(context: PrepareContext, { username, password }: Credentials): Promise<Prepared> {
@@ -94,29 +78,18 @@ async function preparedBy(verdict: Promise<Verdict>, config: LdapConfig, credent
     return { ...(await verdict), config, credentials };
   } catch (error) {
     if (error instanceof DirectoryError && error.result === RESULT.invalidCredentials)
-      return { config, rejection: error.message };
+      return { config, credentials, rejection: error.message };
     throw error;
   }
 }
 
 /** Throws `LogicalError` if the directory has rejected the search account. A stale preparation is repeated before. */
-function verified(prepared: unknown): Verified {
-  const result = prepared as Prepared;
+function verified(result: Prepared): Prepared & Verdict {
   if ("rejection" in result) throw new LogicalError("external_error", result.rejection, { fromState: true });
   return result;
 }
 
-function logIn(context: RequestContext, { remoteAddress }: LogicalRequest): LogicalResponse {
-  if (isStale(CONFIG, context)) return NEEDS_PREPARE;
-  const { name, exists } = verified(context.prepared).account;
-  return concludeLogin(context, new Lockout(context, name, exists), {
-    granted: responseOf(context, remoteAddress),
-    refusal: "ldap operation failed: failed to bind as user",
-  });
-}
-
-/** Undefined if the directory has refused the user. */
-function responseOf({ storage, prepared }: RequestContext, remoteAddress?: string): AuthResponse | undefined {
+function responseOf(storage: RowReader, prepared: Prepared, remoteAddress?: string): AuthResponse | undefined {
   const { config, credentials, user } = verified(prepared);
   if (user === undefined) return undefined;
   const { username } = credentials;

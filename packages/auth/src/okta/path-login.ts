@@ -1,23 +1,20 @@
 /** `login/NAME` and `verify/NONCE`. A renewal checks the password and the groups again, but no second factor. */
 import {
-  type Backend,
+  type AuthResponse,
   definePath,
-  NEEDS_PREPARE,
   type PathDefinition,
   type PrepareContext,
-  type RequestContext,
-  type TokenGrant,
+  type RowReader,
 } from "@strongroom/logical";
-import { isStale } from "../common/config-row.ts";
 import { canonicalUsername, groupAliasesOf } from "../common/external-names.ts";
 import {
   type Credentials,
-  concludeLogin,
-  concludeRenewal,
   credentialsOf,
   lockoutOf,
-  movedPasswordLogin,
+  type PasswordLogin,
+  passwordLogin,
 } from "../common/external-password.ts";
+import { loginPath } from "../common/login-path.ts";
 import { readMappings } from "../common/mappings.ts";
 import { PASSWORD_FIELD } from "../common/password-field.ts";
 import { grantOf, loginSettings } from "../common/token-settings.ts";
@@ -34,12 +31,20 @@ const NONCE_FIELD = {
   description: "A random text under which verify/ shows a push's number.",
 } as const;
 
-export function pathLogin(okta: Okta): PathDefinition {
-  return definePath({
+export function oktaLogin(okta: Okta): PasswordLogin {
+  return passwordLogin({
+    config: CONFIG,
+    reverify: (context, credentials) => verify(okta, context, credentials, undefined),
+    responseOf,
+    refusalOf: ({ refusal }) => refusal,
+  });
+}
+
+export function pathLogin(okta: Okta, { handler }: PasswordLogin): PathDefinition {
+  return loginPath({
     pattern: "login/*username",
     names: { username: canonicalUsername },
     keepsSpelling: true,
-    access: "login",
     fields: {
       username: { type: "string", description: "The user's name." },
       password: PASSWORD_FIELD,
@@ -47,25 +52,14 @@ export function pathLogin(okta: Okta): PathDefinition {
       provider: { type: "string", description: "The provider of the second factor (OKTA or GOOGLE), or its ID." },
       nonce: NONCE_FIELD,
     },
-    operations: {
-      update: {
-        summary: "Log in.",
-        prepare: (context, _request, fields) => {
-          const credentials = credentialsOf(fields.get("username"), fields.get("password"));
-          lockoutOf(context, credentials.username).check();
-          const text = (name: keyof SecondFactor): string => fields.get(name) ?? "";
-          const factor = { totp: text("totp"), provider: text("provider"), nonce: text("nonce") };
-          return verify(okta, context, credentials, factor);
-        },
-        handler: (context, { remoteAddress }) => {
-          if (isStale(CONFIG, context)) return NEEDS_PREPARE;
-          const { credentials, refusal } = context.prepared as Prepared;
-          const grant = grantFor(context, remoteAddress);
-          const granted = grant && ({ kind: "auth", grant } as const);
-          return concludeLogin(context, lockoutOf(context, credentials.username), { granted, refusal });
-        },
-      },
+    prepare: (context, _request, fields) => {
+      const credentials = credentialsOf(fields.get("username"), fields.get("password"));
+      lockoutOf(context, credentials.username).check();
+      const text = (name: keyof SecondFactor): string => fields.get(name) ?? "";
+      const factor = { totp: text("totp"), provider: text("provider"), nonce: text("nonce") };
+      return verify(okta, context, credentials, factor);
     },
+    handler,
     synopsis: "Log in with a password of Okta.",
     description: "The request waits up to a minute for the user to confirm a push.",
   });
@@ -90,15 +84,6 @@ export function pathVerify(okta: Okta): PathDefinition {
   });
 }
 
-export function renewalHooks(okta: Okta): Pick<Backend, "movedLogin" | "prepareRenewal" | "renewLogin"> {
-  return {
-    movedLogin: movedPasswordLogin,
-    prepareRenewal: (context, { internal }) => verify(okta, context, internal as Credentials, undefined),
-    renewLogin: (context, login) =>
-      isStale(CONFIG, context) ? NEEDS_PREPARE : concludeRenewal(login, grantFor(context)),
-  };
-}
-
 async function verify(
   okta: Okta,
   { storage, signal }: PrepareContext,
@@ -109,8 +94,8 @@ async function verify(
   return { config, credentials, ...(await okta.verify({ config, signal }, credentials, factor)) };
 }
 
-function grantFor({ storage, prepared }: RequestContext, remoteAddress?: string): TokenGrant | undefined {
-  const { config, credentials, user } = prepared as Prepared;
+function responseOf(storage: RowReader, prepared: Prepared, remoteAddress?: string): AuthResponse | undefined {
+  const { config, credentials, user } = prepared;
   if (user === undefined) return undefined;
   // Okta also accepts the part before the `@`. The user has one alias, and a mapping may have either name.
   const [login, typed] = [user.login.toLowerCase(), credentials.username.toLowerCase()];
@@ -118,11 +103,12 @@ function grantFor({ storage, prepared }: RequestContext, remoteAddress?: string)
   const own = readMappings(storage, USERS, [username]);
   const groups = [...user.groups, ...own.flatMap((mapping) => mapping.groups)];
   const policies = [...own, ...readMappings(storage, GROUPS, groups)].flatMap((mapping) => mapping.policies);
-  return grantOf(loginSettings(config.token, policies, remoteAddress), {
+  const grant = grantOf(loginSettings(config.token, policies, remoteAddress), {
     displayName: username,
     aliasName: login,
     groupAliases: groupAliasesOf(groups),
     metadata: new Map(Object.entries({ username, policies: policies.join(",") })),
     internal: credentials,
   });
+  return { kind: "auth", grant };
 }

@@ -6,11 +6,11 @@ export {
   changedSettings,
   DEFAULT_TOKEN_SETTINGS,
   grantOf,
-  hasPolicies,
   loginSettings,
   settingsBody,
   TOKEN_FIELDS,
   type TokenSettings,
+  withSamePolicies,
 } from "../common/token-settings.ts";
 export { CONFIG_FIELDS } from "../jwt/config-row.ts";
 export { graphUrl } from "../jwt/oidc/entra-groups.ts";

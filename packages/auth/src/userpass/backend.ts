@@ -1,17 +1,9 @@
 /** The userpass auth method: users with passwords, which are stored as slow hashes. */
-import {
-  type Backend,
-  type BackendFactory,
-  defineBackend,
-  type HeldLogin,
-  type RequestContext,
-  refused,
-  type TokenGrant,
-} from "@strongroom/logical";
+import { type Backend, type BackendFactory, defineBackend, refused } from "@strongroom/logical";
 import { bridged } from "@strongroom/logical/bridge";
 import { lockedNames, unlock } from "../common/lockout.ts";
 import { roleHooks } from "../common/login-roles.ts";
-import { grantOf, hasPolicies } from "../common/token-settings.ts";
+import { grantOf, withSamePolicies } from "../common/token-settings.ts";
 import { USERPASS_BRIDGE } from "./bridge.ts";
 import { USERPASS_PASSWORDS } from "./passwords.ts";
 import { pathLogin } from "./path-login.ts";
@@ -37,21 +29,17 @@ const userpass: Backend = defineBackend({
     return name ? { rolePath: `users/${name}`, internal: { name } } : { internal: undefined };
   },
   passwords: USERPASS_PASSWORDS,
-  renewLogin,
+  renewLogin({ storage }, login) {
+    const { internal } = login;
+    const name = internal["name"] as string;
+    const user = USERS.read(storage, name);
+    if (user === undefined) throw refused("the user no longer exists, so its token cannot be renewed");
+    const metadata = new Map([["username", name]]);
+    return withSamePolicies(login, grantOf(user.token, { displayName: name, aliasName: name, metadata, internal }));
+  },
   aliasNameOf: (name) => name.toLowerCase(),
   lockedNames,
   unlock: (context, name) => unlock(context.storage, name),
 });
 
 export const userpassFactory: BackendFactory = { type: "userpass", category: "auth", create: () => userpass };
-
-function renewLogin(context: RequestContext, login: HeldLogin): TokenGrant {
-  const name = login.internal["name"] as string;
-  const user = USERS.read(context.storage, name);
-  if (user === undefined) throw refused("the user no longer exists, so its token cannot be renewed");
-  if (!hasPolicies(login.policies, user.token)) {
-    throw refused("policies have changed, not renewing");
-  }
-  const metadata = new Map([["username", name]]);
-  return grantOf(user.token, { displayName: name, aliasName: name, metadata, internal: login.internal });
-}

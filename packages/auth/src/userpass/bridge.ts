@@ -15,6 +15,7 @@ import {
 import { fromUtf8, Networks } from "@strongroom/runtime";
 import { USERS, type UserRow } from "./user-row.ts";
 
+const MARKS_GONE_FROM = 11;
 const NOT_LEARNED = "this password is not known here yet, and the old server could not check it";
 const REFUSED = "it refuses the login: the user may be locked out or disabled there, or bound to other addresses";
 
@@ -79,8 +80,10 @@ export const USERPASS_BRIDGE: BridgeHooks = {
     const users = await sync.read((storage) => USERS.all(storage));
     const there = await sync.list("users");
     for (const [name, { imported: before }] of users) {
-      const gone = !there.has(name);
-      if (before?.from !== sync.source || gone === (before.gone ?? false)) continue;
+      if (before?.from !== sync.source) continue;
+      const gone = !there.has(name) && sync.clusterVersion >= MARKS_GONE_FROM;
+      const endsPassword = !there.has(name) && before.checkedMs !== undefined;
+      if (!endsPassword && gone === (before.gone ?? false)) continue;
       await sync.write((storage) => {
         const user = USERS.read(storage, name);
         const isJustLearned = before.checkedMs === undefined && user?.imported?.checkedMs !== undefined;

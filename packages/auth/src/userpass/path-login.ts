@@ -3,8 +3,6 @@
  * response.
  */
 import {
-  definePath,
-  type FieldSchemas,
   invalid,
   type LogicalRequest,
   type LogicalResponse,
@@ -16,16 +14,12 @@ import {
 } from "@strongroom/logical";
 import { bridgeTo } from "@strongroom/logical/bridge";
 import { Lockout } from "../common/lockout.ts";
+import { loginPath } from "../common/login-path.ts";
 import { nameOf } from "../common/names.ts";
 import { PASSWORD_FIELD, passwordOf } from "../common/password-field.ts";
 import { grantOf, loginSettings } from "../common/token-settings.ts";
 import { type Verdict, verdictOfOldServer } from "./bridge.ts";
 import { USERS, type UserRow } from "./user-row.ts";
-
-const FIELDS = {
-  username: { type: "string", description: "The user's name." },
-  password: PASSWORD_FIELD,
-} as const satisfies FieldSchemas;
 
 /** The hash that the password was compared with, and the result. */
 export interface Compared {
@@ -35,21 +29,15 @@ export interface Compared {
   readonly verdict: Verdict | undefined;
 }
 
-export const pathLogin: PathDefinition = definePath({
+export const pathLogin: PathDefinition = loginPath({
   pattern: "login/:username",
   caseless: true,
-  fields: FIELDS,
-  access: "login",
-  operations: {
-    update: {
-      summary: "Log in.",
-      prepare: (context, request, fields) => {
-        const password = passwordOf(fields.get("password"));
-        return compare(context, request, nameOf(fields.get("username"), "username"), password);
-      },
-      handler: (context, request, fields) => login(context, request, nameOf(fields.get("username"), "username")),
-    },
+  fields: { username: { type: "string", description: "The user's name." }, password: PASSWORD_FIELD },
+  prepare: (context, request, fields) => {
+    const password = passwordOf(fields.get("password"));
+    return compare(context, request, nameOf(fields.get("username"), "username"), password);
   },
+  handler: (context, request, fields) => login(context, request, nameOf(fields.get("username"), "username")),
   synopsis: "Log in with a password.",
   description: "Too many failed logins in a row lock the user out for a while.",
 });

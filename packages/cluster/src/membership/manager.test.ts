@@ -1,6 +1,6 @@
 import type { Timers } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
-import type { CommandDraft, Verdict } from "@strongroom/storage";
+import { type CommandDraft, decodeRemoval, removedNodeKey, type Verdict } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { describe, expect, it } from "vitest";
 import type { ClusterMember, ClusterStatus } from "../port/cluster-status.ts";
@@ -32,10 +32,7 @@ function member(nodeId: number, parts: Partial<ClusterMember> = {}): ClusterMemb
 }
 
 /** A manager over one store that applies each membership change as the command that belongs to it. */
-function managerOf(
-  members: readonly ClusterMember[],
-  tenure: Partial<ClusterStatus> = { leadsSinceIndex: 0 },
-): { manager: MembershipManager; log: string[] } {
+function managerOf(members: readonly ClusterMember[], tenure: Partial<ClusterStatus> = { leadsSinceIndex: 0 }) {
   const time = new VirtualTime();
   const memory = new MemoryStore({ clock: time, timers: time });
   const log: string[] = [];
@@ -83,7 +80,7 @@ function managerOf(
       },
     },
   });
-  return { manager, log };
+  return { manager, log, memory, time };
 }
 
 describe("isCaughtUp", () => {
@@ -102,6 +99,15 @@ describe("MembershipManager", () => {
     const other = { ...RECORD, identityPublicKey: Uint8Array.of(2) };
     await expect(manager.addLearner(9, other, NOTHING, OPTIONS)).rejects.toMatchObject({ code: "already_a_member" });
     expect(log).toEqual(["ConfChangeAddLearnerNode 9"]);
+  });
+
+  it.each([10, 11])("stores the time of a removal from cluster version 11 on, here at %i", async (clusterVersion) => {
+    const { manager, memory, time } = managerOf([member(1), member(2, { voter: false })], { clusterVersion });
+    time.advance(5_000);
+    await manager.removePeer(2, OPTIONS);
+    const row = (await memory.linearizableSnapshot(OPTIONS)).get(removedNodeKey(2));
+    expect(row?.value).toHaveLength(clusterVersion === 11 ? 7 : 0);
+    expect(decodeRemoval(row?.value)).toBe(clusterVersion === 11 ? time.wallMs() : 0);
   });
 
   it("promotes only nodes that have caught up and are online", async () => {

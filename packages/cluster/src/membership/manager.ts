@@ -5,19 +5,20 @@
  */
 import { type ConfChangeType, toNodeId } from "@strongroom/raft";
 import { type Clock, StrongroomError, sleep, type Timers } from "@strongroom/runtime";
-import type { CommandDraft, Guard, Revision, Verdict, WaitOptions } from "@strongroom/storage";
+import {
+  type CommandDraft,
+  encodeRemoval,
+  type Guard,
+  type Revision,
+  removedNodeKey,
+  type Verdict,
+  type WaitOptions,
+} from "@strongroom/storage";
 import type { ClusterClient } from "../port/cluster-client.ts";
 import type { ClusterMember, ClusterStatus } from "../port/cluster-status.ts";
 import type { WorkerStore } from "../port/worker-store.ts";
 import { membershipMutation } from "../state/membership-change.ts";
-import {
-  decodeNodeRecord,
-  demotedNodeKey,
-  encodeNodeRecord,
-  type NodeRecord,
-  nodeKey,
-  removedNodeKey,
-} from "../state/node-record.ts";
+import { decodeNodeRecord, demotedNodeKey, encodeNodeRecord, type NodeRecord, nodeKey } from "../state/node-record.ts";
 
 /** The cluster rejects this membership change. */
 export class MembershipError extends StrongroomError {
@@ -110,7 +111,7 @@ export class MembershipManager {
     const status = await this.#parts.client.leaderStatus();
     const member = memberOf(status, nodeId);
     if (member.voter) await this.#relinquishVote(member, status);
-    await this.#remove(nodeId, { guards: [], mutations: [] }, options);
+    await this.#remove(nodeId, status, { guards: [], mutations: [] }, options);
   }
 
   /**
@@ -119,20 +120,22 @@ export class MembershipManager {
    * only a learner that the present leader has added.
    */
   async removeUnreached(nodeId: number, draft: CommandDraft, options: WaitOptions): Promise<boolean> {
-    const { members, leadsSinceIndex } = await this.#parts.client.leaderStatus();
+    const status = await this.#parts.client.leaderStatus();
+    const { members, leadsSinceIndex } = status;
     const member = members.find((each) => each.nodeId === nodeId);
     // The status of a node that does not lead has no match.
     if (member?.match !== 0 || member.voter || member.permanentNonVoter === true) return false;
     const { revision } = await this.#read(nodeId, options);
     if (leadsSinceIndex === undefined || (revision?.index ?? 0) <= leadsSinceIndex) return false;
-    await this.#remove(nodeId, draft, options);
+    await this.#remove(nodeId, status, draft, options);
     return true;
   }
 
-  async #remove(nodeId: number, draft: CommandDraft, options: WaitOptions): Promise<void> {
+  async #remove(nodeId: number, status: ClusterStatus, draft: CommandDraft, options: WaitOptions): Promise<void> {
+    const value = encodeRemoval(this.#parts.clock.wallMs(), status.clusterVersion);
     const guards: Guard[] = [{ kind: "absent", key: removedNodeKey(nodeId) }, ...draft.guards];
     const mutations = [
-      { kind: "put", key: removedNodeKey(nodeId), term: 0, value: new Uint8Array(0) },
+      { kind: "put", key: removedNodeKey(nodeId), term: 0, value },
       { kind: "delete", key: nodeKey(nodeId) },
       { kind: "delete", key: demotedNodeKey(nodeId) },
       ...draft.mutations,

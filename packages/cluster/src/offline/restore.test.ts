@@ -17,6 +17,7 @@ import {
   makeKey,
   OLD_MEMBERS_KEY,
   RESTORES_KEY,
+  removedNodeKey,
   SEAL_RECORD_KEY,
   type Table,
   type TableOp,
@@ -32,7 +33,7 @@ import { CHECKPOINT_KEY } from "../state/checkpoint.ts";
 import { CLUSTER_VERSION_KEY, encodeClusterVersion, SUPPORTED_VERSION } from "../state/cluster-version.ts";
 import { MEMBERSHIP_KEY, MILESTONES_KEY, PROPOSER_INDEX_KEY, proposerKey, REPLICA_STATE_KEY } from "../state/keys.ts";
 import { MemoryGenerations } from "../state/memory-generations.ts";
-import { decodeNodeRecord, nodeKey, removedNodeKey } from "../state/node-record.ts";
+import { decodeNodeRecord, nodeKey } from "../state/node-record.ts";
 import { encodeProposerIndex, encodeProposerRow } from "../state/proposer-rows.ts";
 import { encodeReplicaState } from "../state/replica-state.ts";
 import { hashRow, RowDigest } from "../state/row-digest.ts";

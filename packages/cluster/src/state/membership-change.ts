@@ -5,9 +5,8 @@
  */
 import { ConfChangeError, type ConfChangeV2, decodeConfChangeV2, encodeConfChangeV2 } from "@strongroom/raft";
 import { equalBytes } from "@strongroom/runtime";
-import type { Command, Mutation } from "@strongroom/storage";
+import { type Command, type Mutation, removedNodeKey } from "@strongroom/storage";
 import { MEMBERSHIP_KEY } from "./keys.ts";
-import { removedNodeKey } from "./node-record.ts";
 
 /** The mutation that every command of a membership entry must contain, for its change. */
 export function membershipMutation(change: Pick<ConfChangeV2, "transition" | "changes">): Mutation {

@@ -29,11 +29,6 @@ export function nodeKey(nodeId: number): Uint8Array {
   return new ByteWriter(9).u8(KEY_KIND.node).u64(nodeId).finish();
 }
 
-/** Key of the row that marks `nodeId` as removed permanently. */
-export function removedNodeKey(nodeId: number): Uint8Array {
-  return new ByteWriter(9).u8(KEY_KIND.removedNode).u64(nodeId).finish();
-}
-
 /** Key of the row that marks `nodeId` as demoted or joined as a non-voter; only an operator can promote it. */
 export function demotedNodeKey(nodeId: number): Uint8Array {
   return new ByteWriter(10).u8(KEY_KIND.node).u64(nodeId).u8(2).finish();

@@ -24,6 +24,7 @@ import {
   MemoryTable,
   type Mutation,
   prefixRange,
+  removedNodeKey,
   SEAL_RECORD_KEY,
 } from "@strongroom/storage";
 import fc from "fast-check";
@@ -31,7 +32,7 @@ import { describe, expect, it } from "vitest";
 import type { Authenticity } from "./authenticator.ts";
 import { REPLICA_STATE_KEY } from "./keys.ts";
 import { membershipMutation } from "./membership-change.ts";
-import { nodeKey, removedNodeKey } from "./node-record.ts";
+import { nodeKey } from "./node-record.ts";
 import { registrationMutation } from "./registration.ts";
 import { decodeAppliedIndex, decodeReplicaState } from "./replica-state.ts";
 import { hashRow, RowDigest } from "./row-digest.ts";

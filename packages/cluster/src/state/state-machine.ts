@@ -28,6 +28,7 @@ import {
   KEYRING_KEY,
   type ProposerId,
   type Revision,
+  removedNodeKey,
   SEAL_RECORD_KEY,
   type TableOp,
   type Verdict,
@@ -47,7 +48,6 @@ import { KeyFilter, type KeyScan } from "./key-filter.ts";
 import { MILESTONES_KEY, REPLICA_STATE_KEY } from "./keys.ts";
 import { readConfChange, refuseMembership } from "./membership-change.ts";
 import { decodeMilestones, encodeMilestones, keepMilestones, MILESTONE_EVERY } from "./milestones.ts";
-import { removedNodeKey } from "./node-record.ts";
 import { ProposerTable } from "./proposer-table.ts";
 import { INCARNATION_REUSED, readRegistration } from "./registration.ts";
 import { decodeReplicaState, encodeReplicaState, initialReplicaState, type ReplicaState } from "./replica-state.ts";

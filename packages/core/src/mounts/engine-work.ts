@@ -9,7 +9,7 @@ import {
   refused,
 } from "@strongroom/logical";
 import type { Entropy, Logger, Timers } from "@strongroom/runtime";
-import type { Transaction } from "@strongroom/storage";
+import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { PasswordPolicyStore } from "../policies/password-policy-store.ts";
 import type { Mount } from "./mount-table.ts";
@@ -46,6 +46,10 @@ export class EngineWork implements EngineTransactions {
     return this.#parts.store.logTimeMs();
   }
 
+  clusterVersion(): Promise<number> {
+    return this.#parts.commands.read(clusterVersionOf);
+  }
+
   warn(text: string): void {
     this.#parts.logger.warn(text, { mount: this.mount.path });
   }
@@ -73,6 +77,7 @@ export class EngineWork implements EngineTransactions {
       signal: this.signal,
       lease,
       nowMs: () => this.nowMs(),
+      clusterVersion: () => this.clusterVersion(),
       warn: (text) => this.warn(text),
       generatePassword: (policy) => this.generatePassword(policy),
       read: (body) => this.read(body),

@@ -4,6 +4,9 @@ import type { RequestContext } from "../request.ts";
 
 const BRIDGE_VERSION = 9;
 
+/** The key in the metadata of an entity by which an import tells an offboarding from a disabling that it may take back. */
+export const OFFBOARDED = "strongroom_offboarded";
+
 export const IMPORTED_FROM = {
   type: "string",
   // It is kept only when an object is created.

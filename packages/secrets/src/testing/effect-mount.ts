@@ -157,6 +157,7 @@ export class EffectMount extends TestMount {
       warn: (text) => this.logged.push(text),
       signal: new AbortController().signal,
       nowMs: () => this.nowMs,
+      clusterVersion: () => Promise.resolve(this.clusterVersion),
       generatePassword: (policy) => Promise.resolve(this.generatePassword(policy)),
       read: async (body) => body(this.storage),
       write: (body) =>

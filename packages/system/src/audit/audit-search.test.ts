@@ -6,7 +6,15 @@ import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import { liveTokens } from "@strongroom/core/token";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { kvFactory } from "@strongroom/secrets";
-import { encodeHold, HOLD_KEY, RESTORES_KEY, readSnapshot, runTransaction } from "@strongroom/storage";
+import {
+  encodeHold,
+  encodeRemoval,
+  HOLD_KEY,
+  RESTORES_KEY,
+  readSnapshot,
+  removedNodeKey,
+  runTransaction,
+} from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { describe, expect, it } from "vitest";
 import { isTokenOf } from "../clients/client.ts";
@@ -190,6 +198,18 @@ describe("sys/audit-search", () => {
     expect(bodyOf(await node.call("read", "sys/offboard/userpass-mia"))).toMatchObject({
       verdict: { reasons: expect.arrayContaining([expect.stringContaining("have left the cluster")]) },
     });
+  });
+
+  it("has a gap until the removal of a node, which may have served a request long after its last head", async () => {
+    const { node, search } = await world();
+    const head = { stream: "stream-2", head: { seq: 1, hash: "00" } };
+    await new AuditHeadWriter({ id: 2, name: "node-2" }, node).commit([head], new AbortController().signal);
+    const removedMs = Math.floor(node.store.logTimeMs()) + 3_600_000;
+    const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
+    await runTransaction(node.store, (tx) => tx.put(removedNodeKey(2), 0, encodeRemoval(removedMs, 11)), wait);
+    const since = (ms: number) => search({ path: DB, since: new Date(ms).toISOString() });
+    expect(await since(removedMs + 14_999)).toMatchObject({ complete: false, gaps: [{ node: "node-2" }] });
+    expect(await since(removedMs + 15_000)).toMatchObject({ complete: true, gaps: [] });
   });
 
   it.each([

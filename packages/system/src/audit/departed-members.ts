@@ -2,10 +2,10 @@
 import type { SearchGap } from "@strongroom/audit";
 import { memberOf, readAuditHeads } from "@strongroom/core/audit";
 import type { CoreServices } from "@strongroom/core/endpoint";
-import { readSnapshot } from "@strongroom/storage";
+import { decodeRemoval, readSnapshot, removedNodeKey } from "@strongroom/storage";
 import { findRestore } from "../raft/restore-row.ts";
 
-/** A node commits its heads every few seconds, so its last records are younger than they are. */
+/** A node commits its heads only every few seconds, and may serve until its removal has reached it. */
 const UNREPORTED_MS = 15_000;
 
 /** Returns a gap for each node that was removed, or lost with a former cluster, and may have records from `since` on. */
@@ -17,13 +17,17 @@ export async function departedMembers(
   const { store, barrier } = services.dependencies;
   const present = new Set(members.map(({ nodeId }) => memberOf(barrier, nodeId)));
   const snapshot = store.localSnapshot();
-  const { heads, restore } = await readSnapshot(snapshot, async (tx) => ({
-    heads: await readAuditHeads(tx, barrier),
+  const { departed, restore } = await readSnapshot(snapshot, async (tx) => ({
+    departed: (await readAuditHeads(tx, barrier)).flatMap(({ member, node, time }) => {
+      if (present.has(member)) return [];
+      // A node that was idle for hours can serve a request and die before its next head.
+      const removedMs = decodeRemoval(tx.get(removedNodeKey(Number(member.split("/")[1])))?.value);
+      return { node, lastMs: Math.max(Date.parse(time), removedMs) };
+    }),
     restore: findRestore(services, tx),
   })).finally(() => snapshot.release());
-  const departed = heads.filter(({ member }) => !present.has(member));
   const gaps = [...Map.groupBy(departed, ({ node }) => node)].flatMap(([node, streams]): SearchGap[] => {
-    const until = new Date(Math.max(...streams.map(({ time }) => Date.parse(time))) + UNREPORTED_MS).toISOString();
+    const until = new Date(Math.max(...streams.map(({ lastMs }) => lastMs)) + UNREPORTED_MS).toISOString();
     const message = `its records before ${until} have left the cluster, with a removal or a recovery`;
     return until > since ? [{ node, kind: "departed", message }] : [];
   });

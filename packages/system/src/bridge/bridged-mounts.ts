@@ -16,12 +16,14 @@ export type Context = Pick<SystemContext, "namespace" | "pacer" | "request">;
 export interface BridgedMount {
   /** Relative to the namespace of the search, with a slash at the end. */
   readonly path: string;
+  /** Its earlier paths in the same form, newest first. */
+  readonly formerPaths: readonly string[];
   readonly namespace: Namespace;
   readonly info: MountInfo;
   readonly hooks: BridgeHooks;
 }
 
-export interface Search {
+interface Search {
   /** The namespaces that were examined. */
   readonly namespaces: readonly Namespace[];
   /** The paths of the others. */
@@ -47,9 +49,11 @@ export function searchMounts(services: Services, context: Context, below = ""): 
           .all(tx, "read")
           .of(namespace.id)
           .byPath.values()
-          .flatMap(({ info, backend: { bridge: hooks } }) =>
-            hooks === undefined ? [] : [{ path: prefixOf(namespace) + info.path, namespace, info, hooks }],
-          ),
+          .flatMap(({ info, entry, backend: { bridge: hooks } }) => {
+            if (hooks === undefined) return [];
+            const formerPaths = entry.formerPaths.map((path) => prefixOf(namespace) + path);
+            return [{ path: prefixOf(namespace) + info.path, formerPaths, namespace, info, hooks }];
+          }),
       );
       const sorted = found.toSorted((a, b) => (a.path < b.path ? -1 : 1));
       return { namespaces: open, sealed: all.filter(isBehindSeal).map(prefixOf), mounts: sorted };

@@ -23,7 +23,6 @@ import { clusterVersionOf, runTransaction } from "@strongroom/storage";
 import {
   type BridgedMount,
   type Context,
-  type Search,
   type Services,
   searchMounts,
   syncMounts,
@@ -44,10 +43,15 @@ const PLACES = {
 
 type Places = Pick<Fields<typeof PLACES>, "get">;
 
+/** `there` is the mount's path in the old server's namespace. */
+type Selected = BridgedMount & { readonly there: string };
+
 const POLICY_FIELDS = {
   ...PLACES,
   remote_namespace: { type: "string", description: "The namespace that was imported from.", default: "" },
 } as const satisfies FieldSchemas;
+
+type PolicyFields = Pick<Fields<typeof POLICY_FIELDS>, "get">;
 
 const OPEN_FIELDS = {
   ...POLICY_FIELDS,
@@ -133,12 +137,8 @@ async function open(
   const { clusterId, warnings } = await checkOldServer(settings, needs, signal);
   const state = { id: toHex(entropy.bytes(8)), untilMs, attemptedMs: nowMs, syncedMs: 0, problems: [] };
   for (const mount of mounts) {
-    const bridge = {
-      ...settings,
-      ...state,
-      mount: mount.path,
-      source: `${clusterId}/${settings.namespace}${mount.path}`,
-    };
+    const source = `${clusterId}/${settings.namespace}${mount.there}`;
+    const bridge = { ...settings, ...state, mount: mount.there, source };
     await workOf(services, context, mount).write((storage) => BRIDGE.write(storage, bridge));
   }
   const problems = await syncMounts(services, context, mounts);
@@ -146,10 +146,9 @@ async function open(
 }
 
 async function close(services: Services, context: Context, fields: Places): Promise<LogicalResponse> {
-  const found = await search(services, context, fields);
-  const names = namesIn(found, fields);
+  const { mounts, sealed } = await search(services, context, fields);
   const closed: string[] = [];
-  for (const mount of found.mounts.filter(({ path }) => names.length === 0 || isNamed(names, path))) {
+  for (const mount of mounts) {
     const hadBridge = await workOf(services, context, mount).write((storage) => {
       if (BRIDGE.read(storage) === undefined) return false;
       storage.delete(BRIDGE.path);
@@ -157,21 +156,16 @@ async function close(services: Services, context: Context, fields: Places): Prom
     });
     if (hadBridge) closed.push(mount.path);
   }
-  const sealed = found.sealed.filter((path) => names.length === 0 || isNamed(names, path));
   return { kind: "data", data: { closed, sealed } };
 }
 
-async function policy(
-  services: Services,
-  context: Context,
-  fields: Fields<typeof POLICY_FIELDS>,
-): Promise<LogicalResponse> {
+async function policy(services: Services, context: Context, fields: PolicyFields): Promise<LogicalResponse> {
   const mounts = [...(await selected(services, context, fields))];
   const namespace = remoteNamespaceOf(fields);
   for (const mount of (await searchMounts(services, context)).mounts) {
     const work = workOf(services, context, mount);
     const bridge = await work.read((storage) => BRIDGE.read(storage));
-    if (bridge?.namespace === namespace && isOpen(bridge, work.nowMs())) mounts.push({ ...mount, path: bridge.mount });
+    if (bridge?.namespace === namespace && isOpen(bridge, work.nowMs())) mounts.push({ ...mount, there: bridge.mount });
   }
   const rules = (await rulesOf(services, context, mounts)).map(
     ({ path, capability }) => `path ${JSON.stringify(path)} { capabilities = ["${capability}"] }\n`,
@@ -179,35 +173,37 @@ async function policy(
   return { kind: "data", data: { policy: rules.join("") } };
 }
 
-function search(services: Services, context: Context, fields: Places): Promise<Search> {
-  return searchMounts(services, context, withSlash(fields.get("namespace")));
-}
-
-/** Throws `LogicalError` for a name that is neither a mount that can have a bridge, nor a namespace. */
-function namesIn({ mounts, namespaces }: Search, fields: Places): readonly string[] {
+/**
+ * Returns the mounts and the sealed namespaces at the given places, or all without any. Throws `LogicalError` for a name that
+ * is neither a mount that can have a bridge, nor a namespace.
+ */
+async function search(services: Services, context: Context, fields: Places) {
+  const { mounts, namespaces, sealed } = await searchMounts(services, context, withSlash(fields.get("namespace")));
   const names = (fields.get("mounts") ?? []).map(withSlash);
   const root = namespaces[0]?.path ?? "";
   const known = new Set([...mounts.map(({ path }) => path), ...namespaces.map(({ path }) => path.slice(root.length))]);
   const unknown = names.find((name) => !known.has(name));
-  if (unknown === undefined) return names;
-  throw refused(`${unknown} is no mount of userpass, AppRole or transit, and no unsealed namespace`);
-}
-
-function isNamed(names: readonly string[], path: string): boolean {
-  return names.some((name) => path.startsWith(name));
+  if (unknown !== undefined)
+    throw refused(`${unknown} is no mount of userpass, AppRole or transit, and no unsealed namespace`);
+  const isNamed = (path: string): boolean => names.length === 0 || names.some((name) => path.startsWith(name));
+  return { names, mounts: mounts.filter(({ path }) => isNamed(path)), sealed: sealed.filter(isNamed) };
 }
 
 /** Returns the named mounts, and those of the named namespaces that have imported objects. */
-async function selected(services: Services, context: Context, fields: Places): Promise<readonly BridgedMount[]> {
-  const found = await search(services, context, fields);
-  const names = namesIn(found, fields);
+async function selected(services: Services, context: Context, fields: PolicyFields): Promise<readonly Selected[]> {
+  const { names, mounts: named } = await search(services, context, fields);
   if (names.length === 0) throw invalid("missing mounts");
-  const mounts: BridgedMount[] = [];
-  for (const mount of found.mounts.filter(({ path }) => isNamed(names, path))) {
-    const isWanted =
-      names.includes(mount.path) ||
-      (await workOf(services, context, mount).read((storage) => mount.hooks.imported(storage))).length > 0;
-    if (isWanted) mounts.push(mount);
+  const namespace = remoteNamespaceOf(fields);
+  const mounts: Selected[] = [];
+  for (const mount of named) {
+    const [bridge, objects] = await workOf(services, context, mount).read(
+      async (storage) => [BRIDGE.read(storage), await mount.hooks.imported(storage)] as const,
+    );
+    // A mount may have moved since the import. Any writer can set `imported_from`, so that chooses only among its own paths.
+    const last = bridge?.namespace === namespace ? bridge.mount : mount.path;
+    const sources = new Set(objects.map(({ source }) => source.slice(source.indexOf("/") + 1)));
+    const there = [last, mount.path, ...mount.formerPaths].find((path) => sources.has(namespace + path)) ?? last;
+    if (names.includes(mount.path) || objects.length > 0) mounts.push({ ...mount, there });
   }
   if (mounts.length === 0) throw refused("no mount there has imported users, roles or reserved keys: import first");
   return mounts;
@@ -216,16 +212,16 @@ async function selected(services: Services, context: Context, fields: Places): P
 async function rulesOf(
   services: Services,
   context: Context,
-  mounts: readonly BridgedMount[],
+  mounts: readonly Selected[],
 ): Promise<readonly OldServerRule[]> {
   const rules = [...TOKEN_RULES];
   for (const mount of mounts) {
-    rules.push(...(await workOf(services, context, mount).read((storage) => mount.hooks.rules(storage, mount.path))));
+    rules.push(...(await workOf(services, context, mount).read((storage) => mount.hooks.rules(storage, mount.there))));
   }
   return [...new Map(rules.map((rule) => [rule.path, rule])).values()];
 }
 
-function remoteNamespaceOf(fields: { get(name: "remote_namespace"): string }): string {
+function remoteNamespaceOf(fields: PolicyFields): string {
   return withSlash(fields.get("remote_namespace")).replace(/^root\/$/, "");
 }
 

@@ -34,6 +34,7 @@ import {
   requireIdentityVersion,
 } from "./identity-fields.ts";
 import { aliasNameAt } from "./mount-alias.ts";
+import { reopenedLogins } from "./offboarded.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">;
 
@@ -135,13 +136,12 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
           handler: ({ transaction }, fields) => {
             const id = fields.get("id") ?? "";
             const entity = entities.byAliasId(transaction, id);
-            if (entity !== undefined) {
-              entities.save(transaction, entity, {
-                ...entity,
-                aliases: entity.aliases.filter((each) => each.id !== id),
-              });
-            }
-            return { kind: "empty" };
+            if (entity === undefined) return { kind: "empty" };
+            const { deleted = [], kept = [] } = Object.groupBy(entity.aliases, (each) =>
+              each.id === id ? "deleted" : "kept",
+            );
+            entities.save(transaction, entity, { ...entity, aliases: kept });
+            return withWarnings({ kind: "empty" }, reopenedLogins(entity, deleted));
           },
         },
       },

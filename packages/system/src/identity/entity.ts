@@ -11,12 +11,14 @@ import {
   metadataOf,
   noEffect,
   refused,
+  withWarnings,
 } from "@strongroom/logical";
 import { differsFrom, entityDigest, requireCas } from "./check-and-set.ts";
 import { briefEntities, ENTITY_LIST_FIELDS } from "./entity-brief.ts";
 import { briefAlias, entityBody } from "./identity-body.ts";
 import { namedByFields, namesIn } from "./identity-effects.ts";
 import { LIST_FIELDS, listPage, PUBLIC_ID, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
+import { reopenedLogins } from "./offboarded.ts";
 
 type Services = Pick<CoreServices, "budgets" | "dependencies" | "identities" | "mounts">;
 
@@ -261,12 +263,14 @@ async function remove(
   ids: readonly string[],
 ): Promise<LogicalResponse> {
   const { entities, groups } = identities;
+  const warnings: string[] = [];
   for (const id of new Set(ids)) {
     await transaction.pacer.step();
     const entity = entities.get(transaction, id);
     if (entity === undefined) continue;
     entities.save(transaction, entity, undefined);
     groups.touch(transaction, entity.groupIds);
+    warnings.push(...reopenedLogins(entity));
   }
-  return { kind: "empty" };
+  return withWarnings({ kind: "empty" }, warnings);
 }

@@ -1,6 +1,7 @@
 /** Ends the logins, tokens, links and webhooks of a client. Each step can be repeated. */
-import { enterNamespace, GapRows, isBehindSeal, type Namespace } from "@strongroom/core/common";
+import { enterNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
 import { recordSubject } from "@strongroom/core/token";
+import { OFFBOARDED } from "@strongroom/logical/bridge";
 import type { Transaction } from "@strongroom/storage";
 import type { Client } from "../clients/client.ts";
 import { type HeldLease, ownLeases } from "./held-leases.ts";
@@ -36,11 +37,8 @@ export async function endLogins(run: Offboarding, target: Target): Promise<void>
     enterNamespace(tx, client.namespace);
     const { entities } = identities;
     const before = entity && entities.get(tx, entities.mergedInto(tx, entity.id) ?? entity.id);
-    // An import enables an entity that it has withheld, unless the entity has changed since.
-    const [gaps, gap] = [new GapRows(run.services.namespaceKeys, tx), `identity/entity/id/${before?.id}/disabled`];
-    const isWithheld = gaps.find("open", gap) !== undefined || gaps.find("closed", gap) !== undefined;
-    if (before && (!before.disabled || isWithheld)) {
-      const metadata = { ...before.metadata, ...(isWithheld && { offboarded: "true" }) };
+    if (before && !(before.disabled && OFFBOARDED in before.metadata)) {
+      const metadata = { ...before.metadata, [OFFBOARDED]: "true" };
       entities.save(tx, before, { ...before, metadata, disabled: true, lastUpdateTimeMs: Math.floor(run.nowMs()) });
     }
     tokens.cutoffs.set(tx, subjects, run.nowMs());

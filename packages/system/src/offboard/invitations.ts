@@ -1,7 +1,15 @@
 /** The invitations that a client has made. The cutoff of its offboarding ends them. */
 import { inNamespace, isBehindSeal, type Namespace, ownerId } from "@strongroom/core/common";
 import { type Client, isCreatorOf } from "../clients/client.ts";
-import { findInvitation, INVITATION_PATH, invitedNames, stateOfInvitation } from "../people/invitation-row.ts";
+import { authMountsOf } from "../clients/login-names.ts";
+import {
+  findInvitation,
+  INVITATION_PATH,
+  invitedNames,
+  passwordLoginOf,
+  stateOfInvitation,
+} from "../people/invitation-row.ts";
+import type { Review } from "../policies/review.ts";
 import type { Offboarding } from "./offboarding.ts";
 
 /** Lists those that have not expired, and returns the paths of those that are still open. */
@@ -27,5 +35,18 @@ export function reportInvitations(
       }
     }
     return open;
+  });
+}
+
+/**
+ * Returns the paths of the users that have come of an invitation at `path`. The inviter has seen the link, and so may have chosen
+ * the password. The trail does not show the auth method, so each that has the name counts.
+ */
+export function acceptedUsers(review: Pick<Review, "services" | "tx">, namespace: Namespace, path: string): string[] {
+  if (!path.startsWith(INVITATION_PATH)) return [];
+  const name = path.slice(INVITATION_PATH.length).toLowerCase();
+  return [...authMountsOf(review, namespace).values()].flatMap((mount) => {
+    const login = passwordLoginOf(review.services, review.tx, mount);
+    return login?.hooks.stateOf(login.storage, name) === "taken" ? `${mount.entry.path}users/${name}` : [];
   });
 }

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
 import { approvalScene } from "../testing/scenes/approvals.ts";
+import { bodyOf } from "../testing/test-node.ts";
 
 let cluster: MemoryCluster;
 beforeEach(async () => {
@@ -44,10 +45,47 @@ describe("what a leaver has set up for others", () => {
     });
   });
 
+  it("includes the user of an accepted invitation, whose link the leaver has seen", async () => {
+    const { secret } = bodyOf(await asEve("identity/invitation/Zoe", {})) as { secret: string };
+    await cluster.node.call("update", "identity/invitation/zoe/accept", {
+      token: null,
+      body: { secret, password: "known to eve" },
+    });
+    await asEve("identity/invitation/max", {});
+    await cluster.call("delete", "identity/invitation/max");
+    expect(await offboard()).toMatchObject({
+      verdict: { answer: "unknown" },
+      grants: ["login auth/userpass/users/zoe stays"],
+    });
+    expect(await offboard({ accept: "auth/userpass/users/zoe" })).toMatchObject({ clean: true });
+  });
+
   it("does not include the leaver's own password", async () => {
     await asEve("auth/userpass/users/eve/password", { password: "known to eve" });
     expect(await offboard()).toMatchObject({ clean: true, grants: [] });
     await expect(cluster.write("auth/userpass/login/eve", { password: "known to eve" })).rejects.toThrow();
+  });
+
+  it.each(["entity", "entity-alias"])("is kept out only by the %s, whose deletion warns", async (kind) => {
+    const remove = async (name: string) => {
+      const { id, aliases } = await cluster.read<{ id: string; aliases: { id: string }[] }>(
+        `identity/entity/id/${cluster.id(name)}`,
+      );
+      return cluster.call("delete", `identity/${kind}/id/${kind === "entity" ? id : aliases[0]?.id}`);
+    };
+    await offboard();
+    expect(await remove("eve")).toMatchObject({ warnings: [expect.stringContaining("eve was offboarded")] });
+    expect(await remove("ann")).not.toHaveProperty("warnings.0");
+  });
+
+  it("includes the leaver's own user once its alias is gone, until that user is deleted", async () => {
+    await cluster.write("auth/userpass/users/eve/password", { password: "known to eve" });
+    await cluster.node.call("update", "auth/userpass/login/Eve", { token: null, body: { password: "known to eve" } });
+    const { aliases } = await cluster.read<{ aliases: { id: string }[] }>(`identity/entity/id/${cluster.id("eve")}`);
+    await cluster.call("delete", `identity/entity-alias/id/${aliases[0]?.id}`);
+    expect(await offboard()).toMatchObject({ clean: false, grants: ["login auth/userpass/users/eve stays"] });
+    await cluster.call("delete", "auth/userpass/users/eve");
+    expect(await offboard()).toMatchObject({ clean: true, grants: [] });
   });
 
   it("is found in a namespace, and after its mount has moved", async () => {

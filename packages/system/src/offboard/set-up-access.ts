@@ -3,7 +3,7 @@
  * that it has written, as with a password that it has chosen, so such a login is a doubt until the operator accepts it.
  */
 import type { FoundRequest } from "@strongroom/audit";
-import { inNamespaceAsync, isOpen, ROOT_NAMESPACE } from "@strongroom/core/common";
+import { inNamespace, inNamespaceAsync, isOpen, ROOT_NAMESPACE } from "@strongroom/core/common";
 import { type SystemBackend, type Target, targetOf } from "@strongroom/core/endpoint";
 import { refsOf } from "@strongroom/core/lease";
 import { atObject, setsUpAccess, storedObject } from "@strongroom/core/pipeline";
@@ -11,9 +11,11 @@ import { joinOrigins } from "@strongroom/core/token";
 import { effectOf, formatTimestamp, type Operation } from "@strongroom/logical";
 import { type Client, isCreatorOf } from "../clients/client.ts";
 import { authMountsOf } from "../clients/login-names.ts";
+import { passwordLoginOf } from "../people/invitation-row.ts";
 import type { Review } from "../policies/review.ts";
 import { reportShares, SHARES_PATH } from "./given-shares.ts";
 import type { History } from "./history.ts";
+import { acceptedUsers } from "./invitations.ts";
 import type { Offboarding } from "./offboarding.ts";
 
 export interface SetUpWish {
@@ -33,7 +35,7 @@ export async function reportSetUp(run: Offboarding, history: History, wish: SetU
     const own = ownUsers(run, review, history.client);
     for (const write of writes) {
       await review.pacer.step();
-      for await (const { name, admits } of objectsOf(run, review, wish.systems, write)) {
+      for await (const { name, admits } of objectsOf(run, review, { ...wish, client: history.client }, write)) {
         if (own.includes(name)) continue;
         const isAccepted = accepts(wish, name);
         if (admits && !isAccepted) open.add(name);
@@ -87,7 +89,12 @@ function ownUsers({ report }: Offboarding, review: Review, client: Client): read
 }
 
 /** Yields what a write has set up, unless it is gone. Its mount may have moved. The holdings report closed namespaces. */
-async function* objectsOf(run: Offboarding, { tx, nowMs }: Review, systems: SetUpWish["systems"], write: FoundRequest) {
+async function* objectsOf(
+  run: Offboarding,
+  { tx, nowMs }: Review,
+  { systems, client }: SetUpWish & { readonly client: Client },
+  write: FoundRequest,
+) {
   const { services } = run;
   const { bearer, request } = run.context;
   const { namespace, path } = services.namespaces.tree(tx, "read").resolve(run.within, write.path);
@@ -99,16 +106,37 @@ async function* objectsOf(run: Offboarding, { tx, nowMs }: Review, systems: SetU
   );
   for (const each of new Set([path, ...moved])) {
     const target = targetOf(systems, table, each);
+    const login = target && inNamespace(tx, namespace, () => detachedLogin({ services, tx }, client, target));
+    if (login !== undefined) yield { name: run.report.pathOf(namespace, login), admits: true };
     const reach = target && reachOf(target, operation);
     if (target === undefined || reach === undefined) continue;
     yield* await inNamespaceAsync(tx, namespace, async () => {
       const asked = { services, tx, nowMs, target, bearer, request: { ...request, path: each } };
+      const users = acceptedUsers({ services, tx }, namespace, each);
+      if (users.length > 0) return users.map((user) => ({ name: run.report.pathOf(namespace, user), admits: true }));
       // The trail does not show a name that was in the body.
       const object = target.match?.captures.size ? atObject(asked, operation, undefined) : asked;
       if (object.target.match?.captures.size && (await storedObject(object)) === "absent") return [];
       return [{ name: run.report.pathOf(namespace, object.target.path), ...reach }];
     });
   }
+}
+
+/** Returns the path of a login that a person has used, unless it is known to lead to their entity. Its alias may be gone. */
+function detachedLogin(
+  { services, tx }: Pick<Review, "services" | "tx">,
+  client: Client,
+  target: Target,
+): string | undefined {
+  if (client.kind !== "entity" || target.kind !== "engine" || target.match?.route.access !== "login") return undefined;
+  const { accessor, path } = target.engine.entry;
+  const login = passwordLoginOf(services, tx, target.engine);
+  if (login === undefined)
+    return path.startsWith("auth/") && !client.entity.aliases.some(({ mountAccessor }) => mountAccessor === accessor)
+      ? target.path
+      : undefined;
+  const user = target.match.captures.get("username")?.toLowerCase() ?? "";
+  return login.hooks.stateOf(login.storage, user) === "taken" ? `${path}users/${user}` : undefined;
 }
 
 /** Undefined for a write that leaves no access, and for a credential that is found by its origin. */

@@ -47,7 +47,7 @@ interface Wanted {
 }
 
 /** What has arrived at the destination. */
-export type Copies = Pick<Copier, "found" | "results" | "ids">;
+export type Copies = Pick<Copier, "found" | "results" | "ids" | "lockedEntityOf">;
 
 export class Copier {
   readonly ids: Ids;
@@ -63,8 +63,10 @@ export class Copier {
   readonly #loginEntities: LoginEntities;
   /** The paths of the objects that the source no longer has, by the paths of their copies. */
   readonly #formerPaths = new Map<string, string>();
-  /** The IDs of the imported entities that were disabled here, as by an offboarding. */
+  /** The IDs of the entities that were offboarded, or that no import has disabled. */
   readonly #disabled = new Set<unknown>();
+  /** The same IDs, by the logins of these entities. */
+  readonly #lockedLogins = new Map<string, string>();
   readonly #mounts = new Map<string, Item>();
   /** Why the static roles of a mount wait. Each attempt with a wrong password brings the account closer to a lockout. */
   readonly #waiting = new Map<string, string>();
@@ -74,11 +76,9 @@ export class Copier {
     this.#writable = new Writable(run.target);
     this.ids = new Ids([...run.from.items.values()].flatMap(({ id }) => id ?? []));
     this.#loginEntities = new LoginEntities(run.to.items, run.record);
+    this.#findLockOuts();
     for (const [path, imported] of run.record.entries()) {
       if (!run.from.items.has(path)) this.#formerPaths.set(imported.path ?? path, path);
-      const copy = run.to.items.get(imported.path ?? path);
-      if (copy?.kind === ENTITIES && copy.body["disabled"] && !this.isAsImported(copy, path))
-        this.#disabled.add(copy.id);
     }
     for (const item of run.to.items.values()) {
       if (item.kind.byId)
@@ -90,6 +90,16 @@ export class Copier {
       const earlier = run.record.get(item.path)?.path ?? item.path;
       if (item.kind.byId && run.to.items.has(earlier)) this.#pair(item, earlier);
     }
+  }
+
+  #findLockOuts(): void {
+    const [items, sourcePaths] = [[...this.#run.to.items.values()], this.#run.record.sourcePaths()];
+    for (const entity of items.filter(({ kind, body }) => kind === ENTITIES && body["disabled"])) {
+      if (entity.body["offboarded"] || !this.isAsImported(entity, sourcePaths.get(entity.path) ?? ""))
+        this.#disabled.add(entity.id);
+    }
+    for (const alias of items.filter((item) => item.kind === ENTITY_ALIASES && this.locksOut(item)))
+      this.#lockedLogins.set(loginOf(alias.body["mount_accessor"], alias), String(alias.body["canonical_id"]));
   }
 
   /** The counterpart of an object of the source. */
@@ -109,7 +119,13 @@ export class Copier {
 
   /** True for an entity that was disabled here, and for its aliases. Without them, its client could log in again. */
   locksOut({ kind, id, body }: Item): boolean {
-    return this.#disabled.has(kind === ENTITY_ALIASES ? body["canonical_id"] : id);
+    return body["offboarded"] === true || this.#disabled.has(kind === ENTITY_ALIASES ? body["canonical_id"] : id);
+  }
+
+  /** Returns the ID of such an entity, if the login of an entity alias of the source leads to one here. */
+  lockedEntityOf(alias: Item): string | undefined {
+    if (alias.kind !== ENTITY_ALIASES) return undefined;
+    return this.#lockedLogins.get(loginOf(this.ids.get(alias.body["mount_accessor"]), alias));
   }
 
   async copy(item: Item, options: CopyOptions = {}): Promise<Result> {
@@ -303,7 +319,7 @@ export class Copier {
     if (earlier === undefined) {
       if (this.isUntouched(found) || isBegun(item, found, wanted) || item.kind.isBridged?.(found.body))
         return undefined;
-      return `it was made here, and differs in ${fields}${remedyFor(found)}`;
+      return `it was made here, and differs in ${fields}${remedyFor(found, this.locksOut(found))}`;
     }
     if (!sourceWins && !this.isAsImported(found, item.path))
       return `it was changed here, and ${found.path} differs in ${fields}${remedy}`;
@@ -329,10 +345,10 @@ export class Copier {
     const secrets = secretsOf(item).filter((name) => isFirst && !hidden?.join && kind.placeholders?.includes(name));
     // What is created again has lost all that was in it.
     if (found === undefined && record.get(item.path) && isMount(kind)) record.forget(mountPathOf(item));
-    if (found !== undefined && kind === ENTITY_ALIASES && !plans)
-      await this.#loginEntities.adopt(target, found, body["canonical_id"]);
     const isCopy = found !== undefined && this.isAsImported(found, item.path) && hidden?.wereImported === true;
     if (found) await (hidden?.join ?? kind).check?.({ ...this.#run, item, body, found, isCopy });
+    if (found !== undefined && kind === ENTITY_ALIASES && !plans)
+      await this.#loginEntities.adopt(target, found, body["canonical_id"]);
     const stored = plans
       ? { ...(found ?? item), body: { ...found?.body, ...body } }
       : await writeItem(this.#run, { item, body, found, isCopy }, { isFirst, secrets, hidden });
@@ -412,9 +428,9 @@ export function isOtherType({ kind, body }: Item, found: Item | undefined): bool
 }
 
 /** Says how an object that was made here gives way to that of the source. */
-function remedyFor({ kind, path }: Item): string {
-  // Deleting a mount or a key would destroy data.
-  if (kind.write) return "";
+function remedyFor({ kind, path }: Item, locksOut: boolean): string {
+  // Deleting a mount or a key would destroy data, and deleting a disabled entity would let its client in.
+  if (kind.write || locksOut) return "";
   const givesAccess = kind.stage === "identity" || kind.stage === "alias" || kind.stage === "login";
   const care = givesAccess
     ? "Deleting it ends the access that it gives, which may be your own. Give that in another way first. Then, to"
@@ -427,12 +443,18 @@ function isDefaultOf({ kind, name }: Item, body: Body): boolean {
 }
 
 /** True if `found` is what an import leaves that is interrupted between the two requests for one object. */
-function isBegun({ kind, id }: Item, found: Item, wanted: Body): boolean {
+function isBegun({ kind, id, body }: Item, found: Item, wanted: Body): boolean {
   if (kind === ENTITY_ALIASES) {
     return found.body["canonical_id"] === wanted["canonical_id"] && !isSet(found.body["custom_metadata"]);
   }
+  if (found.body["offboarded"] || (found.body["disabled"] && !body["disabled"])) return false;
   const others = without(found.body, [...(kind.withId?.fields ?? []), ...(kind.computed ?? [])]);
   return kind.withId !== undefined && found.id === id && !Object.values(others).some(isSet);
+}
+
+/** Some auth methods ignore the case of names. */
+function loginOf(accessor: unknown, alias: Item): string {
+  return `${String(accessor)} ${String(alias.body["name"]).toLowerCase()}`;
 }
 
 function keyOf({ kind, mount }: Item, body: Body): string {

@@ -67,7 +67,7 @@ function endsWith(same: readonly Item[], only: { there?: readonly Item[]; here?:
     const copy = found(one);
     results.set(one.path, { state: copy && differences(copy.body, one.body).length === 0 ? "equal" : "different" });
   }
-  const copies: Copies = { found, results, ids: new Ids([]) };
+  const copies: Copies = { found, results, ids: new Ids([]), lockedEntityOf: () => undefined };
   return { run: { from, to }, copies };
 }
 

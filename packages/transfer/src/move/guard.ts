@@ -73,6 +73,9 @@ export class Guard {
     const policy = gained ?? (await first(there, async (path) => !held.has(path) && (await this.#restricts(path))));
     if (policy !== undefined) return `it would gain access ${gained ? "through" : "without"} the policy ${policy}`;
     if (principal.body["disabled"] === true && found?.body["disabled"] !== true) return "it is disabled at the source";
+    const locked = this.#source.aliasesOf(principal).map((alias) => this.#copier.lockedEntityOf(alias));
+    const leaver = locked.find((id) => id !== undefined && id !== found?.id);
+    if (leaver !== undefined) return `one of its logins belongs to the disabled entity ${leaver}`;
     const isWhole = all.every((member) => here.some((each) => each.path === this.#copier.found(member)?.path));
     if (this.#deniesByTemplate && !(isWhole && all.every((member) => this.#arrived(member)))) {
       return "it or one of its groups is not the same here, and a policy denies by template";
@@ -89,6 +92,7 @@ export class Guard {
       const hazard = isDisabled ? undefined : await this.hazardOf(principal);
       const label = `the ${principal.kind === GROUPS ? "group" : "entity"} ${String(principal.body["name"])}`;
       for (const alias of this.#source.aliasesOf(principal)) {
+        if (this.#copier.lockedEntityOf(alias) !== undefined) continue;
         const isLinked = this.#copier.found(alias)?.body["canonical_id"] === (this.#copier.found(principal)?.id ?? "");
         const lost = !isLinked && (isDisabled || (await this.isRestricted(principal)));
         const reason =

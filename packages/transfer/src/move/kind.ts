@@ -47,8 +47,8 @@ export interface Kind {
   readonly hasRoleIdPath?: true;
   /** The path that deletes an object, if it is not the object's own. */
   readonly deletionPath?: (item: Place) => string;
-  /** Lifts the protection of a copy that must go. */
-  readonly allowDeletion?: (target: PacedApi, item: Place) => Promise<unknown>;
+  /** Lifts the protection of a copy that must go. Throws `RemoteError` if it must stay. */
+  readonly allowDeletion?: (target: PacedApi, item: Item) => Promise<unknown>;
   /** An object of this name at the destination stays as it is. The report only notes that of the source. */
   readonly keepsNamesake?: true;
   /** True for the settings that a server has before an operator changes them. */

@@ -48,7 +48,7 @@ export function movePlanReport(plan: MovePlan, outcome: MoveOutcome, table: Tabl
     will_withhold: Object.fromEntries(withheld),
     different: Object.fromEntries(kept),
   };
-  const actions = listed("Will change", changed) + deletionsText(plan);
+  const actions = listed("Will change", changed) + deletionsText(plan, outcome);
   const text = (): string =>
     report.table() +
     actions +
@@ -60,10 +60,13 @@ export function movePlanReport(plan: MovePlan, outcome: MoveOutcome, table: Tabl
   return { body: { data }, table: text, preview: () => report.preview() + actions };
 }
 
-/** Lists all that the import will delete. Empty if that is nothing. */
-export function deletionsText({ deletions, run }: MovePlan): string {
+/** Lists all that the import will delete or overwrite. Empty if that is nothing. */
+export function deletionsText({ deletions, run }: MovePlan, foreseen?: MoveOutcome): string {
   const doomed = deletions.filter(({ kept }) => run.deletes && kept === undefined);
-  return listed("Will delete, as the source has", doomed.map(deletionLine), ALL);
+  return (
+    listed("Will delete, as the source has", doomed.map(deletionLine), ALL) +
+    listed("Will delete what was written here to these copies", foreseen?.secrets.overwritten ?? [], ALL)
+  );
 }
 
 function deletionLine({ item, path, kept }: Deletion): string {
@@ -153,6 +156,7 @@ export function moveReport(
       base.table(),
       certificates.copied === 0 ? "" : `\n${certificates.copied} certificates were copied, with their revocations.\n`,
       listed("Deleted here, as at the source", [...deleter.deleted]),
+      listed("Copies that have lost what was written here", secrets.overwritten, ALL),
       listed("Withheld, so that no client gains access. Remove the cause, and import again", reasonLines(withheld)),
       shared.text,
       listed("Credentials to enter again at the destination, unless you have done so", reasonLines(credentials), ALL),
@@ -172,7 +176,8 @@ export function moveReport(
 }
 
 /** The parts that a plan and a result have in common. */
-function sharedSections(plan: MovePlan, { run, copier, deleter, disabled, accepted }: MoveOutcome, doubts = {}) {
+function sharedSections(plan: MovePlan, outcome: MoveOutcome, doubts = {}) {
+  const { run, copier, deleter, disabled, accepted, secrets } = outcome;
   const named = [...disabled].map(([path, reason]) => [labelOf(run.from.items.get(path), path), reason] as const);
   const withheld = new Map([...named, ...reasons(run, copier, "withheld")]);
   const removed = plan.deletions.filter(({ path }) => !deleter.deleted.has(path));
@@ -186,7 +191,8 @@ function sharedSections(plan: MovePlan, { run, copier, deleter, disabled, accept
   const effects = effectsReport(plan);
   const maps = { not_compared: uncompared, credentials, noted, gaps: run.gaps.open };
   const objects = Object.entries(maps).map(([name, map]) => [name, Object.fromEntries(map)] as const);
-  const data = { ...effects.data, deleted_at_source: removed.map(({ path }) => path), ...Object.fromEntries(objects) };
+  const lists = { deleted_at_source: removed.map(({ path }) => path), overwritten: secrets.overwritten };
+  const data = { ...effects.data, ...lists, ...Object.fromEntries(objects) };
   const text =
     listed(STILL_HERE, removed.map(deletionLine)) +
     listed("Not compared", reasonLines(uncompared)) +

@@ -1,4 +1,4 @@
-import { copySecrets, type Outcome, type Progress } from "../copy-secrets.ts";
+import { copySecrets, type Progress } from "../copy-secrets.ts";
 import { Failures } from "../failures.ts";
 import { predictedRefusal } from "../refusals.ts";
 import { CompleteMove } from "../rows/complete-move.ts";
@@ -143,8 +143,8 @@ async function runStages(plan: MovePlan, progress: Progress): Promise<MoveOutcom
   return { run, copier, secrets, bridge, certificates, deleter, disabled, exposed, accepted, completeMove };
 }
 
-/** A plan reads the values only from a snapshot. The gap of a mount that has failed stands for its secrets. */
-async function moveSecrets(plan: MovePlan, copier: Copier, progress: Progress): Promise<Outcome> {
+/** A plan reads the values only from a snapshot, for its gaps or for `-delete`. The gap of a mount that has failed stands for its secrets. */
+async function moveSecrets(plan: MovePlan, copier: Copier, progress: Progress): Promise<MoveOutcome["secrets"]> {
   const { run, originals, secrets, complete } = plan;
   const mounts = secrets.mounts.filter(({ mount }) => copier.results.get(mountItemPath(mount))?.state !== "failed");
   const recorded = originals instanceof ServerSource && !run.addsOnly ? new RecordedTarget(run, originals) : undefined;
@@ -155,7 +155,9 @@ async function moveSecrets(plan: MovePlan, copier: Copier, progress: Progress): 
     const refusal = predictedRefusal(path);
     if (refusal !== undefined) unread.set(path, refusal);
   }
-  return copySecrets(originals, target, { ...secrets, unread, mounts: run.plans && !complete ? [] : mounts }, progress);
+  const reads = !run.plans || complete || (run.snapshot && run.deletes);
+  const outcome = await copySecrets(originals, target, { ...secrets, unread, mounts: reads ? mounts : [] }, progress);
+  return { ...outcome, overwritten: [...(recorded?.overwritten ?? [])].sort() };
 }
 
 /** True for an issuer that the import brings, and whose revocations have not all arrived yet. */

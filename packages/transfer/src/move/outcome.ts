@@ -8,7 +8,8 @@ import type { ImportRun } from "./import-run.ts";
 export interface MoveOutcome {
   readonly run: ImportRun;
   readonly copier: Copier;
-  readonly secrets: Outcome;
+  /** `overwritten` has the paths of the copies whose changes `-delete` has destroyed. */
+  readonly secrets: Outcome & { readonly overwritten: readonly string[] };
   readonly certificates: CertificatesOutcome;
   readonly deleter: Deleter;
   /** The names that were not reserved, and the problems of bridges. */

@@ -25,6 +25,8 @@ import type { ImportRecord } from "./record.ts";
 const CHECKS_AT_ONCE = 32;
 
 export class RecordedTarget extends ServerTarget {
+  /** The paths of the copies whose changes `-delete` destroys. */
+  readonly overwritten: Set<string> = new Set();
   readonly #run: ImportRun;
   readonly #source: ServerSource;
   readonly #copies: SecretReader;
@@ -49,7 +51,8 @@ export class RecordedTarget extends ServerTarget {
       putSecret: async (mount, secret, exists) => {
         const path = mount.path + secret.name;
         const found = exists ? await this.server.secret(mount, secret.name) : undefined;
-        if (found === undefined || this.#mayReplace(path, found) || digestOf(found) === digestOf(secret)) return [];
+        if (found === undefined || this.#replaces(path, found, secret) || digestOf(found) === digestOf(secret))
+          return [];
         if ("data" in secret || (await this.continuable(mount, secret)) === undefined) kept.add(path);
         return [];
       },
@@ -89,16 +92,18 @@ export class RecordedTarget extends ServerTarget {
     // The digest does not tell deleted versions from destroyed ones, which only a snapshot can keep apart.
     if (snapshot === undefined && earlier === record.digest(path, digestOf(secret))) return [];
     const found = await this.server.secret(mount, secret.name);
-    if (found !== undefined && this.#mayReplace(path, found)) return this.replaceSecret(mount, secret, found);
+    if (found !== undefined && this.#replaces(path, found, secret)) return this.replaceSecret(mount, secret, found);
     // New versions continue only a history that is the same at both ends.
     return super.putSecret(mount, secret, exists);
   }
 
   /** In a complete move the source also wins over values that were written here, but only `-delete` destroys them. */
-  #mayReplace(path: string, found: Secret): boolean {
+  #replaces(path: string, found: Secret, original: Secret): boolean {
     const { record, replace, snapshot, deletes } = this.#run;
-    if (snapshot !== undefined && deletes) return record.get(secretKey(path)) !== undefined;
-    return replace && isAsImported(record, path, found);
+    if (isAsImported(record, path, found)) return replace;
+    if (snapshot === undefined || !deletes || record.get(secretKey(path)) === undefined) return false;
+    if (digestOf(found) !== digestOf(original)) this.overwritten.add(path);
+    return true;
   }
 
   override putNewSecrets(mount: KvMount, secrets: readonly Secret[]): Promise<ReadonlyMap<string, readonly string[]>> {

@@ -3,9 +3,12 @@
  * catalogue. This file adds their order, their IDs, and what Vault's API needs.
  */
 import { backendOf, CATALOGUE } from "@strongroom/catalogue";
+import { RemoteError } from "@strongroom/client/commands";
+import { OFFBOARDED } from "@strongroom/logical/bridge";
 import { DEFAULT_POLICY } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
 import { isEditedDefault, withExplanations } from "../default-policy.ts";
+import type { PacedApi } from "../paced-api.ts";
 import { casFor, policySettings } from "../policy-settings.ts";
 import { kindsOf, type Particulars } from "./declared-kinds.ts";
 import { inEffect, LIFETIMES, LOCKOUT, ownLockout, standardFor, tuningFor } from "./inherited.ts";
@@ -233,6 +236,17 @@ function isMadeByLogin(data: Body): boolean {
   return isNew && alias !== undefined && another === undefined && !settings.some(isSet);
 }
 
+function isOffboarded({ disabled, metadata }: Body = {}): boolean {
+  return disabled === true && OFFBOARDED in Object(metadata);
+}
+
+/** Reads the entity of an item again, because its client may have been offboarded since the import began. */
+async function refuseLeaver(target: PacedApi, { mount, id, body }: Item): Promise<void> {
+  const entityId = (body["canonical_id"] as string | undefined) ?? id;
+  if (isOffboarded(await get(target, `${mount}entity/id/${entityId}`)))
+    throw new RemoteError("its client was offboarded here", 409);
+}
+
 const mfa = (type: string, keyField: string, more?: Partial<Kind>): Particulars => ({
   [`mfa/method/${type}/`]: byId(`mfa/method/${type}`, (body) => body["method_name"] || body[keyField], {
     what: "MFA methods",
@@ -249,12 +263,17 @@ const mfa = (type: string, keyField: string, more?: Partial<Kind>): Particulars 
 /** An object may refer to those before it. */
 export const IDENTITY_KINDS: readonly Kind[] = kindsAt("identity/", {
   "entity/id/": byId("entity", byName, {
-    computed: ["made_by_login"],
+    computed: ["made_by_login", "offboarded", "settings_digest"],
     withId: { path: "import/entity", fields: ["name", "disabled"] },
     body: (data) => ({
-      ...pick(data, ["name", "metadata", "policies", "disabled"]),
+      ...pick(data, ["name", "policies", "disabled", "settings_digest"]),
+      metadata: without((data["metadata"] ?? {}) as Body, [OFFBOARDED]),
       made_by_login: isMadeByLogin(data),
+      offboarded: isOffboarded(data),
     }),
+    // A write must not undo an offboarding that came after the read.
+    extraFields: ({ found }) => ({ cas: found?.body["settings_digest"] }),
+    allowDeletion: refuseLeaver,
   }),
   "group/id/": byId("group", byName, {
     // Logins decide the members of an external group.
@@ -293,6 +312,8 @@ export const IDENTITY_KINDS: readonly Kind[] = kindsAt("identity/", {
     stage: "alias",
     computed: ["metadata"],
     body: (data) => pick(data, [...ALIAS, "custom_metadata", "metadata", "external_id", "issuer"]),
+    check: ({ target, found }) => refuseLeaver(target, found),
+    allowDeletion: refuseLeaver,
   }),
   "group-alias/id/": byId("group-alias", byAlias, {
     what: "group aliases",

@@ -94,6 +94,8 @@ export interface Standing extends Bound {
 export interface Invitation extends Standing {
   readonly name: string;
   readonly secret: string;
+  /** The tokens that have made this link or an earlier one for the name. */
+  readonly inviters: readonly Token[];
 }
 
 /** A wrapped response. Its access was decided when it was wrapped; from then on its wrapping token is the permission. */
@@ -174,6 +176,8 @@ export class State {
   notices: Notices | undefined;
   /** The latest invitation, until it is accepted or withdrawn. */
   invitation: Invitation | undefined;
+  /** The tokens that have seen a link of a guest who now has a password. */
+  readonly inviters: Token[] = [];
   readonly known: Knowledge[] = [];
   /** By path. */
   readonly standing = new Map<string, Standing>();

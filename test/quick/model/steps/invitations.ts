@@ -36,7 +36,8 @@ export const INVITATION_STEPS: readonly StepKind[] = [
       if (earlier !== undefined) guests.dead.push(earlier);
       const bounds = boundsOf(state, owner, path, "update");
       const secret = data["secret"] as string;
-      state.invitation = { kind: "standing", name, path, secret, owner, bounds, isCutOff: false };
+      const inviters = [...(earlier?.inviters ?? []), owner];
+      state.invitation = { kind: "standing", name, path, secret, inviters, owner, bounds, isCutOff: false };
     },
   }),
   defineStep("accept invitation", { weight: 4, args: {}, applies: isInvited, run: accept }),
@@ -79,6 +80,7 @@ async function accept(world: World): Promise<void> {
   if (result === undefined) return;
   tally.reached("an invitation is accepted");
   dead.push(invitation);
+  state.inviters.push(...invitation.inviters);
   state.invitation = undefined;
   const login = { token: null, body: { password: PASSWORD } };
   const { token } = issued(await world.ask("update", `${home}auth/userpass/login/${invitation.name}`, login));

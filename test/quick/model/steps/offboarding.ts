@@ -54,6 +54,7 @@ async function offboard(world: World, offboarding: Offboarding): Promise<void> {
     lineOf(token).some((each) => (isRole ? each.role === client : each.entity === entity));
   const fate = isRole ? "keep" : offboarding.fate;
   const report = await send(world, isRole ? client : (entity?.id ?? ""), { ...offboarding, fate });
+  const hasOtherLogin = judgeOtherLogins(state, { report, client, isLeavers });
 
   // The logins with a leaver's secret ID outlast that secret ID.
   const isSponsored = (token: Token): boolean => sponsorsOf(token).some(isLeavers);
@@ -92,10 +93,24 @@ async function offboard(world: World, offboarding: Offboarding): Promise<void> {
   else if (secretIds.some((each) => state.secretIds.includes(each)))
     tally.reached("a secret ID prevents a clean offboarding");
   // A rotation can fail, a namespace below can be closed, and a login can have left a wrapping token.
-  else if (!rotate && state.locked.size + state.sealed.size + leftOver.length === 0)
+  else if (!rotate && !hasOtherLogin && state.locked.size + state.sealed.size + leftOver.length === 0)
     throw new Violation(`nothing is left, but the offboarding is not clean: ${report.problems.join("; ")}`);
 
   await judgeSecrets(world, { report, rotate, isLeavers });
+}
+
+/** Returns true if the leaver may be able to log in as another entity. */
+function judgeOtherLogins(
+  state: State,
+  { report, client, isLeavers }: { report: Report; client: string; isLeavers: (token: Token) => boolean },
+): boolean {
+  const hasInvited = state.inviters.some(isLeavers);
+  if (hasInvited && report.clean)
+    throw new Violation("the offboarding is clean, but the leaver may know the password of a guest");
+  // A merge keeps one alias of an auth method, so the other user now logs in as a new entity.
+  const isDetached = ({ user }: Token): boolean =>
+    user !== undefined && state.entities.get(user) !== state.entities.get(client);
+  return hasInvited || (!state.roles.has(client) && state.tokens.filter(isLeavers).some(isDetached));
 }
 
 async function send(world: World, client: string, { rotate, gated, fate }: Offboarding): Promise<Report> {

@@ -6,7 +6,6 @@ import {
   REGISTRATION_SEQUENCE,
   type ReplicaToWorker,
   registrationMutation,
-  removedNodeKey,
   SharedReadLease,
   type WorkerToReplica,
 } from "@strongroom/cluster";
@@ -19,6 +18,7 @@ import {
   encodeCommand,
   type Mutation,
   type PendingWrites,
+  removedNodeKey,
   type Verdict,
 } from "@strongroom/storage";
 import type { ReplicaProcess } from "../replica-process.ts";

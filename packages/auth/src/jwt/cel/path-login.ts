@@ -1,5 +1,6 @@
 /** `cel/login`: exchanges a signed JWT for the token that a role's program grants. */
-import { definePath, NEEDS_PREPARE, type PathDefinition, refused } from "@strongroom/logical";
+import { NEEDS_PREPARE, type PathDefinition, refused } from "@strongroom/logical";
+import { loginPath } from "../../common/login-path.ts";
 import { CONFIG } from "../config-row.ts";
 import { LOGIN_FIELDS, type VerifiedLogin, verifyLogin } from "../path-login.ts";
 import type { ProviderCache } from "../provider.ts";
@@ -7,32 +8,27 @@ import { checkValidity } from "../registered-claims.ts";
 import { CEL_ROLES } from "./path-role.ts";
 
 export function pathCelLogin(providers: ProviderCache): PathDefinition {
-  return definePath({
+  return loginPath({
     pattern: "cel/login",
     fields: LOGIN_FIELDS,
-    access: "login",
-    operations: {
-      update: {
-        summary: "Log in with a CEL role.",
-        prepare: (context, _request, fields) => verifyLogin(providers, context, fields),
-        handler: async (context) => {
-          const { storage, nowMs, prepared } = context;
-          const { config, roleName, claims } = prepared as VerifiedLogin;
-          if (CONFIG.differsFrom(storage, config)) return NEEDS_PREPARE;
-          const role = CEL_ROLES.read(storage, roleName);
-          if (role === undefined) throw refused(`role "${roleName}" could not be found`);
-          checkValidity(claims, role, nowMs);
-          const { AUTH_DIALECT, authGrant } = await import("./auth-message.ts");
-          const input = { claims, operation: "update" };
-          const decision = await AUTH_DIALECT.runPaced(role.cel_program, input, context, (auth) =>
-            authGrant(auth, roleName),
-          );
-          if (typeof decision !== "string") return { kind: "auth", grant: decision };
-          throw refused(
-            `CEL role '${roleName}' blocked authorization: ${decision || role.message || "the program returned false"}`,
-          );
-        },
-      },
+    summary: "Log in with a CEL role.",
+    prepare: (context, _request, fields) => verifyLogin(providers, context, fields),
+    handler: async (context) => {
+      const { storage, nowMs, prepared } = context;
+      const { config, roleName, claims } = prepared as VerifiedLogin;
+      if (CONFIG.differsFrom(storage, config)) return NEEDS_PREPARE;
+      const role = CEL_ROLES.read(storage, roleName);
+      if (role === undefined) throw refused(`role "${roleName}" could not be found`);
+      checkValidity(claims, role, nowMs);
+      const { AUTH_DIALECT, authGrant } = await import("./auth-message.ts");
+      const input = { claims, operation: "update" };
+      const decision = await AUTH_DIALECT.runPaced(role.cel_program, input, context, (auth) =>
+        authGrant(auth, roleName),
+      );
+      if (typeof decision !== "string") return { kind: "auth", grant: decision };
+      throw refused(
+        `CEL role '${roleName}' blocked authorization: ${decision || role.message || "the program returned false"}`,
+      );
     },
     synopsis: "Log in with a CEL role.",
     description: "Signature, issuer, lifetime and bound_audiences are checked before the program runs.",

@@ -1,6 +1,7 @@
 /** `oidc/auth_url`: starts a login, and returns the provider's address for the browser. */
 import { createHash } from "node:crypto";
-import { type DataResponse, definePath, type PathDefinition, type PrepareContext, refused } from "@strongroom/logical";
+import { type DataResponse, type PathDefinition, type PrepareContext, refused } from "@strongroom/logical";
+import { loginPath } from "../../common/login-path.ts";
 import { CONFIG, type JwtConfig } from "../config-row.ts";
 import type { Discovery } from "../discovery.ts";
 import { LOGIN_FIELDS } from "../path-login.ts";
@@ -21,7 +22,7 @@ const DEFAULT_POLL_SECONDS = 5;
 const MAX_NONCE_LENGTH = 256;
 
 export function pathAuthUrl(providers: ProviderCache): PathDefinition {
-  return definePath({
+  return loginPath({
     pattern: "oidc/auth_url",
     fields: {
       role: LOGIN_FIELDS.role,
@@ -33,33 +34,28 @@ export function pathAuthUrl(providers: ProviderCache): PathDefinition {
         default: "",
       },
     },
-    access: "login",
-    operations: {
-      update: {
-        summary: "Start a login in a browser.",
-        prepare: async (context, { remoteAddress }, fields) => {
-          const config = CONFIG.require(context.storage);
-          if (config.oidc_client_id === "") throw refused("OIDC login is not configured for this mount");
-          const roleName = loginRoleName(config, fields.get("role"));
-          const role = requireRole(context.storage, roleName, "oidc");
-          const [mode, clientNonce] = [role.callback_mode, fields.get("client_nonce")];
-          if (clientNonce.length > MAX_NONCE_LENGTH)
-            throw refused(`client_nonce is longer than ${MAX_NONCE_LENGTH} characters`);
-          if (mode === "direct" && clientNonce === "") throw refused("missing client_nonce");
-          const login = { role: roleName, mode, clientNonce, ...(mode === "direct" && { address: remoteAddress }) };
-          const start = {
-            config,
-            discovery: await providers.of(config, context.mount).discovery.get(context.nowMs),
-            role,
-            login,
-          };
-          return mode === "device"
-            ? startDeviceFlow(context, start)
-            : startCodeFlow(context, start, fields.get("redirect_uri"));
-        },
-        handler: ({ prepared }) => prepared as DataResponse,
-      },
+    summary: "Start a login in a browser.",
+    prepare: async (context, { remoteAddress }, fields) => {
+      const config = CONFIG.require(context.storage);
+      if (config.oidc_client_id === "") throw refused("OIDC login is not configured for this mount");
+      const roleName = loginRoleName(config, fields.get("role"));
+      const role = requireRole(context.storage, roleName, "oidc");
+      const [mode, clientNonce] = [role.callback_mode, fields.get("client_nonce")];
+      if (clientNonce.length > MAX_NONCE_LENGTH)
+        throw refused(`client_nonce is longer than ${MAX_NONCE_LENGTH} characters`);
+      if (mode === "direct" && clientNonce === "") throw refused("missing client_nonce");
+      const login = { role: roleName, mode, clientNonce, ...(mode === "direct" && { address: remoteAddress }) };
+      const start = {
+        config,
+        discovery: await providers.of(config, context.mount).discovery.get(context.nowMs),
+        role,
+        login,
+      };
+      return mode === "device"
+        ? startDeviceFlow(context, start)
+        : startCodeFlow(context, start, fields.get("redirect_uri"));
     },
+    handler: ({ prepared }) => prepared as DataResponse,
     synopsis: "Start a login in a browser.",
     description: "The login must be finished within ten minutes, at any node.",
   });

@@ -14,6 +14,7 @@ import {
   type RequestContext,
   refused,
 } from "@strongroom/logical";
+import { credentialField } from "../../common/login-path.ts";
 import type { ProviderCache } from "../provider.ts";
 import { requireRole } from "../role-row.ts";
 import { checkClientNonce, openState, UNKNOWN_STATE } from "./login-state.ts";
@@ -22,20 +23,8 @@ import { checkUnconfirmed, finishLogin, keepClaims } from "./outcome-row.ts";
 import { closingPage, confirmationPage } from "./pages.ts";
 
 const FIELDS = {
-  state: {
-    type: "string",
-    secret: true,
-    size: "medium",
-    description: "The state that the provider returned.",
-    default: "",
-  },
-  code: {
-    type: "string",
-    secret: true,
-    size: "medium",
-    description: "The provider's authorization code.",
-    default: "",
-  },
+  state: credentialField("The state that the provider returned."),
+  code: credentialField("The provider's authorization code."),
   error: { type: "string", description: "The provider's error code.", default: "" },
   client_nonce: { type: "string", secret: true, description: "The client_nonce of oidc/auth_url.", default: "" },
   confirmed: { type: "bool", description: "The confirmation page sets this when the user agrees.", default: false },
