@@ -5,7 +5,7 @@ import type { AuditDisk } from "./disk.ts";
 import { bufferOf, wholeLines } from "./lines.ts";
 import type { SegmentName } from "./names.ts";
 
-export interface StreamHead {
+interface StreamHead {
   readonly link: ParsedLink;
   /** The hash of the line. */
   readonly hash: string;
