@@ -19,7 +19,7 @@ export type {
 export type { OperationPhase, OperationReply, OperationsHost, RekeyProgress } from "./ceremony/ceremony-operations.ts";
 export { Operations } from "./ceremony/ceremony-operations.ts";
 export type { CeremonyParts, CeremonyPeers, KeyBackup, RekeyChange } from "./ceremony/ceremony-parts.ts";
-export { CEREMONY_METHOD } from "./ceremony/ceremony-parts.ts";
+export { CEREMONY_METHOD, RESULT_WAIT_MS } from "./ceremony/ceremony-parts.ts";
 export { decodeReply, encodeReply } from "./ceremony/ceremony-replies.ts";
 export { decodeRequest, encodeRequest } from "./ceremony/ceremony-requests.ts";
 export type { CeremonyStatus, ShareOutcome } from "./ceremony/ceremony-service.ts";

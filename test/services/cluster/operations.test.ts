@@ -123,6 +123,23 @@ describe("a rekey", () => {
     await eventually(async () => expect(await opened(asleep, awake)).toBe(true));
     expect(await read(asleep, "before")).toBe("before");
   });
+
+  it("returns the only copy of the new shares through a follower, although the leader waits for a silent member", async () => {
+    const leader = await cluster.leader();
+    const [asleep, awake] = [0, 1, 2].filter((index) => index !== leader) as [number, number];
+    const body = { secret_shares: 4, secret_threshold: 2, require_verification: false };
+    const { nonce } = await call(awake, "PUT", "sys/rekey/init", body);
+    await call(awake, "PUT", "sys/rekey/update", { key: shares[0], nonce });
+    const { pid } = cluster.nodes[asleep] as { pid: number };
+    process.kill(pid, "SIGSTOP");
+    try {
+      shares = (await call(awake, "PUT", "sys/rekey/update", { key: shares[1], nonce }))["keys_base64"] as string[];
+    } finally {
+      process.kill(pid, "SIGCONT");
+    }
+    await eventually(async () => expect(await isSealed(asleep)).toBe(true));
+    await eventually(async () => expect(await opened(asleep, awake)).toBe(true));
+  });
 });
 
 describe("a node that is sealed", () => {

@@ -40,6 +40,7 @@ import {
   type OperationPhase,
   type OperationReply,
   Operations,
+  RESULT_WAIT_MS,
   sealTo,
 } from "@strongroom/seal";
 import { CLUSTER_KEY, limitMs, SEAL_RECORD_KEY, type TimeLimit, Transaction } from "@strongroom/storage";
@@ -209,7 +210,8 @@ export class NodeSealGate implements SealGate {
     const hostKey = await this.#callHost(OWN_METHOD.key, new Uint8Array(0));
     const reply = createEphemeralKey(entropy);
     const payload = encodeOwnGiven({ phase, nonce, share }, { hostKey, replyKey: reply.publicKey }, entropy);
-    return openOwnReply(reply, await this.#callHost(OWN_METHOD.give, payload));
+    const timeoutMs = RESULT_WAIT_MS + limitMs(ASK_LIMIT, this.#parts.store.timings);
+    return openOwnReply(reply, await this.#callHost(OWN_METHOD.give, payload, timeoutMs));
   }
 
   async #ask(method: string, payload: Uint8Array): Promise<OwnCeremonyStatus> {

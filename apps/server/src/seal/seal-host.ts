@@ -233,8 +233,8 @@ export class SealHost {
       nodeId: store.nodeId,
       bootCounter: store.incarnation,
       peers: {
-        call: (to, method, payload) =>
-          callServed(this.#parts, { to, method, payload, timeoutMs: limitMs(CALL_LIMIT, store.timings) }),
+        call: (to, method, payload, timeoutMs = limitMs(CALL_LIMIT, store.timings)) =>
+          callServed(this.#parts, { to, method, payload, timeoutMs }),
       },
       collector: () => (store.leaderId === 0 ? undefined : store.leaderId),
       members: () => nodes.nodes,

@@ -8,10 +8,16 @@ import type { CeremonyMember } from "./member-proof.ts";
 /** The only method that members serve for each other. The request determines its meaning. */
 export const CEREMONY_METHOD = "ceremony";
 
+/**
+ * How long a node waits for the answer to a share of a rekey or of a root token. The last answer has the only copy of the result,
+ * so this outlasts the collector's own waits: two calls to a silent member, and three attempts to commit.
+ */
+export const RESULT_WAIT_MS = 50_000;
+
 /** Calls to other members over mutually authenticated connections. */
 export interface CeremonyPeers {
-  /** Settles within seconds: rejects if the member is unreachable or does not respond. */
-  call(nodeId: number, method: string, payload: Uint8Array): Promise<Uint8Array>;
+  /** Settles within seconds, or within `timeoutMs`: rejects if the member is unreachable or does not respond. */
+  call(nodeId: number, method: string, payload: Uint8Array, timeoutMs?: number): Promise<Uint8Array>;
 }
 
 export interface RekeyChange {

@@ -21,7 +21,7 @@ import {
   type SubmittedShare,
 } from "./ceremony-messages.ts";
 import { type OperationPhase, type OperationReply, Operations, type OperationsHost } from "./ceremony-operations.ts";
-import { CEREMONY_METHOD, type CeremonyParts } from "./ceremony-parts.ts";
+import { CEREMONY_METHOD, type CeremonyParts, RESULT_WAIT_MS } from "./ceremony-parts.ts";
 import { decodeReply, encodeReply } from "./ceremony-replies.ts";
 import { decodeRequest, encodeRequest } from "./ceremony-requests.ts";
 import { newSharesContext, shareContext } from "./member-proof.ts";
@@ -231,7 +231,7 @@ export class CeremonyService implements OperationsHost {
     if (begun.type !== "begun") throw new SealedMessageError();
     const given = { ...this.#encryptShare(begun, share), nonce };
     const request = rootToken ? ({ type: "root-share", ...given } as const) : { type: "rekey-share", phase, ...given };
-    const reply = this.#accepted(await this.#ask(collector, request as GivenShareRequest));
+    const reply = this.#accepted(await this.#ask(collector, request as GivenShareRequest, RESULT_WAIT_MS));
     if (reply.type !== "rekey-taken" || reply.sealedShares.length === 0) return { reply, shares: [] };
     const context = newSharesContext({ ...begun, nodeId: this.#parts.nodeId });
     const opened = this.#attendant.open(begun.nonce, context, reply.sealedShares);
@@ -267,11 +267,15 @@ export class CeremonyService implements OperationsHost {
     return /^(127\.|::1$|$)/.test(address) ? `${address} on node ${this.#parts.nodeId}` : address;
   }
 
-  async #ask(collector: number, request: CollectorQuestion | GivenShareRequest): Promise<CeremonyReply> {
+  async #ask(
+    collector: number,
+    request: CollectorQuestion | GivenShareRequest,
+    timeoutMs?: number,
+  ): Promise<CeremonyReply> {
     if (collector === this.#parts.nodeId && !("sealedShare" in request))
       return this.#collectorAnswer(request, collector);
     try {
-      return decodeReply(await this.#parts.peers.call(collector, CEREMONY_METHOD, encodeRequest(request)));
+      return decodeReply(await this.#parts.peers.call(collector, CEREMONY_METHOD, encodeRequest(request), timeoutMs));
     } catch (cause) {
       throw new CeremonyUnavailableError(`node ${collector}, which collects the shares, does not respond; try again`, {
         cause,
