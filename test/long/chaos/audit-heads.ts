@@ -5,8 +5,8 @@ import { type AuditHeads, verifyStream } from "@strongroom/audit";
 import type { LocalCluster } from "@strongroom/cli";
 
 /** Resolves when the cluster's heads cover all records that its first node has written so far. */
-export async function headsReported(cluster: LocalCluster): Promise<void> {
-  const written = verifyStream(join(cluster.nodes[0]?.dataDir ?? "", "audit")).streams;
+export async function headsReported(cluster: LocalCluster, dataDir = cluster.nodes[0]?.dataDir ?? ""): Promise<void> {
+  const written = verifyStream(join(dataDir, "audit")).streams;
   for (let attempt = 0; attempt < 120; attempt++) {
     const { json } = await cluster.request(0, { method: "GET", path: "sys/audit-heads" });
     const streams = (json?.data?.["streams"] ?? []) as AuditHeads["streams"];

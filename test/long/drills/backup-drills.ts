@@ -63,7 +63,7 @@ const restore: Drill = {
     const lookUp = async () =>
       (await cluster.request(0, { method: "GET", path: "auth/token/lookup-self", token })).status;
     await site.write("sys/policies/acl/old", { policy: 'path "secret/*" { capabilities = ["read"] }' });
-    await headsReported(cluster);
+    await headsReported(cluster, site.dataPath(0));
     await site.shell(0, `strongroom operator raft snapshot save ${backup}`);
     await site.write("auth/token/revoke", { token });
     await cluster.request(0, { method: "DELETE", path: "sys/policies/acl/old" });
@@ -111,7 +111,7 @@ const unheld: Drill = {
   async run(site, onCall) {
     const [backup, records] = [join(site.directory, "backup"), join(site.directory, "records")];
     const token = String((await site.write("auth/token/create", { policies: ["default"] }))["client_token"]);
-    await headsReported(site.cluster);
+    await headsReported(site.cluster, site.dataPath(0));
     await site.shell(0, `strongroom operator raft snapshot save ${backup}`);
     await site.write("auth/token/revoke", { token });
     await site.cluster.kill(0, "SIGTERM");
