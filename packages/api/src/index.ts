@@ -1,15 +1,11 @@
 /** The HTTP and gRPC listeners: they translate between the wire and the core, and make no decisions of their own. */
-export type { BodyMemoryOptions } from "./body-memory.ts";
-export { BodyMemory } from "./body-memory.ts";
+export { BodyMemory, type BodyMemoryOptions } from "./body-memory.ts";
 export type { ForwardedForOptions } from "./forwarded-for.ts";
-export type { GrpcServer, GrpcServerOptions, GrpcServerParts } from "./grpc/server.ts";
-export { startGrpcServer } from "./grpc/server.ts";
+export { type GrpcServer, type GrpcServerOptions, type GrpcServerParts, startGrpcServer } from "./grpc/server.ts";
 export type { ConsoleSource, ConsoleState, Site } from "./http/console-pages.ts";
-export type { HttpServer, HttpServerOptions, HttpServerParts } from "./http/server.ts";
-export { startHttpServer } from "./http/server.ts";
+export { type HttpServer, type HttpServerOptions, type HttpServerParts, startHttpServer } from "./http/server.ts";
 export type { ListeningServer } from "./listener.ts";
 export type { ProxyProtocolOptions } from "./proxy-protocol.ts";
-export type { WireStatus } from "./status.ts";
-export { GRPC_STATUS, wireStatus } from "./status.ts";
+export { GRPC_STATUS, type WireStatus, wireStatus } from "./status.ts";
 export type { HttpTlsOptions } from "./tls-options.ts";
 export { WebSockets } from "./websocket/web-sockets.ts";

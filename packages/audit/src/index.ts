@@ -4,8 +4,7 @@
  * docs/formats/audit.md defines the format.
  */
 export { DEVICE_CONDITIONS } from "./audit-conditions.ts";
-export type { RecordedRequest, Refusal } from "./audit-log.ts";
-export { AuditLog } from "./audit-log.ts";
+export { AuditLog, type RecordedRequest, type Refusal } from "./audit-log.ts";
 export { AuditDevices, DEVICE_STATUS_FILE } from "./consumer/audit-devices.ts";
 export type { DeviceStatus } from "./consumer/device-consumer.ts";
 export type { DeviceConfig } from "./devices/device.ts";
@@ -20,8 +19,7 @@ export type {
   AuditRequest,
   AuditResponse,
 } from "./record/types.ts";
-export type { SaltSource } from "./salt.ts";
-export { AuditSalt } from "./salt.ts";
+export { AuditSalt, type SaltSource } from "./salt.ts";
 export type { ClientNames, Principal } from "./search/client-names.ts";
 export { isNamed, literalNames, NO_NAMES, roleNameOf } from "./search/client-names.ts";
 export { mayHaveValue } from "./search/found-request.ts";
@@ -32,10 +30,8 @@ export { searchFiles } from "./search/search-files.ts";
 export { pathMatcher } from "./search/selection.ts";
 export type { FoundRequest, SearchGap, SearchPage, SearchQuery } from "./search/types.ts";
 export { HeadKeeper } from "./signing/head-keeper.ts";
-export type { HeadUpdate } from "./signing/head-update.ts";
-export { updatedHeads } from "./signing/head-update.ts";
-export type { AuditHeads, StreamHeads } from "./signing/heads.ts";
-export { MAX_HEADS } from "./signing/heads.ts";
+export { type HeadUpdate, updatedHeads } from "./signing/head-update.ts";
+export { type AuditHeads, MAX_HEADS, type StreamHeads } from "./signing/heads.ts";
 export { auditPublicKey } from "./signing/signature.ts";
 export type { AuditDisk } from "./stream/disk.ts";
 export { NodeAuditDisk } from "./stream/node-disk.ts";

@@ -152,6 +152,11 @@ export class Delivery {
     return (await this.#sources.mounts.secret(path, undefined, options)).request.path;
   }
 
+  /** Returns the path that a reader lists for `folder`, such as `secret/metadata/app/` for `secret/app/`. */
+  async resolveFolder(folder: string): Promise<string> {
+    return (await this.#sources.mounts.list(folder)).request.path;
+  }
+
   /** Makes a request that is harmless to repeat, such as a decryption, and returns the body. Throws `CallError`. */
   async call(request: Pick<ApiRequest, "method" | "path" | "data">, options: CallOptions = {}): Promise<JsonObject> {
     return (await this.#around.session.call(request, options)).body;

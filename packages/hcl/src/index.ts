@@ -2,5 +2,4 @@
 
 export { formatHcl } from "./format.ts";
 export { parseHcl } from "./parse.ts";
-export type { HclEntry, HclNode, HclObject, Position } from "./tree.ts";
-export { HclError } from "./tree.ts";
+export { type HclEntry, HclError, type HclNode, type HclObject, type Position } from "./tree.ts";

@@ -73,10 +73,8 @@ export type {
   StandingOwner,
 } from "./delegation.ts";
 export { UNBOUND_MANDATE } from "./delegation.ts";
-export type { Call } from "./dispatch.ts";
-export { callOf, countsAsAbsent, dispatch, fieldsOf, resolveOperation, runCall } from "./dispatch.ts";
-export type { EffectContext, EngineTransactions, RevokeContext } from "./effect.ts";
-export { NoEffectError } from "./effect.ts";
+export { type Call, callOf, countsAsAbsent, dispatch, fieldsOf, resolveOperation, runCall } from "./dispatch.ts";
+export { type EffectContext, type EngineTransactions, NoEffectError, type RevokeContext } from "./effect.ts";
 export type { RefusalSubcode } from "./errors.ts";
 export { addressWarnings, denied, invalid, invalidField, refused, refusedField, warningsOf } from "./errors.ts";
 export type { AgeSurvey, Authority, JobSubject } from "./expiring.ts";
@@ -114,8 +112,7 @@ export { maxTextLength } from "./field-size.ts";
 export { type FormCondition, type FormHints, isChoice, isMultiline } from "./form.ts";
 export { checkMatchCost, matchesGlob } from "./glob.ts";
 export type { HeldLease, HeldLogin, Internal, InternalValue, LeaseGrant, TokenGrant, TokenType } from "./grant.ts";
-export type { Help, PathAccess } from "./help.ts";
-export { helpFor, openApiDocument, openApiPaths } from "./help.ts";
+export { type Help, helpFor, openApiDocument, openApiPaths, type PathAccess } from "./help.ts";
 export { metadataOf } from "./identity-metadata.ts";
 export { IgnoredInput } from "./ignored-input.ts";
 export type { CredentialHooks, IssuedCredential } from "./issued-credential.ts";
@@ -137,11 +134,9 @@ export {
   type VaultLogin,
   type VaultSecretId,
 } from "./moved.ts";
-export type { NamedMatch } from "./names.ts";
-export { lowerCase, withoutIgnored } from "./names.ts";
+export { lowerCase, type NamedMatch, withoutIgnored } from "./names.ts";
 export { objectFields } from "./object-fields.ts";
-export type { Operation } from "./operation.ts";
-export { OPERATIONS } from "./operation.ts";
+export { OPERATIONS, type Operation } from "./operation.ts";
 export type {
   DeclaredEffect,
   EffectClass,
@@ -153,10 +148,8 @@ export type {
   TouchContext,
 } from "./operation-effect.ts";
 export { effectOf, NEW_NAME, pathOfName, relatedRoutes, staticEffectOf } from "./operation-effect.ts";
-export type { GatedCreator, MembershipBound, Origin, TokenCreators } from "./origin.ts";
-export { creatorEntities } from "./origin.ts";
-export type { FailedOutcome } from "./outside-change.ts";
-export { OutsideChange } from "./outside-change.ts";
+export { creatorEntities, type GatedCreator, type MembershipBound, type Origin, type TokenCreators } from "./origin.ts";
+export { type FailedOutcome, OutsideChange } from "./outside-change.ts";
 export { flatMapPaced } from "./paced.ts";
 export type { PasswordHooks } from "./password-hooks.ts";
 export { asRefusal, readPemField } from "./pem-field.ts";
@@ -198,8 +191,7 @@ export { type RootCredential, rootRotated, scheduledRoot } from "./root-schedule
 export type { Rotatable, RotationContext } from "./rotation.ts";
 export { claimRotation, completeRotation, rotatePassword, rotationBusyError, rotationFreeMs } from "./rotation.ts";
 export { changedTimes, MIN_ROTATION_SECONDS, nextRotationAfter, type RotationTimes } from "./rotation-times.ts";
-export type { RouteMatch } from "./router.ts";
-export { checkPath, Router } from "./router.ts";
+export { checkPath, type RouteMatch, Router } from "./router.ts";
 export { JsonRow, type RowFormat } from "./rows/json-row.ts";
 export { listPath, PAGE_FIELDS, pageOf } from "./rows/list-path.ts";
 export { NamedRows } from "./rows/named-rows.ts";
@@ -224,8 +216,7 @@ export { formatTimestamp } from "./timestamp.ts";
 export { fromBase32, toBase32 } from "./totp/base32.ts";
 export type { OneTimeCodeAlgorithm, OneTimeCodeSettings } from "./totp/one-time-code.ts";
 export { codeOf, ONE_TIME_CODE_ALGORITHMS, periodAt } from "./totp/one-time-code.ts";
-export type { OtpauthKey, UrlParts } from "./totp/otpauth-url.ts";
-export { readOtpauthUrl, writeOtpauthUrl } from "./totp/otpauth-url.ts";
+export { type OtpauthKey, readOtpauthUrl, type UrlParts, writeOtpauthUrl } from "./totp/otpauth-url.ts";
 export { qrImage } from "./totp/qr-image.ts";
 export type { WebhookCall, WebhookFailure, WebhookReceiver } from "./webhook.ts";
 export { checkWebhookSecret, checkWebhookUrl, newWebhookSecret, sendWebhook } from "./webhook.ts";

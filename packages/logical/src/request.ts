@@ -60,11 +60,11 @@ export interface OtherPaths {
   readonly mountWith: MountWith;
   /** Audits that the request takes the value of another path, which includes the mount's, as a read of that path. */
   recordRead(path: string): void;
-  /** Call it before the first write of a move. The result moves the folder's shares, or returns why they stay. */
+  /** Call it before the first write of a move. The result moves the folder's shares if that is safe, and returns warnings. */
   planShareMove?(move: FolderMove): Promise<() => Promise<readonly string[]>>;
 }
 
-/** The two folders have a slash at the end, or are empty for a whole mount. */
+/** The two folders have a slash at the end, or are empty for a whole mount. For a single secret, they are its names. */
 export interface FolderMove {
   readonly from: { readonly mountUuid: string; readonly folder: string };
   readonly to: FolderMove["from"];

@@ -1,6 +1,7 @@
 /** The IP addresses of this machine, for templates that select one. */
 import { readFileSync } from "node:fs";
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
+import { orUndefined } from "@strongroom/runtime";
 
 export interface LocalNetwork {
   readonly interfaces: Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
@@ -27,10 +28,6 @@ export function localNetwork(): LocalNetwork {
 
 /** From Linux's table of IPv4 routes (interface, destination, …); undefined on other systems. */
 function defaultInterface(): string | undefined {
-  try {
-    const rows = readFileSync("/proc/net/route", "utf8").split("\n");
-    return rows.map((row) => row.split("\t")).find(([, destination]) => destination === "00000000")?.[0];
-  } catch {
-    return undefined;
-  }
+  const rows = orUndefined(() => readFileSync("/proc/net/route", "utf8").split("\n")) ?? [];
+  return rows.map((row) => row.split("\t")).find(([, destination]) => destination === "00000000")?.[0];
 }

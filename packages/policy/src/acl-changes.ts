@@ -1,7 +1,7 @@
 /** Compares two ACLs: on which paths do their capabilities or conditions differ? */
 import { isDeepStrictEqual } from "node:util";
 import type { Pacer } from "@strongroom/logical";
-import { type CompiledAcl, NEEDED } from "./acl.ts";
+import { type CompiledAcl, NEEDED, SHARED_OPERATIONS } from "./acl.ts";
 import { Patterns } from "./common-paths.ts";
 import { conditionsOf, type Weakening, weakenings } from "./conditions.ts";
 import type { AclQuery } from "./decision.ts";
@@ -84,8 +84,10 @@ function changeAt(
 ): Change | undefined {
   const granted = (acl: CompiledAcl): readonly string[] =>
     acl.capabilities(asked.path, asked.canonicalPath, asked.spelling).filter((capability) => capability !== "deny");
+  // Without a share, the rules that decide a read also decide the writes.
+  const operations = before.hasShares || after.hasShares ? SHARED_OPERATIONS : (["read", "list", "scan"] as const);
   const conditions = (acl: CompiledAcl): string =>
-    (["read", "list"] as const)
+    operations
       .map((operation) => acl.deciding({ ...asked, operation }).map((rule) => known.of(rule)))
       .map((names) => names.join(""))
       .join();
@@ -96,7 +98,7 @@ function changeAt(
   const conditionsChanged = differ && has.length > gained.length;
   if (gained.length === 0 && lost.length === 0 && !conditionsChanged) return undefined;
   const weakened = weakenings(differ ? OF_OPERATIONS.filter((each) => has.includes(each)) : [], (capability) => {
-    const query = { ...asked, operation: capability === "list" || capability === "scan" ? "list" : "read" } as const;
+    const query = { ...asked, operation: operations.find((each) => each === capability) ?? "read" };
     return { before: before.deciding(query), after: after.deciding(query) };
   });
   return { gained, lost, conditionsChanged, weakened };

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { CompiledAcl } from "./acl.ts";
+import { aclChanges } from "./acl-changes.ts";
 import { gainsWithin } from "./gains.ts";
 import { RuleSet } from "./rule-set.ts";
 import { aclOf, FILTER, GATE, rule } from "./testing/policies.ts";
@@ -20,6 +21,13 @@ describe("an ACL with a share", () => {
     [rule("a/b", "list", GATE), "a/b/", "approval"],
     [rule("a/b/", "list", GATE), "a/b/", "approval"],
     [rule("a/b", "list", "max_wrapping_ttl = 5"), "a/b", "wrapping"],
+    [rule("a/*", "list") + rule("+/b", "deny"), "a/b", "explicit-deny"],
+    [rule("a/*", "list") + rule("+/b", "deny"), "a/b/", "explicit-deny"],
+    [rule("a/*", "list") + rule("+/b", "deny"), "a/c", "granted"],
+    [rule("a/*", "list") + rule("+/b", "read", GATE), "a/b", "approval"],
+    [rule("a/*", "list") + rule("+/b", "read", GATE), "a/b/", "approval"],
+    [rule("a/*", "list") + rule("+/b", "read", "max_wrapping_ttl = 5"), "a/b", "wrapping"],
+    [rule("a/b", "list") + OPEN + rule("*", "deny"), "a/b", "granted"],
   ])("and %j decides a read of %s: %s", (policy, path, reason) => {
     expect(aclOf(policy, OPEN).check({ ...READ, path }).reason.type).toBe(reason);
   });
@@ -28,6 +36,21 @@ describe("an ACL with a share", () => {
     const acl = aclOf(rule("a/*", "update") + rule("b", "sudo"), OPEN);
     expect([acl.capabilities("a/b"), acl.check(READ).sudo]).toEqual([["read", "update"], false]);
     expect(acl.flattened().map(({ sources }) => sources.length)).toEqual([2, 1]);
+  });
+
+  it("shows only what the policies grant where an outranked deny stops the share", () => {
+    const acl = aclOf(rule("a/*", "update") + rule("*", "deny"), OPEN);
+    expect([acl, new CompiledAcl(acl.flattened())].map((each) => each.capabilities("a/b"))).toEqual([
+      ["update"],
+      ["update"],
+    ]);
+  });
+
+  it("is weakened by the loss of an outranked gate on writes", async () => {
+    const share = rule("a/*", "update");
+    const acls = { before: aclOf(OPEN + rule("+/b", "update", GATE), share), after: aclOf(OPEN, share) };
+    const changes = await aclChanges(acls, (path) => ({ path }), { step: () => undefined });
+    expect(changes.find(({ path }) => path === "a/b")?.weakened).toMatchObject([{ condition: "control_group" }]);
   });
 
   it("is derived once, and leaves root as it is", () => {

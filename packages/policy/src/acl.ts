@@ -145,6 +145,10 @@ export class CompiledAcl implements Acl {
     return derived;
   }
 
+  get hasShares(): boolean {
+    return this.#shares !== undefined;
+  }
+
   /** The rules of the policies and those of the shares. A pattern can occur in both. */
   get allRules(): readonly MergedRule[] {
     return this.#shares === undefined ? this.rules : [...this.rules, ...this.#shares.rules];
@@ -153,9 +157,11 @@ export class CompiledAcl implements Acl {
   /** Returns one rule for each pattern, with what policies and shares grant there together. It is only for display. */
   flattened(): readonly MergedRule[] {
     const keyed = [...Map.groupBy(this.allRules, ({ pattern }) => pattern.key)].flatMap(([path, own]) => {
-      const rules = this.#shares?.deciding(path, "read").length
-        ? SHARED_OPERATIONS.flatMap((operation) => this.deciding({ path, operation }, ""))
-        : own;
+      const decide = (operation: AclOperation): readonly MergedRule[] => {
+        const all = this.deciding({ path, operation }, "");
+        return allGrant(all, operation) ? all : this.deciding({ path, operation }, "", "policies");
+      };
+      const rules = this.#shares?.deciding(path, "read").length ? SHARED_OPERATIONS.flatMap(decide) : own;
       return [...new Set(rules.flatMap(({ sources }) => sources))].map((source) => [path, source] as const);
     });
     return mergeRules(keyed);
@@ -266,10 +272,11 @@ export class CompiledAcl implements Acl {
     const own = narrowing === undefined || found.length === 0 ? found : [...narrowing, ...found];
     if (this.#shares === undefined || only !== undefined || allGrant(own, operation)) return own;
     const shared = this.#shares.deciding(canonical, operation);
-    if (!allGrant(shared, operation)) return own;
-    // A path with a slash at its end may be served like the one without it.
-    if (found.length === 0 && canonical.endsWith("/")) found = rules.deciding(canonical.slice(0, -1), operation);
-    return [...[...(narrowing ?? []), ...found].map((rule) => rule.asLimit()), ...shared];
+    if (operation === "help" || !allGrant(shared, operation)) return own;
+    if (found.length === 0) found = limitsAt(rules, canonical, operation);
+    // A rule that only grants other capabilities must not hide a deny or a gate from the share.
+    const outranked = found.length === 0 ? [] : limitsAt(rules.about(NEEDED[operation]), canonical, operation);
+    return [...new Set([...(narrowing ?? []), ...found, ...outranked].map((rule) => rule.asLimit())), ...shared];
   }
 
   /** Joins the gates on the paths of an effect. A rule that does not grant the operation there has no say. */
@@ -393,6 +400,12 @@ export class CompiledAcl implements Acl {
 /** True if the rules that decide about a path grant the operation, perhaps under conditions. */
 export function allGrant(rules: readonly MergedRule[], operation: AclOperation): boolean {
   return operation !== "help" && rules.length > 0 && rules.every((rule) => rule.grants(NEEDED[operation]));
+}
+
+/** A path with a slash at its end may be served like the one without it. */
+function limitsAt(rules: RuleSet, path: string, operation: AclOperation): readonly MergedRule[] {
+  const found = rules.deciding(path, operation);
+  return found.length === 0 && path.endsWith("/") ? rules.deciding(path.slice(0, -1), operation) : found;
 }
 
 function decisionOf(rule: MergedRule, needed: Capability): Decision {

@@ -146,8 +146,9 @@ function overruled(acl: CompiledAcl, query: AclQuery): Explanation["overruled"] 
   const deciding = acl.deciding(query, undefined, "policies");
   const [winner] = deciding;
   if (winner === undefined) return [];
+  const limits = acl.deciding(query);
   return acl.matching(query).flatMap((rule) => {
-    if (deciding.includes(rule) || rule.sources[0]?.share) return [];
+    if (deciding.includes(rule) || limits.includes(rule.asLimit()) || rule.sources[0]?.share) return [];
     const because = reasonOf(winner, rule);
     return rule.origins.map((origin) => ({ ...origin, because }));
   });

@@ -1,4 +1,4 @@
-/** Compares two ACLs with shares inside a folder. A share decides by operation, which `aclChanges` does not tell apart. */
+/** Compares two ACLs with shares inside a folder. The folder may have another path for the second. */
 import type { Pacer } from "@strongroom/logical";
 import { allGrant, type CompiledAcl, type SHARED_OPERATIONS } from "./acl.ts";
 import { Patterns } from "./common-paths.ts";

@@ -3,7 +3,7 @@ import { BySpelling, respelled, type Spelling } from "@strongroom/logical/spelli
 import type { AclOperation } from "./decision.ts";
 import { MergedRule } from "./merged-rule.ts";
 import { PatternIndex } from "./pattern-index.ts";
-import type { PathRule } from "./policy.ts";
+import type { Capability, PathRule } from "./policy.ts";
 
 /** Merges the rules that have the same pattern. Each rule comes with its pattern after templates were replaced. */
 export function mergeRules(rules: Iterable<readonly [string, PathRule]>): readonly MergedRule[] {
@@ -20,6 +20,7 @@ export class RuleSet {
   readonly rules: readonly MergedRule[];
   readonly #index: PatternIndex<MergedRule>;
   #bySpelling: BySpelling<RuleSet> | undefined;
+  #byCapability: { [key in Capability]?: RuleSet } | undefined;
 
   constructor(rules: readonly MergedRule[]) {
     this.rules = rules;
@@ -34,6 +35,15 @@ export class RuleSet {
       return new RuleSet(mergeRules(this.rules.flatMap((rule) => rule.sources.map((source) => [keyOf(rule), source]))));
     });
     return this.#bySpelling.get(spelling);
+  }
+
+  /** Leaves out the rules that only grant other capabilities. */
+  about(needed: Capability): RuleSet {
+    this.#byCapability ??= {};
+    this.#byCapability[needed] ??= new RuleSet(
+      this.rules.filter((rule) => rule.grants(needed) || !rule.grantsSomething),
+    );
+    return this.#byCapability[needed];
   }
 
   /** No rule, one, or two that must both grant, for a path with a trailing slash that is not listed. */

@@ -43,11 +43,9 @@ export { type Entropy, randomUuid } from "./entropy.ts";
 export { asError, orUndefined, StrongroomError } from "./errors.ts";
 export { canonicalJson, exactSource, parseExactly } from "./exact-json.ts";
 export { parseInteger } from "./integer.ts";
-export type { LogLevel } from "./log-level.ts";
-export { LOG_LEVEL_NAMES, LOG_LEVELS, logLevelOf } from "./log-level.ts";
+export { LOG_LEVEL_NAMES, LOG_LEVELS, type LogLevel, logLevelOf } from "./log-level.ts";
 export { jsonLogLine, type LogSink, lineLogger, plainLogLine, SinkLogger } from "./log-line.ts";
-export type { LogFields, Logger } from "./logger.ts";
-export { silentLogger } from "./logger.ts";
+export { type LogFields, type Logger, silentLogger } from "./logger.ts";
 export {
   LOGICAL_ERROR_STATUS,
   LogicalError,
@@ -56,8 +54,7 @@ export {
 } from "./logical-error.ts";
 export type { Counter, Gauge, Histogram, Labels, Metrics, MetricsSnapshot } from "./metrics.ts";
 export { MetricsRegistry, mergeSnapshots, metricsText } from "./metrics.ts";
-export type { MetricsSummary } from "./metrics-summary.ts";
-export { metricsSummary } from "./metrics-summary.ts";
+export { type MetricsSummary, metricsSummary } from "./metrics-summary.ts";
 export { NEAR_END_MAX_MS, nearEndMs } from "./near-end.ts";
 export { nearest } from "./nearest.ts";
 export { Networks } from "./networks.ts";

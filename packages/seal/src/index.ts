@@ -3,8 +3,7 @@
  * the whole cluster at once.
  */
 
-export type { Environment } from "@strongroom/cloud/key-service";
-export { KeyServiceSettings, withEnvironment } from "@strongroom/cloud/key-service";
+export { type Environment, KeyServiceSettings, withEnvironment } from "@strongroom/cloud/key-service";
 export type { CeremonySelector, CeremonyStep } from "./ceremony/ceremony-journal.ts";
 export type {
   CeremonyCounts,
@@ -22,19 +21,14 @@ export type { CeremonyParts, CeremonyPeers, KeyBackup, RekeyChange } from "./cer
 export { CEREMONY_METHOD, RESULT_WAIT_MS } from "./ceremony/ceremony-parts.ts";
 export { decodeReply, encodeReply } from "./ceremony/ceremony-replies.ts";
 export { decodeRequest, encodeRequest } from "./ceremony/ceremony-requests.ts";
-export type { CeremonyStatus, ShareOutcome } from "./ceremony/ceremony-service.ts";
-export { CeremonyService, splitShares } from "./ceremony/ceremony-service.ts";
+export { CeremonyService, type CeremonyStatus, type ShareOutcome, splitShares } from "./ceremony/ceremony-service.ts";
 export type { CeremonyKind, CeremonyState, CeremonyView, CustodianView } from "./ceremony/ceremony-view.ts";
 export { isFinal, progressOf } from "./ceremony/ceremony-view.ts";
 export type { CeremonyMember, MemberProof } from "./ceremony/member-proof.ts";
-export type { EphemeralKey } from "./ceremony/sealed-message.ts";
-export { createEphemeralKey, openSealed, sealTo } from "./ceremony/sealed-message.ts";
-export type { AddShareResult } from "./ceremony/unseal-ceremony.ts";
-export { CEREMONY_TTL_MS, UnsealCeremony } from "./ceremony/unseal-ceremony.ts";
-export type { AutoSealKey, NewSeal, NewSealOptions } from "./create-seal.ts";
-export { createSeal, sealRootKey } from "./create-seal.ts";
-export type { Custodian } from "./custodians.ts";
-export { checkLabels, decodeCustodians, encodeCustodians, unproven } from "./custodians.ts";
+export { createEphemeralKey, type EphemeralKey, openSealed, sealTo } from "./ceremony/sealed-message.ts";
+export { type AddShareResult, CEREMONY_TTL_MS, UnsealCeremony } from "./ceremony/unseal-ceremony.ts";
+export { type AutoSealKey, createSeal, type NewSeal, type NewSealOptions, sealRootKey } from "./create-seal.ts";
+export { type Custodian, checkLabels, decodeCustodians, encodeCustodians, unproven } from "./custodians.ts";
 export type { KeyServiceProblem } from "./errors.ts";
 export {
   CeremonyRefusedError,
@@ -58,17 +52,14 @@ export { isStaticSeal, KeyServices } from "./key-services/key-services.ts";
 export { servePkcs11 } from "./key-services/pkcs11/pkcs11-process.ts";
 export { readStaticKey } from "./key-services/static/static-kind.ts";
 export { openShares } from "./open-seal.ts";
-export type { PgpKey } from "./pgp.ts";
-export { encryptShares, encryptToPgpKey, parsePgpKey } from "./pgp.ts";
+export { encryptShares, encryptToPgpKey, type PgpKey, parsePgpKey } from "./pgp.ts";
 export { trialRecord } from "./seal-migration.ts";
 export type { KeyWrap, SealedUnsealKey, SealRecord, SealType, WrappedKey } from "./seal-record.ts";
 export { decodeSealRecord, encodeSealRecord } from "./seal-record.ts";
-export type { SealConfig } from "./shamir.ts";
-export { checkSealConfig, checkShare, combineShares, splitKey, UNSEAL_KEY_BYTES } from "./shamir.ts";
+export { checkSealConfig, checkShare, combineShares, type SealConfig, splitKey, UNSEAL_KEY_BYTES } from "./shamir.ts";
 export type { ShareProof, ShareScope } from "./share-commitment.ts";
 export { findCommitment, isShareProof, proveShare, shareCommitment } from "./share-commitment.ts";
 export { formatShare, hexText, parseShare } from "./share-text.ts";
-export type { JoinLeader } from "./vouching/join-client.ts";
-export { requestJoinToken } from "./vouching/join-client.ts";
+export { type JoinLeader, requestJoinToken } from "./vouching/join-client.ts";
 export type { JoinAdmission, JoinAnswer, JoinChallenge } from "./vouching/join-messages.ts";
 export { JoinVoucher } from "./vouching/join-voucher.ts";

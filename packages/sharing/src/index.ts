@@ -8,7 +8,7 @@ export { type Application, METHODS, type Method, shareWithApplication } from "./
 export { endApproval, requireApproval } from "./approval.ts";
 export { type Folder, folderOf } from "./folder.ts";
 export { markDue } from "./mark-due.ts";
-export { type Move, type MovePlan, moveShares, planMove } from "./move.ts";
+export { finishMove, type Move, type MovePlan, moveShares, planMove } from "./move.ts";
 export { type Reads, readsBy } from "./reads.ts";
 export { NAME_PREFIX, named, type Outcome, type Role } from "./share.ts";
 export { share, type Unshared, unshare } from "./share-folder.ts";

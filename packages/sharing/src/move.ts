@@ -1,7 +1,17 @@
 /** What a move does to shares. The server takes them along where that is safe, and the operator decides about the rest. */
 import { type Api, list, orDenied, SharingError } from "./api.ts";
 import { type Folder, listPath } from "./folder.ts";
-import { described, givesAccess, listShares, named, removal, run, type StoredShare, writing } from "./share.ts";
+import {
+  described,
+  givesAccess,
+  listShares,
+  named,
+  type Outcome,
+  removal,
+  run,
+  type StoredShare,
+  writing,
+} from "./share.ts";
 
 export interface Move {
   /** A folder, or one secret if its path does not end with a slash. */
@@ -9,6 +19,8 @@ export interface Move {
   readonly to: Folder;
   /** Some secrets have stayed at `from`, so its approvers stay too. */
   readonly isPartial?: boolean;
+  /** The server moves the folder in one request, and decides about its shares. */
+  readonly byServer?: boolean;
 }
 
 export interface MovePlan {
@@ -27,7 +39,8 @@ export async function planMove(api: Api, move: Move): Promise<MovePlan> {
   const parent = ({ path }: Folder): string => path.slice(0, path.lastIndexOf("/") + 1);
   const look = (at: Folder, query = {}) => listShares(api, parent(at), query).catch(orDenied);
   const isFolder = from.path.endsWith("/");
-  const source = await look(from, isFolder ? { destination: to.path } : {}).catch((error: unknown) => {
+  const name = from.path.slice(parent(from).length);
+  const source = await look(from, { destination: to.path, name }).catch((error: unknown) => {
     if (error instanceof SharingError) return "too old" as const;
     throw error;
   });
@@ -38,26 +51,33 @@ export async function planMove(api: Api, move: Move): Promise<MovePlan> {
   }
   const target = await look(to);
   const moving = sharesWithin(source.shares, from);
-  const around = (shares: readonly StoredShare[], { path }: Folder) =>
-    shares.filter((each) => !moving.includes(each) && path.startsWith(each.folder));
-  const after = around(target?.shares ?? source.shares, to);
-  const left = around(source.shares, from).filter(({ folder }) => !to.path.startsWith(folder));
-  const entered = after.filter(({ folder }) => !from.path.startsWith(folder));
-  const obstacles = shedGates(left, [...after, ...moving.filter(({ folder }) => folder === from.path)], to);
-  if (moving.length > 0 && target?.refusal) obstacles.push(`${to.path} cannot be shared: ${target.refusal}.`);
-  if (moving.length > 0 && (await list(api, listPath(to), { limit: "1" }).catch(orDenied))?.size)
-    obstacles.push(`${to.path} has other secrets, which the shares of ${from.path} would open too.`);
-  for (const policy of source.escaped_policies ?? [])
-    obstacles.push(`The policy ${policy} restricts the shares of ${from.path}, and has no such rule for ${to.path}.`);
-  const notes = [
-    ...left
-      .filter(givesAccess)
-      .map((each) => `The share of ${each.folder} with ${named(each.to)} does not reach ${to.path}.`),
-    ...entered
-      .filter(givesAccess)
-      .map((each) => `The share of ${each.folder} gives ${named(each.to)} access to ${to.path}.`),
-  ];
+  const obstacles = [...(source.obstacles ?? [])];
+  const others = moving.length && (await list(api, listPath(to), { limit: "1" }).catch(orDenied))?.size;
+  const has = others === undefined ? !move.byServer && "may have" : others > 0 && "has";
+  if (has) obstacles.push(`${to.path} ${has} other secrets, which the shares of ${from.path} would open too.`);
+  const notes = source.shares
+    .filter((each) => givesAccess(each) && !moving.includes(each))
+    .filter(({ folder }) => from.path.startsWith(folder) && !to.path.startsWith(folder))
+    .map((each) => `The share of ${each.folder} with ${named(each.to)} does not reach ${to.path}.`);
+  for (const policy of source.left_policies ?? [])
+    notes.push(`A deny, gate or limit of the policy "${policy}" stays at ${from.path}. Repeat it for ${to.path}.`);
+  if (!target) notes.push(`The shares of ${parent(to)} cannot be listed. If it has any, they open the moved secrets.`);
+  for (const { folder, to: holder } of target?.shares.filter(givesAccess) ?? []) {
+    const isAround = to.path.startsWith(folder);
+    if (!from.path.startsWith(folder) && (isAround || (isFolder && !folder.startsWith(from.path))))
+      notes.push(`The share of ${folder} gives ${named(holder)} access to ${isAround ? to.path : folder}.`);
+  }
   return { carried: moving.map(described), obstacles, notes };
+}
+
+/** Runs after the secrets have moved, and returns a sentence for each share of the plan. Those that the server has left stay. */
+export async function finishMove(api: Api, move: Move, carried: readonly string[]): Promise<Outcome> {
+  const notes = move.byServer ? [] : await moveShares(api, move);
+  const left = new Set(move.byServer ? (await listShares(api, move.from.path)).shares.map(described) : []);
+  const steps = carried.map((share) =>
+    left.has(share) ? `The share with ${share} stays behind.` : `Moved the share with ${share}.`,
+  );
+  return { steps, notes };
 }
 
 /** Moves the shares that are still at the old path, and returns the server's warnings. No editor is ever without its gate. */
@@ -85,22 +105,6 @@ export async function moveShares(api: Api, { from, to, isPartial }: Move): Promi
     );
   await run(leaving.filter((each) => givesAccess(each) || !isPartial).map((each) => removal(api, each)));
   return notes;
-}
-
-/** A gate that the move leaves is made up for only by one at the destination that has no further approver. */
-function shedGates(left: readonly StoredShare[], there: readonly StoredShare[], { path }: Folder): string[] {
-  const gatesIn = (shares: readonly StoredShare[]): Map<string, StoredShare[]> =>
-    Map.groupBy(
-      shares.filter(({ role }) => role === "approver"),
-      ({ folder }) => folder,
-    );
-  const kept = [...gatesIn(there).values()];
-  return [...gatesIn(left)].flatMap(([folder, approvers]) => {
-    if (kept.some((gate) => gate.every(({ to }) => approvers.some((each) => each.to.id === to.id)))) return [];
-    const whose =
-      kept.length === 0 ? "approval" : `the approval of ${approvers.map(({ to }) => named(to)).join(" or ")}`;
-    return `Changes in ${folder} need ${whose}, and those of ${path} would not.`;
-  });
 }
 
 function sharesWithin(shares: readonly StoredShare[], { path }: Folder): readonly StoredShare[] {

@@ -32,7 +32,7 @@ interface Found {
 }
 
 const DOUBTS = {
-  move: "these secrets were read and then moved, and are not found at their new paths",
+  move: "these secrets were read and may have been moved, and are not found at their new paths",
   copy: "these secrets were read, and were copied or may be copies",
   unmount: "secrets may have been moved or copied from or to these disabled engines",
   import: "secrets were imported, and the reads at their source are unknown",

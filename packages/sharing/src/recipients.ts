@@ -27,6 +27,8 @@ export async function requireHolder(
     (await find(given)) ??
     (plans ? undefined : await find(await newLogin(api, given.replace(/^person:/, "")).catch(orDenied)));
   if (holder !== undefined && holder.state !== "deleted") return holder;
+  if (given.startsWith("policy:"))
+    throw new SharingError(`${JSON.stringify(given)} names no policy of this namespace. Write the policy first.`);
   throw new SharingError(
     `No person or group of this namespace is named ${JSON.stringify(given)}. Invite the person first, or give a login with its auth method, such as userpass-mia.`,
   );
@@ -54,6 +56,7 @@ async function newLogin(api: Api, given: string): Promise<string | undefined> {
   }
   await write(api, "identity/entity-alias", { name: first.user, mount_accessor: first.mount.accessor }).catch(
     (error: unknown) => {
+      if (hasStatus(error, 403)) throw new SharingError(`${given} gets no entity: ${(error as Error).message}`);
       // A login or another administrator may have been first.
       if (!hasStatus(error, 400)) throw error;
     },

@@ -42,7 +42,9 @@ export interface Listing {
   readonly refusal: string;
   /** `shares` counts those of all folders. */
   readonly found?: HolderBody & { readonly shares: number };
-  readonly escaped_policies?: readonly string[];
+  readonly obstacles?: readonly string[];
+  /** The policies that restrict the source of a move, and not its destination. */
+  readonly left_policies?: readonly string[];
 }
 
 export interface Step {
@@ -71,7 +73,7 @@ const APPLICATION = /^share\/([a-z0-9-]{1,64})-(?:viewer|editor)-[0-9a-z]{1,32}$
 export async function listShares(
   api: Api,
   folder: string,
-  query: { readonly find?: string; readonly destination?: string } = {},
+  query: { readonly find?: string; readonly destination?: string; readonly name?: string } = {},
 ): Promise<Listing> {
   const { data } = (await api.send({ operation: "list", path: `sys/shares/${folder}`, query })) ?? {};
   if (data === undefined) {

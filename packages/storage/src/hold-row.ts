@@ -19,6 +19,8 @@ export interface Hold {
 export const RESTORES_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(5));
 /** The row with the ids of the nodes that were members at the backup of the last restore, in decimal and with commas. */
 export const OLD_MEMBERS_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(6));
+/** The id in that row that stands for the nodes which an unused join token could still admit. */
+export const UNKNOWN_MEMBER = 0;
 
 const FORMAT = 1;
 const HOLD_BYTES = 13;

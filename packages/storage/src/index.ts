@@ -53,6 +53,7 @@ export {
   type Hold,
   OLD_MEMBERS_KEY,
   RESTORES_KEY,
+  UNKNOWN_MEMBER,
 } from "./hold-row.ts";
 export type { KeyKind, KeyRange } from "./keys.ts";
 export {

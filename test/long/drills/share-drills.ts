@@ -9,13 +9,16 @@ const approver: Drill = {
   kinds: ["approver_missing"],
   plan: ONE_NODE,
   async run(site, onCall) {
-    for (const name of ["bob", "cy"]) await site.write(`identity/entity/name/${name}`);
+    await site.write("sys/auth/approvers", { type: "userpass" });
+    for (const name of ["bob", "cy"])
+      for (const route of ["users", "login"])
+        await site.write(`auth/approvers/${route}/${name}`, { password: "the password of a drill" });
     await site.write("sys/shares/secret/shop/approver:bob");
     for (const [leaver, command] of [
       ["bob", "kv protect"],
       ["cy", "kv unprotect"],
     ] as const) {
-      await site.write(`identity/entity/name/${leaver}`, { disabled: true });
+      await site.write(`sys/offboard/approvers-${leaver}`);
       const remedy = await onCall.paged("approver_missing");
       await remedy.run(command, { values: { APPROVER: "cy" } });
       await remedy.cleared();

@@ -2,6 +2,7 @@
 import { createSecretKey } from "node:crypto";
 import { invalid } from "@strongroom/logical";
 import { jwkOf, jws, newKey } from "@strongroom/secrets/testing";
+import { OLD_MEMBERS_KEY, runTransaction } from "@strongroom/storage";
 import { describe, expect, it, vi } from "vitest";
 import { BridgeEnds } from "../logins/bridge-ends.ts";
 import { asWritten, type Change, HOLD, restored, works } from "./restored-site.ts";
@@ -96,13 +97,12 @@ it("names each client whose change of access has the same path as another's", as
   const old = await Site.open();
   await old.policy("groups", { "identity/group": "update" });
   const people = [await old.person("dan", ["groups"]), await old.person("ann", ["groups"])];
-  const { reconcile } = await restored(old, async () => {
+  const { reconcile, records } = await restored(old, async () => {
     for (const [i, { token }] of [...people, ...people].entries())
       await old.write("identity/group", { name: `g${i}` }, { token });
   });
-  expect((await reconcile()).replace(/\s+/g, " ")).toContain(
-    "The records have 4 such requests, by userpass-dan, userpass-ann",
-  );
+  const withCopy = await reconcile(asWritten, `${records()} `);
+  expect(withCopy.replace(/\s+/g, " ")).toContain("The records have 4 such requests, by userpass-dan, userpass-ann");
 });
 
 it("leaves a task about access if a node may have joined after the backup", async () => {
@@ -110,6 +110,28 @@ it("leaves a task about access if a node may have joined after the backup", asyn
   const { reconcile, tasks } = await restored(old, () => old.write("sys/storage/raft/join-token"));
   await reconcile();
   expect(await tasks()).toContain("access sys/storage/raft/join-token");
+});
+
+it.each([
+  ["1,0", true],
+  ["1", false],
+])("leaves that task for a join token that was unused at the backup (members %s)", async (members, isListed) => {
+  const old = await Site.open();
+  const { site, reconcile, tasks } = await restored(old, () => old.put("db"));
+  const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
+  await runTransaction(site.node.store, (tx) => tx.put(OLD_MEMBERS_KEY, 0, Buffer.from(members)), wait);
+  await reconcile();
+  expect((await tasks()).includes("access sys/storage/raft/join-token")).toBe(isListed);
+  expect(await site.read("sys/storage/raft/hold")).toMatchObject({ snapshot_members: ["1"] });
+});
+
+it("revokes a token of the backup whose creation a fast clock has dated after it", async () => {
+  const old = await Site.open();
+  let token = "";
+  const create = async () => ({ token } = await old.logIn("auth/token/create", {}));
+  const { site, reconcile } = await restored(old, () => old.write("auth/token/revoke", { token }), create);
+  await reconcile((line) => line.replace("T00:10:", "T00:15:"));
+  expect(await works(site.read("auth/token/lookup-self", { token }))).toBe(false);
 });
 
 it("keeps expiring from an all-clear while a mark is lost", async () => {

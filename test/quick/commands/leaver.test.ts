@@ -57,7 +57,7 @@ describe("a secret that a leaver knows", () => {
   it("is named by kv unshare after a move of all secrets of the mount", async () => {
     const { site } = await open();
     await site.session("kv share secret/shop lea viewer", "kv move secret/ other/");
-    expect(await site.session("kv unshare other/shop lea")).toContain("read and then moved");
+    expect(await site.session("kv unshare other/shop lea")).toContain("read and may have been moved");
   });
 
   it.each([
@@ -180,4 +180,32 @@ describe("kv unshare of a folder without a read", () => {
     await site.write(path, body);
     expect(await unshared(site)).toContain("secrets were imported");
   });
+});
+
+it("does not admit a leaver whose entity is deleted by a share", async () => {
+  const site = await Site.open();
+  await site.person("kim");
+  await site.write("sys/offboard/kim");
+  await site.data("delete", "identity/entity/name/kim");
+  expect(await site.session("kv share secret/ops kim viewer")).toContain("this name was offboarded");
+});
+
+it("does not take a name for a client because a request has sent it as its token", async () => {
+  const site = await Site.open();
+  await expect(site.read("secret/data/db", { token: "null" })).rejects.toThrow();
+  site.time.jumpWall(10_000);
+  expect(await site.session("offboard -yes null")).toContain("no entity, login, role or live token");
+});
+
+it.each(["", "eu/"])("warns of another entity with the leaver's login name in %j", async (place) => {
+  const site = await Site.open();
+  const { id } = await site.person("joe");
+  await site.write("sys/namespaces/eu");
+  await site.write(`${place}sys/auth/other`, { type: "userpass" });
+  const { accessor: mount_accessor } = await site.read(`${place}sys/auth/other`);
+  const other = await site.write(`${place}identity/entity-alias`, { name: "joe", mount_accessor });
+  const plan = await site.session(`offboard -plan ${id}`);
+  expect(plan.match(/also logs in at \S+/g)).toEqual([`also logs in at ${place}auth/other/,`]);
+  expect(await site.session(`offboard -yes ${id}`)).toContain("also logs in");
+  expect(await site.session(`offboard -yes ${String(other["canonical_id"])}`)).not.toContain("also logs in");
 });

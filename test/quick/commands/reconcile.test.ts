@@ -99,7 +99,7 @@ describe("operator raft hold reconcile", () => {
 
       Still to do:
         withdrawn: sys/offboard/new (2030-01-01T00:20:00.000Z)
-            This name finds no client here. If the client is older than the backup, offboard it by another name
+            This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first
         access: auth/userpass/users/new (2030-01-01T00:20:00.000Z)
             The change may have withdrawn access: make it again. Last by root
         access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
@@ -122,7 +122,7 @@ describe("operator raft hold reconcile", () => {
 
       Still to do:
         withdrawn: sys/offboard/new (2030-01-01T00:20:00.000Z)
-            This name finds no client here. If the client is older than the backup, offboard it by another name
+            This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first
         access: auth/userpass/users/new (2030-01-01T00:20:00.000Z)
             The change may have withdrawn access: make it again. Last by root
         access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)

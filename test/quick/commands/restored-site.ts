@@ -19,10 +19,15 @@ interface Restored {
 }
 
 /** Makes a backup with the current audit heads at 00:10, runs `later` at 00:20, and restores the backup at 00:30. */
-export async function restored(old: Site, later: () => Promise<unknown>): Promise<Restored> {
+export async function restored(
+  old: Site,
+  later: () => Promise<unknown>,
+  afterHeads?: () => Promise<unknown>,
+): Promise<Restored> {
   old.time.jumpWall(10 * MINUTE_MS);
   const heads = old.node.dependencies.audit.heads.map((head) => ({ stream: head.stream, head }));
   await new AuditHeadWriter({ id: 1, name: "node-1" }, old.node).commit(heads, new AbortController().signal);
+  await afterHeads?.();
   const [snapshotMs, restore] = [old.time.wallMs(), await old.backUp()];
   old.time.jumpWall(10 * MINUTE_MS);
   await later();

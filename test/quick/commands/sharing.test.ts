@@ -99,6 +99,7 @@ describe("kv share", () => {
       "-app=ssh secret/shop web viewer",
       "-for=9000h secret/shop ann viewer",
       "-wrap-ttl=1m secret/shop ann viewer",
+      "secret/shop policy:ci viewer",
       "secret/shop nobody viewer",
     ];
     expect(await site.session(...lines.map((line) => `kv share ${line}`))).toMatchInlineSnapshot(`
@@ -125,6 +126,9 @@ describe("kv share", () => {
       exit 1
       $ kv share -wrap-ttl=1m secret/shop ann viewer
       ! This command sends several requests, so they cannot be wrapped, printed or held for approval. -plan shows its steps.
+      exit 1
+      $ kv share secret/shop policy:ci viewer
+      ! "policy:ci" names no policy of this namespace. Write the policy first.
       exit 1
       $ kv share secret/shop nobody viewer
       ! No person or group of this namespace is named "nobody". Invite the person first, or give a login with its auth method, such as userpass-mia.

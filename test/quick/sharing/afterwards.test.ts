@@ -59,7 +59,7 @@ describe("a move", () => {
     ]) {
       await office.policy("own", ruleAt("shop"));
       expect((await planMove(office.api, move)).obstacles, ruleAt("shop")).toEqual([
-        expect.stringContaining("The policy own restricts the shares of secret/shop/"),
+        expect.stringContaining("The policy own restricts secret/shop/"),
       ]);
       await office.policy("own", ruleAt("shop"), ruleAt("store"));
       expect((await planMove(office.api, move)).obstacles, ruleAt("store")).toEqual([]);
@@ -91,7 +91,7 @@ describe("a move", () => {
 
   it.each([
     ["has other secrets", "team", rule("secret/*", ALL)],
-    ["a policy restricts them", "store", rule("secret/*", ALL) + rule("secret/data/shop/later", ["deny"])],
+    ["A policy restricts", "store", rule("secret/*", ALL) + rule("secret/data/shop/later", ["deny"])],
     [
       "more at the destination than this token has",
       "store",
@@ -154,7 +154,7 @@ describe("a move", () => {
     await requireApproval(office.api, { folder: SHOP, approvers: ["bob"] });
     await requireApproval(office.api, { folder: move.from, approvers: ["ann"] });
     expect((await planMove(office.api, move)).obstacles).toEqual([
-      "Changes in secret/shop/ need the approval of bob, and those of secret/prod/ would not.",
+      "Changes in secret/shop/ need approval, and those of secret/prod/ would have other approvers.",
     ]);
     await requireApproval(office.api, { folder: move.from, approvers: ["bob"] });
     expect((await planMove(office.api, move)).obstacles).toEqual([]);
@@ -191,7 +191,7 @@ describe("the reads of a former recipient", () => {
     await office.write("secret/move/shop", { destination: "secret/store", recursive: true });
     expect((await readsBy(office.api, folder("secret/store"), from)).verdict).toEqual({
       answer: "unknown",
-      reasons: [`these secrets were read and then moved, and are not found at their new paths: ${DB}`],
+      reasons: [`these secrets were read and may have been moved, and are not found at their new paths: ${DB}`],
     });
   });
 

@@ -50,6 +50,23 @@ describe("requiring approval", () => {
     expect([await office.condition("approver_missing"), (await office.objects()).length]).toEqual(["", 2]);
   });
 
+  it.each(["bob", "security"])("names a folder whose approver %s has no user any more", async (approver) => {
+    const office = await withAnn();
+    await office.person("bob");
+    await office.group("security", [], "bob");
+    await requireApproval(office.api, { folder: SHOP, approvers: [approver] });
+    await office.api.send({ operation: "delete", path: "auth/userpass/users/bob" });
+    expect(await office.condition("approver_missing")).toContain("secret/shop/");
+    const planOf = async (name: string) =>
+      JSON.stringify(await office.api.send({ operation: "read", path: `sys/offboard/userpass-${name}` }));
+    expect(await planOf("ann")).not.toContain("without an approver");
+    expect(await planOf("bob")).toContain("without an approver");
+    await office.person("bob");
+    expect(await office.condition("approver_missing")).toBe("");
+    const { warnings } = await office.cluster.sweepDuring(office.write("sys/offboard/userpass-bob", {}));
+    expect(warnings).toContainEqual(expect.stringContaining("without an approver"));
+  });
+
   it("names a writer whose policy gates only a part, and gives an approver no say at that gate", async () => {
     const office = await withAnn();
     await office.policy("own", rule("secret/data/*", ["update"]), rule(PROD_DB, ["update"], GATE));

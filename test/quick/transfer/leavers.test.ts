@@ -34,6 +34,21 @@ describe("an import after an offboarding", () => {
     await expect(logIn(to)).rejects.toThrow(/disabled|permission denied/);
   });
 
+  it("admits no leaver whose entity is deleted here, and new at the source", async () => {
+    const body = { password: "pw" };
+    const logIn = (server: MemoryServer) => server.logIn("auth/userpass/login/kim", body);
+    await from.write("auth/userpass/users/kim", body);
+    await imported();
+    await to.write("auth/userpass/users/kim/password", body);
+    await logIn(to);
+    const id = await entityAt(to, "kim");
+    await to.write(`sys/offboard/${id}`);
+    await to.remove(`identity/entity/id/${id}`);
+    await logIn(from);
+    await imported("-replace");
+    await expect(logIn(to)).rejects.toThrow("was offboarded");
+  });
+
   it("does not enable a leaver when a restriction arrives late", async () => {
     await from.write("identity/entity/name/mia", { policies: ["fence"] });
     await imported();

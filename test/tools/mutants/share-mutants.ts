@@ -2,6 +2,7 @@
 import { type Mutant, mutantsOf } from "./mutant.ts";
 
 const TESTS = "test/quick/sharing";
+const MOVES = "test/quick/commands/moved-shares.test.ts";
 
 export const SHARE_MUTANTS: readonly Mutant[] = [
   ...mutantsOf({ file: "packages/policy/src/merged-rule.ts", test: `${TESTS}/sharing.test.ts` }, [
@@ -12,6 +13,12 @@ export const SHARE_MUTANTS: readonly Mutant[] = [
   ]),
   ...mutantsOf({ file: "packages/core/src/shares/share-store.ts", test: `${TESTS}/lead.test.ts` }, [
     ["share-outlasts-giver", "a cached share works after its giver's timed access", "bounds.size === 0", "true"],
+  ]),
+  ...mutantsOf({ file: "packages/core/src/shares/moved-shares.ts", test: MOVES }, [
+    ["rename-sheds-deny", "a move frees a share of its destination from a deny", ", ...awaiting"],
+  ]),
+  ...mutantsOf({ file: "packages/sharing/src/move.ts", test: MOVES }, [
+    ["move-overrides-server", "a client moves the shares that the server has left", "move.byServer ? [] : "],
   ]),
   ...mutantsOf({ file: "packages/system/src/shares/giver.ts", test: `${TESTS}/lead.test.ts` }, [
     [

@@ -30,10 +30,9 @@ export interface ServerFindings {
 }
 
 /** `pid` is the server's on this machine, if one is known to run; `isLocal`: the machine was examined. */
-export async function serverFindings(
-  connection: Connection,
-  machine: { readonly pid: number | undefined; readonly isLocal: boolean },
-): Promise<ServerFindings> {
+type Machine = { readonly pid: number | undefined; readonly isLocal: boolean };
+
+export async function serverFindings(connection: Connection, machine: Machine): Promise<ServerFindings> {
   let health: ApiBody;
   try {
     health = await healthOf(new ServerApi(connection));
@@ -77,11 +76,7 @@ async function faultFindings(
   ];
 }
 
-function silent(
-  address: string,
-  reason: string,
-  { pid, isLocal }: { readonly pid: number | undefined; readonly isLocal: boolean },
-): Finding {
+function silent(address: string, reason: string, { pid, isLocal }: Machine): Finding {
   if (pid !== undefined)
     return finding(
       "server",

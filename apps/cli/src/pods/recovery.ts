@@ -71,7 +71,7 @@ interface Progress {
 const EARLIER_CHART =
   "The StatefulSet gets an init container, in which the pods wait. It stays until an upgrade of the chart takes it over.";
 const FOLLOWERS =
-  "The controller and the agents will replace Secrets and files with the backup's values, or delete those that it lacks. They may have the only copies of later values: save those first.";
+  "The controller and the agents will replace Secrets and files with the backup's values. Agents drop the secrets that it lacks at once, and the controller after the hold. They may have the only copies of later values: save those first.";
 const UNCHECKED =
   "No pod can check your login before the first node is unsealed. If it is refused then, run the command again with another.";
 

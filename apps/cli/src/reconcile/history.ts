@@ -24,8 +24,8 @@ export interface History {
   readonly silences: readonly Silence[];
   /** The streams of the old cluster that the files have. */
   readonly streams: ReadonlyMap<string, OldStream>;
-  /** The paths that were read at any time, with their namespaces. Empty unless an offboarded client knew secrets. */
-  readonly readPaths: ReadonlySet<string>;
+  /** The paths that were read at any time, with their namespaces. One with a lost write has its readers' IDs. Empty without an offboarding. */
+  readonly readPaths: ReadonlyMap<string, ReadonlySet<unknown> | undefined>;
 }
 
 /** Throws the errors of reading the files. */
@@ -39,13 +39,17 @@ export async function readHistory(
   const { revocations, ...rest } = collector.finish();
   const wanted = new Set(revocations.filter(({ byValue }) => byValue).map(({ name }) => name));
   const names = new Map<string, { readonly accessor: string; readonly uses?: unknown }>();
-  const needsReads = revocations.some(({ known = [] }) => known.length > 0);
-  const readPaths = new Set<string>();
+  const needsReads = revocations.some(({ kind }) => kind === "offboarding");
+  const readers = new Map(rest.writes.flatMap(({ path, isSecret }) => (isSecret ? [[path, new Set<unknown>()]] : [])));
+  const readPaths = new Map<string, Set<unknown> | undefined>();
   if (wanted.size > 0 || needsReads) {
     await readStreams(files, streams, (record) => {
-      const { request, error } = record as RequestRecord;
-      if (needsReads && request?.operation === "read" && error === undefined)
-        readPaths.add(`${request.namespace?.path ?? ""}${request.path}`);
+      const { request, error, auth } = record as RequestRecord;
+      if (needsReads && request?.operation === "read" && error === undefined) {
+        const path = `${request.namespace?.path ?? ""}${request.path}`;
+        readPaths.set(path, readers.get(path));
+        for (const id of [auth?.entity_id, ...Object.values(auth?.lineage ?? {})].flat()) readers.get(path)?.add(id);
+      }
       for (const [value, accessor, uses] of credentialsIn(record as RequestRecord)) {
         if (wanted.has(String(value)) && typeof accessor === "string") names.set(String(value), { accessor, uses });
       }
@@ -65,8 +69,8 @@ class Collector {
   readonly #revocations = new Map<string, Revocation>();
   /** The last write of each node, by path. */
   readonly #writes = new Map<string, Map<string, LostWrite>>();
-  /** The number of writes of each client, by path. */
-  readonly #clients = new Map<string, Map<string, number>>();
+  /** The client of each change of access, by path and request ID. A node's files and a device may both have a request. */
+  readonly #clients = new Map<string, Map<unknown, string>>();
   readonly #deletions = new Map<string, LostWrite>();
   readonly #renamed = new Set<Renamable>();
   readonly #keyVersions = new Map<string, { readonly version: number; readonly time: string }>();
@@ -76,6 +80,8 @@ class Collector {
   readonly #early = new Set<string>();
   /** The accessors and lease IDs that were issued after the backup, and so need no revocation. */
   readonly #later = new Set<unknown>();
+  /** The time of a record after each node's head. However fast that node's clock is, the backup was made within seconds of it, or earlier. */
+  readonly #headMs = new Map<string, number>();
 
   constructor(backupTime: string) {
     this.#backupTime = backupTime;
@@ -104,7 +110,7 @@ class Collector {
       const deletion = this.#deletions.get(write.path);
       const { kind, remedy, time } = deletion && !write.isCheckable ? { ...deletion, remedy: REPLACED } : write;
       const mayBeRewritten = all.some(({ isCheckable }) => !isCheckable);
-      const others = othersText(kind, this.#clients.get(write.path) ?? new Map());
+      const others = othersText([...(this.#clients.get(write.path)?.values() ?? [])]);
       return { ...write, kind, remedy: remedy + (time > this.#backupTime ? "" : IN_DOUBT) + others, mayBeRewritten };
     });
     return { revocations, writes, renamed: this.#renamed, keyVersions: this.#keyVersions };
@@ -117,7 +123,9 @@ class Collector {
     const afterMs = Date.parse(time) - Date.parse(this.#backupTime);
     const isRepeated = revocation !== undefined && (afterMs > 0 || !isSweeping(revocation));
     if (isRepeated) this.#note(revocation);
-    if (afterMs > OVERLAP_MS && !/renew|lookup/.test(record.request?.path ?? "")) {
+    if (record.type === "response" && !this.#headMs.has(node)) this.#headMs.set(node, Date.parse(time));
+    const afterHeadMs = Date.parse(time) - (this.#headMs.get(node) ?? Number.POSITIVE_INFINITY);
+    if (Math.min(afterMs, afterHeadMs) > OVERLAP_MS && !/renew|lookup/.test(record.request?.path ?? "")) {
       for (const name of [response?.auth?.accessor, response?.wrap_info?.accessor, response?.secret?.lease_id])
         this.#later.add(name);
     }
@@ -126,8 +134,9 @@ class Collector {
     if (write === undefined) return;
     for (const kind of write.renames) this.#renamed.add(kind);
     if (write.isCheckable) this.#deletions.set(write.path, write);
-    const clients = this.#clients.get(write.path) ?? new Map<string, number>();
-    this.#clients.set(write.path, clients.set(write.client, (clients.get(write.client) ?? 0) + 1));
+    const clients = this.#clients.get(write.path) ?? new Map<unknown, string>();
+    if (write.kind === "access" || write.kind === "withdrawn")
+      this.#clients.set(write.path, clients.set(record.request?.id, write.client));
     const ofNodes = this.#writes.get(write.path) ?? new Map<string, LostWrite>();
     if (time >= (ofNodes.get(node)?.time ?? "")) this.#writes.set(write.path, ofNodes.set(node, write));
   }
@@ -140,7 +149,8 @@ class Collector {
     const first = before !== undefined && before.time <= revocation.time ? before : revocation;
     // An offboarding that was run twice no longer reports what its first run has rotated.
     const known = revocation.known && [...new Set([...(before?.known ?? []), ...revocation.known])];
-    this.#revocations.set(key, known ? { ...first, known } : first);
+    const last = before?.last && before.last.time > revocation.time ? before.last : revocation.last;
+    this.#revocations.set(key, known && last ? { ...first, known, last } : first);
   }
 
   #noteKeyVersion(record: RequestRecord): void {

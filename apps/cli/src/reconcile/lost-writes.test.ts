@@ -20,6 +20,7 @@ describe("lostWriteOf", () => {
     "sys/config/reload/tls",
     "sys/consumer-reports",
     "sys/import-record",
+    "sys/import-record/part-1",
     "sys/rollouts/take",
     "sys/storage/raft/demote",
     "sys/storage/raft/promote",

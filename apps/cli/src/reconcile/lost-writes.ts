@@ -6,12 +6,16 @@ import { hasSucceeded, isWrite, type Place, placeOf, type RequestRecord, type Ta
 /** The kinds of tasks, the most urgent first. */
 const KINDS = ["revocation", "withdrawn", "access", "password", "key", "no records", "credential", "deletion", "write"];
 const NAMED_MAX = 20;
+export const MAY_HAVE_JOINED =
+  "A node may have joined. If the files lack its records, reconcile again with them, or withdraw by hand what they may show";
 
 export type Renamable = NonNullable<StaticEffect["renames"]>;
 
 export interface LostWrite extends Task {
   /** A read of the path shows whether the deletion is still to be repeated. */
   readonly isCheckable: boolean;
+  /** The write has replaced a stored value. */
+  readonly isSecret: boolean;
   /** The clocks of two nodes cannot show whether the deletion by one has followed the write by the other. */
   readonly mayBeRewritten?: boolean;
   /** The display name of the client, or empty. */
@@ -36,10 +40,8 @@ const LOSSES: Readonly<Record<EffectClass | NonNullable<StaticEffect["loss"]>, L
   lock: REOPENED,
   end: ["withdrawn", "A credential that was used up, deactivated or replaced may work again: revoke it"],
   access: ["access", "The change may have withdrawn access: make it again"],
-  node: [
-    "access",
-    "A node may have joined. If the files lack its records, reconcile again with them, or withdraw by hand what they may show",
-  ],
+  import: ["withdrawn", "What an import has ended works again: repeat `strongroom import -complete -delete`"],
+  node: ["access", MAY_HAVE_JOINED],
   password: [
     "access",
     "The old password works again, and so do the logins that ended with it: have each person run `strongroom password change -end-other-logins`",
@@ -80,6 +82,7 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
     client,
     // The deletion of a stored value may only have hidden one version of it.
     isCheckable: deletes && classes.some((each) => each !== "secret" && each !== "none"),
+    isSecret: classes.includes("secret"),
     renames: effects.flatMap(({ renames }) => renames ?? []),
     namedBy: effects.flatMap(({ namedBy = [] }) => namedBy),
   };
@@ -114,10 +117,9 @@ export function byUrgency(kind: string, other: string): number {
 }
 
 /** One path can stand for many objects, as `identity/password` does, so a task about access accounts for each request. */
-export function othersText(kind: string, clients: ReadonlyMap<string, number>): string {
-  const count = [...clients.values()].reduce((sum, each) => sum + each, 0);
-  if (count < 2 || (kind !== "access" && kind !== "withdrawn")) return "";
-  const names = [...clients.keys()].filter((name) => name !== "");
+export function othersText(clients: readonly string[]): string {
+  if (clients.length < 2) return "";
+  const names = [...new Set(clients)].filter((name) => name !== "");
   const more = names.length > NAMED_MAX ? ", and others that `strongroom audit search FILES` lists" : "";
-  return `. The records have ${count} such requests${names.length === 0 ? "" : `, by ${names.slice(0, NAMED_MAX).join(", ")}${more}`}`;
+  return `. The records have ${clients.length} such requests${names.length === 0 ? "" : `, by ${names.slice(0, NAMED_MAX).join(", ")}${more}`}`;
 }

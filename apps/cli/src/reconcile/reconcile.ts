@@ -4,7 +4,7 @@ import { asError, shellQuoted } from "@strongroom/runtime";
 import { Failures, inventoryOf, type PacedApi, type Progress, put, Selection } from "@strongroom/transfer";
 import { LocalError } from "../errors.ts";
 import { type History, OVERLAP_MS, readHistory } from "./history.ts";
-import { byUrgency, type Renamable } from "./lost-writes.ts";
+import { byUrgency, MAY_HAVE_JOINED, type Renamable } from "./lost-writes.ts";
 import { HOLD, type Task } from "./recorded-request.ts";
 import { mayHaveRenamed } from "./renames.ts";
 import { Repeater } from "./repeater.ts";
@@ -12,6 +12,7 @@ import { isWithinMount, type Revocation } from "./revocations.ts";
 
 /** The server keeps the first thousand that are not done. */
 const TASKS_SENT_MAX = 5000;
+const JOIN_TOKEN = "sys/storage/raft/join-token";
 const MAY_BE_BACK =
   "It may be back under another name, or as a converted share: end it there. `strongroom kv share MOUNT` lists shares";
 const MAY_BE_MISSED =
@@ -90,6 +91,8 @@ export async function reconcile(
     ...(isLoss && { loss: isLoss }),
   }));
   const { lost, absent } = await checkPaths(run, history, heads);
+  if (hold["snapshot_had_join_token"] && !lost.some(({ path }) => path === JOIN_TOKEN))
+    lost.push({ kind: "access", path: JOIN_TOKEN, time: backupTime, remedy: MAY_HAVE_JOINED });
   const tasks = [...repeater.tasks, ...repeater.followUps, ...failed, ...keys, ...bridged, ...silences, ...lost].sort(
     (a, b) => byUrgency(a.kind, b.kind) || a.time.localeCompare(b.time),
   );
@@ -188,7 +191,8 @@ async function checkPaths({ api, restoreTime }: Run, history: History, heads: Au
   if (renamed.has("mount") && (keyVersions.size > 0 || revocations.some(isWithinMount)))
     lost.push({ kind: "withdrawn", path: "sys/remount", time: restoreTime, remedy: MAY_BE_MISSED });
   const absent = new Set<string>();
-  for (const { isCheckable, mayBeRewritten, namedBy, renames: _, client: __, ...task } of writes) {
+  for (const { isCheckable, mayBeRewritten, namedBy, kind, path, time, remedy } of writes) {
+    const task = { kind, path, time, remedy };
     const { status } = isCheckable ? await api.send({ method: "GET", path: task.path }) : { status: 200 };
     const isAbsent = status === 404 || (status === 400 && /(?:^|\/)sys\/(?:auth|mounts)\//.test(task.path));
     if (!isAbsent) lost.push(task);

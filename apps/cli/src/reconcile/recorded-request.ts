@@ -5,6 +5,8 @@ interface RecordedAuth {
   readonly client_token?: string;
   readonly accessor?: string;
   readonly display_name?: string;
+  readonly entity_id?: string;
+  readonly lineage?: Readonly<Record<string, string | readonly string[]>>;
   readonly num_uses?: number;
   readonly metadata?: Readonly<Record<string, string>>;
 }

@@ -1,4 +1,5 @@
 /** Repeats revocations at the restored cluster, through its API. The cluster remembers those that must be applied only once. */
+import { tokenIdOf } from "@strongroom/audit";
 import { scan } from "@strongroom/client/commands";
 import { shellQuoted } from "@strongroom/runtime";
 import { Failures, type PacedApi, put } from "@strongroom/transfer";
@@ -10,7 +11,14 @@ const NAMES_AT_ONCE = 5000;
 const HASHES_AT_ONCE = 1000;
 /** A token whose children were to stay comes first, since one of its ancestors may have been revoked later. */
 const TOKEN_KINDS = ["parent_token", "token", "logout"];
+const LOGIN_CHANGE = /(?:^|\/)identity\/(?:entity-alias|alias|persona|entity\/merge)/;
 const UNKNOWN_ISSUER = "The records name no ID of an issuer here: revoke the one that was meant, or its certificate";
+const NOT_FOUND =
+  "This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first";
+const MAY_LACK_ALIAS =
+  "A change of aliases or a merge was lost. Give the entity each alias that it had at its offboarding";
+const UNFINISHED =
+  "The records show no clean end of it, and this cluster cannot see what the client did before the restore. List that with `strongroom audit search -client=ID FILES`, and replace the secrets that it has read and the logins that it has set up";
 const MAY_BE_MERGED =
   "Its entity is not found here, or a merge was lost. For each entity that was part of a merge, run: strongroom token revoke -mode=batch ID";
 
@@ -122,12 +130,12 @@ export class Repeater {
   }
 
   /** It rotates nothing, because the hold leaves other systems alone. */
-  async #offboarding({ path, place, time, name, subject }: Revocation): Promise<boolean> {
+  async #offboarding({ path, place, time, name, subject, last }: Revocation): Promise<boolean> {
     const { isPlan, since } = this.#options;
     const remind = (remedy: string): void => void this.followUps.push({ kind: "withdrawn", path, time, remedy });
     const plan = await this.#read(path, { query: { since } });
     if (plan === undefined) {
-      remind("This name finds no client here. If the client is older than the backup, offboard it by another name");
+      remind(NOT_FOUND);
       return false;
     }
     const id = clientIdOf(plan) ?? "";
@@ -144,20 +152,38 @@ export class Repeater {
     const reasons = problems as readonly string[];
     const namespace = place === "" ? "" : `-namespace=${shellQuoted(place)} `;
     const command = `strongroom offboard ${namespace}-since=${since} ${shellQuoted(name.slice(OFFBOARD.length))}`;
-    if (reasons.length > 0) remind(`Run ${command} until it is clean: ${reasons.join("; ")}`);
+    const remedies = reasons.length > 0 ? [`Run ${command} until it is clean: ${reasons.join("; ")}`] : [];
+    if (!last?.wasClean) remedies.push(UNFINISHED);
+    if (this.#options.writes.some((write) => LOGIN_CHANGE.test(write.path))) remedies.push(MAY_LACK_ALIAS);
+    if (remedies.length > 0) remind(remedies.join(". "));
+    await this.#restoredValues(id, time);
     return held.some(({ state }) => state !== "disabled" && state !== "stopped");
   }
 
   /** The restored cluster lacks the old trail, and an offboarding's record has only HMACs. The paths that were read resolve them. */
   async #knownSecrets({ place, path, time, known = [] }: Revocation): Promise<void> {
     if (known.length === 0) return;
-    const read = [...this.#options.readPaths].filter((one) => one.startsWith(place));
+    const read = [...this.#options.readPaths.keys()].filter((one) => one.startsWith(place));
     const names = await this.#byHmac(read.map((one) => one.slice(place.length)));
     const found = known.flatMap((hmac) => names.get(hmac) ?? []);
-    const remind = (at: string, remedy: string) => this.followUps.push({ kind: "password", path: at, time, remedy });
-    for (const name of found) remind(place + name, "An offboarded client may know its value: replace it");
+    for (const name of found) this.#mayKnow(place + name, time);
     const unnamed = `The records do not name ${known.includes("") ? "all" : known.length - found.length} of the secrets that the client knew: add earlier ones, or replace those in the report of the offboarding`;
-    if (found.length < known.length) remind(path, unnamed);
+    if (found.length < known.length) this.#mayKnow(path, time, unnamed);
+  }
+
+  /** The old report omits a secret that was replaced before the offboarding, and whose earlier value is back. */
+  async #restoredValues(client: string, time: string): Promise<void> {
+    // Records name a role by its whole path, and an entity or a token without its namespace.
+    const own = client.slice(client.lastIndexOf("/") + 1);
+    const [hmac = ""] = (await this.#byHmac([own])).keys();
+    const ids = [client, own, tokenIdOf(hmac) ?? own];
+    for (const [path, readers] of this.#options.readPaths)
+      if (ids.some((id) => readers?.has(id))) this.#mayKnow(path, time);
+  }
+
+  #mayKnow(path: string, time: string, remedy = "An offboarded client may know its value: replace it"): void {
+    if (!this.followUps.some((task) => task.path === path && task.remedy === remedy))
+      this.followUps.push({ kind: "password", path, time, remedy });
   }
 
   async #certificate(revocation: Revocation): Promise<boolean> {

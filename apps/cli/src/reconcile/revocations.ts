@@ -22,6 +22,8 @@ export interface Revocation {
   readonly subject?: string | undefined;
   /** The HMACs of the paths of the secrets that an offboarded client knew. "" stands for a report that was not recorded. */
   readonly known?: readonly string[];
+  /** The last run of an offboarding. */
+  readonly last?: { readonly time: string; readonly wasClean: boolean };
   readonly time: string;
   /** The path of the request, with its namespace. */
   readonly path: string;
@@ -73,8 +75,8 @@ function byPath(record: RequestRecord): Found | undefined {
   if (issuer) return { kind: "request", place: mount, name: path, subject: (data["issuer_id"] ?? issuer) as string };
   if (path.startsWith(OFFBOARD)) {
     const secrets = (data["secrets"] ?? [{ path: "" }]) as readonly { readonly path: string }[];
-    const subject = clientIdOf(data);
-    return { kind: "offboarding", place: namespace, name: path, subject, known: secrets.map((secret) => secret.path) };
+    const [subject, last] = [clientIdOf(data), { time: record.time, wasClean: data["clean"] === true }];
+    return { kind: "offboarding", place: namespace, name: path, subject, last, known: secrets.map((one) => one.path) };
   }
   if (path === "auth/token/revoke-batch") return { kind: "batch", place: namespace, name: given(record, "entity_id") };
   return path === "auth/token/logout" ? { kind: "logout", place: "", name: record.auth?.accessor ?? "" } : undefined;

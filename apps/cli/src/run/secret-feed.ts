@@ -3,6 +3,7 @@
  * stops the program. The cache covers outages, never refusals.
  */
 
+import { PermissionDeniedError } from "@strongroom/client/http";
 import type {
   CallError,
   Delivery,
@@ -191,7 +192,10 @@ export class SecretFeed {
   }
 
   async #fail(error: unknown, path: string, method: "GET" | "LIST"): Promise<never> {
-    const worded = await commandError(asError(error), this.#options.connection, path, method);
+    const resolve = () =>
+      method === "LIST" ? this.delivery.resolveFolder(path) : this.delivery.resolve(path, { isName: true });
+    const sent = error instanceof PermissionDeniedError ? await resolve().catch(() => path) : path;
+    const worded = await commandError(asError(error), this.#options.connection, sent, method);
     PATHS.set(worded, path);
     throw worded;
   }

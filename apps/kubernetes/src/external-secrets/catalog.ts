@@ -2,13 +2,13 @@
 import { isRecord, matchesLabels } from "@strongroom/cloud/kubernetes";
 import { parseDurationMs } from "@strongroom/runtime";
 import { Pattern } from "@strongroom/template/regexp";
-import { SetupError } from "../cluster/errors.ts";
+import { orFail, SetupError } from "../cluster/errors.ts";
 import { Informer } from "../cluster/informer.ts";
 import { type KubeObject, keyOf, NAMESPACES } from "../cluster/objects.ts";
 import { type Term, whyOutside } from "../cluster/reconciler.ts";
 import { conform, type Definition } from "../cluster/schema.ts";
 import { CLUSTER_SECRET_STORES, GENERATORS, PASSWORDS, SECRET_STORES } from "./definitions.ts";
-import { at, newBudget } from "./limits.ts";
+import { newBudget } from "./limits.ts";
 import type { OptionalSources } from "./options.ts";
 import { passwordGeneratorOf } from "./password/password-source.ts";
 import { referencesOf } from "./plan.ts";
@@ -123,7 +123,7 @@ export class Catalog {
       throw new NoAccessError(`${title} is not supported: this controller ${reason}`);
     }
     if (object === undefined) throw new NoAccessError(`${title} does not exist`);
-    const source = at(title, () => this.check(object));
+    const source = orFail(title, () => this.check(object));
     if (!this.#admits(source, namespace)) {
       throw new NoAccessError(`the conditions of ${title} do not admit the namespace "${namespace}"`);
     }
@@ -192,7 +192,7 @@ function sourceOf(object: Custom): Source {
   const { conditions = [] } = store;
   const budget = newBudget();
   for (const [i, { namespaceRegexes = [] }] of conditions.entries()) {
-    for (const source of namespaceRegexes) at(`spec.conditions[${i}]`, () => new Pattern(source, budget));
+    for (const source of namespaceRegexes) orFail(`spec.conditions[${i}]`, () => new Pattern(source, budget));
   }
   const { refreshInterval: interval = 0 } = store;
   const intervalMs = typeof interval === "number" ? 1000 * interval : parseDurationMs(interval || "0");

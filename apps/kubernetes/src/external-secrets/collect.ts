@@ -2,9 +2,9 @@
 import type { Budget } from "@strongroom/runtime";
 import { StringMap, toJson, type Value, type World } from "@strongroom/template";
 import { Pattern } from "@strongroom/template/regexp";
-import { SetupError } from "../cluster/errors.ts";
+import { orFail, SetupError } from "../cluster/errors.ts";
 import type { Fetched } from "./fetch.ts";
-import { at, newBudget } from "./limits.ts";
+import { newBudget } from "./limits.ts";
 import type { Entry, Plan } from "./plan.ts";
 import type { Merge, Rewrite } from "./specs.ts";
 import { compile } from "./template.ts";
@@ -19,7 +19,7 @@ interface Tools {
 export function collect({ entries, target }: Plan, fetched: ReadonlyMap<string, Fetched>, world: World): Values {
   const tools = { budget: newBudget(), world };
   const all = entries.flatMap((entry) =>
-    at(entry.field, () => {
+    orFail(entry.field, () => {
       const found = fetched.get(entry.field)?.members;
       if (found !== undefined) return [...valuesOf(entry, found, tools)];
       if (target.deletionPolicy !== "Retain") return [];
@@ -36,7 +36,7 @@ export function collect({ entries, target }: Plan, fetched: ReadonlyMap<string, 
 function valuesOf(entry: Entry, found: ReadonlyMap<string, Value>, tools: Tools): Values {
   const strategies = entry.kind === "generate" ? undefined : entry.kind === "find" ? entry.find : entry.remote;
   let values = textsOf(selected(entry, found), tools.budget);
-  for (const [i, step] of entry.rewrite.entries()) values = at(`rewrite[${i}]`, () => rewrite(values, step, tools));
+  for (const [i, step] of entry.rewrite.entries()) values = orFail(`rewrite[${i}]`, () => rewrite(values, step, tools));
   if (entry.kind !== "key" && entry.rewrite.length === 0 && strategies !== undefined) {
     values = convertKeys(values, strategies.conversionStrategy);
   }

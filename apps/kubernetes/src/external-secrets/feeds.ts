@@ -1,11 +1,13 @@
 /** The subscriptions of one ExternalSecret: one for each login that its entries use. */
 import type { ConsumerName, Delivery, Reader, Subscription } from "@strongroom/delivery";
 import { StrongroomError } from "@strongroom/runtime";
+import { SetupError } from "../cluster/errors.ts";
 import type { Source } from "./catalog.ts";
 import type { Connection } from "./connection.ts";
 import { type Fetched, fetchEntry, RefusedError } from "./fetch.ts";
 import { failureAt } from "./limits.ts";
 import type { Entry } from "./plan.ts";
+import { isOnHold } from "./probe.ts";
 
 export interface Wish {
   readonly connection: Connection;
@@ -21,6 +23,8 @@ export interface Wish {
 /** The values of all entries at one moment, by the fields of the entries. */
 export interface Snapshot {
   readonly fetched: ReadonlyMap<string, Fetched>;
+  /** Throws if these values replace data, and may lack a secret only because a restored backup does. */
+  readonly checkHold?: (replacesData: boolean) => Promise<unknown>;
   /** Reports that the Secret has these values, so that the credentials before them may end. */
   readonly written: () => void;
 }
@@ -40,6 +44,9 @@ class Feed {
   generatedAtMs = 0;
   /** The delivery of `results` waits for this. */
   waiting: PromiseWithResolvers<void> | undefined;
+  /** The secrets that the Secret was made of. Its keys do not tell, because of templates and rewrites. */
+  #names: readonly string[] | undefined;
+  #wasHeld = false;
 
   /** Reads the secrets of a store again. A generator issues nothing. */
   readonly reread = (): void => {
@@ -68,6 +75,22 @@ class Feed {
         onChange();
       },
     });
+  }
+
+  async checkHold(fetched: Snapshot["fetched"], replacesData: boolean): Promise<void> {
+    const { entries, delivery } = this.wish;
+    const names = new Set(entries.flatMap((entry) => namesIn(entry, fetched.get(entry.field)?.members)));
+    const isComplete = (this.#names ?? entries.map(({ field }) => field)).every((name) => names.has(name));
+    const [mayLose, wasHeld] = [replacesData && !isComplete, this.#wasHeld];
+    this.#wasHeld = mayLose && (await isOnHold(delivery));
+    if (this.#wasHeld) throw new SetupError("a secret may be missing from the restored cluster, which is on hold");
+    if (mayLose && wasHeld) {
+      // Without a watch, a secret that was written back during the hold still looks absent.
+      this.error = new SetupError("the hold was released: the secrets are being read again");
+      this.reread();
+      throw this.error;
+    }
+    this.#names = [...names];
   }
 
   refuse(): void {
@@ -132,8 +155,10 @@ export class Feeds {
     if (failure !== undefined) throw failure;
     if (feeds.some(({ results }) => results === undefined)) return undefined;
     const waiting = feeds.map((feed) => feed.waiting);
+    const fetched = new Map(feeds.flatMap(({ results = [] }) => results));
     return {
-      fetched: new Map(feeds.flatMap(({ results = [] }) => results)),
+      fetched,
+      checkHold: (replacesData) => Promise.all(feeds.map((feed) => feed.checkHold(fetched, replacesData))),
       written: () => {
         for (const one of waiting) one?.resolve();
         for (const feed of this.#outgoing.values()) feed.close();
@@ -170,4 +195,10 @@ export class Feeds {
     this.#current.clear();
     this.#outgoing.clear();
   }
+}
+
+/** Names the secrets that an entry has found. A `find` never gives its bare field, since it cannot tell that it has all. */
+function namesIn({ kind, field }: Entry, members: Fetched["members"]): string[] {
+  if (members === undefined) return [];
+  return kind === "find" ? [...members.keys()].map((name) => `${field} ${name}`) : [field];
 }

@@ -17,12 +17,3 @@ export function messageOf(error: unknown): string {
 export function failureAt(field: string, cause: unknown): SetupError {
   return new SetupError(`${field}: ${messageOf(cause)}`, { cause });
 }
-
-/** Runs `work`, and names the field in its error. */
-export function at<Result>(field: string, work: () => Result): Result {
-  try {
-    return work();
-  } catch (error) {
-    throw failureAt(field, error);
-  }
-}

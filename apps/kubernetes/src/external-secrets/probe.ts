@@ -3,7 +3,8 @@
  * login, and a watch leaves out the changes that the token may no longer read.
  */
 import { createHash } from "node:crypto";
-import type { Delivery } from "@strongroom/delivery";
+import { type Delivery, parseObject } from "@strongroom/delivery";
+import { SetupError } from "../cluster/errors.ts";
 import { messageOf } from "./limits.ts";
 
 interface ProbeOptions {
@@ -12,6 +13,16 @@ interface ProbeOptions {
   readonly loginNamespace: string | undefined;
   /** Called when the token's permissions are no longer those of the last check. */
   readonly onPermissions: () => void;
+}
+
+const ROOT_GET = { method: "GET", headers: { "x-vault-namespace": "" } } as const;
+
+/** Throws if the server cannot tell now. A proxy that hides the path must not stop deletions for ever. */
+export async function isOnHold(delivery: Delivery): Promise<boolean> {
+  const { status, body } = await delivery.send({ ...ROOT_GET, target: "/v1/sys/seal-status" }, { deadlineMs: 2000 });
+  const { sealed, restore_hold } = parseObject(body) ?? {};
+  if (status < 500 && status !== 429 && sealed !== true) return restore_hold === true;
+  throw new SetupError("the server is sealed or unavailable, and cannot confirm a deletion");
 }
 
 export class Probe {
@@ -51,8 +62,7 @@ export class Probe {
   }
 
   async #askForHealth(): Promise<void> {
-    const headers = { "x-vault-namespace": "" };
-    const { status } = await this.#options.delivery.send({ method: "GET", target: "/v1/sys/health", headers });
+    const { status } = await this.#options.delivery.send({ ...ROOT_GET, target: "/v1/sys/health" });
     this.#outage = status >= 500 ? `the server is sealed or unavailable: sys/health answers ${status}` : undefined;
   }
 

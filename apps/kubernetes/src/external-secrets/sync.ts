@@ -1,7 +1,7 @@
-/** Reconciles ExternalSecrets. Nothing here waits for Strongroom: a value that arrives puts its object into the queue. */
+/** Reconciles ExternalSecrets. Only the check for a hold waits for Strongroom: a value that arrives puts its object into the queue. */
 import { asError, type Cancel, present } from "@strongroom/runtime";
 import { type Condition, writeStatus } from "../cluster/conditions.ts";
-import { SetupError } from "../cluster/errors.ts";
+import { orFail, SetupError } from "../cluster/errors.ts";
 import { removeFinalizer } from "../cluster/finalizers.ts";
 import { Informer } from "../cluster/informer.ts";
 import { type KubeObject, keyOf, timestamp, versionOf } from "../cluster/objects.ts";
@@ -12,7 +12,7 @@ import type { Connections } from "./connections.ts";
 import { EXTERNAL_SECRETS } from "./definitions.ts";
 import { Feeds, type Wish } from "./feeds.ts";
 import { FINALIZER, hasCurrentVersion } from "./left-behind.ts";
-import { at, failureAt } from "./limits.ts";
+import { failureAt } from "./limits.ts";
 import { type Entry, FORCE_ANNOTATION, MAX_INTERVAL_MS, type Plan, planOf, referencesOf } from "./plan.ts";
 import { hashOf } from "./receipt.ts";
 import type { Custom } from "./specs.ts";
@@ -221,7 +221,7 @@ export class Sync {
     const bySource = Map.groupBy<Source, Entry>(plan.entries, (entry) => catalog.resolve(entry.source, namespace));
     const groups = [...bySource].map(([source, entries]) => {
       const title = titleOf(source);
-      const connection = at(title, () => connections.of(source, namespace));
+      const connection = orFail(title, () => connections.of(source, namespace));
       return { source, entries, title, connection: present(connection, "a namespace has a login") };
     });
     served.connections = groups.map(({ connection }) => connection);

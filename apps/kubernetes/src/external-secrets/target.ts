@@ -118,7 +118,7 @@ export class Target implements Situation {
   }
 
   /** Throws `SetupError`, and the errors of the API server. */
-  async update({ fetched }: Snapshot): Promise<Outcome> {
+  async update({ fetched, checkHold }: Snapshot): Promise<Outcome> {
     const { term, state, renderer } = this.#parts;
     const { owner, plan, previous } = this;
     const { creationPolicy, deletionPolicy, template } = plan.target;
@@ -137,6 +137,7 @@ export class Target implements Situation {
     });
     if (absent.length === plan.entries.length && deletionPolicy === "Delete") {
       this.#checkInherited(absent[0]?.field);
+      await checkHold?.(previous !== undefined);
       const hasChanged = this.#secret !== undefined && previous !== undefined && (await this.#delete(this.#secret));
       return { reason: "SecretDeleted", message: "there are no values, and the deletionPolicy is Delete", hasChanged };
     }
@@ -146,6 +147,7 @@ export class Target implements Situation {
     const next = await new Revision({ state, renderer, world: term }, this, { fetched, values, pieces }).next();
     const differs = this.#differsFrom(next);
     if (differs) this.#checkInherited(absent[0]?.field);
+    await checkHold?.(differs && previous !== undefined);
     const restarts = plan.workloads.length > 0 && differs && (await this.#isInUse(next));
     const receipt = { ...next.receipt, ...(restarts && { restart: new Date(term.clock.wallMs()).toISOString() }) };
     const outcome = await this.#store({ content: next.content, receipt });

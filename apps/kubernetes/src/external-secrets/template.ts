@@ -2,8 +2,8 @@
 import type { Budget } from "@strongroom/runtime";
 import { parseTemplate, renderText, StringMap, TemplateError, type Value, type World } from "@strongroom/template";
 import { parseYaml } from "@strongroom/template/yaml";
-import { SetupError } from "../cluster/errors.ts";
-import { at, failureAt, newBudget } from "./limits.ts";
+import { orFail, SetupError } from "../cluster/errors.ts";
+import { failureAt, newBudget } from "./limits.ts";
 import type { References } from "./references.ts";
 import type { Decoding, TemplateSpec } from "./specs.ts";
 import { FUNCTIONS } from "./template-functions.ts";
@@ -103,7 +103,7 @@ export function applyTemplate(
   };
   const budget = newBudget();
   for (const piece of pieces) {
-    at(piece.field, () => {
+    orFail(piece.field, () => {
       const text = render(piece, values, { budget, world });
       const results = piece.key === undefined ? pairsOf(text, budget) : [[piece.key, text] as const];
       for (const [key, value] of results) content[piece.part].set(key, decode(value, piece.decoding ?? "None"));

@@ -1,10 +1,9 @@
 /** Checks a PushSecret against its stores' consent, and lists the places that it writes. */
 import { isRecord, matchesLabels } from "@strongroom/cloud/kubernetes";
 import { parseDurationMs } from "@strongroom/runtime";
-import { SetupError } from "../cluster/errors.ts";
+import { orFail, SetupError } from "../cluster/errors.ts";
 import { conform } from "../cluster/schema.ts";
 import type { Catalog, Source } from "../external-secrets/catalog.ts";
-import { at } from "../external-secrets/limits.ts";
 import { checkedPath, kvPath } from "../external-secrets/paths.ts";
 import type { Custom, SourceReference } from "../external-secrets/specs.ts";
 import { PUSH_SECRETS, type PushItem, type PushSpec, type StoreChoice } from "./definition.ts";
@@ -46,7 +45,7 @@ export function pushPlanOf(object: Custom, catalog: Catalog): PushPlan | undefin
   }
   const places = stores.flatMap((store) => {
     const source = catalog.resolve(store, namespace);
-    return data.map((item, i) => at(`spec.data[${i}]`, () => placeOf(source, item, namespace)));
+    return data.map((item, i) => orFail(`spec.data[${i}]`, () => placeOf(source, item, namespace)));
   });
   const twice = places.find((place, i) => places.slice(0, i).some((other) => overlaps(place, other)));
   if (twice !== undefined) throw new SetupError(`two entries of spec.data write the same part of ${twice.path}`);

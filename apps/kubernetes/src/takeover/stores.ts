@@ -1,8 +1,7 @@
 /** Checks a store or a generator as the controller does, except that it does not log in. */
-import { SetupError } from "../cluster/errors.ts";
+import { orFail, SetupError } from "../cluster/errors.ts";
 import type { Source } from "../external-secrets/catalog.ts";
 import { checkLogin } from "../external-secrets/connections.ts";
-import { at } from "../external-secrets/limits.ts";
 import { checkedPath } from "../external-secrets/paths.ts";
 import { NotSeenError, refused, type Verdict } from "./finding.ts";
 import { type Item, memberAt } from "./inventory.ts";
@@ -25,7 +24,7 @@ export async function checkStore(item: Item, rehearsal: Rehearsal): Promise<Verd
 /** Throws `SetupError` if the login of a source cannot work. */
 export async function checkSource(source: Source, { allowedOrigins, upstream }: Rehearsal): Promise<void> {
   if (source.isLocal) return;
-  at(`the ${source.object.kind} "${source.object.metadata.name}"`, () => checkLogin(source, allowedOrigins));
+  orFail(`the ${source.object.kind} "${source.object.metadata.name}"`, () => checkLogin(source, allowedOrigins));
   const { server, namespace, auth: { kubernetes, jwt, namespace: loginNamespace = namespace } = {} } = source.provider;
   const [mount, role] = kubernetes ? [kubernetes.mountPath, kubernetes.role] : [jwt?.path, jwt?.role];
   if (!mount || !role) return;

@@ -7,7 +7,7 @@ import { NetworkError } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
 import { SeededRandom, type VirtualTime } from "@strongroom/runtime/testing";
 import { pkiFactory, transitFactory } from "@strongroom/secrets";
-import { openCluster } from "@strongroom/system/testing";
+import { type MemoryCluster, openCluster } from "@strongroom/system/testing";
 import type { MemoryApi } from "./memory-api.ts";
 import { Tenant } from "./tenant.ts";
 
@@ -19,6 +19,7 @@ const ALL = 'path "*" { capabilities = ["create", "read", "update", "delete", "l
 
 export class MemoryNode {
   readonly time: VirtualTime;
+  readonly store: MemoryCluster["store"];
   readonly parts: DeliveryParts;
   readonly address: string;
   /** A token with the policy `app`, which `allow` sets. */
@@ -31,8 +32,9 @@ export class MemoryNode {
   readonly #client = new HttpClient();
   #running = 0;
 
-  private constructor(time: VirtualTime, server: TestServer) {
+  private constructor({ time, store }: MemoryCluster, server: TestServer) {
     this.time = time;
+    this.store = store;
     this.#server = server;
     this.address = `http://127.0.0.1:${server.port}`;
     const random = new SeededRandom(1);
@@ -53,7 +55,7 @@ export class MemoryNode {
   static async start(): Promise<MemoryNode> {
     const cluster = await openCluster({ backends: [pkiFactory, transitFactory], background: true });
     await cluster.write("sys/mounts/secret", { type: "kv-v2" });
-    const node = new MemoryNode(cluster.time, await serveNode(cluster.node, { timers: cluster.time }));
+    const node = new MemoryNode(cluster, await serveNode(cluster.node, { timers: cluster.time }));
     await node.allow();
     node.token = String((await node.ask("POST", "auth/token/create", { policies: ["app"] }))?.["client_token"]);
     return node;

@@ -6,5 +6,4 @@ export type { LockoutDefaults } from "./lockout-config.ts";
 export type { RestoreConfig } from "./restore-config.ts";
 export type { PemSource, RetryJoinConfig } from "./retry-join-config.ts";
 export type { KeyServiceConfig, NodeSealConfig } from "./seal-config.ts";
-export type { ConfigOverrides, ServerConfig } from "./server-config.ts";
-export { parseServerConfigs } from "./server-config.ts";
+export { type ConfigOverrides, parseServerConfigs, type ServerConfig } from "./server-config.ts";

@@ -14,7 +14,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { refuseQuarantined, refuseUnfinishedRestore } from "@strongroom/cluster/node";
-import { asError } from "@strongroom/runtime";
+import { asError, orUndefined } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { diskLevel, spareBytes } from "@strongroom/storage";
 import type { ServerConfig } from "../config/index.ts";
@@ -82,12 +82,8 @@ function accessFinding(directory: string): Finding {
 
 /** Kubernetes shares a volume through its group, so files that their group can write do not count. */
 function foreignFiles(folder: string, user: number): readonly string[] {
-  let names: readonly string[] = [];
-  try {
-    names = readdirSync(folder).filter((name) => name !== "lost+found");
-  } catch {
-    // A running server has just removed the folder.
-  }
+  // A running server may just have removed the folder.
+  const names = orUndefined(() => readdirSync(folder).filter((name) => name !== "lost+found")) ?? [];
   return names.flatMap((name) => {
     const path = join(folder, name);
     const stats = lstatSync(path, { throwIfNoEntry: false });

@@ -1,6 +1,6 @@
 /** Metrics of the whole process, under the names that Vault's and Prometheus's own clients use. */
 import { readdirSync, readFileSync } from "node:fs";
-import { getHeapStatistics, type HeapInfo } from "node:v8";
+import { getHeapStatistics } from "node:v8";
 import type { Worker } from "node:worker_threads";
 import { MetricsRegistry, type MetricsSnapshot, orUndefined } from "@strongroom/runtime";
 
@@ -13,7 +13,7 @@ export async function processMetrics(threads: readonly Worker[]): Promise<Metric
   metrics.gauge("vault_runtime_sys_bytes", "Resident memory of the process.").set(residentBytes);
   metrics
     .gauge("vault_runtime_alloc_bytes", "Memory that the heaps of all threads use, with buffers outside them.")
-    .set(used.reduce((sum, heap) => sum + usedBytes(heap), 0));
+    .set(used.reduce((sum, heap) => sum + heap.used_heap_size + heap.external_memory, 0));
   metrics.gauge("process_resident_memory_bytes", "Resident memory of the process.").set(residentBytes);
   metrics
     .gauge("process_start_time_seconds", "Start of the process, in seconds since 1970.")
@@ -30,18 +30,12 @@ export async function processMetrics(threads: readonly Worker[]): Promise<Metric
   return metrics.snapshot();
 }
 
-function usedBytes({ used_heap_size, external_memory }: HeapInfo): number {
-  return used_heap_size + external_memory;
-}
-
 /** Undefined on systems without proc(5). */
 function openDescriptors(): { readonly open: number; readonly limit: number } | undefined {
-  try {
+  return orUndefined(() => {
     const limit = /^Max open files\s+(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1];
     return { open: readdirSync("/proc/self/fd").length, limit: Number(limit) };
-  } catch {
-    return undefined;
-  }
+  });
 }
 
 /** A chroot without `/proc` tells only the peak. */

@@ -9,6 +9,7 @@ import {
   type MetricsRegistry,
   metricsSummary,
   metricsText,
+  orUndefined,
   statesIn,
   utf8,
   VERSION,
@@ -96,9 +97,5 @@ function metricsOf({ query, header }: CoreRequest, { metrics, clock }: WaitingCo
 }
 
 function isForced({ body = new Uint8Array(0) }: CoreRequest): boolean {
-  try {
-    return (JSON.parse(fromUtf8(body)) as { readonly force?: unknown }).force === true;
-  } catch {
-    return false;
-  }
+  return orUndefined(() => (JSON.parse(fromUtf8(body)) as { readonly force?: unknown }).force === true) ?? false;
 }

@@ -3,5 +3,4 @@ export type { AuditHeads, AuditPublicKey, DeviceMark, EndMark, RecordMark, Strea
 export { parseHeads } from "../signing/heads.ts";
 export { verifyAudit, verifyAuditFiles, verifyStream } from "../verify.ts";
 export type { AuditProblem, SignedReport, VerifiedStream, VerifyOptions, VerifyReport } from "../verify-report.ts";
-export type { AuditRecord, ReadOptions } from "./read-records.ts";
-export { readRecords } from "./read-records.ts";
+export { type AuditRecord, type ReadOptions, readRecords } from "./read-records.ts";

@@ -15,7 +15,7 @@ import {
   refused,
   STORED_JSON_LIMITS,
 } from "@strongroom/logical";
-import { Networks, randomUuid, utf8 } from "@strongroom/runtime";
+import { Networks, orUndefined, randomUuid, utf8 } from "@strongroom/runtime";
 import { networks } from "../common/token-settings.ts";
 import { locateSecretId } from "./moved-secret-ids.ts";
 import { ROLE_NAME, requireRole, roleName } from "./role-fields.ts";
@@ -173,11 +173,8 @@ function metadataOf(given: string | undefined): { readonly [key: string]: string
 
 /** The metadata as rules compare it: `key=value` for each entry, or the text itself if it is invalid. */
 function metadataEntries(text: string): readonly string[] {
-  try {
-    return Object.entries(metadataOf(text)).map(([key, value]) => `${key.replaceAll("=", "\\=")}=${value}`);
-  } catch {
-    return [text];
-  }
+  const entries = orUndefined(() => Object.entries(metadataOf(text)));
+  return entries?.map(([key, value]) => `${key.replaceAll("=", "\\=")}=${value}`) ?? [text];
 }
 
 /** Decodes text as base64 if the result is an object or pairs; returns other text unchanged. */

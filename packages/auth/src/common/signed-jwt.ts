@@ -3,7 +3,7 @@
  * and addresses in a token's own header are ignored (RFC 8725 §3.1, §3.10). The caller checks the claims.
  */
 import type { KeyObject } from "node:crypto";
-import { fromUtf8 } from "@strongroom/runtime";
+import { fromUtf8, orUndefined } from "@strongroom/runtime";
 
 export type Claims = Readonly<Record<string, unknown>>;
 
@@ -34,12 +34,10 @@ export function withoutNulls(members: Claims): Claims {
 
 /** Undefined unless `json` is a JSON object. Members that are null are left out. */
 export function parseClaims(json: Uint8Array): Claims | undefined {
-  try {
+  return orUndefined(() => {
     const value: unknown = JSON.parse(fromUtf8(json));
     return typeof value === "object" && value !== null && !Array.isArray(value)
       ? withoutNulls(value as Claims)
       : undefined;
-  } catch {
-    return undefined;
-  }
+  });
 }

@@ -27,7 +27,8 @@ interface PreparedChange {
 export const USERPASS_PASSWORDS: PasswordHooks = {
   nameOf: (given) => nameOf(given, "username"),
   stateOf(storage, name) {
-    const user = USERS.read(storage, name);
+    // The name of an alias can have slashes, which no user's has.
+    const user = name.includes("/") ? undefined : USERS.read(storage, name);
     if (user === undefined) return "absent";
     return user.invited ? "invited" : "taken";
   },

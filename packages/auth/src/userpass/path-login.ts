@@ -5,7 +5,6 @@
 import {
   invalid,
   type LogicalRequest,
-  type LogicalResponse,
   NEEDS_PREPARE,
   type NeedResponse,
   type PathDefinition,
@@ -37,7 +36,15 @@ export const pathLogin: PathDefinition = loginPath({
     const password = passwordOf(fields.get("password"));
     return compare(context, request, nameOf(fields.get("username"), "username"), password);
   },
-  handler: (context, request, fields) => login(context, request, nameOf(fields.get("username"), "username")),
+  handler: (context, { remoteAddress }, fields) => {
+    const name = nameOf(fields.get("username"), "username");
+    const user = verifiedUser(context, name, context.prepared as Compared);
+    if (user === undefined) return { kind: "refusal", error: invalid("invalid username or password") };
+    if ("kind" in user) return user;
+    const metadata = new Map([["username", name]]);
+    const who = { displayName: name, aliasName: name, metadata, internal: { name }, rolePath: `users/${name}` };
+    return { kind: "auth", grant: grantOf(loginSettings(user.token, [], remoteAddress), who) };
+  },
   synopsis: "Log in with a password.",
   description: "Too many failed logins in a row lock the user out for a while.",
 });
@@ -78,13 +85,4 @@ export function verifiedUser(
   }
   lockout.succeeded(context.storage);
   return user;
-}
-
-function login(context: RequestContext, { remoteAddress }: LogicalRequest, name: string): LogicalResponse {
-  const user = verifiedUser(context, name, context.prepared as Compared);
-  if (user === undefined) return { kind: "refusal", error: invalid("invalid username or password") };
-  if ("kind" in user) return user;
-  const metadata = new Map([["username", name]]);
-  const who = { displayName: name, aliasName: name, metadata, internal: { name }, rolePath: `users/${name}` };
-  return { kind: "auth", grant: grantOf(loginSettings(user.token, [], remoteAddress), who) };
 }

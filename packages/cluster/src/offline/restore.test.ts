@@ -23,6 +23,7 @@ import {
   type TableOp,
 } from "@strongroom/storage";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { encodeJoinTokenRow, joinTokenKey } from "../membership/join-token.ts";
 import { proveState } from "../proof/state-proof.ts";
 import { logStart } from "../replica/recovered.ts";
 import { scrubPass } from "../scrub/scrub-pass.ts";
@@ -144,6 +145,17 @@ describe("a restored state", () => {
     const members = [first.table, table].map((each) => decodeRow(each.getSync(OLD_MEMBERS_KEY) as Uint8Array).value);
     expect(members).toEqual([utf8("1"), utf8("77")]);
     expect(table.getSync(HOLD_KEY)).toBeUndefined();
+  });
+
+  it.each([
+    ["unused", {}, "1,0"],
+    ["expired", { expiresAtMs: 1_699_999_999_999 }, "1"],
+    ["used", { used: { nodeId: 1, publicKeySpki: Uint8Array.of(1) } }, "1"],
+  ])("records whether another node could join, with a token that is %s", async (_state, more, members) => {
+    const token = encodeJoinTokenRow({ expiresAtMs: 1_700_000_000_001, open: false, ...more });
+    const old = await clusterState([joinTokenKey(utf8("hash")), token]);
+    const { table } = await restored(streamOf(old), { restoredMs: 1 });
+    expect(decodeRow(table.getSync(OLD_MEMBERS_KEY) as Uint8Array).value).toEqual(utf8(members));
   });
 
   it("belongs to one node and starts above the snapshot's index, without members, tokens, proposers and checkpoint", async () => {

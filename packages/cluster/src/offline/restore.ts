@@ -20,7 +20,9 @@ import {
   RESTORES_KEY,
   SEAL_RECORD_KEY,
   type TableOp,
+  UNKNOWN_MEMBER,
 } from "@strongroom/storage";
+import { decodeJoinTokenRow } from "../membership/join-token.ts";
 import { SnapshotRefusedError } from "../snapshot/errors.ts";
 import { SnapshotParser, type SnapshotRow } from "../snapshot/parser.ts";
 import type { SnapshotHeader } from "../snapshot/types.ts";
@@ -111,6 +113,7 @@ class Restore {
   #restores: Uint8Array = new Uint8Array(0);
   readonly #members = new Set<number>();
   #hasKeyring = false;
+  #joinableUntilMs = 0;
   #isHeld = false;
   #knowsHolds = false;
 
@@ -155,6 +158,8 @@ class Restore {
       return;
     }
     if (key[0] === KEY_KIND.node && key.length === nodeKey(0).length) this.#members.add(new ByteReader(key, 1).u64());
+    const token = key[0] === KEY_KIND.joinToken ? decodeJoinTokenRow(decodeRow(value).value) : undefined;
+    if (token && !token.used) this.#joinableUntilMs = Math.max(this.#joinableUntilMs, token.expiresAtMs);
     if (DROPPED_KINDS.has(key[0] as number) || DROPPED_KEYS.some((each) => equalBytes(key, each))) return;
     if (equalBytes(key, CLUSTER_VERSION_KEY)) {
       const version = decodeClusterVersion(decodeRow(value).value);
@@ -194,6 +199,7 @@ class Restore {
     if (restoredMs !== undefined) {
       const own = encodeHold({ snapshotMs: logTimeMs, restoredMs });
       this.#keep(RESTORES_KEY, row(Uint8Array.of(...this.#restores, ...own)));
+      if (this.#joinableUntilMs > logTimeMs) this.#members.add(UNKNOWN_MEMBER);
       this.#keep(OLD_MEMBERS_KEY, row(utf8([...this.#members].join())));
     }
     if (holdSinceMs !== undefined) {

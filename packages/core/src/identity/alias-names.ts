@@ -58,7 +58,7 @@ export class AliasNames {
       : { ownerIds: exact, hasLookalike: others.length > 0 };
   }
 
-  /** The caller has made sure with `ownerOf` that the name is free. */
+  /** Replaces any other owner of the name. */
   add(tx: Transaction, alias: AliasName, ownerId: string): void {
     writeText(this.#rows.view(tx), this.#path(alias), ownerId);
     this.#addSpelling(tx, alias);

@@ -4,6 +4,7 @@
  */
 
 import { type LogicalError, refused } from "@strongroom/logical";
+import { isOffboarded } from "@strongroom/logical/bridge";
 import { NO_BYTES } from "@strongroom/runtime";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { ORIGINS } from "../node/cluster-view.ts";
@@ -15,17 +16,22 @@ import { checkName, NameIndex } from "./names.ts";
 
 /** Has the time at which a job next looks at a membership with an end: that end, or 0 once it is withdrawn, lifted or merged. */
 export const MEMBER_ENDS = "member-end/";
+/** The cluster version from which all members refuse the logins in `leaverNames`. */
+const LEAVER_NAMES = 11;
 const COUNT_PAGE = 512;
 const names = new NameIndex("entity");
 
 export class EntityStore {
   readonly aliasNames: AliasNames;
+  /** The names that aliases of offboarded entities have had. Each stays until an enabled entity has it. */
+  readonly leaverNames: AliasNames;
   readonly walks: EntityWalks = new EntityWalks();
   readonly #rows: IdentityRows;
 
   constructor(rows: IdentityRows) {
     this.#rows = rows;
     this.aliasNames = new AliasNames(rows, "alias-name");
+    this.leaverNames = new AliasNames(rows, "leaver-name");
   }
 
   get(tx: Transaction, id: string): Entity | undefined {
@@ -56,6 +62,11 @@ export class EntityStore {
   /** If the auth method ignores case and several aliases match, the one with the exact spelling wins. */
   byAliasName(tx: Transaction, name: ReportedName): Entity | undefined {
     return this.get(tx, this.aliasNames.match(tx, name).ownerIds[0] ?? "");
+  }
+
+  /** True if a login with this name is refused, also after the alias or the entity of a leaver was deleted. */
+  isLockedOut(tx: Transaction, name: ReportedName): boolean {
+    return this.byAliasName(tx, name)?.disabled ?? this.leaverNames.match(tx, name).ownerIds.length > 0;
   }
 
   byAliasId(tx: Transaction, id: string): Entity | undefined {
@@ -107,6 +118,7 @@ export class EntityStore {
     const { id } = (after ?? before) as Entity;
     names.change(view, id, { before: before?.name, after: after?.name });
     this.#saveAliases(tx, id, before?.aliases ?? [], after?.aliases ?? []);
+    this.#saveLeaverNames(tx, before, after);
     const groups = difference(before?.groupIds ?? [], after?.groupIds ?? []);
     for (const group of groups.removed) view.delete(memberPath(group, id));
     for (const group of groups.added) view.put(memberPath(group, id), NO_BYTES);
@@ -128,6 +140,13 @@ export class EntityStore {
   /** The key of the entity's row, and the row as the transaction has it. */
   storageKey(tx: Transaction, id: string): Uint8Array {
     return this.#rows.view(tx).storageKey(entityPath(id));
+  }
+
+  #saveLeaverNames(tx: Transaction, before: Entity | undefined, after: Entity | undefined): void {
+    if (before && isOffboarded(before) && clusterVersionOf(tx) >= LEAVER_NAMES)
+      for (const alias of before.aliases) this.leaverNames.add(tx, alias, before.id);
+    if (after?.disabled !== false || (after.aliases === before?.aliases && !before.disabled)) return;
+    for (const alias of after.aliases) if (this.leaverNames.ownerOf(tx, alias)) this.leaverNames.remove(tx, alias);
   }
 
   /** Only the names and owners of aliases are indexed. */

@@ -2,13 +2,16 @@
  * The entity of a login: found by the alias that the auth method reports, or created. Its row is written only if the
  * method reports something new, so that a client can log in often.
  */
-import type { AliasCase, MountInfo, TokenGrant } from "@strongroom/logical";
+import { type AliasCase, LogicalError, type MountInfo, type TokenGrant } from "@strongroom/logical";
 import { type Entropy, toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { randomUuid } from "../common/base62.ts";
+import type { ReportedName } from "./alias-names.ts";
 import type { Alias, Entity } from "./entity.ts";
 import type { EntityStore } from "./entity-store.ts";
 import type { GroupStore } from "./group-store.ts";
+
+const LEAVER = "permission denied: this name was offboarded. To admit it, write its entity alias with readmit=true";
 
 interface Stores {
   readonly entities: EntityStore;
@@ -30,7 +33,7 @@ export interface LoginEntity {
   readonly warnings: readonly string[];
 }
 
-/** Undefined for a login without an alias. Throws `LogicalError` for a name that is too long. */
+/** Undefined for a login without an alias. Throws `LogicalError` for a name that is too long, or was a leaver's. */
 export function entityOfLogin(
   tx: Transaction,
   { entities, groups }: Stores,
@@ -40,12 +43,10 @@ export function entityOfLogin(
   const { aliasName, aliasMetadata, aliasCustomMetadata, groupAliases } = grant;
   if (aliasName === "") return undefined;
   const { mount, aliasCase, entropy, nowMs } = login;
-  const { ownerIds, hasLookalike } = entities.aliasNames.match(tx, {
-    mountAccessor: mount.accessor,
-    name: aliasName,
-    aliasCase,
-  });
+  const alias = { mountAccessor: mount.accessor, name: aliasName, aliasCase };
+  const { ownerIds, hasLookalike } = entities.aliasNames.match(tx, alias);
   const known = entities.get(tx, ownerIds[0] ?? "");
+  if (known === undefined) refuseLeaver(entities, tx, alias);
   const metadata = Object.fromEntries(aliasMetadata ?? []);
   const before =
     known ??
@@ -68,6 +69,11 @@ export function entityOfLogin(
   const warnings = (reported?.missed ?? []).map((name) => lookalikeWarning("group", name));
   if (hasLookalike || ownerIds.length > 1) warnings.unshift(lookalikeWarning("entity", aliasName));
   return { entity, warnings };
+}
+
+/** Throws `LogicalError` for a name that an offboarded entity has had. */
+export function refuseLeaver(entities: EntityStore, tx: Transaction, name: ReportedName): void {
+  if (entities.isLockedOut(tx, name)) throw new LogicalError("permission_denied", LEAVER);
 }
 
 /** Applies the groups that an auth method reports when a token is renewed. */

@@ -30,12 +30,8 @@ export async function prepare(
   const { logger, metrics } = services.dependencies;
   const kdf = meter.hasher(services.dependencies.kdf);
   const isDisabled = (name: string): boolean => {
-    const alias = {
-      mountAccessor: context.mount.accessor,
-      name,
-      aliasCase: target.backend.aliasCase?.(context.storage),
-    };
-    return services.identities.entities.byAliasName(tx, alias)?.disabled === true;
+    const aliasCase = target.backend.aliasCase?.(context.storage);
+    return services.identities.entities.isLockedOut(tx, { mountAccessor: context.mount.accessor, name, aliasCase });
   };
   const preparing = Object.assign(context, { kdf, logger, metrics, isDisabled, deadlineMs, signal });
   const prepared = meter.pacer.timed(async () => definition.prepare?.(preparing, asked, fields));

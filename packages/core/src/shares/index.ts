@@ -1,11 +1,10 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
-export { lastingIdentity } from "./lasting-access.ts";
-export { escapedPolicies, lackingRight } from "./moved-shares.ts";
+export { lastingAcl, lastingIdentity } from "./lasting-access.ts";
+export { escapedPolicies, judgeMove, lackingRight } from "./moved-shares.ts";
 export { SHARES, type Share } from "./share-rows.ts";
 export { factorsOf, rulesOfRole } from "./share-rules.ts";
 export {
-  lineageOf,
   pathOfFolder,
   ROLE_SEGMENT,
   type SharedFolder,

@@ -1,4 +1,4 @@
-/** Takes shares along with their folder. The rules of policies stay at their paths, so a share must not leave them behind. */
+/** Judges what a move does to shares, and takes them along with their folder. The rules of policies stay at their paths. */
 import type { FolderMove } from "@strongroom/logical";
 import {
   CompiledAcl,
@@ -15,11 +15,22 @@ import {
 import { present } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import type { Mounts } from "../mounts/mounts.ts";
+import { permissionIn } from "../policies/permission.ts";
 import type { PolicyStore } from "../policies/policy-store.ts";
 import type { Share } from "./share-rows.ts";
 import { rulesOfRole } from "./share-rules.ts";
 import type { ShareStore } from "./share-store.ts";
-import { pathOfFolder, type Section, type SharedFolder, sectionsOf, WRITES, whyUnshareable } from "./shared-folder.ts";
+import {
+  isFolder,
+  pathOfFolder,
+  type Section,
+  type SharedFolder,
+  sectionsOf,
+  WRITES,
+  whyUnshareable,
+} from "./shared-folder.ts";
+
+const LISTS = ["list", "scan"];
 
 export interface MoveServices {
   readonly mounts: Mounts;
@@ -30,9 +41,18 @@ export interface MoveServices {
 /** Returns the ACL of a token, or only the part of it that has no end. */
 export type AclSource = (only?: "lasting") => CompiledAcl;
 
+/** For a single secret, each `folder` is its name, without a slash at the end. */
 interface Ends {
   readonly from: SharedFolder;
   readonly to: SharedFolder;
+}
+
+type Reach = Pick<Share, "role" | "folder">;
+
+interface Obstacle {
+  readonly text: string;
+  /** True if the shares of the source must not go along. */
+  readonly holdsShares?: boolean;
 }
 
 /**
@@ -54,14 +74,15 @@ export async function lackingRight(
   return undefined;
 }
 
-/** Returns the policies that restrict a share of `from`, and would not at `to`. Their holders can change, and do not count. */
+/** Returns the policies that would restrict shares of `to` if the secrets were still at `from`. Their holders can change, and do not count. */
 export async function escapedPolicies(
-  { policies, shares }: MoveServices,
+  { policies }: MoveServices,
   tx: Transaction,
   ends: Ends,
+  shares: readonly Reach[],
 ): Promise<readonly string[]> {
-  const moving = (await shares.at(tx, ends.from)).filter(({ role }) => role !== "approver");
-  if (moving.length === 0) return [];
+  const giving = shares.filter(({ role }) => role !== "approver");
+  if (giving.length === 0) return [];
   const escaped: string[] = [];
   const mount = parsePattern(`${ends.from.mount.entry.path}*`);
   for (const name of await policies.namesBelow(tx, "")) {
@@ -69,7 +90,7 @@ export async function escapedPolicies(
     await tx.pacer.step(text.length);
     if (!rules.some((rule) => commonPath(widestPattern(rule), mount) !== undefined)) continue;
     const widened = rules.map((rule) => ({ ...rule, template: [widestPattern(rule).key] }));
-    if (await isEscaped(tx, widened, ends, moving)) escaped.push(name);
+    if (await isEscaped(tx, widened, ends, giving)) escaped.push(name);
   }
   return escaped;
 }
@@ -87,48 +108,90 @@ export async function planShareMove(
     folder,
   });
   const [from, to] = [placeOf(move.from), placeOf(move.to)];
-  const moving = await shares.at(tx, from);
-  if (moving.length === 0) return async () => [];
-  const moved = (share: Share): Share => ({
-    ...share,
-    mountUuid: move.to.mountUuid,
-    folder: to.folder + share.folder.slice(from.folder.length),
-  });
-  const obstacle = (await move.isOccupied())
-    ? "the destination has other secrets"
-    : await obstacleOf(services, tx, mover, { from, to }, moving.map(moved));
+  const { moving, arriving, awaiting, obstacles } = await judgeMove(services, tx, mover, { from, to });
+  if (moving.length > 0 && (await move.isOccupied()))
+    obstacles.push({ text: `${pathOfFolder(to)} has other secrets.`, holdsShares: true });
+  const warnings = obstacles.map(({ text }) => text);
+  const isNew = ({ role, mountUuid, folder }: Share): boolean =>
+    role !== "approver" && !(mountUuid === move.from.mountUuid && from.folder.startsWith(folder));
+  // A client that may list the shares names them itself.
+  if (awaiting.some(isNew) && !seesShares(mover(), from))
+    warnings.push(`Other shares give access to the moved secrets at ${pathOfFolder(to)}.`);
   return async () => {
-    if (obstacle !== undefined)
-      return [
-        `The shares and approvers of ${pathOfFolder(from)} have not moved, because ${obstacle}. \`strongroom kv move -shares=only\` moves them.`,
-      ];
-    for (const share of moving) {
+    const stay = `The shares and approvers of ${pathOfFolder(from)} have not moved. \`strongroom kv move -shares=only\` moves them.`;
+    if (obstacles.some(({ holdsShares }) => holdsShares)) return [[...warnings, stay].join(" ")];
+    for (const [index, share] of moving.entries()) {
       shares.delete(tx, share);
-      shares.add(tx, moved(share));
+      shares.add(tx, present(arriving[index], "each share arrives"));
       await tx.pacer.step();
     }
-    return [];
+    return warnings;
   };
 }
 
-async function obstacleOf(
+/** Serves both a move and its plan. `arriving` are the `moving` shares at their new paths, and `awaiting` reach the destination already. */
+export async function judgeMove(
   services: MoveServices,
   tx: Transaction,
   mover: AclSource,
   ends: Ends,
-  arriving: readonly Share[],
-): Promise<string | undefined> {
-  const { to } = ends;
-  if (arriving.some(({ folder }) => whyUnshareable({ ...to, folder }))) return "the destination cannot be shared";
-  const guarded = new Set(services.shares.approvers(tx, to.mount).map(({ folder }) => folder));
-  if (arriving.some(({ role, folder }) => role === "approver" && guarded.has(folder)))
-    return "the destination has approvers of its own";
-  if (await exceed(tx, arriving, to, mover())) return "they would give more at the destination than this token has";
+): Promise<Record<"moving" | "arriving" | "awaiting", readonly Share[]> & { readonly obstacles: Obstacle[] }> {
+  const [{ shares }, { from, to }] = [services, ends];
+  const [source, target, mountUuid] = [pathOfFolder(from), pathOfFolder(to), to.mount.entry.uuid];
+  const moving = isFolder(from) ? await shares.at(tx, from) : [];
+  const moved = (folder: string): string => to.folder + folder.slice(from.folder.length);
+  const arriving = moving.map((each) => ({ ...each, mountUuid, folder: moved(each.folder) }));
+  const awaiting = await shares.reaching(tx, to);
+  const obstacles: Obstacle[] = [];
+  const hold = (text: string) => obstacles.push({ text, holdsShares: true });
+  const refusal = arriving.map(({ folder }) => whyUnshareable({ ...to, folder })).find(Boolean);
   const giving = arriving.filter(({ role }) => role !== "approver");
-  if (giving.length > 0 && (await exceed(tx, giving, to, mover("lasting"))))
-    return "they could outlast the timed access that this token has to the destination";
-  const escaped = await escapedPolicies(services, tx, ends);
-  return escaped.length > 0 ? "a policy restricts them here, and would not at the destination" : undefined;
+  if (refusal !== undefined) hold(`${target} cannot be shared: ${refusal}.`);
+  else if (arriving.length > 0 && (await exceed(tx, arriving, to, mover())))
+    hold(`The shares of ${source} would give more at the destination than this token has.`);
+  else if (giving.length > 0 && (await exceed(tx, giving, to, mover("lasting"))))
+    hold(`The shares of ${source} could outlast the timed access that this token has to the destination.`);
+  const [brought, there] = [gatesOf(arriving), gatesOf(awaiting)];
+  for (const [folder, ids] of brought) {
+    const own = there.get(folder) ?? ids;
+    if (!isSubset(own, ids) || !isSubset(ids, own))
+      hold(`${pathOfFolder({ ...to, folder })} has approvers of its own.`);
+  }
+  // A gate that the move leaves is made up for only by one at the destination that has no further approver.
+  const kept = [...brought, ...there].filter(([folder]) => to.folder.startsWith(folder));
+  for (const [folder, ids] of gatesOf(shares.approvers(tx, from.mount))) {
+    if (folder === from.folder || !from.folder.startsWith(folder) || kept.some(([, own]) => isSubset(own, ids)))
+      continue;
+    const after = kept.length === 0 ? "would not" : "would have other approvers";
+    const path = pathOfFolder({ ...from, folder });
+    obstacles.push({ text: `Changes in ${path} need approval, and those of ${target} ${after}.` });
+  }
+  const escaped = await escapedPolicies(services, tx, ends, [...arriving, ...awaiting]);
+  const holdsShares = escaped.length > 0 && (await escapedPolicies(services, tx, ends, arriving)).length > 0;
+  for (const policy of new Set(
+    escaped.map((name) => (seesShares(mover(), from) ? `The policy ${name}` : "A policy")),
+  )) {
+    const text = `${policy} restricts ${source}, and has no such rule for the shares that would reach ${target}.`;
+    obstacles.push({ text, holdsShares });
+  }
+  return { moving, arriving, awaiting, obstacles };
+}
+
+/** Returns the IDs of the approvers of each folder. */
+function gatesOf(shares: readonly Share[]): ReadonlyMap<string, ReadonlySet<string>> {
+  const gates = new Map<string, Set<string>>();
+  for (const { role, folder, holder } of shares)
+    if (role === "approver") gates.set(folder, (gates.get(folder) ?? new Set<string>()).add(holder.id));
+  return gates;
+}
+
+function isSubset(some: ReadonlySet<string>, all: ReadonlySet<string>): boolean {
+  return [...some].every((each) => all.has(each));
+}
+
+function seesShares(acl: CompiledAcl, place: SharedFolder): boolean {
+  const path = pathOfFolder(place);
+  return permissionIn(acl, `sys/shares/${path.slice(0, path.lastIndexOf("/") + 1)}`, "list") === "always";
 }
 
 /** True if `shares` give more of the values in `to` than an ACL has. */
@@ -144,7 +207,7 @@ async function isEscaped(
   tx: Transaction,
   rules: readonly PathRule[],
   { from, to }: Ends,
-  moving: readonly Share[],
+  shares: readonly Reach[],
 ): Promise<boolean> {
   const aclOf = (own: readonly PathRule[]) => compileAcl([{ name: "", text: "", rules: own }], NO_IDENTITY);
   const policy = aclOf(from.mount.backend === to.mount.backend ? rules : withoutCounterparts(rules, to));
@@ -160,20 +223,23 @@ async function isEscaped(
       "a shared folder has values",
     );
     const extent = {
-      pattern: `${path}*`,
+      pattern: isFolder(from) ? `${path}*` : path,
       movedTo: section.path,
-      operations: operations.filter((each) => section.operations.includes(each)),
+      operations: operations.filter(
+        (each) => section.operations.includes(each) && (isFolder(from) || !LISTS.includes(each)),
+      ),
     };
     for (const gain of await gainsWithin(acls, extent, tx.pacer)) {
       const { operation } = gain;
       // The filter of a share's own list is no restriction of the policy.
-      if (!policy.deciding(gain).some((rule) => !rule.grantsSomething || conditionsOf(rule) !== "")) continue;
+      const own = acls.before.deciding(gain).filter(({ sources }) => sources[0]?.share === undefined);
+      if (!own.some((rule) => !rule.grantsSomething || conditionsOf(rule) !== "")) continue;
       const where = parsePattern(gain.path.replace(/\*\/$/, "*"));
-      const reaches = ({ role, folder }: Share): boolean =>
+      const reaches = ({ role, folder }: Reach): boolean =>
         (role === "editor" || !WRITES.includes(operation)) &&
-        commonPath(where, parsePattern(`${path}${folder.slice(from.folder.length)}*`)) !== undefined;
-      if (moving.some(reaches)) return true;
-      await tx.pacer.step(moving.length);
+        commonPath(where, parsePattern(`${path}${folder.slice(to.folder.length)}*`)) !== undefined;
+      if (shares.some(reaches)) return true;
+      await tx.pacer.step(shares.length);
     }
   }
   return false;

@@ -27,7 +27,7 @@ import {
   writeShare,
 } from "./share-rows.ts";
 import { rulesOfShares } from "./share-rules.ts";
-import { type SharedFolder, whyUnshareable } from "./shared-folder.ts";
+import { isFolder, lineageOf, type SharedFolder, whyUnshareable } from "./shared-folder.ts";
 
 const CACHED_NAMESPACES = 4096;
 const CACHED_RULES = 200_000;
@@ -138,6 +138,14 @@ export class ShareStore implements ShareSource {
     if (!this.isUsed(tx, namespaceOf(tx)) || whyUnshareable({ mount, folder }) !== undefined) return [];
     const place = { mountUuid: mount.entry.uuid, folder };
     return await sharesAt(this.#parts.rows.view(tx), place, (share) => this.#isInForce(tx, share), only);
+  }
+
+  /** Returns the shares that reach a secret or any part of a folder. Guarded. */
+  async reaching(tx: Transaction, place: SharedFolder): Promise<readonly Share[]> {
+    const all = isFolder(place) ? [await this.at(tx, place)] : [];
+    for (const folder of lineageOf(place.folder))
+      if (folder !== place.folder) all.push(await this.at(tx, { ...place, folder }, "own"));
+    return all.flat();
   }
 
   /** Returns the approvers of a mount's folders, as the transaction's snapshot has them. */

@@ -34,6 +34,11 @@ export function pathOfFolder({ mount, folder }: SharedFolder): string {
   return mount.entry.path + folder;
 }
 
+/** False for the name of a secret. */
+export function isFolder(place: SharedFolder): boolean {
+  return pathOfFolder(place).endsWith("/");
+}
+
 /** Returns the reason why a folder cannot be shared, if there is one. */
 export function whyUnshareable(place: SharedFolder): string | undefined {
   const path = pathOfFolder(place);

@@ -1,6 +1,6 @@
 /** The encryption of the cache files of `run` and the agent. See docs/formats/run-cache.md and agent-cache.md. */
 import { createCipheriv, createDecipheriv } from "node:crypto";
-import type { Entropy } from "@strongroom/runtime";
+import { type Entropy, orUndefined } from "@strongroom/runtime";
 
 /** What differs between the files. */
 export interface CacheKey {
@@ -23,15 +23,13 @@ export function encryptCache(contents: unknown, key: CacheKey, entropy: Entropy)
 
 /** Returns undefined if the bytes are damaged or were written with another key. */
 export function decryptCache(sealed: Uint8Array, key: CacheKey): unknown {
-  try {
+  return orUndefined(() => {
     const secrets = keyAndNonce(key, sealed.subarray(0, key.saltBytes));
     const decipher = createDecipheriv(CIPHER, ...secrets, { authTagLength: BYTES.tag });
     decipher.setAAD(key.associated).setAuthTag(sealed.subarray(-BYTES.tag));
     const plain = Buffer.concat([decipher.update(sealed.subarray(key.saltBytes, -BYTES.tag)), decipher.final()]);
     return JSON.parse(plain.toString());
-  } catch {
-    return undefined;
-  }
+  });
 }
 
 function keyAndNonce(key: CacheKey, salt: Uint8Array): [Uint8Array, Uint8Array] {

@@ -3,6 +3,8 @@
  * committed. In a git checkout it also names the commit, from which a later scan reads the accepted values: those then
  * stay accepted when their lines move, and another value in the same place is reported.
  */
+
+import { orUndefined } from "@strongroom/runtime";
 import { LeakScanError } from "../errors.ts";
 import type { Finding } from "../finding.ts";
 import { Repository } from "../sources/git.ts";
@@ -45,12 +47,8 @@ export async function baselineOf(scan: Scan): Promise<Baseline> {
 
 /** Throws `LeakScanError`. */
 export function parseBaseline(text: string): Baseline {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(text);
-  } catch {
-    // The parser's message quotes the file, which may be another one than intended.
-  }
+  // The parser's message quotes the file, which may be another one than intended.
+  const parsed = orUndefined((): unknown => JSON.parse(text));
   const { version, findings } = (parsed ?? {}) as Readonly<Record<string, unknown>>;
   if (version === 1 && Array.isArray(findings) && findings.every(isEntry)) return { version, findings };
   throw new LeakScanError("it is not a baseline of version 1");

@@ -4,8 +4,12 @@ import type { RequestContext } from "../request.ts";
 
 const BRIDGE_VERSION = 9;
 
-/** The key in the metadata of an entity by which an import tells an offboarding from a disabling that it may take back. */
+/** The key in the metadata of an entity that tells an offboarding from any other disabling (ADR 43). */
 export const OFFBOARDED = "strongroom_offboarded";
+
+export function isOffboarded(entity: { readonly disabled?: unknown; readonly metadata?: unknown } = {}): boolean {
+  return entity.disabled === true && OFFBOARDED in Object(entity.metadata);
+}
 
 export const IMPORTED_FROM = {
   type: "string",

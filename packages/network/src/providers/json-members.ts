@@ -1,4 +1,5 @@
 /** The members of another system's response, which may have any type. */
+import { orUndefined } from "@strongroom/runtime";
 
 export type Json = Readonly<Record<string, unknown>>;
 
@@ -17,9 +18,5 @@ export function textOf(value: unknown): string {
 
 /** Returns the JSON object or array in `bytes`, and an empty object for anything else. */
 export function parseObject(bytes: Uint8Array): Json {
-  try {
-    return objectOf(JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString()));
-  } catch {
-    return {};
-  }
+  return objectOf(orUndefined(() => JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString())));
 }

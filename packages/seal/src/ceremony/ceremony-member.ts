@@ -2,8 +2,7 @@
  * A member's side of a ceremony: it proves its identity to the collector and receives the root key, encrypted to its
  * key.
  */
-import type { Cancel } from "@strongroom/runtime";
-import { equalBytes, toHex } from "@strongroom/runtime";
+import { type Cancel, equalBytes, toHex } from "@strongroom/runtime";
 import { SealedMessageError } from "../errors.ts";
 import { BARRIER_ID_BYTES, decodeSealRecord } from "../seal-record.ts";
 import { type CeremonyReply, refusalOf, refused } from "./ceremony-messages.ts";

@@ -8,28 +8,32 @@ import type { CeremonyKind } from "./ceremony-view.ts";
 import { readProof, writeProof } from "./member-proof.ts";
 import { copy, decodeMessage, oneOf, readText, startMessage } from "./message-codec.ts";
 
-const KIND = {
+/** The kinds of requests without fields. */
+const BARE_KIND = {
   begin: 1,
-  share: 2,
   status: 3,
+  "rekey-status": 9,
+  "rekey-cancel": 10,
+  "rekey-key": 11,
+  "rekey-restart-verification": 13,
+  "root-cancel": 17,
+  "root-key": 18,
+  running: 21,
+} as const;
+const KIND = {
+  ...BARE_KIND,
+  share: 2,
   cancel: 4,
   prove: 5,
   deliver: 6,
   stage: 7,
   "rekey-begin": 8,
-  "rekey-status": 9,
-  "rekey-cancel": 10,
-  "rekey-key": 11,
   "rekey-share": 12,
-  "rekey-restart-verification": 13,
   "client-share": 14,
   withdraw: 15,
   "root-begin": 16,
-  "root-cancel": 17,
-  "root-key": 18,
   "root-share": 19,
   look: 20,
-  running: 21,
   "migration-share": 23,
   "try-seal": 24,
 } as const;
@@ -45,17 +49,8 @@ const TEXT_BYTES_MAX = 256;
 export function encodeRequest(request: CeremonyRequest): Uint8Array {
   if (request.type === "rekey-begin") return encodeRekeyBegin(request);
   const writer = startMessage(KIND[request.type]);
+  if (isBare(request.type)) return writer.finish();
   switch (request.type) {
-    case "begin":
-    case "status":
-    case "rekey-status":
-    case "rekey-cancel":
-    case "rekey-restart-verification":
-    case "rekey-key":
-    case "root-cancel":
-    case "root-key":
-    case "running":
-      break;
     case "rekey-share":
     case "share":
     case "client-share":
@@ -102,17 +97,8 @@ export function decodeRequest(bytes: Uint8Array): CeremonyRequest {
 
 function readRequest(kind: number, reader: ByteReader): CeremonyRequest {
   const type = kind === REKEY_BEGIN_WITH ? "rekey-begin" : TYPES.find((each) => KIND[each] === kind);
+  if (isBare(type)) return { type };
   switch (type) {
-    case "begin":
-    case "status":
-    case "rekey-status":
-    case "rekey-cancel":
-    case "rekey-restart-verification":
-    case "rekey-key":
-    case "root-cancel":
-    case "root-key":
-    case "running":
-      return { type };
     case "share":
     case "root-share":
       return { type, ...readShare(reader) };
@@ -151,6 +137,10 @@ function readRequest(kind: number, reader: ByteReader): CeremonyRequest {
     case undefined:
       throw new SealedMessageError();
   }
+}
+
+function isBare(type: string | undefined): type is keyof typeof BARE_KIND {
+  return type !== undefined && type in BARE_KIND;
 }
 
 function readShare(reader: ByteReader): GivenShare {

@@ -10,7 +10,7 @@ import {
   refusedField,
   updatedSettings,
 } from "@strongroom/logical";
-import { fromUtf8 } from "@strongroom/runtime";
+import { fromUtf8, orUndefined } from "@strongroom/runtime";
 import { addressNameOf } from "../common/name-field.ts";
 import {
   CREDENTIAL_TYPES,
@@ -146,10 +146,7 @@ function isSet(value: RoleRow[keyof RoleRow]): boolean {
 function compactPolicy(node: JsonNode): string {
   const text = (node.asString() ?? fromUtf8(node.bytes())).trim();
   if (text === "") return "";
-  try {
-    if (text.startsWith("{")) return JSON.stringify(JSON.parse(text));
-  } catch {
-    // Refused below.
-  }
+  const compact = text.startsWith("{") ? orUndefined(() => JSON.stringify(JSON.parse(text))) : undefined;
+  if (compact !== undefined) return compact;
   throw refusedField("cannot parse policy document: it must be a JSON object");
 }

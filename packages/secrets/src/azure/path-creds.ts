@@ -58,11 +58,9 @@ export function pathCreds(connect: Connect): PathDefinition {
 
 export const MOVED_CREDENTIALS: MovedLeaseHooks = {
   add(_context, { data }): Leased {
-    const [objectId, keyId, principalId] = [
-      data.required("app_object_id"),
-      data.text("key_id"),
-      data.text("sp_object_id"),
-    ];
+    const objectId = data.required("app_object_id");
+    const keyId = data.text("key_id");
+    const principalId = data.text("sp_object_id");
     const ids = { mark: objectId, objectId };
     const assignments = data.texts("role_assignment_ids").map((id): AzureObject => {
       const [, scope, name] =

@@ -159,12 +159,8 @@ function splitSql(sql: string, dialect: SqlDialect): string[] {
 function decodeBase64(text: string): string | undefined {
   const compact = text.trim().replaceAll(/[\r\n]/g, "");
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(compact) || compact.length % 4 !== 0) return undefined;
-  try {
-    const decoded = new TextDecoder("utf-8", { fatal: true }).decode(Buffer.from(compact, "base64"));
-    return /[^\P{Cc}\s]/u.test(decoded) ? undefined : decoded;
-  } catch {
-    return undefined;
-  }
+  const decoded = orUndefined(() => new TextDecoder("utf-8", { fatal: true }).decode(Buffer.from(compact, "base64")));
+  return decoded === undefined || /[^\P{Cc}\s]/u.test(decoded) ? undefined : decoded;
 }
 
 function parseStrings(text: string): string[] | undefined {

@@ -58,16 +58,12 @@ export function impersonationPaths(connect: Connect): readonly PathDefinition[] 
       operations: {
         create: write,
         update: write,
-        read: IMPERSONATIONS.readOperation(
-          "Show the impersonated account.",
-          nameOf,
-          ({ account, token_scopes, ttl }) => ({
-            service_account_email: account.email,
-            service_account_project: account.project,
-            token_scopes,
-            ttl,
-          }),
-        ),
+        read: IMPERSONATIONS.readOperation("Show the impersonated account.", nameOf, (row) => ({
+          service_account_email: row.account.email,
+          service_account_project: row.account.project,
+          token_scopes: row.token_scopes,
+          ttl: row.ttl,
+        })),
         delete: IMPERSONATIONS.deleteOperation("Stop issuing tokens of the account.", nameOf),
       },
       synopsis: "Manages service accounts that the engine impersonates.",

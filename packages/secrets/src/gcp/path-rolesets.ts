@@ -55,18 +55,14 @@ export function rolesetPaths(objects: AccountObjects, connect: Connect): readonl
       operations: {
         create: write,
         update: write,
-        read: ROLESETS.readOperation(
-          "Show the roleset.",
-          nameOf,
-          ({ secret_type, token_scopes, bindings, account, paused }) => ({
-            ...(paused && { paused }),
-            secret_type,
-            bindings,
-            project: account.project,
-            service_account_email: account.email,
-            ...(secret_type === "access_token" && { token_scopes }),
-          }),
-        ),
+        read: ROLESETS.readOperation("Show the roleset.", nameOf, (row) => ({
+          ...(row.paused && { paused: true }),
+          secret_type: row.secret_type,
+          bindings: row.bindings,
+          project: row.account.project,
+          service_account_email: row.account.email,
+          ...(row.secret_type === "access_token" && { token_scopes: row.token_scopes }),
+        })),
         delete: {
           summary: "Delete the roleset with its account and bindings, which ends its keys and tokens.",
           handler: (context, _request, fields) => objects.delete(context, nameOf(fields)),

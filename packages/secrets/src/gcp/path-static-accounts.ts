@@ -58,12 +58,8 @@ export function staticAccountPaths(objects: AccountObjects, connect: Connect): r
             const name = nameOf(fields);
             const row = STATIC_ACCOUNTS.require(context.storage, name);
             requireSecretType(row, "access_token");
-            return provision(context, objects, connect, {
-              name,
-              settings: row,
-              email: row.account.email,
-              renewsKey: true,
-            });
+            const wanted = { name, settings: row, email: row.account.email };
+            return provision(context, objects, connect, { ...wanted, renewsKey: true });
           },
         },
       },

@@ -1,15 +1,15 @@
 /** Notices a write that changes the key which a webhook owns. The receiver then has another value than the secret. */
 import { isDeepStrictEqual } from "node:util";
-import type { JsonNode, RequestContext } from "@strongroom/logical";
-import { parseJson, STORED_JSON_LIMITS } from "@strongroom/logical";
+import { type JsonNode, parseJson, type RequestContext, STORED_JSON_LIMITS } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import { ROTATIONS } from "./rotation-row.ts";
 import { mayBeRotated } from "./version-authors.ts";
 
-interface Write {
+export interface Write {
   readonly key: string;
+  /** The client's own bytes. */
   readonly json: Uint8Array;
   /** The metadata before the write. */
   readonly metadata: KeyMetadata;

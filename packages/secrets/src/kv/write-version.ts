@@ -12,7 +12,7 @@ import { present } from "@strongroom/runtime";
 import { announce } from "./changes.ts";
 import type { KvConfig } from "./config.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
-import { noteOverwrite } from "./owned-key.ts";
+import { noteOverwrite, type Write } from "./owned-key.ts";
 import { lostKeyWarnings, overwriteWarnings } from "./references/overwrite.ts";
 import type { Ties } from "./references/reference-rows.ts";
 import { versionReply } from "./replies.ts";
@@ -40,12 +40,7 @@ export function checkAndSet(options: JsonNode | undefined, config: KvConfig, met
   });
 }
 
-export interface NewVersion {
-  readonly key: string;
-  /** The client's own bytes. */
-  readonly json: Uint8Array;
-  /** Before the write. */
-  readonly metadata: KeyMetadata;
+export interface NewVersion extends Write {
   readonly operation: "data-write" | "data-patch";
   /** The operation that `created_by` shows, if it is no plain write or patch. */
   readonly how?: WriteOperation;

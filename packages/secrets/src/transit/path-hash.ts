@@ -1,12 +1,5 @@
 /** `hash`, with the hash function in the path too. */
-import {
-  definePath,
-  type FieldSchemas,
-  type Fields,
-  invalid,
-  type LogicalResponse,
-  type PathDefinition,
-} from "@strongroom/logical";
+import { definePath, type FieldSchemas, invalid, type PathDefinition } from "@strongroom/logical";
 import { fromBase64 } from "./base64.ts";
 import { digestOf, HASH_NAMES, requireHash } from "./hashes.ts";
 import { segmentOf, withHashSegment } from "./optional-segment.ts";
@@ -33,20 +26,21 @@ export const pathHash: PathDefinition = definePath({
   effect: "none",
   fields: FIELDS,
   operations: {
-    update: { summary: "Hash data.", handler: (_context, _request, fields) => hash(fields) },
+    update: {
+      summary: "Hash data.",
+      handler: (_context, _request, fields) => {
+        const algorithm = segmentOf(fields, "urlalgorithm") ?? fields.get("algorithm");
+        const text = fields.get("input");
+        if (text === undefined) throw invalid("input missing");
+        const input = fromBase64(text, "unable to decode input as base64: ");
+        if (algorithm === "sha1") throw invalid("unsupported algorithm sha1");
+        const sum = digestOf(requireHash(algorithm), input).toString(encodingOf(fields.get("format")));
+        return { kind: "data", data: { sum } };
+      },
+    },
   },
   synopsis: "Hashes data.",
   description: "No key is involved, and nothing is stored.",
 });
 
 export const pathHashWith: PathDefinition = withHashSegment(pathHash, "algorithm");
-
-function hash(fields: Fields<typeof FIELDS>): LogicalResponse {
-  const algorithm = segmentOf(fields, "urlalgorithm") ?? fields.get("algorithm");
-  const text = fields.get("input");
-  if (text === undefined) throw invalid("input missing");
-  const input = fromBase64(text, "unable to decode input as base64: ");
-  if (algorithm === "sha1") throw invalid("unsupported algorithm sha1");
-  const sum = digestOf(requireHash(algorithm), input).toString(encodingOf(fields.get("format")));
-  return { kind: "data", data: { sum } };
-}

@@ -3,9 +3,9 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { memberName, memberProgress } from "@strongroom/core/node";
 
-export function ceremonyClusterPath({
-  dependencies: { seal, process: node },
-}: Pick<CoreServices, "dependencies">): SystemPath {
+type Services = Pick<CoreServices, "dependencies">;
+
+export function ceremonyClusterPath({ dependencies: { seal, process: node } }: Services): SystemPath {
   return defineSystemPath({
     pattern: "ceremony/cluster",
     access: "open",
@@ -27,9 +27,7 @@ export function ceremonyClusterPath({
   });
 }
 
-export function ceremonyMembersPath({
-  dependencies: { seal, cluster },
-}: Pick<CoreServices, "dependencies">): SystemPath {
+export function ceremonyMembersPath({ dependencies: { seal, cluster } }: Services): SystemPath {
   return defineSystemPath({
     pattern: "ceremony/:id/members",
     access: "open",

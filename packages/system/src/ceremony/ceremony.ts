@@ -50,11 +50,9 @@ export function ceremonyPath({ dependencies }: Pick<CoreServices, "dependencies"
       read: {
         summary: "Show a ceremony, or wait for its next change.",
         handler: async (context, fields) => {
-          const [id, after, wait] = [
-            present(fields.get("id"), "the pattern has it"),
-            fields.get("after"),
-            fields.get("wait"),
-          ];
+          const id = present(fields.get("id"), "the pattern has it");
+          const after = fields.get("after");
+          const wait = fields.get("wait");
           if (after < 0) throw invalid("after must not be negative");
           const waitMs = Math.min(wait, WAIT_SECONDS_MAX) * 1000;
           const deadlineMs = Math.min(context.request.deadlineMs, clock.monotonicMs() + waitMs);

@@ -1,5 +1,6 @@
 /** The names that a consumer gives: its own, and those of its secrets. */
 import { type ConsumerName, checkPath, type Fields, invalidField } from "@strongroom/logical";
+import { orUndefined } from "@strongroom/runtime";
 
 export const CONSUMER_FIELDS = {
   host: { type: "string", description: "The consumer's host or pod.", default: "" },
@@ -27,13 +28,11 @@ export function processOf(given: string): Pick<ConsumerName, "process"> {
 /** Parses a value of `CONSUMER_HEADER`. Returns undefined if it is no name. */
 export function consumerNamed(header: string | undefined): ConsumerName | undefined {
   if (header === undefined) return undefined;
-  try {
+  return orUndefined(() => {
     const [host = "", instance = "", process = "", ...rest] = header.split("/").map(decodeURIComponent);
     if (rest.length > 0) return undefined;
     return { host: printable("host", host), instance: printable("instance", instance), ...processOf(process) };
-  } catch {
-    return undefined;
-  }
+  });
 }
 
 export function displayName({ host, instance, process }: ConsumerName): string {

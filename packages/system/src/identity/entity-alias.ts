@@ -7,7 +7,7 @@ import {
   type SystemPath,
   type SystemTouchContext,
 } from "@strongroom/core/endpoint";
-import { type Alias, aliasInUse, type Entity, newEntity } from "@strongroom/core/identity";
+import { type Alias, aliasInUse, type Entity, newEntity, refuseLeaver } from "@strongroom/core/identity";
 import {
   type FieldSchemas,
   type Fields,
@@ -34,7 +34,7 @@ import {
   requireIdentityVersion,
 } from "./identity-fields.ts";
 import { aliasNameAt } from "./mount-alias.ts";
-import { reopenedLogins } from "./offboarded.ts";
+import { releaseNames } from "./offboarded.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">;
 
@@ -52,6 +52,7 @@ const SETTINGS = {
     description: "The user's ID at an identity provider. Only a new alias takes it.",
   },
   issuer: { type: "string", restricts: false, description: "The provider of external_id. Only a new alias takes it." },
+  readmit: { type: "bool", description: "Let a name log in again that was offboarded.", default: false },
   imported_id: IMPORTED_ID,
   id: { ...PUBLIC_ID, description: "The ID of an alias that exists." },
 } as const satisfies FieldSchemas;
@@ -141,7 +142,8 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
               each.id === id ? "deleted" : "kept",
             );
             entities.save(transaction, entity, { ...entity, aliases: kept });
-            return withWarnings({ kind: "empty" }, reopenedLogins(entity, deleted));
+            const warnings = releaseNames(services, transaction, { ...entity, aliases: deleted });
+            return withWarnings({ kind: "empty" }, warnings);
           },
         },
       },
@@ -219,12 +221,11 @@ async function write(services: Services, context: SystemContext, settings: Setti
   }
   const after: Entity =
     before === undefined ? { ...created, aliases: [alias] } : { ...before, aliases: [...before.aliases, alias] };
+  if (!after.disabled && !settings.get("readmit")) refuseLeaver(entities, transaction, reported);
   const { hasLookalike } = entities.aliasNames.match(transaction, reported);
   entities.save(transaction, before, after, bindingCheck(services, context, "entity"));
-  return withWarnings(
-    { kind: "data", data: { canonical_id: after.id, id: alias.id } },
-    hasLookalike ? [LOOKALIKE] : [],
-  );
+  const warnings = hasLookalike ? [LOOKALIKE] : [];
+  return withWarnings({ kind: "data", data: { canonical_id: after.id, id: alias.id } }, warnings);
 }
 
 const LOOKALIKE = "Another alias of this auth method differs only in case. Each of them matches only its own spelling.";
@@ -276,11 +277,9 @@ function change(
   if (moves) {
     entities.save(transaction, owner, { ...owner, aliases: owner.aliases.filter((each) => each.id !== id) });
   }
-  entities.save(
-    transaction,
-    target,
-    { ...target, aliases: [...others, alias] },
-    bindingCheck(services, context, "entity"),
-  );
+  if ((moves || isRenamed) && !target.disabled && !settings.get("readmit"))
+    refuseLeaver(entities, transaction, reported ?? { ...alias, aliasCase: undefined });
+  const after: Entity = { ...target, aliases: [...others, alias] };
+  entities.save(transaction, target, after, bindingCheck(services, context, "entity"));
   return { kind: "data", data: { canonical_id: target.id, id } };
 }

@@ -17,8 +17,8 @@ import { differsFrom, entityDigest, requireCas } from "./check-and-set.ts";
 import { briefEntities, ENTITY_LIST_FIELDS } from "./entity-brief.ts";
 import { briefAlias, entityBody } from "./identity-body.ts";
 import { namedByFields, namesIn } from "./identity-effects.ts";
-import { LIST_FIELDS, listPage, PUBLIC_ID, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
-import { reopenedLogins } from "./offboarded.ts";
+import { listPage, namesPath, PUBLIC_ID, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
+import { releaseNames } from "./offboarded.ts";
 
 type Services = Pick<CoreServices, "budgets" | "dependencies" | "identities" | "mounts">;
 
@@ -118,20 +118,7 @@ export function entityPaths(services: Services): readonly SystemPath[] {
       synopsis: "Read, change and delete an entity by its id.",
       description: "The tokens of a deleted entity are refused.",
     }),
-    defineSystemPath({
-      pattern: "entity/name",
-      access: "policy",
-      fields: LIST_FIELDS,
-      operations: {
-        list: {
-          summary: "List the names of all entities.",
-          handler: async ({ transaction }, fields) =>
-            listPage(transaction.pacer, await entities.names(transaction), fields),
-        },
-      },
-      synopsis: "The names of all entities.",
-      description: "Shows capital letters as they were written. Names are unique whatever their case.",
-    }),
+    namesPath({ pattern: "entity/name", what: "entities" }, entities),
     defineSystemPath({
       pattern: "entity/name/*name",
       effect: {
@@ -216,14 +203,10 @@ function requireEntity({ identities }: Services, { transaction }: SystemContext,
   return entity;
 }
 
-function read(
-  { identities, mounts }: Services,
-  { transaction }: SystemContext,
-  entity: Entity | undefined,
-): LogicalResponse {
+function read(services: Services, { transaction }: SystemContext, entity: Entity | undefined): LogicalResponse {
   if (entity === undefined) return { kind: "not-found" };
-  const groups = identities.groups.ofEntity(transaction, entity);
-  return { kind: "data", data: entityBody(mounts.table(transaction, "read"), entity, groups) };
+  const groups = services.identities.groups.ofEntity(transaction, entity);
+  return { kind: "data", data: entityBody(services.mounts.table(transaction, "read"), entity, groups) };
 }
 
 async function write(
@@ -258,11 +241,11 @@ async function write(
 }
 
 async function remove(
-  { identities }: Services,
+  services: Services,
   { transaction }: SystemContext,
   ids: readonly string[],
 ): Promise<LogicalResponse> {
-  const { entities, groups } = identities;
+  const { entities, groups } = services.identities;
   const warnings: string[] = [];
   for (const id of new Set(ids)) {
     await transaction.pacer.step();
@@ -270,7 +253,7 @@ async function remove(
     if (entity === undefined) continue;
     entities.save(transaction, entity, undefined);
     groups.touch(transaction, entity.groupIds);
-    warnings.push(...reopenedLogins(entity));
+    warnings.push(...releaseNames(services, transaction, entity));
   }
   return withWarnings({ kind: "empty" }, warnings);
 }

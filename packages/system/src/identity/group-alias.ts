@@ -48,6 +48,8 @@ const SETTINGS = {
   id: { ...PUBLIC_ID, description: "The ID of an alias that exists." },
 } as const satisfies FieldSchemas;
 
+type Settings = Fields<typeof SETTINGS>;
+
 export function groupAliasPaths(services: Services): readonly SystemPath[] {
   const { groups } = services.identities;
   return [
@@ -124,7 +126,7 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
 /** An alias is a part of its group. A write may name it by its ID, or by its name in an auth method. */
 function effectOf(services: Services): OperationEffect<typeof SETTINGS, SystemTouchContext> {
   const { groups } = services.identities;
-  const ownerOf = (context: SystemTouchContext, given: Fields<typeof SETTINGS>): Group | undefined => {
+  const ownerOf = (context: SystemTouchContext, given: Settings): Group | undefined => {
     const [id, name, accessor] = [given.get("id"), given.get("name"), given.get("mount_accessor")];
     if (id) return groups.byAliasId(context.transaction, id);
     return name && accessor
@@ -144,11 +146,7 @@ function effectOf(services: Services): OperationEffect<typeof SETTINGS, SystemTo
   };
 }
 
-async function write(
-  services: Services,
-  context: SystemContext,
-  settings: Fields<typeof SETTINGS>,
-): Promise<LogicalResponse> {
+async function write(services: Services, context: SystemContext, settings: Settings): Promise<LogicalResponse> {
   await requireIdentityVersion(services);
   const id = settings.get("id") ?? "";
   const { transaction, entropy, nowMs } = context;

@@ -18,7 +18,9 @@ import { differsFrom, requireCas } from "./check-and-set.ts";
 import { ACCESS_FIELDS, accessOf } from "./group-access.ts";
 import { briefAlias, groupBody } from "./identity-body.ts";
 import { namedByFields, namesIn } from "./identity-effects.ts";
-import { LIST_FIELDS, listPage, PUBLIC_ID, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
+import { LIST_FIELDS, listPage, namesPath, PUBLIC_ID, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
+
+type Services = Pick<CoreServices, "clusterVersion" | "dependencies" | "identities" | "mounts">;
 
 const SETTINGS = {
   type: {
@@ -48,9 +50,7 @@ const NAME = { type: "string", meaning: "lower-case", description: "The group's 
 
 type Settings = Fields<typeof SETTINGS>;
 
-export function groupPaths(
-  services: Pick<CoreServices, "clusterVersion" | "dependencies" | "identities" | "mounts">,
-): readonly SystemPath[] {
+export function groupPaths(services: Services): readonly SystemPath[] {
   const { groups } = services.identities;
   return [
     defineSystemPath({
@@ -129,20 +129,7 @@ export function groupPaths(
       synopsis: "Read, change and delete a group by its id.",
       description: "Its members lose its policies with the response.",
     }),
-    defineSystemPath({
-      pattern: "group/name",
-      access: "policy",
-      fields: LIST_FIELDS,
-      operations: {
-        list: {
-          summary: "List the names of all groups.",
-          handler: async ({ transaction }, fields) =>
-            listPage(transaction.pacer, await groups.names(transaction), fields),
-        },
-      },
-      synopsis: "The names of all groups.",
-      description: "Shows capital letters as they were written. Names are unique whatever their case.",
-    }),
+    namesPath({ pattern: "group/name", what: "groups" }, groups),
     defineSystemPath({
       pattern: "group/name/*name",
       effect: {
@@ -201,17 +188,13 @@ function requireGroup(groups: GroupStore, tx: Transaction, id: string): Group {
   return group;
 }
 
-async function read(
-  services: Pick<CoreServices, "identities" | "mounts">,
-  context: SystemContext,
-  group: Group | undefined,
-): Promise<LogicalResponse> {
+async function read(services: Services, context: SystemContext, group: Group | undefined): Promise<LogicalResponse> {
   if (group === undefined) return { kind: "not-found" };
   return { kind: "data", data: await groupBody(services, context, group) };
 }
 
 async function write(
-  services: Pick<CoreServices, "clusterVersion" | "dependencies" | "identities">,
+  services: Services,
   { transaction, entropy, nowMs }: SystemContext,
   wish: { readonly known: Group | undefined; readonly name: string; readonly settings: Settings },
 ): Promise<LogicalResponse> {

@@ -1,6 +1,7 @@
-/** Fields that several identity endpoints share, and their limits. */
+/** Fields and lists that several identity endpoints share, and their limits. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { GroupStore } from "@strongroom/core/identity";
 import { IDENTITIES } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import {
@@ -45,6 +46,23 @@ export function policiesOf(given: readonly string[]): readonly string[] {
   const policies = [...new Set(given.map(canonicalPolicyName))].filter((name) => name !== "");
   if (policies.includes(ROOT_POLICY)) throw invalid("policies cannot contain root");
   return policies.sort();
+}
+
+/** Returns the endpoint that lists entities or groups by name. `what` is a plural for the help. */
+export function namesPath(list: Record<"pattern" | "what", string>, store: Pick<GroupStore, "names">): SystemPath {
+  return defineSystemPath({
+    pattern: list.pattern,
+    access: "policy",
+    fields: LIST_FIELDS,
+    operations: {
+      list: {
+        summary: `List the names of all ${list.what}.`,
+        handler: async ({ transaction }, fields) => listPage(transaction.pacer, await store.names(transaction), fields),
+      },
+    },
+    synopsis: `The names of all ${list.what}.`,
+    description: "Shows capital letters as they were written. Names are unique whatever their case.",
+  });
 }
 
 /** One page of sorted keys. `detail` describes one of them for `key_info`, unless the page is very long. */

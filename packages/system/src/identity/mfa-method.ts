@@ -118,7 +118,17 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
         },
         delete: {
           summary: "Delete the method.",
-          handler: (context, fields) => remove(services, context, type, fields.get("method_id")),
+          handler: ({ transaction }, fields) => {
+            const { mfa } = services.identities;
+            const id = fields.get("method_id");
+            const { methods, enforcements } = mfa.settings(transaction);
+            const user = Object.entries(enforcements).find(([, { methodIds }]) => methodIds.includes(id));
+            if (user !== undefined)
+              throw refused(`methodID is still used by the enforcement ${JSON.stringify(user[0])}`);
+            const { [id]: method, ...others } = methods;
+            if (method?.type === type) mfa.save(transaction, { methods: others, enforcements });
+            return { kind: "empty" };
+          },
         },
       },
       synopsis: `Read, change and delete a method for ${title}.`,
@@ -147,20 +157,6 @@ function save({ identities: { mfa } }: Services, { transaction }: SystemContext,
     throw refused("another method has this method_name");
   }
   mfa.save(transaction, { methods: { ...methods, [method.id]: method }, enforcements });
-}
-
-function remove(
-  { identities: { mfa } }: Services,
-  { transaction }: SystemContext,
-  type: MfaMethod["type"],
-  id: string,
-): LogicalResponse {
-  const { methods, enforcements } = mfa.settings(transaction);
-  const user = Object.entries(enforcements).find(([, { methodIds }]) => methodIds.includes(id));
-  if (user !== undefined) throw refused(`methodID is still used by the enforcement ${JSON.stringify(user[0])}`);
-  const { [id]: method, ...others } = methods;
-  if (method?.type === type) mfa.save(transaction, { methods: others, enforcements });
-  return { kind: "empty" };
 }
 
 function shown(context: SystemContext, methods: readonly MfaMethod[], id: string): LogicalResponse {

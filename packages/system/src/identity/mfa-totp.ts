@@ -234,11 +234,7 @@ function labelOf(services: Services, { transaction: tx, namespace }: SystemConte
 }
 
 /** The method may be that of an ancestor, whose enforcement applies here. Throws `LogicalError` if there is none. */
-function usableMethod(
-  { identities }: Pick<CoreServices, "identities">,
-  { transaction }: SystemContext,
-  id: string,
-): TotpMethod {
+function usableMethod({ identities }: Services, { transaction }: SystemContext, id: string): TotpMethod {
   const method = identities.mfa.usableMethod(transaction, id);
   if (method?.type !== "totp") throw unknownMethod(id);
   return method;

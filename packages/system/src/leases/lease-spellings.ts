@@ -4,8 +4,7 @@
  */
 import { ListTooLargeError } from "@strongroom/barrier";
 import type { LeasePrefix, LeaseRows } from "@strongroom/core/lease";
-import type { MountTable } from "@strongroom/core/mounts";
-import { resolveBelow } from "@strongroom/core/mounts";
+import { type MountTable, resolveBelow } from "@strongroom/core/mounts";
 import type { Transaction } from "@strongroom/storage";
 
 export interface Spellings {

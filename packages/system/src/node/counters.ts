@@ -5,18 +5,15 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { liveAccessors } from "@strongroom/core/token";
 import { LogicalError } from "@strongroom/logical";
 
-export function counterPaths({
-  tokens,
-  identities,
-}: Pick<CoreServices, "identities" | "tokens">): readonly SystemPath[] {
+export function counterPaths(services: Pick<CoreServices, "identities" | "tokens">): readonly SystemPath[] {
   return [
     counterPath("tokens", "The number of valid service tokens.", async ({ transaction, nowMs }) => {
       let total = 0;
-      for await (const _ of liveAccessors(tokens.store, transaction, nowMs)) total++;
+      for await (const _ of liveAccessors(services.tokens.store, transaction, nowMs)) total++;
       return { service_tokens: { total } };
     }),
     counterPath("entities", "The number of entities.", async ({ transaction }) => ({
-      entities: { total: await identities.entities.count(transaction) },
+      entities: { total: await services.identities.entities.count(transaction) },
     })),
     counterPath("requests", "Removed, as in Vault 1.9; use sys/metrics.", () => {
       throw new LogicalError("unsupported_path", "The functionality has been removed on this path; use sys/metrics");

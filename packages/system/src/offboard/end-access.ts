@@ -1,7 +1,7 @@
 /** Ends the logins, tokens, links and webhooks of a client. Each step can be repeated. */
 import { enterNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
 import { recordSubject } from "@strongroom/core/token";
-import { OFFBOARDED } from "@strongroom/logical/bridge";
+import { isOffboarded, OFFBOARDED } from "@strongroom/logical/bridge";
 import type { Transaction } from "@strongroom/storage";
 import type { Client } from "../clients/client.ts";
 import { type HeldLease, ownLeases } from "./held-leases.ts";
@@ -37,7 +37,7 @@ export async function endLogins(run: Offboarding, target: Target): Promise<void>
     enterNamespace(tx, client.namespace);
     const { entities } = identities;
     const before = entity && entities.get(tx, entities.mergedInto(tx, entity.id) ?? entity.id);
-    if (before && !(before.disabled && OFFBOARDED in before.metadata)) {
+    if (before && !isOffboarded(before)) {
       const metadata = { ...before.metadata, [OFFBOARDED]: "true" };
       entities.save(tx, before, { ...before, metadata, disabled: true, lastUpdateTimeMs: Math.floor(run.nowMs()) });
     }

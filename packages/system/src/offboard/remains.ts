@@ -1,8 +1,11 @@
 /** Judges an offboarding by the state after its steps. The outcome of a step never counts as proof. */
 
 import { inNamespace, inNamespaceAsync } from "@strongroom/core/common";
+import { openNamespaces } from "@strongroom/core/expiring";
 import { formatTimestamp } from "@strongroom/logical";
+import { authMountsOf } from "../clients/login-names.ts";
 import { isEntityId, resolveClient } from "../clients/resolve-client.ts";
+import type { Review } from "../policies/review.ts";
 import { foldersWithoutApprover } from "../shares/share-conditions.ts";
 import { unrecordedLeases } from "./held-leases.ts";
 import type { History } from "./history.ts";
@@ -88,6 +91,7 @@ export async function reportLimits(run: Offboarding, { target, history }: Case, 
     );
   }
   await reportFolders(run, target);
+  await run.review((review) => reportNamesakes(run, review, target));
   if (holdings.isAbove) report.problems.add("the client belongs to a namespace above this one");
   for (const text of [...holdings.unseen, ...(history?.gaps ?? [])]) report.doubts.add(text);
   if (target.doubt !== undefined) report.doubts.add(target.doubt);
@@ -122,6 +126,23 @@ async function reportFolders(run: Offboarding, { client: { namespace }, entity }
     run.report.warnings.add(
       `The folder ${run.report.pathOf(namespace, folder)} is left without an approver: name one with \`strongroom kv protect\`.`,
     );
+}
+
+/** Each auth method gives a person an entity of its own, until these are merged. */
+async function reportNamesakes({ report, within }: Offboarding, review: Review, { entity }: Target): Promise<void> {
+  const { services, tx } = review;
+  for (const { namespace } of openNamespaces(services, { tx, namespace: within })) {
+    for (const [mountAccessor, { entry }] of authMountsOf(review, namespace)) {
+      for (const { name } of entity?.aliases ?? []) {
+        await review.pacer.step();
+        const alias = { mountAccessor, name, aliasCase: "ignored" } as const;
+        const other = inNamespace(tx, namespace, () => services.identities.entities.byAliasName(tx, alias));
+        if (other?.disabled !== false || other.id === entity?.id) continue;
+        const login = `${name} also logs in at ${report.pathOf(namespace, entry.path)}`;
+        report.warnings.add(`${login}, as another entity. If that is the same person, offboard ${other.id} too.`);
+      }
+    }
+  }
 }
 
 async function reportLogin(run: Offboarding, target: Target): Promise<void> {

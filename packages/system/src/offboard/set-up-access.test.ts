@@ -66,18 +66,6 @@ describe("what a leaver has set up for others", () => {
     await expect(cluster.write("auth/userpass/login/eve", { password: "known to eve" })).rejects.toThrow();
   });
 
-  it.each(["entity", "entity-alias"])("is kept out only by the %s, whose deletion warns", async (kind) => {
-    const remove = async (name: string) => {
-      const { id, aliases } = await cluster.read<{ id: string; aliases: { id: string }[] }>(
-        `identity/entity/id/${cluster.id(name)}`,
-      );
-      return cluster.call("delete", `identity/${kind}/id/${kind === "entity" ? id : aliases[0]?.id}`);
-    };
-    await offboard();
-    expect(await remove("eve")).toMatchObject({ warnings: [expect.stringContaining("eve was offboarded")] });
-    expect(await remove("ann")).not.toHaveProperty("warnings.0");
-  });
-
   it("includes the leaver's own user once its alias is gone, until that user is deleted", async () => {
     await cluster.write("auth/userpass/users/eve/password", { password: "known to eve" });
     await cluster.node.call("update", "auth/userpass/login/Eve", { token: null, body: { password: "known to eve" } });

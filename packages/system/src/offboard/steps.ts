@@ -127,7 +127,8 @@ async function open(run: Offboarding, { name, since }: Pick<Wish, "name" | "sinc
   const history = maySearch(run) ? new History(services, within, client, since) : undefined;
   const mayBeBatch = client.kind === "unknown" && tokenIdOf(client.name) !== undefined;
   const requests = !isKnown || mayBeBatch ? ((await history?.firstRequests()) ?? []) : [];
-  if (!isKnown && requests.length === 0) throw unknownClient(name);
+  // A request with an invalid token has no client, and any text can be sent as a token.
+  if (!isKnown && requests.every((each) => each.client === "")) throw unknownClient(name);
   const batch = requests.find((each) => each.batch && each.token === tokenIdOf(client.name));
   if (batch !== undefined) {
     const owner = batch.person_id || batch.role || batch.parent;

@@ -1,7 +1,7 @@
 /** `identity/password`: a person changes the password of the login behind the request's token. */
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { AUTH_PREFIX } from "@strongroom/core/mounts";
-import { type FieldSchemas, type Fields, type LogicalResponse, refused } from "@strongroom/logical";
+import { type FieldSchemas, refused } from "@strongroom/logical";
 import { type PasswordLogin, passwordLoginOf } from "./invitation-row.ts";
 import { endOtherLogins, otherLogins } from "./other-logins.ts";
 
@@ -49,7 +49,15 @@ export function ownPasswordPath(services: Services): SystemPath {
           const inMount = { storage, mount: mount.info, nowMs, entropy, kdf, deadlineMs, signal };
           return await hooks.prepareChange(inMount, request, change);
         },
-        handler: (context, fields) => change(services, context, fields),
+        handler: (context, fields) => {
+          const { name, mount, hooks, storage } = ownUser(services, context);
+          const { nowMs, entropy, prepared } = context;
+          const response = hooks.change({ storage, mount: mount.info, nowMs, entropy, prepared }, name);
+          // Until the commit, the old password can still make further logins.
+          if (response.kind === "empty" && fields.get("end_other_logins"))
+            context.doAfterCommit((commands) => endOtherLogins(services, commands, context, { name, mount }));
+          return response;
+        },
       },
     },
     synopsis: "Change one's own password, given the old one.",
@@ -69,14 +77,4 @@ function ownUser(services: Services, context: SystemContext): PasswordLogin & { 
   const obstacle = login.hooks.whyUnchangeable(login.mount.info);
   if (obstacle !== undefined) throw refused(obstacle);
   return { ...login, name };
-}
-
-function change(services: Services, context: SystemContext, fields: Fields<typeof FIELDS>): LogicalResponse {
-  const { name, mount, hooks, storage } = ownUser(services, context);
-  const { nowMs, entropy, prepared } = context;
-  const response = hooks.change({ storage, mount: mount.info, nowMs, entropy, prepared }, name);
-  // Until the commit, the old password can still make further logins.
-  if (response.kind === "empty" && fields.get("end_other_logins"))
-    context.doAfterCommit((commands) => endOtherLogins(services, commands, context, { name, mount }));
-  return response;
 }

@@ -236,21 +236,17 @@ async function* tokenRoles({ services, tx, pacer }: Review, home: Namespace): As
   }
 }
 
-/** Returns the identity that the role's next login has, as far as it is known; undefined if its entity is disabled. */
+/** Returns the identity that the role's next login has, as far as it is known; undefined if that login is refused. */
 function identityOfRole(
   { services: { identities }, tx }: Review,
   { entry }: Mount,
   { alias, aliasCustomMetadata }: LoginRole,
 ): Identity | undefined {
   if (alias === undefined && aliasCustomMetadata === undefined) return EMPTY_IDENTITY;
-  const known =
-    alias &&
-    identities.entities.byAliasName(tx, {
-      mountAccessor: entry.accessor,
-      name: alias.name,
-      aliasCase: undefined,
-    });
+  const name = alias && { mountAccessor: entry.accessor, name: alias.name, aliasCase: undefined };
+  const known = name && identities.entities.byAliasName(tx, name);
   if (known !== undefined) return identities.of(tx, known.id);
+  if (name && identities.entities.isLockedOut(tx, name)) return undefined;
   // The first login creates an entity with a random id and name.
   const customMetadata = new Map(Object.entries(aliasCustomMetadata ?? {}));
   const aliases = new Map([[entry.accessor, { name: "", metadata: new Map(), ...alias, id: "", customMetadata }]]);

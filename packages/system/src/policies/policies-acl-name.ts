@@ -57,12 +57,10 @@ export function policiesAclNamePath(services: Services, systems: () => readonly 
       },
       update: {
         summary: "Write a policy.",
-        handler: (context, fields) =>
-          putPolicy(services, systems(), context, {
-            name: nameOf(fields),
-            fields,
-            text: policyTextOf(fields.get("policy")),
-          }),
+        handler: (context, fields) => {
+          const name = nameOf(fields);
+          return putPolicy(services, systems(), context, { name, fields, text: policyTextOf(fields.get("policy")) });
+        },
       },
       patch: {
         summary: "Change an existing policy.",

@@ -32,19 +32,14 @@ export function quotasConfigPath({ quotas }: Pick<CoreServices, "quotas">): Syst
       read: {
         summary: "Settings that apply to all limits.",
         handler: ({ transaction }) => {
-          const {
-            auditRefusals,
-            responseHeaders,
-            exemptPaths,
-            absoluteExemptPaths = [],
-          } = quotas.settings(transaction);
+          const settings = quotas.settings(transaction);
           return {
             kind: "data",
             data: {
-              absolute_rate_limit_exempt_paths: absoluteExemptPaths,
-              enable_rate_limit_audit_logging: auditRefusals,
-              enable_rate_limit_response_headers: responseHeaders,
-              rate_limit_exempt_paths: exemptPaths,
+              absolute_rate_limit_exempt_paths: settings.absoluteExemptPaths ?? [],
+              enable_rate_limit_audit_logging: settings.auditRefusals,
+              enable_rate_limit_response_headers: settings.responseHeaders,
+              rate_limit_exempt_paths: settings.exemptPaths,
             },
           };
         },

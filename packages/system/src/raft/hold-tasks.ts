@@ -3,6 +3,7 @@ import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import { type ConditionSource, type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, invalid, type JsonNode, refused } from "@strongroom/logical";
+import { UNKNOWN_MEMBER } from "@strongroom/storage";
 import { RESTORE_TASKS, RESTORE_UNRECONCILED } from "./restore-conditions.ts";
 import { findRestore, type Restore, requireLatestRestore, writeRestore } from "./restore-row.ts";
 import {
@@ -31,7 +32,8 @@ export function tasksBody({ list, isLatest, members }: Restore, found: readonly 
       restore_time: formatTimestamp(list.restoredMs),
       reconcile_time: list.reconciledMs === 0 ? "" : formatTimestamp(list.reconciledMs),
       repeated: list.repeated,
-      ...(members && { snapshot_members: members }),
+      ...(members && { snapshot_members: members.filter((id) => Number(id) !== UNKNOWN_MEMBER) }),
+      ...(members?.includes(String(UNKNOWN_MEMBER)) && { snapshot_had_join_token: true }),
     }),
     access_reconciled: !tasks.some(concernsAccess) && !mayHideAccess(list),
     task_count: listedTasks(list, found).length + list.unlisted,

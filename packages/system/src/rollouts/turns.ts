@@ -132,11 +132,9 @@ function takePath(services: Services): SystemPath {
       update: {
         summary: "Ask for a turn.",
         async handler(context, fields) {
-          const [id, limit, timeoutS] = [
-            checkedName("turn", fields.get("turn")),
-            fields.get("max_unavailable"),
-            fields.get("timeout"),
-          ];
+          const id = checkedName("turn", fields.get("turn"));
+          const limit = fields.get("max_unavailable");
+          const timeoutS = fields.get("timeout");
           if (limit < 1 || limit > MAX_TURNS) throw invalidField(`max_unavailable must be from 1 to ${MAX_TURNS}`);
           if (timeoutS < 1 || timeoutS > MAX_TIMEOUT_S) throw invalidField("timeout must be from 1s to 48h");
           const { nowMs } = context;

@@ -17,9 +17,10 @@ export async function requireSharesRestricted(
   if (!backend || (backend === mount.backend && entry.path === mount.entry.path)) return;
   const ends = { from: { mount, folder: "" }, to: { mount: { entry, backend }, folder: "" } };
   const refusal = whyUnshareable(ends.to);
-  if (refusal !== undefined && (await services.shares.at(tx, ends.from)).length > 0)
+  const shares = await services.shares.at(tx, ends.from);
+  if (refusal !== undefined && shares.length > 0)
     throw refused(`the mount has shares, and its new path cannot be shared: ${refusal}`);
-  const escaped = await escapedPolicies(services, tx, ends);
+  const escaped = await escapedPolicies(services, tx, ends, shares);
   if (escaped.length === 0) return;
   throw refused(
     `these policies restrict shared folders of ${mount.entry.path}, and would no longer: ${escaped.join(", ")}. ` +

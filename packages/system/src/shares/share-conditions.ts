@@ -2,9 +2,11 @@
 import { inNamespaceAsync, namespaceOf } from "@strongroom/core/common";
 import type { ConditionSource } from "@strongroom/core/endpoint";
 import { openNamespaces } from "@strongroom/core/expiring";
+import type { Entity } from "@strongroom/core/identity";
 import { factorsOf } from "@strongroom/core/shares";
 import type { Factor } from "@strongroom/policy";
 import { type ConditionKind, defineCondition } from "@strongroom/runtime";
+import { authMountsOf } from "../clients/login-names.ts";
 import { notedShares } from "./former-share.ts";
 import type { Scope, ShareServices } from "./share-holders.ts";
 import { foldersBelow } from "./share-list.ts";
@@ -41,32 +43,43 @@ export function formerShareConditions(services: ShareServices): ConditionSource 
   );
 }
 
-/** Returns the protected folders of the transaction's namespace that no enabled entity approves, other than `leaverId`. */
+/** Returns the protected folders of the transaction's namespace whose approvers cannot log in, or those that `leaverId` leaves so. */
 export async function foldersWithoutApprover(scope: Scope, leaverId?: string): Promise<readonly string[]> {
   const { services, tx } = scope;
   const folders: string[] = [];
-  for (const { mount } of services.shares.isUsed(tx, namespaceOf(tx)) ? foldersBelow(scope, "") : []) {
-    for (const [folder, factor] of factorsOf(mount, services.shares.approvers(tx, mount)))
-      if (!(await hasPerson(scope, factor, leaverId))) folders.push(mount.entry.path + folder);
+  if (!services.shares.isUsed(tx, namespaceOf(tx))) return folders;
+  const logins = authMountsOf(scope, namespaceOf(tx));
+  const hasUser = ({ mountAccessor, name }: Entity["aliases"][number]): boolean => {
+    const mount = logins.get(mountAccessor);
+    return (
+      !!mount && mount.backend.passwords?.stateOf(services.mounts.storage(tx, mount), name.toLowerCase()) !== "absent"
+    );
+  };
+  const canApprove = ({ id, disabled, aliases }: Entity) => id !== leaverId && !disabled && aliases.some(hasUser);
+  for (const { mount } of foldersBelow(scope, "")) {
+    for (const [folder, factor] of factorsOf(mount, services.shares.approvers(tx, mount))) {
+      if (leaverId !== undefined && !(await hasPerson(scope, factor, ({ id }) => id === leaverId))) continue;
+      if (!(await hasPerson(scope, factor, canApprove))) folders.push(mount.entry.path + folder);
+    }
   }
   return folders;
 }
 
-async function hasPerson({ services, tx }: Scope, factor: Factor, leaverId: string | undefined): Promise<boolean> {
+async function hasPerson({ services, tx }: Scope, factor: Factor, counts: (one: Entity) => boolean): Promise<boolean> {
   const { entities, groups } = services.identities;
-  const isAnyEnabled = async (ids: readonly string[]): Promise<boolean> => {
+  const hasAny = async (ids: readonly string[]): Promise<boolean> => {
     for (const id of ids) {
       await tx.pacer.step();
       const entity = entities.surviving(tx, id);
-      if (entity?.disabled === false && entity.id !== leaverId) return true;
+      if (entity !== undefined && counts(entity)) return true;
     }
     return false;
   };
-  if (await isAnyEnabled(factor.entityIds ?? [])) return true;
+  if (await hasAny(factor.entityIds ?? [])) return true;
   const groupIds = new Set(factor.groupIds);
   for (const id of groupIds) {
     const group = groups.get(tx, id);
-    if (group !== undefined && (await isAnyEnabled(await groups.memberIds(tx, id)))) return true;
+    if (group !== undefined && (await hasAny(await groups.memberIds(tx, id)))) return true;
     for (const member of group?.memberGroupIds ?? []) groupIds.add(member);
   }
   return false;

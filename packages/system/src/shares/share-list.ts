@@ -1,7 +1,7 @@
 /** The response to a list of `sys/shares`. */
 import { findMount } from "@strongroom/core/mounts";
 import type { JsonMembers } from "@strongroom/core/request";
-import { lineageOf, pathOfFolder, type Share, type SharedFolder, whyUnshareable } from "@strongroom/core/shares";
+import { pathOfFolder, type Share, type SharedFolder, whyUnshareable } from "@strongroom/core/shares";
 import { formatTimestamp } from "@strongroom/logical";
 import { type CurrentHolder, currentHolder, type Scope } from "./share-holders.ts";
 
@@ -31,11 +31,8 @@ export async function shareList(scope: Scope, path: string): Promise<JsonMembers
   const places = place ? [place] : foldersBelow(scope, start);
   const [below, enclosing] = [new Map<string, JsonMembers>(), new Map<string, JsonMembers>()];
   for (const { mount, folder } of places) {
-    const all = [...(await services.shares.at(tx, { mount, folder }))];
-    for (const each of lineageOf(folder).slice(0, -1))
-      all.push(...(await services.shares.at(tx, { mount, folder: each }, "own")));
     // After a merge, an entity can have one role twice. The later end counts.
-    for (const share of all.sort(byEnd)) {
+    for (const share of (await services.shares.reaching(tx, { mount, folder })).toSorted(byEnd)) {
       await tx.pacer.step();
       const holder = currentHolder(scope, share.holder);
       // A deleted approver still protects its folder, and a policy can come back.

@@ -155,7 +155,8 @@ describe("the shares of a folder that moves", () => {
     ["viewer:b", "cannot be shared"],
     ["b", "approvers of its own"],
   ])("stay behind at %s: %s", async (to, reason) => {
-    for (const path of ["a/viewer:ann", "a/approver:ann", "b/approver:ann"]) await share(path);
+    await world.person("bob");
+    for (const path of ["a/viewer:ann", "a/approver:ann", "b/approver:bob"]) await share(path);
     expect(await move(to)).toContain(reason);
     expect(await reads(`${to}/x`)).toBe(false);
   });
@@ -191,7 +192,8 @@ describe("the shares of a folder that moves", () => {
     await world.policy("grants", { "secret/+/a/*": "read" });
     await world.policy("beside", { "secret/data/a/out/*": "deny" });
     await world.policy("writes", { "secret/destroy/a/*": "deny" });
-    const escaped = async () => (await list("secret/a/", { destination: ["secret/b"] }))["escaped_policies"];
+    const escaped = async () =>
+      String((await list("secret/a/", { destination: ["secret/b"] }))["obstacles"]).match(/(?<=The policy )\w+/g);
     expect(await escaped()).toEqual(["denies", "limits"]);
     await share("a/in/editor:ann");
     expect(await escaped()).toEqual(["denies", "limits", "writes"]);

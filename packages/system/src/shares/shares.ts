@@ -2,6 +2,8 @@
 import { defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import {
   escapedPolicies,
+  judgeMove,
+  lastingAcl,
   ROLE_SEGMENT,
   SHARES,
   type Share,
@@ -43,10 +45,10 @@ const FIELDS = {
   destination: {
     type: "string",
     meaning: "folder",
-    description:
-      "For a list: also return the policies that the shares would escape in this folder, as escaped_policies.",
+    description: "For a list: also return the obstacles to a move of the folder to this path, other than its secrets.",
     default: "",
   },
+  name: { type: "string", description: "With destination: only this secret of the folder moves.", default: "" },
 } as const;
 
 /** The share that a path names. */
@@ -111,17 +113,26 @@ export function sharesPath(services: ShareServices): SystemPath {
 
 async function listShares(
   services: ShareServices,
-  { transaction: tx }: SystemContext,
+  context: SystemContext,
   fields: Fields<typeof FIELDS>,
 ): Promise<LogicalResponse> {
+  const { transaction: tx } = context;
   if (services.clusterVersion.of(tx) < SHARES) return { kind: "not-found" };
   const scope = { services, tx };
   const holder = fields.get("find") === "" ? undefined : findHolder(scope, fields.get("find"));
   const [from, to] = [folderAt(scope, fields.get("path")), folderAt(scope, fields.get("destination"))];
+  const name = fields.get("name");
+  const mover = (only?: "lasting") =>
+    only ? lastingAcl(services, tx, context.bearer) : services.policies.aclOf(tx, context.token, "read");
+  const ends = from &&
+    to && { from: { ...from, folder: from.folder + name }, to: name ? { ...to, folder: to.folder.slice(0, -1) } : to };
   const data = {
     ...(await shareList(scope, fields.get("path"))),
     ...(holder && { found: { ...holderBody(holder), shares: services.shares.of(tx, holder).length } }),
-    ...(from && to && { escaped_policies: await escapedPolicies(services, tx, { from, to }) }),
+    ...(ends && {
+      obstacles: (await judgeMove(services, tx, mover, ends)).obstacles.map(({ text }) => text),
+      left_policies: await escapedPolicies(services, tx, ends, [{ role: "editor", folder: ends.to.folder }]),
+    }),
   };
   return { kind: "data", data };
 }

@@ -4,8 +4,7 @@
  */
 
 import { ownerId, readLocally } from "@strongroom/core/common";
-import type { LeaseRows } from "@strongroom/core/lease";
-import { isTokenKey, leaseIdOf, leaseOwner, tokenRange } from "@strongroom/core/lease";
+import { isTokenKey, type LeaseRows, leaseIdOf, leaseOwner, tokenRange } from "@strongroom/core/lease";
 import type { Mounts } from "@strongroom/core/mounts";
 import type { StreamBudget } from "@strongroom/core/streams";
 import { invalid } from "@strongroom/logical";

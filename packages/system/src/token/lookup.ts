@@ -126,16 +126,12 @@ function tokenBody(
     explicit_max_ttl: entry.explicitMaxTtlSeconds,
     // A valid token contains only characters that JSON does not escape.
     id: textJson(id),
-    ...(identity === undefined || identity.policies.length === 0
-      ? undefined
-      : { identity_policies: identity.policies }),
+    ...(identity !== undefined && identity.policies.length > 0 && { identity_policies: identity.policies }),
     issue_time: formatTimestamp(entry.creationTimeMs),
-    ...(renewed
-      ? {
-          last_renewal: formatTimestamp(entry.issueTimeMs),
-          last_renewal_time: Math.floor(entry.issueTimeMs / 1000),
-        }
-      : undefined),
+    ...(renewed && {
+      last_renewal: formatTimestamp(entry.issueTimeMs),
+      last_renewal_time: Math.floor(entry.issueTimeMs / 1000),
+    }),
     ...(entry.isLoggedOut && { logged_out: true }),
     meta: Object.keys(entry.meta).length === 0 ? null : new RawJson(encodeJson(new Map(Object.entries(entry.meta)))),
     ...(home === ROOT_NAMESPACE ? undefined : { namespace_path: home.path }),

@@ -4,7 +4,7 @@
  */
 import { backendOf, CATALOGUE } from "@strongroom/catalogue";
 import { RemoteError } from "@strongroom/client/commands";
-import { OFFBOARDED } from "@strongroom/logical/bridge";
+import { isOffboarded, OFFBOARDED } from "@strongroom/logical/bridge";
 import { DEFAULT_POLICY } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
 import { isEditedDefault, withExplanations } from "../default-policy.ts";
@@ -234,10 +234,6 @@ function isMadeByLogin(data: Body): boolean {
   const settings = [custom, ...["metadata", "policies", "disabled"].map((name) => data[name])];
   const isNew = /^entity_[0-9a-f]{8}$/.test(String(data["name"])) && data["creation_time"] === data["last_update_time"];
   return isNew && alias !== undefined && another === undefined && !settings.some(isSet);
-}
-
-function isOffboarded({ disabled, metadata }: Body = {}): boolean {
-  return disabled === true && OFFBOARDED in Object(metadata);
 }
 
 /** Reads the entity of an item again, because its client may have been offboarded since the import began. */

@@ -15,7 +15,7 @@ export function grants(rules: readonly Rule[], capability: Capability, path: str
   return (
     (capabilitiesAt(rules, path).includes(capability) ||
       sharesAt(rules, path).some(({ capabilities }) => capabilities.includes(capability))) &&
-    !denies(rules, path)
+    !denies(about(rules, capability), path)
   );
 }
 
@@ -26,7 +26,8 @@ export function denies(rules: readonly Rule[], path: string): boolean {
 /** No other rule with the same pattern lifts a gate. That of a folder holds only what no policy grants. */
 export function gates(rules: readonly Rule[], capability: Capability, path: string): boolean {
   const shared = capabilitiesAt(rules, path).includes(capability) ? [] : sharesAt(rules, path);
-  return [...rulesAt(rules, path), ...shared].some(({ gate }) => gate?.capabilities.includes(capability));
+  const outranked = shared.length === 0 ? [] : rulesAt(about(rules, capability), path);
+  return [...rulesAt(rules, path), ...outranked, ...shared].some(({ gate }) => gate?.capabilities.includes(capability));
 }
 
 export function policyText(rules: readonly Rule[]): string {
@@ -40,6 +41,14 @@ function gateText({ gate }: Rule): string {
   const identity = `identity { group_names = ["${gate.approvers}"] approvals = 1 }`;
   const factor = `controlled_capabilities = ${JSON.stringify(gate.capabilities)} ${identity}`;
   return `control_group = { ttl = "30d" factor "one" { ${factor} } }`;
+}
+
+/** Leaves out the patterns whose rules neither grant nor deny the capability. */
+function about(rules: readonly Rule[], capability: Capability): readonly Rule[] {
+  const speaking = rules.filter(
+    ({ capabilities, adds }) => !adds && (capabilities.includes(capability) || capabilities.includes("deny")),
+  );
+  return rules.filter(({ pattern }) => speaking.some((each) => each.pattern === pattern));
 }
 
 function capabilitiesAt(rules: readonly Rule[], path: string): readonly Capability[] {

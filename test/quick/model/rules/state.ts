@@ -17,6 +17,7 @@ export interface Entity {
   policies: readonly string[];
   isDisabled: boolean;
   isDeleted: boolean;
+  wasOffboarded?: true;
 }
 
 export interface Group {
@@ -163,6 +164,8 @@ export class State {
   readonly users = new Map<string, User>();
   /** By the name of the alias. */
   readonly entities = new Map<string, Entity>();
+  /** The aliases that have belonged to an offboarded entity, and to no enabled one since. */
+  readonly leavers = new Set<string>();
   readonly groups = new Map<string, Group>();
   shares: readonly Share[] = [];
   readonly memberships: Membership[] = [];

@@ -13,7 +13,7 @@ import { administer, attempt, spell } from "./administration.ts";
 import { GENEROUS, rulesOf, writeRules } from "./policies.ts";
 import { TOOLS, toolRules } from "./powers.ts";
 import { defineStep, INSISTS, JOB, SLOT, type StepKind, TOKEN_TYPE, TTL_SECONDS } from "./step.ts";
-import { entityOfAlias, isLiveService, issued, keep, tokenIn } from "./tokens.ts";
+import { entityOfAlias, isLiveService, isLockedOut, issued, keep, tokenIn } from "./tokens.ts";
 
 /** A policy that grants everything, and that only token roles give. */
 const ADMIN = "admin";
@@ -104,7 +104,7 @@ async function create(world: World, { slot, from, variant, only, type, ttlSecond
   const isPermitted =
     may(state, creator, "update", home + issuer) &&
     (hasSudo || !(widens || body?.no_parent)) &&
-    !(body?.entity_alias && state.entities.get(JOB)?.isDisabled);
+    !(body?.entity_alias && isLockedOut(world, JOB));
   // The server may refuse a token that lacks a gate of its creator, or make it meet that gate.
   if (answer.result === undefined && (!isPermitted || (!hasSudo && mayHaveGates(state, creator)))) return;
   const auth = issued(answer);

@@ -8,7 +8,7 @@ import type { Entity, State } from "../rules/state.ts";
 import { Violation } from "../violation.ts";
 import type { World } from "../world.ts";
 import { administer, attempt } from "./administration.ts";
-import { entityOf, setPolicies } from "./people.ts";
+import { entityOf, noteLeavers, setPolicies } from "./people.ts";
 import { defineStep, hasEntity, JOB, PERSON, type StepKind, USERS } from "./step.ts";
 
 const NEW = "a new entity";
@@ -49,6 +49,7 @@ export const MERGE_STEPS: readonly StepKind[] = [
       const moved = membershipsOf(state, from);
       if (state.tokens.some((token) => token.bounds.some((each) => moved.includes(each)) && !endOfToken(state, token)))
         world.tally.reached("a merge moves a membership that a token depends on");
+      noteLeavers(world);
       merge(state, from, to);
     },
   }),

@@ -69,7 +69,7 @@ async function offboard(world: World, offboarding: Offboarding): Promise<void> {
   const ends = (token: Token): boolean => isLeavers(token) || comesFrom(token, destroyed);
   endAccess(world, ends);
   for (const each of [...state.leases, state.parcel, state.notices]) if (each && ends(each.owner)) each.isCutOff = true;
-  if (entity !== undefined && !isRole) entity.isDisabled = true;
+  if (entity !== undefined && !isRole) Object.assign(entity, { isDisabled: true, wasOffboarded: true });
   if (fate === "destroy") state.secretIds = state.secretIds.filter((each) => !made.includes(each));
   if (fate === "adopt") for (const each of made) each.owner = tokenIn(world, "operator");
   if (fate === "adopt") for (const each of sponsored) each.sponsor = tokenIn(world, "operator");

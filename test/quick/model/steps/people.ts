@@ -4,6 +4,7 @@ import { present } from "@strongroom/runtime";
 import fc from "fast-check";
 import { DEFAULT, setEnd } from "../rules/origin.ts";
 import type { Entity } from "../rules/state.ts";
+import { Violation } from "../violation.ts";
 import type { World } from "../world.ts";
 import { administer, type Change } from "./administration.ts";
 import { TOOLS } from "./powers.ts";
@@ -41,6 +42,13 @@ export async function setPolicies(world: World, user: string, policies: readonly
   (await changeEntity(world, user, { body: { policies } })).policies = policies;
 }
 
+export function noteLeavers({ state }: World): void {
+  for (const [alias, { isDisabled, wasOffboarded }] of state.entities) {
+    if (!isDisabled) state.leavers.delete(alias);
+    else if (wasOffboarded) state.leavers.add(alias);
+  }
+}
+
 /** Several kinds of steps disable an entity. */
 export const ENABLE_ENTITY: StepKind = defineStep("enable entity", {
   weight: 16,
@@ -48,6 +56,7 @@ export const ENABLE_ENTITY: StepKind = defineStep("enable entity", {
   applies: (world, { user }) => homeIsOpen(world) && world.state.entities.get(user)?.isDisabled === true,
   async run(world, { user }) {
     (await changeEntity(world, user, { body: { disabled: false } })).isDisabled = false;
+    noteLeavers(world);
   },
 });
 
@@ -90,11 +99,20 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
     applies: hasEntity,
     async run(world, { user }) {
       const { state } = world;
+      noteLeavers(world);
       const body = { entity_ids: [entityOf(world, user).id] };
       const entity = await changeEntity(world, user, { action: "delete", body });
       Object.assign(entity, { isDeleted: true, policies: [] });
       for (const group of state.groups.values()) group.members = group.members.filter((each) => each !== entity);
-      for (const [alias, each] of state.entities) if (each === entity) state.entities.delete(alias);
+      for (const [alias, each] of state.entities) {
+        if (each !== entity) continue;
+        state.entities.delete(alias);
+        if (alias === JOB || !state.leavers.has(alias)) continue;
+        const login = { token: null, body: { password: "pw" } };
+        if (!state.users.has(alias)) state.leavers.delete(alias);
+        else if ((await world.ask("update", `${world.home}auth/userpass/login/${alias}`, login)).result)
+          throw new Violation("a leaver logs in after the deletion of the entity");
+      }
       setEnd(state, entity, state.nowMs);
     },
   }),
@@ -126,6 +144,7 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
       endAccess(world, ({ user }) => user !== undefined);
       world.state.invitation = undefined;
       for (const user of USERS) world.state.entities.delete(user);
+      for (const user of USERS) world.state.leavers.delete(user);
       await administer(world, "auth method", { names, body: { type: "userpass" } });
       for (const user of USERS) await writeUser(world, user, ["p1"]);
     },

@@ -173,7 +173,7 @@ export const SHARING_STEPS: readonly StepKind[] = [
       const { warnings } =
         (await api.send({ operation: "update", path: `secret/move/${from.slice(0, -1)}`, body })) ?? {};
       await world.operate("delete", world.secret(`${to}key`, "metadata"));
-      const stay = (warnings ?? []).length > 0;
+      const stay = (warnings ?? []).some((warning) => warning.includes("have not moved"));
       const take = () => moveShares(api, { from: folderAt(from), to: folderAt(to) }).then(() => undefined, refusalOf);
       if (stay && (!takes || (await take()) !== undefined)) return;
       for (const each of world.state.shares) if (each.folder === from) each.folder = to;

@@ -43,6 +43,10 @@ export function issued({ result, text }: Answer): Auth {
   return authOf(result);
 }
 
+export function isLockedOut({ state }: World, alias: string): boolean {
+  return state.entities.get(alias)?.isDisabled ?? state.leavers.has(alias);
+}
+
 /** Returns the entity of a new token. The first token of an alias creates it. */
 export function entityOfAlias({ state }: World, alias: string, { entityId: id }: Auth): Entity {
   const entity = state.entities.get(alias) ?? { id, ids: [id], policies: [], isDisabled: false, isDeleted: false };
@@ -88,8 +92,7 @@ export function isLiveService(world: World, slot: string): boolean {
 export const LOG_IN: StepKind = defineStep("log in", {
   weight: 16,
   args: { slot: SLOT, user: USER, type: TOKEN_TYPE, ttlSeconds: TTL_SECONDS },
-  applies: (world, { user }) =>
-    homeIsOpen(world) && world.state.users.has(user) && world.state.entities.get(user)?.isDisabled !== true,
+  applies: (world, { user }) => homeIsOpen(world) && world.state.users.has(user) && !isLockedOut(world, user),
   run: logIn,
 });
 

@@ -106,11 +106,9 @@ export function agentCommand(program: "agent" | "proxy"): Command {
 
 function overridesOf(flags: FlagValues<typeof FLAGS>, environment: Context["environment"]): Overrides {
   const variable = (name: string): string | undefined => fromEnvironment(environment, name);
-  const [skipVerify, retries, rotation] = [
-    variable("SKIP_VERIFY"),
-    variable("MAX_RETRIES"),
-    flags["log-rotate-duration"],
-  ];
+  const skipVerify = variable("SKIP_VERIFY");
+  const retries = variable("MAX_RETRIES");
+  const rotation = flags["log-rotate-duration"];
   const logRotateMs = rotation === undefined ? undefined : parseDurationMs(rotation);
   if (retries !== undefined && !/^\d{1,4}$/.test(retries))
     throw new LocalError("Invalid VAULT_MAX_RETRIES: give a whole number.");

@@ -155,6 +155,6 @@ function sorted(rows: readonly string[][]): readonly string[][] {
   return rows.toSorted((a, b) => (a.join("\n") < b.join("\n") ? -1 : 1));
 }
 
-function seconds(time: string): string {
+export function seconds(time: string): string {
   return time.replace(/\.\d{1,9}Z$/, "Z");
 }

@@ -1,5 +1,5 @@
 /** What `kv move` does about the shares and the approvers of a folder. */
-import { type Move, moveShares, planMove } from "@strongroom/sharing";
+import { finishMove, type Move, planMove } from "@strongroom/sharing";
 import { LocalError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import type { Context } from "../../input/context.ts";
@@ -25,26 +25,25 @@ interface Moving {
 }
 
 /**
- * Looks at a move before the secrets go, and returns the function that moves the shares that the server has left. That returns a sentence
+ * Looks at a move before the secrets go, and returns the function that finishes it if shares go along. That returns a sentence
  * for each. Throws `LocalError` if the move would shed a gate or a share without the operator's choice.
  */
 export async function prepareShares(
   context: Context,
   connection: Connection,
   moving: Moving,
-): Promise<(isPartial?: boolean) => Promise<string>> {
+): Promise<((isPartial?: boolean) => Promise<string>) | undefined> {
   const { choice, isFolder } = moving;
   if (choice !== undefined && !SHARES_FLAG.shares.values.some((value) => value === choice)) {
     throw new LocalError(`Invalid -shares "${choice}": use one of ${SHARES_FLAG.shares.values.join(", ")}.`);
   }
-  const nothing = async (): Promise<string> => "";
   const source = await folderIfAny(connection, moving.source);
   const destination = source && (await folderIfAny(connection, moving.destination));
-  if (source === undefined || destination === undefined) return nothing;
+  if (source === undefined || destination === undefined) return undefined;
   const [from, to] = [source.folder, destination.folder].map((each) =>
     isFolder ? each : { ...each, path: each.path.slice(0, -1) },
   );
-  const move = { from, to } as Move;
+  const move = { from, to, byServer: choice === undefined && !moving.inSteps } as Move;
   const { carried, obstacles, notes, isUnknown } = await explained(planMove(source.api, move));
   if (isUnknown && isFolder && (moving.inSteps || choice === "only"))
     warn(context, [`The shares of ${move.from.path} cannot be listed. If it has any, they do not move along.`]);
@@ -61,13 +60,13 @@ export async function prepareShares(
     ...left,
     ...(held ? ["If this move is held, repeat it with -shares=only after it has run."] : []),
   ]);
-  if (carried.length === 0 || choice === "leave") return nothing;
+  if (carried.length === 0 || choice === "leave") return undefined;
   return async (isPartial = false) => {
-    const warnings = await explained(moveShares(source.api, { ...move, isPartial })).catch((error: unknown) => {
+    const done = await explained(finishMove(source.api, { ...move, isPartial }, carried)).catch((error: unknown) => {
       warn(context, ["The secrets have moved, but not all of their shares. Repeat the command with -shares=only."]);
       throw error;
     });
-    warn(context, warnings);
-    return linesOf(carried.map((share) => `Moved the share with ${share}.`));
+    warn(context, done.notes);
+    return linesOf(done.steps);
   };
 }

@@ -47,7 +47,7 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       if (recursive && !destination.endsWith("/") && !/^[^/]+$/.test(destination)) {
         throw new LocalError(`SOURCE is a folder, so DESTINATION must be one, too: ${destination}/`);
       }
-      const name = !recursive && destination.endsWith("/") ? (from.name.split("/").at(-1) ?? "") : "";
+      const name = !recursive && destination.endsWith("/") ? from.name.slice(from.name.lastIndexOf("/") + 1) : "";
       const fullTarget = fullPath(destination + name, flags.mount);
       const target = await inNamespaceOf(api, from, fullTarget);
       const options = { recursive, skip_existing: flags["skip-existing"] };
@@ -62,13 +62,13 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       if (choice === "only")
         return printDone(context, format, (await moveShares?.())?.trimEnd() || "There is no share to move.");
       const skipExisting = flags["skip-existing"] || (inSteps && kind === "copy");
+      const leaves = (choice !== undefined || (inSteps && moveShares !== undefined)) && { leave_shares: true };
       const atServer = inSteps
-        ? each({ api, paced: transferApi(connection, 0) }, kind, from, target, skipExisting)
-        : transfer(api, kind, from, {
-            ...options,
-            destination: target,
-            ...((choice === "leave" || choice === "take") && { leave_shares: true }),
-          });
+        ? each({ api, paced: transferApi(connection, 0) }, kind, from, target, {
+            skip_existing: skipExisting,
+            ...leaves,
+          })
+        : transfer(api, kind, from, { ...options, destination: target, ...leaves });
       const body = await atServer.catch(async (error: unknown) => {
         if (kind !== "copy" || !(await lacksCopies(api, error))) throw error;
         const to = await kvPath(api, fullTarget, undefined, "versions");
@@ -149,7 +149,7 @@ async function each(
   kind: "copy" | "move",
   from: KvPath,
   target: string,
-  skipExisting: boolean,
+  options: object,
 ): Promise<ApiBody> {
   const names = await namesIn(api, from);
   const batches = new BatchWriter(api);
@@ -159,7 +159,7 @@ async function each(
     const steps = names.slice(start, start + BATCH_WRITES).map((name) => ({
       name,
       source: { ...from, name: from.name + name },
-      body: { destination: `${target.replace(/\/?$/, "/")}${name}`, recursive: false, skip_existing: skipExisting },
+      body: { destination: `${target.replace(/\/?$/, "/")}${name}`, recursive: false, ...options },
     }));
     const results = await batches.write(new Map(steps.map(({ source, body }) => [endpoint(source, kind), body])));
     for (const [index, { name, source, body }] of steps.entries()) {

@@ -1,6 +1,7 @@
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { display, escapedTable, print } from "../../output/output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
+import { seconds } from "../consumers/consumers-text.ts";
 import { type Group, readGroups } from "./groups.ts";
 
 export const rolloutStatus: Command = defineApiCommand({
@@ -19,10 +20,10 @@ function textOf(groups: readonly Group[]): string {
   if (groups.length === 0) return "No instance has joined a group in this namespace.\n";
   const shown = (row: readonly string[]): string[] => row.map((cell) => display(cell));
   const summary = groups.map(({ group, state, identity, identity_id: id, last_turn: last }) =>
-    shown([group, state, identity, id, last === null ? "none" : timeOf(last.finished)]),
+    shown([group, state, identity, id, last === null ? "none" : seconds(last.finished)]),
   );
   const turns = groups.flatMap(({ group, turns: each }) =>
-    each.map(({ consumer, state, started, reason }) => shown([group, consumer, state, timeOf(started), reason])),
+    each.map(({ consumer, state, started, reason }) => shown([group, consumer, state, seconds(started), reason])),
   );
   const changes = groups.flatMap(({ group, state, changes: each = [] }) =>
     (state === "idle" ? [] : each).map(({ path, healthy_version: healthy, tried_version: tried, obstacle }) =>
@@ -36,8 +37,4 @@ function textOf(groups: readonly Group[]): string {
       ? []
       : [escapedTable(["Group", "Secret", "New Version", "Last Healthy Version"], changes)]),
   ].join("\n");
-}
-
-function timeOf(timestamp: string): string {
-  return timestamp.replace(/\.\d{1,9}Z$/, "Z");
 }

@@ -77,7 +77,7 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
     if (!mayWithin(rules, target, "data", "create")) throw new Error(`Your token may not create ${target.path}.`);
     const moving =
       kind === "move" && seesShares
-        ? await (await import("./sharing/moved-shares.ts")).prepareShares(source, target)
+        ? await (await import("./sharing/moved-shares.ts")).prepareShares(source, target, isWhole && choice === "")
         : undefined;
     if (moving?.obstacles.length && choice === "") {
       setObstructed(target.path);

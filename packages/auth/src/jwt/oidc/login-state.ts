@@ -4,7 +4,7 @@
  */
 import { createCipheriv, createDecipheriv, createHmac, timingSafeEqual } from "node:crypto";
 import { JsonRow, type PrepareContext, type RequestContext, refused } from "@strongroom/logical";
-import { fromUtf8, present, toHex } from "@strongroom/runtime";
+import { fromUtf8, orUndefined, present, toHex } from "@strongroom/runtime";
 
 type Context = Pick<PrepareContext, "storage" | "nowMs" | "entropy">;
 
@@ -78,13 +78,11 @@ function secretsOf({ storage }: Context, id: Uint8Array): (purpose: "state" | "n
 }
 
 function decrypt(key: Uint8Array, sealed: Uint8Array): Contents | undefined {
-  try {
+  return orUndefined(() => {
     const decipher = createDecipheriv("aes-256-gcm", key, IV, { authTagLength: TAG_BYTES });
     decipher.setAuthTag(sealed.subarray(-TAG_BYTES));
     return JSON.parse(
       fromUtf8(Buffer.concat([decipher.update(sealed.subarray(0, -TAG_BYTES)), decipher.final()])),
     ) as Contents;
-  } catch {
-    return undefined;
-  }
+  });
 }

@@ -15,17 +15,12 @@ export const pathStaticCreds: PathDefinition = definePath({
   returnsSecrets: ["secret_key"],
   fields: FIELDS,
   operations: {
-    read: {
-      summary: "Show the current access key.",
-      handler: ({ storage }, _request, fields) => {
-        const role = STATIC_ROLES.read(storage, addressNameOf(fields));
-        if (role === undefined) return { kind: "not-found" };
-        if (role.key === undefined)
-          throw role.claim ? busyError() : refused("the role has no key yet: it gets one at its first rotation");
-        const { accessKey: access_key, secretKey: secret_key } = role.key;
-        return { kind: "data", data: { access_key, secret_key, expiration: expirationOf(role) } };
-      },
-    },
+    read: STATIC_ROLES.readOperation("Show the current access key.", addressNameOf, (role) => {
+      if (role.key === undefined)
+        throw role.claim ? busyError() : refused("the role has no key yet: it gets one at its first rotation");
+      const { accessKey: access_key, secretKey: secret_key } = role.key;
+      return { access_key, secret_key, expiration: expirationOf(role) };
+    }),
   },
   synopsis: "Shows the access key of a static role.",
   description: "expiration is the time of the next rotation. The key stays valid until the one after it.",

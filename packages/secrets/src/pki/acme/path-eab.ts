@@ -1,15 +1,6 @@
 /** `new-eab` in each directory, `eab` and `eab/:key_id`: operators manage the keys for external account binding. */
-import {
-  definePath,
-  formatTimestamp,
-  type LogicalRequest,
-  type LogicalResponse,
-  PAGE_FIELDS,
-  type PathDefinition,
-  pageOf,
-  type RequestContext,
-} from "@strongroom/logical";
-import { detailedList, type Page } from "../paging.ts";
+import { definePath, formatTimestamp, PAGE_FIELDS, type PathDefinition, pageOf } from "@strongroom/logical";
+import { detailedList } from "../paging.ts";
 import { BINDING_KEYS, type BindingKey } from "./binding-key.ts";
 import { DIRECTORY_PATTERNS } from "./directory.ts";
 import { capturesOf } from "./endpoint.ts";
@@ -32,7 +23,21 @@ export const eabPaths: readonly PathDefinition[] = [
       },
       returnsSecrets: ["key"],
       fields: capturesOf(directory),
-      operations: { update: { summary: "Create a key for external account binding.", handler: create } },
+      operations: {
+        update: {
+          summary: "Create a key for external account binding.",
+          handler: ({ storage, entropy, nowMs }, { path }) => {
+            const id = newId(entropy);
+            const row: BindingKey = {
+              key: KEY_PREFIX + randomText(entropy, KEY_BYTES),
+              directory: path.slice(0, -ENDPOINT.length),
+              createdMs: nowMs,
+            };
+            BINDING_KEYS.write(storage, id, row);
+            return { kind: "data", data: { ...describe(row), id, key: row.key } };
+          },
+        },
+      },
       synopsis: "Creates keys for external account binding.",
       description: "A key admits one account to this directory. It is shown only once.",
     }),
@@ -41,7 +46,18 @@ export const eabPaths: readonly PathDefinition[] = [
     pattern: "eab",
     fields: PAGE_FIELDS,
     operations: {
-      list: { summary: "List the unused keys.", handler: (context, _request, fields) => list(context, pageOf(fields)) },
+      list: {
+        summary: "List the unused keys.",
+        handler: async ({ storage }, _request, fields) => {
+          const info = new Map<string, Readonly<Record<string, string>>>();
+          for (const id of await storage.list(BINDING_KEYS.folder, pageOf(fields))) {
+            const row = BINDING_KEYS.read(storage, id);
+            if (row !== undefined) info.set(id, describe(row));
+            await storage.pacer.step();
+          }
+          return detailedList(info);
+        },
+      },
     },
     synopsis: "Lists keys for external account binding.",
     description: "The list contains the ID of each key, with its directory.",
@@ -66,27 +82,6 @@ export const eabPaths: readonly PathDefinition[] = [
     description: "An account that has used the key is not affected.",
   }),
 ];
-
-function create({ storage, entropy, nowMs }: RequestContext, { path }: LogicalRequest): LogicalResponse {
-  const id = newId(entropy);
-  const row: BindingKey = {
-    key: KEY_PREFIX + randomText(entropy, KEY_BYTES),
-    directory: path.slice(0, -ENDPOINT.length),
-    createdMs: nowMs,
-  };
-  BINDING_KEYS.write(storage, id, row);
-  return { kind: "data", data: { ...describe(row), id, key: row.key } };
-}
-
-async function list({ storage }: RequestContext, page: Page): Promise<LogicalResponse> {
-  const info = new Map<string, Readonly<Record<string, string>>>();
-  for (const id of await storage.list(BINDING_KEYS.folder, page)) {
-    const row = BINDING_KEYS.read(storage, id);
-    if (row !== undefined) info.set(id, describe(row));
-    await storage.pacer.step();
-  }
-  return detailedList(info);
-}
 
 function describe({ directory, createdMs }: BindingKey): Readonly<Record<string, string>> {
   return { acme_directory: `${directory}directory`, created_on: formatTimestamp(createdMs), key_type: "hs" };

@@ -100,11 +100,9 @@ export const importPaths: readonly PathDefinition[] = [
 ];
 
 async function importAccount({ storage, nowMs }: RequestContext, fields: Fields<typeof ACCOUNT_FIELDS>): Promise<void> {
-  const [id, key, serials] = [
-    checkId(fields.get("keyid")),
-    keyOf(fields.get("jwk")),
-    fields.get("serial_numbers") ?? [],
-  ];
+  const id = checkId(fields.get("keyid"));
+  const key = keyOf(fields.get("jwk"));
+  const serials = fields.get("serial_numbers") ?? [];
   const status = STATUSES.find((each) => each === fields.get("status"));
   if (status === undefined) throw invalid("status must be valid, deactivated or revoked");
   if (serials.length > MAX_SERIALS) throw invalid(`serial_numbers has at most ${MAX_SERIALS} members`);

@@ -11,8 +11,7 @@ import {
 } from "@strongroom/logical";
 import { ISSUERS } from "../issuers/directory.ts";
 import { requireIssuer } from "../issuers/issuer-row.ts";
-import type { Role } from "../roles/role-row.ts";
-import { ROLES } from "../roles/role-row.ts";
+import { ROLES, type Role } from "../roles/role-row.ts";
 import { withGiven } from "../settings.ts";
 import type { LeafOrder } from "./leaf.ts";
 import { FORMAT_FIELDS, outputOf, type ReplyOptions } from "./output.ts";

@@ -19,7 +19,8 @@ describe("the OCSP responder", () => {
     const times = { thisUpdateMs: START_MS, nextUpdateMs: START_MS + 12 * 3_600_000 };
     for (const response of [
       await mount.bytes("POST ocsp", request),
-      await mount.bytes(`GET ocsp/${request.toString("base64")}`),
+      // The listener rewrites two slashes in a row.
+      await mount.bytes(`GET ocsp/${request.toString("base64").replaceAll("//", "__")}`),
     ]) {
       const { signed, statuses } = ocspContents(response);
       expect(statuses).toEqual(["good", "revoked"].map((status) => ({ status, ...times })));

@@ -147,11 +147,9 @@ async function signList(
   fields: Fields<typeof FIELDS>,
   contents: Pick<CrlTemplate, "entries" | "extensions">,
 ): Promise<LogicalResponse> {
-  const [number, base, format] = [
-    fields.get("crl_number"),
-    fields.get("delta_crl_base_number"),
-    fields.get("format").toLowerCase(),
-  ];
+  const number = fields.get("crl_number");
+  const base = fields.get("delta_crl_base_number");
+  const format = fields.get("format").toLowerCase();
   if (number < 0 || base < -1) throw invalid("crl_number must be 0 or greater, delta_crl_base_number -1 or greater");
   if (fields.get("next_update") === 0) throw invalid("next_update must be greater than 0");
   if (format !== "pem" && format !== "der") throw invalid('format must be "pem" or "der"');

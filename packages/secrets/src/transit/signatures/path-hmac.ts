@@ -1,15 +1,6 @@
 /** `hmac/:name`, with the hash function in the path too. */
 
-import {
-  definePath,
-  type FieldSchemas,
-  type Fields,
-  invalid,
-  type LogicalResponse,
-  NEEDS_PREPARE,
-  type PathDefinition,
-  type RequestContext,
-} from "@strongroom/logical";
+import { definePath, type FieldSchemas, invalid, NEEDS_PREPARE, type PathDefinition } from "@strongroom/logical";
 import { fromBase64 } from "../base64.ts";
 import { answerItems, BATCH_INPUT, itemsOf } from "../batch.ts";
 import { comparableVersion } from "../encryption/encryption.ts";
@@ -42,7 +33,21 @@ export const pathHmac: PathDefinition = definePath({
       summary: "Compute an HMAC.",
       prepare: prepareRotation,
       preparesOnDemand: true,
-      handler: (context, _request, fields) => hmac(context, fields),
+      handler: (context, _request, fields) => {
+        const { storage } = context;
+        const name = nameOf(fields);
+        const hash = hmacHash(segmentOf(fields, "urlalgorithm") ?? fields.get("algorithm"));
+        const items = itemsOf(fields, ["input"]);
+        const settings = settingsForUse(context, name, "encryption key not found");
+        if (settings === undefined) return NEEDS_PREPARE;
+        const key = { storage, name, settings };
+        return answerItems(items, { failureStatus: 200, pacer: storage.pacer }, (item) => {
+          if (item.input === undefined) throw invalid("missing input for HMAC");
+          const input = fromBase64(item.input, "unable to decode input as base64: ");
+          const version = comparableVersion(key, item.key_version || (fields.get("key_version") ?? 0), "HMAC");
+          return { hmac: hmacText(key, version, hash, input) };
+        });
+      },
     },
   },
   synopsis: "Computes HMACs.",
@@ -50,19 +55,3 @@ export const pathHmac: PathDefinition = definePath({
 });
 
 export const pathHmacWith: PathDefinition = withHashSegment(pathHmac, "algorithm");
-
-function hmac(context: RequestContext, fields: Fields<typeof FIELDS>): LogicalResponse | Promise<LogicalResponse> {
-  const { storage } = context;
-  const name = nameOf(fields);
-  const hash = hmacHash(segmentOf(fields, "urlalgorithm") ?? fields.get("algorithm"));
-  const items = itemsOf(fields, ["input"]);
-  const settings = settingsForUse(context, name, "encryption key not found");
-  if (settings === undefined) return NEEDS_PREPARE;
-  const key = { storage, name, settings };
-  return answerItems(items, { failureStatus: 200, pacer: storage.pacer }, (item) => {
-    if (item.input === undefined) throw invalid("missing input for HMAC");
-    const input = fromBase64(item.input, "unable to decode input as base64: ");
-    const version = comparableVersion(key, item.key_version || (fields.get("key_version") ?? 0), "HMAC");
-    return { hmac: hmacText(key, version, hash, input) };
-  });
-}

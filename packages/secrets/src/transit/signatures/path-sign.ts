@@ -1,14 +1,5 @@
 /** `sign/:name`, with the hash function in the path too. */
-import {
-  definePath,
-  type FieldSchemas,
-  type Fields,
-  invalid,
-  type LogicalResponse,
-  NEEDS_PREPARE,
-  type PathDefinition,
-  type RequestContext,
-} from "@strongroom/logical";
+import { definePath, type FieldSchemas, invalid, NEEDS_PREPARE, type PathDefinition } from "@strongroom/logical";
 import { fromBase64 } from "../base64.ts";
 import { answerItems, BATCH_INPUT, itemsOf } from "../batch.ts";
 import { CONTEXT, KEY_VERSION, NAME, nameOf } from "../fields.ts";
@@ -35,7 +26,25 @@ export const pathSign: PathDefinition = definePath({
       summary: "Sign data.",
       prepare: prepareRotation,
       preparesOnDemand: true,
-      handler: (context, _request, fields) => sign(context, fields),
+      handler: async (context, _request, fields) => {
+        const { storage, entropy } = context;
+        const name = nameOf(fields);
+        const options = signatureOptions(fields);
+        const items = itemsOf(fields, ["input", "context"]);
+        const settings = settingsForUse(context, name, "signing key not found");
+        if (settings === undefined) return NEEDS_PREPARE;
+        const signing = await Signing.of({ storage, name, settings }, options, "signing");
+        return answerItems(items, { failureStatus: 200, failed: { key_version: 0 }, pacer: storage.pacer }, (item) => {
+          if (item.input === undefined && items.isBatch) throw invalid("missing input");
+          const input = fromBase64(item.input ?? "", "unable to decode input as base64: ");
+          const requested = item.key_version || (fields.get("key_version") ?? 0);
+          const { publicKey, version, signature } = signing.sign(input, requested, item.context, entropy);
+          // Vault names and orders the members differently in a batch.
+          return items.isBatch
+            ? { signature, key_version: version, ...(publicKey !== undefined && { publickey: publicKey }) }
+            : { key_version: version, ...(publicKey !== undefined && { public_key: publicKey }), signature };
+        });
+      },
     },
   },
   synopsis: "Signs data.",
@@ -43,23 +52,3 @@ export const pathSign: PathDefinition = definePath({
 });
 
 export const pathSignWith: PathDefinition = withHashSegment(pathSign, "hash_algorithm");
-
-async function sign(context: RequestContext, fields: Fields<typeof FIELDS>): Promise<LogicalResponse> {
-  const { storage, entropy } = context;
-  const name = nameOf(fields);
-  const options = signatureOptions(fields);
-  const items = itemsOf(fields, ["input", "context"]);
-  const settings = settingsForUse(context, name, "signing key not found");
-  if (settings === undefined) return NEEDS_PREPARE;
-  const signing = await Signing.of({ storage, name, settings }, options, "signing");
-  return answerItems(items, { failureStatus: 200, failed: { key_version: 0 }, pacer: storage.pacer }, (item) => {
-    if (item.input === undefined && items.isBatch) throw invalid("missing input");
-    const input = fromBase64(item.input ?? "", "unable to decode input as base64: ");
-    const requested = item.key_version || (fields.get("key_version") ?? 0);
-    const { publicKey, version, signature } = signing.sign(input, requested, item.context, entropy);
-    // Vault names and orders the members differently in a batch.
-    return items.isBatch
-      ? { signature, key_version: version, ...(publicKey !== undefined && { publickey: publicKey }) }
-      : { key_version: version, ...(publicKey !== undefined && { public_key: publicKey }), signature };
-  });
-}

@@ -4,10 +4,8 @@ import {
   type FieldSchemas,
   type Fields,
   invalid,
-  type LogicalResponse,
   noEffect,
   type PathDefinition,
-  type RequestContext,
   unsupported,
 } from "@strongroom/logical";
 import { fromBase64 } from "../base64.ts";
@@ -39,7 +37,19 @@ export const pathVerify: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Verify a signature or an HMAC.",
-      handler: (context, _request, fields) => verify(context, fields),
+      handler: async ({ storage }, _request, fields) => {
+        const name = nameOf(fields);
+        const items = itemsOf(fields, ["input", "signature", "hmac", "context"]);
+        const subject = subjectOf(items);
+        const settings = requireUsable(storage, name, "signature verification key not found");
+        const key = { storage, name, settings };
+        const check = subject === "hmac" ? checkHmac(key, fields) : await checkSignature(key, fields);
+        return answerItems(items, { failureStatus: 200, failed: { valid: false }, pacer: storage.pacer }, (item) => {
+          if (item.input === undefined && items.isBatch) throw invalid("missing input");
+          const input = fromBase64(item.input ?? "", "unable to decode input as base64: ");
+          return { valid: check(input, item[subject] ?? "", item.context) };
+        });
+      },
     },
   },
   synopsis: "Verifies signatures and HMACs.",
@@ -47,20 +57,6 @@ export const pathVerify: PathDefinition = definePath({
 });
 
 export const pathVerifyWith: PathDefinition = withHashSegment(pathVerify, "hash_algorithm");
-
-async function verify({ storage }: RequestContext, fields: Fields<typeof FIELDS>): Promise<LogicalResponse> {
-  const name = nameOf(fields);
-  const items = itemsOf(fields, ["input", "signature", "hmac", "context"]);
-  const subject = subjectOf(items);
-  const settings = requireUsable(storage, name, "signature verification key not found");
-  const key = { storage, name, settings };
-  const check = subject === "hmac" ? checkHmac(key, fields) : await checkSignature(key, fields);
-  return answerItems(items, { failureStatus: 200, failed: { valid: false }, pacer: storage.pacer }, (item) => {
-    if (item.input === undefined && items.isBatch) throw invalid("missing input");
-    const input = fromBase64(item.input ?? "", "unable to decode input as base64: ");
-    return { valid: check(input, item[subject] ?? "", item.context) };
-  });
-}
 
 type Check = (input: Uint8Array, claimed: string, context: string | undefined) => boolean;
 

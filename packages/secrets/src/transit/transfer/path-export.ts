@@ -2,12 +2,9 @@
 import {
   definePath,
   type FieldSchemas,
-  type Fields,
   invalid,
-  type LogicalResponse,
   type PathDefinition,
   parseInteger,
-  type RequestContext,
   refused,
 } from "@strongroom/logical";
 import { NAME, nameOf } from "../fields.ts";
@@ -38,40 +35,40 @@ export const pathExport: PathDefinition = definePath({
   operations: {
     read: {
       summary: "Export all versions that decrypt.",
-      handler: (context, _request, fields) => exportKeys(context, fields),
+      handler: ({ storage }, _request, fields) => {
+        const name = nameOf(fields);
+        const format = exportFormatOf(fields.get("format"));
+        const settings = readSettings(storage, name);
+        if (settings === undefined) return { kind: "not-found" };
+        refuseSoftDeleted(settings);
+        const wanted = exportTypeOf(fields.get("type") ?? "", settings.type);
+        if (!settings.exportable && wanted !== "public-key" && wanted !== "certificate-chain") {
+          throw refused("private key material is not exportable");
+        }
+        const selected = selectedVersions(settings, segmentOf(fields, "version"));
+        const keys = new Map(
+          readPublicVersions(storage, name)
+            .filter((shown) => selected(shown.version))
+            .map((shown) => [
+              String(shown.version),
+              exportedText(readVersion(storage, name, shown.version), shown, wanted, format),
+            ]),
+        );
+        return { kind: "data", data: { keys, name, type: settings.type.name } };
+      },
     },
   },
   synopsis: "Exports keys.",
   description: "The key must be exportable, except for public keys and certificates.",
 });
 
-export const pathExportVersion: PathDefinition = withSegment(pathExport, {
+export const VERSION_SEGMENT = {
   name: "version",
   field: { type: "string", description: "The version, or latest." },
   summary: "Export one version.",
-});
+} as const;
 
-function exportKeys({ storage }: RequestContext, fields: Fields<typeof FIELDS>): LogicalResponse {
-  const name = nameOf(fields);
-  const format = exportFormatOf(fields.get("format"));
-  const settings = readSettings(storage, name);
-  if (settings === undefined) return { kind: "not-found" };
-  refuseSoftDeleted(settings);
-  const wanted = exportTypeOf(fields.get("type") ?? "", settings.type);
-  if (!settings.exportable && wanted !== "public-key" && wanted !== "certificate-chain") {
-    throw refused("private key material is not exportable");
-  }
-  const selected = selectedVersions(settings, segmentOf(fields, "version"));
-  const keys = new Map(
-    readPublicVersions(storage, name)
-      .filter((shown) => selected(shown.version))
-      .map((shown) => [
-        String(shown.version),
-        exportedText(readVersion(storage, name, shown.version), shown, wanted, format),
-      ]),
-  );
-  return { kind: "data", data: { keys, name, type: settings.type.name } };
-}
+export const pathExportVersion: PathDefinition = withSegment(pathExport, VERSION_SEGMENT);
 
 /** Whether a version is to be exported: by its name in the path, or if it decrypts. Throws `LogicalError`. */
 export function selectedVersions(settings: KeySettings, text: string | undefined): (version: number) => boolean {

@@ -261,10 +261,8 @@ function clientPaths(services: Services): readonly SystemPath[] {
                 "the client's ID tokens would outlast their key: id_token_ttl exceeds the key's verification_ttl",
               );
             }
-            const [clientId, clientSecret] = [
-              chosenId(context, fields.get("imported_id")),
-              fields.get("imported_secret"),
-            ];
+            const clientId = chosenId(context, fields.get("imported_id"));
+            const clientSecret = fields.get("imported_secret");
             if ((clientSecret !== "") !== (Boolean(clientId) && type === "confidential")) {
               throw refused("imported_secret belongs to the imported_id of a confidential application, which needs it");
             }
@@ -307,14 +305,10 @@ function clientPaths(services: Services): readonly SystemPath[] {
 
 function providerPaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
-  const bodyOf = async (
-    tx: Transaction,
-    name: string,
-    { issuer, allowedClientIds, scopes }: Provider,
-  ): Promise<JsonMembers> => ({
-    allowed_client_ids: allowedClientIds,
-    issuer: await fullIssuer(services, tx, issuer, `identity/oidc/provider/${name}`),
-    scopes_supported: scopes,
+  const bodyOf = async (tx: Transaction, name: string, provider: Provider): Promise<JsonMembers> => ({
+    allowed_client_ids: provider.allowedClientIds,
+    issuer: await fullIssuer(services, tx, provider.issuer, `identity/oidc/provider/${name}`),
+    scopes_supported: provider.scopes,
   });
   return [
     defineSystemPath({

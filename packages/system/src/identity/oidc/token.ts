@@ -7,9 +7,11 @@ import { type DataResponse, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { fullIssuer } from "./oidc-common.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "identities">;
+
 const BASE = "identity/oidc";
 
-export function identityTokenPaths(services: Pick<CoreServices, "dependencies" | "identities">): readonly SystemPath[] {
+export function identityTokenPaths(services: Services): readonly SystemPath[] {
   const { identities } = services;
   const { oidc } = identities;
   return [
@@ -126,11 +128,7 @@ export function identityTokenPaths(services: Pick<CoreServices, "dependencies" |
   ];
 }
 
-async function allKeys(
-  { identities }: Pick<CoreServices, "identities">,
-  tx: Transaction,
-  nowMs: number,
-): Promise<readonly PublicKey[]> {
+async function allKeys({ identities }: Services, tx: Transaction, nowMs: number): Promise<readonly PublicKey[]> {
   return [...(await identities.oidc.keys.all(tx)).values()].flatMap((key) => publicKeys(key, nowMs));
 }
 

@@ -1,5 +1,5 @@
 /** Takes the shares and approvers of a folder along when the console moves it. */
-import { moveShares, planMove } from "@strongroom/sharing";
+import { finishMove, planMove } from "@strongroom/sharing";
 import type { Entry } from "../store.ts";
 import { api, folderAt } from "./api.ts";
 
@@ -7,18 +7,17 @@ import { api, folderAt } from "./api.ts";
 export async function prepareShares(
   source: Entry,
   target: Entry,
+  byServer: boolean,
 ): Promise<{
   readonly obstacles: readonly string[];
   finish(takes: boolean, isPartial: boolean): Promise<readonly string[]>;
 }> {
-  const move = { from: folderAt(source), to: folderAt(target) };
+  const move = { from: folderAt(source), to: folderAt(target), byServer };
   const { carried, obstacles, notes } = await planMove(api, move);
   const carry = async (isPartial: boolean): Promise<readonly string[]> => {
     try {
-      return [
-        ...carried.map((share) => `Moved the share with ${share}.`),
-        ...(await moveShares(api, { ...move, isPartial })),
-      ];
+      const done = await finishMove(api, { ...move, isPartial }, carried);
+      return [...done.steps, ...done.notes];
     } catch (error) {
       return [`The secrets have moved, but not all of their shares: ${(error as Error).message}`];
     }

@@ -1,0 +1,63 @@
+/** What an offboarding leaves to do when the restored cluster lacks the records of the leaver. */
+import { expect, it } from "vitest";
+import { restored } from "./restored-site.ts";
+import { Site } from "./site.ts";
+
+it.each([
+  [[""], true],
+  [["", "auth/"], false],
+  [["auth/", ""], true],
+])("leaves a task unless the last offboarding was clean (accepted: %j)", async (accepted, isListed) => {
+  const old = await Site.open();
+  await old.policy("users", { "auth/userpass/users/*": "create update" });
+  const { token } = await old.person("max", ["users"]);
+  await old.write("auth/userpass/users/eve", { password: "known to max" }, { token });
+  const { reconcile, tasks } = await restored(old, async () => {
+    for (const accept of accepted) await old.write("sys/offboard/max", { accept });
+  });
+  await reconcile();
+  await reconcile();
+  expect((await tasks()).includes("withdrawn sys/offboard/max")).toBe(isListed);
+});
+
+it.each(["person", "role", "token"] as const)(
+  "lists a value that a %s knows, and that was replaced before the offboarding",
+  async (kind) => {
+    const old = await Site.open();
+    await old.policy("staff", { "secret/*": "read" });
+    await old.write("sys/auth/approle", { type: "approle" });
+    await old.write("auth/approle/role/web", { role_id: "web", token_policies: "staff" });
+    const { secret_id } = await old.write("auth/approle/role/web/secret-id");
+    const created = await old.logIn("auth/token/create", { policies: ["staff"] });
+    const { name, token } = {
+      person: { ...(await old.person("max", ["staff"])), name: "max" },
+      role: {
+        ...(await old.logIn("auth/approle/login", { role_id: "web", secret_id })),
+        name: "auth/approle/role/web",
+      },
+      token: { ...created, name: created.accessor },
+    }[kind];
+    for (const secret of ["db", "other"]) await old.put(secret, { password: "first" });
+    await old.read("secret/data/db", { token });
+    await old.read("secret/data/other");
+    const { reconcile, tasks } = await restored(old, async () => {
+      for (const secret of ["db", "other"]) await old.put(secret, { password: "second" });
+      await old.write(`sys/offboard/${name}`);
+    });
+    await reconcile();
+    expect((await tasks()).filter((task) => task.startsWith("password"))).toEqual(["password secret/data/db"]);
+  },
+);
+
+it("asks for the aliases that a leaver has got after the backup", async () => {
+  const old = await Site.open();
+  const { id } = await old.person("wes");
+  await old.write("sys/auth/other", { type: "userpass" });
+  const { accessor } = await old.read("sys/auth/other");
+  const { reconcile, tasks } = await restored(old, async () => {
+    await old.write("identity/entity-alias", { name: "wesley", mount_accessor: accessor, canonical_id: id });
+    await old.write("sys/offboard/wes");
+  });
+  expect(await reconcile()).toContain("Give the entity each alias");
+  expect(await tasks()).toContain("withdrawn sys/offboard/wes");
+});
