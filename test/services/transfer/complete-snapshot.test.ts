@@ -20,13 +20,19 @@ let bao: DevServer;
 let ours: DevServer;
 
 beforeAll(async () => {
-  [bao, ours] = await Promise.all([DevServer.start(home, "OpenBao"), DevServer.start(home)]);
+  bao = await DevServer.start(home, "OpenBao");
   await bao.ask("POST", "sys/mounts/transit", { type: "transit" });
   await bao.ask("POST", "transit/keys/unseal", {});
-  return () => Promise.all([bao.close(), ours.close()]);
+  return () => bao.close();
 }, SERVICE_START_MS);
 
 afterAll(() => rmSync(home, { recursive: true, force: true }));
+
+/** Each source needs its own destination, which keeps the OIDC key and the gaps of an import. */
+async function startDestination() {
+  ours = await DevServer.start(home);
+  return ours.close;
+}
 
 function saved(bytes: Buffer | string): string {
   const file = join(home, randomBytes(8).toString("hex"));
@@ -69,6 +75,7 @@ describe.each(moveSources())("a complete import from %s", { timeout: SERVICE_STA
   const valueHere = async (name: string, version: number) =>
     (await ours.ask<{ data: { value: string } }>("GET", `${kv}/data/${name}?version=${version}`)).data.value;
 
+  beforeAll(startDestination, SERVICE_START_MS);
   beforeAll(async () => {
     source = await RaftPeer.start(home, peer, { config: { raw_storage_endpoint: true } });
     await source.ask("POST", `sys/mounts/${kv}`, { type: "kv-v2" });
@@ -84,10 +91,7 @@ describe.each(moveSources())("a complete import from %s", { timeout: SERVICE_STA
     await source.ask("POST", `${kv}/metadata/ünï côde`, settings);
     await source.ask("POST", `${plain}/a/b`, { value: "plain" });
     early = await source.snapshot();
-    return async () => {
-      await ours.ask("DELETE", "sys/move");
-      await source.close();
-    };
+    return () => source.close();
   }, SERVICE_START_MS);
 
   it("changes nothing for a wrong or missing share, or for a cut or altered file", async () => {
@@ -261,6 +265,8 @@ describe.each(moveSources())("a complete import from %s", { timeout: SERVICE_STA
 });
 
 describe("a complete import", { timeout: SERVICE_START_MS }, () => {
+  beforeAll(startDestination, SERVICE_START_MS);
+
   it("refuses a source without Raft storage", async () => {
     await expectRefusal('stores its data in "inmem"', { address: bao.address, shares: [] });
   });

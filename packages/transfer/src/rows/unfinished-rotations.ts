@@ -10,7 +10,9 @@ export function pendingRootPassword(
   { name, password }: Record<"name" | "password", string>,
 ): string {
   const entries = entriesOf(mount, ROOT).filter((data) => data.text("ConnectionName") === name);
-  return entries.findLast((data) => data.text("OldPassword") === password)?.text("NewPassword") ?? "";
+  // Vault 1.21.4 logs the new password as the old one too.
+  const last = entries.findLast((data) => [password, data.text("NewPassword")].includes(data.text("OldPassword")));
+  return last === undefined || last.text("NewPassword") === password ? "" : last.text("NewPassword");
 }
 
 /** Returns the pending password of each static role. An entry from before a role's last rotation is void. */

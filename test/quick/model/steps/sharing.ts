@@ -229,7 +229,10 @@ function rightsOf(world: World): readonly Right[] {
   const { state } = world;
   const stateOf = (token: Token, capability: Right["capability"], path: string): Right["state"] => {
     if (may(state, token, capability, path)) return isGated(state, token, capability, path) ? "gated" : "open";
-    return denies(rulesOf(state, policiesOf(state, token)), path.slice(world.home.length)) ? "denied" : "lacking";
+    const [rules, own] = [rulesOf(state, policiesOf(state, token)), path.slice(world.home.length)];
+    const shared = rules.filter(({ adds }) => adds);
+    // Only a deny can stop a share, even one that another rule outranks.
+    return denies(rules, own) || grants(shared, capability, own) ? "denied" : "lacking";
   };
   return [...world.part(Slots).tokens.values()]
     .filter((token) => state.tokens.includes(token) && endOfToken(state, token) === undefined)
