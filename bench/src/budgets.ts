@@ -35,7 +35,7 @@ const POLICY = 'path "*" { capabilities = ["create", "read", "update", "delete",
 const OTHER = "other";
 /** The other tenant uses several connections, so that it meets each worker. */
 const CONNECTIONS = 8;
-const SETTLE_MS_MAX = 10_000;
+const SETTLE_MS_MAX = 60_000;
 
 interface Bench {
   readonly cluster: LocalCluster;
