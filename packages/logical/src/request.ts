@@ -68,6 +68,8 @@ export interface OtherPaths {
 export interface FolderMove {
   readonly from: { readonly mountUuid: string; readonly folder: string };
   readonly to: FolderMove["from"];
+  /** A copy takes no share along, and only gets the warnings. */
+  readonly isCopy?: boolean;
   /** Answers whether the destination has secrets. */
   isOccupied(): Promise<boolean>;
 }

@@ -23,8 +23,8 @@ const POSITIONS = {
 };
 const REFUSED = "Nothing was moved";
 
-async function open() {
-  const site = await Site.open(Date.now());
+async function open(verb = "move") {
+  const site = await Site.open();
   for (const name of ["ann", "bob", "dan"]) await site.person(name);
   const policy = (name: string, rules: Record<string, string>) =>
     site.write(`sys/policies/acl/${name}`, {
@@ -49,7 +49,7 @@ async function open() {
     for (const share of shares) await site.write(`sys/shares/secret/${top}${share}`);
     const own = Object.entries(rules).map(([path, body]) => [`secret/data/${top}${path}`, body]);
     await policy("limit", { other: ALL, ...Object.fromEntries(own) });
-    return await site.run({ line: `kv move ${line.replaceAll("@", `secret/${top}`)}`, token });
+    return await site.run({ line: `kv ${verb} ${line.replaceAll("@", `secret/${top}`)}`, token });
   };
   return { site, tokens, mover, move };
 }
@@ -146,5 +146,24 @@ describe("kv move", () => {
       const { err, code } = await move(`@in/${name} @${name}`, tokens.admin, ["editor:ann"], { [denied]: RULES.deny });
       expect([code, err.includes(REFUSED)], err).toEqual(top === 0 ? [1, true] : [0, false]);
     }
+  });
+});
+
+describe.each(Object.entries(MOVES))("kv copy: %s", (_kind, line) => {
+  it.each(["none", "deny", "gate"] as const)("warns if a share opens more of the copy (rule: %s)", async (rule) => {
+    const { tokens, move } = await open("copy");
+    for (const [at, position] of Object.entries(POSITIONS)) {
+      const rules = rule === "none" ? {} : { "a/from/in/*": RULES[rule] };
+      const { code, out, err } = await move(line, tokens.writer, [`${at}viewer:ann`], rules);
+      const opens = position === "awaits" || (position === "encloses" && rule !== "none");
+      expect([code, (out + err).includes("Shares open")], at).toEqual([0, opens]);
+    }
+  });
+
+  it("leaves the shares where they are, and takes an approver for no reader", async () => {
+    const { site, tokens, move } = await open("copy");
+    const { err } = await move(line, tokens.writer, ["a/from/viewer:ann", "approver:bob"], { "a/*": RULES.deny });
+    expect(err).toBe("");
+    await expect(site.read("sys/shares/secret/t0/a/from/viewer:ann")).resolves.toMatchObject({ role: "viewer" });
   });
 });

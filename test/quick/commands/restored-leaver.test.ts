@@ -1,6 +1,6 @@
 /** What an offboarding leaves to do when the restored cluster lacks the records of the leaver. */
 import { expect, it } from "vitest";
-import { restored } from "./restored-site.ts";
+import { asWritten, restored, works } from "./restored-site.ts";
 import { Site } from "./site.ts";
 
 it.each([
@@ -60,4 +60,45 @@ it("asks for the aliases that a leaver has got after the backup", async () => {
   });
   expect(await reconcile()).toContain("Give the entity each alias");
   expect(await tasks()).toContain("withdrawn sys/offboard/wes");
+});
+
+it.each(["", "eu/"])("refuses the logins that leavers have first used after the backup (namespace: %j)", async (at) => {
+  const old = await Site.open();
+  const body = { password: "correct-horse" };
+  if (at !== "") await old.write("sys/namespaces/eu");
+  await old.write(`${at}sys/auth/staff/pw`, { type: "userpass" });
+  const { accessor } = await old.read(`${at}sys/auth/staff/pw`);
+  const names = ["first", "linked", "known", "stays"];
+  for (const name of names) await old.write(`${at}auth/staff/pw/users/${name}`, body);
+  const logIn = (site: Site, name: string) => site.logIn(`${at}auth/staff/pw/login/${name}`, body);
+  await logIn(old, "known");
+  const { id } = await old.write(`${at}identity/entity`, { name: "wes" });
+  const { site, reconcile, tasks } = await restored(old, async () => {
+    await old.write(`${at}identity/entity-alias`, { name: "linked", mount_accessor: accessor, canonical_id: id });
+    for (const name of names) await logIn(old, name);
+    for (const name of names.slice(0, -1)) await old.write(`sys/offboard/${at}staff-pw-${name}`);
+  });
+  const { commits } = site.node.store;
+  expect(await reconcile(asWritten, "-plan ")).toContain(`withdrawn: ${at}staff-pw-first`);
+  expect(site.node.store.commits).toBe(commits);
+  await reconcile();
+  expect(await Promise.all(names.map((name) => works(logIn(site, name))))).toEqual([false, false, false, true]);
+  const named = (await tasks()).filter((task) => task.startsWith(`withdrawn ${at}staff-pw`));
+  expect(named).toEqual([`withdrawn ${at}staff-pw-first`, `withdrawn ${at}staff-pw-linked`]);
+});
+
+it("lists a restored value that the leaver has read before a merge", async () => {
+  const old = await Site.open();
+  await old.policy("staff", { "secret/*": "read" });
+  await old.put("db", { password: "first" });
+  const { id, token } = await old.person("max", ["staff"]);
+  await old.read("secret/data/db", { token });
+  const merged = await old.write("identity/entity", { name: "maxim" });
+  await old.write("identity/entity/merge", { from_entity_ids: [id], to_entity_id: merged["id"] });
+  const { reconcile, tasks } = await restored(old, async () => {
+    await old.put("db", { password: "second" });
+    await old.write("sys/offboard/maxim");
+  });
+  await reconcile();
+  expect(await tasks()).toContain("password secret/data/db");
 });

@@ -125,7 +125,11 @@ describe("an import after an offboarding", () => {
 });
 
 describe("a complete import after an offboarding", () => {
-  it.each(["kept", "deleted", "replaced", "new"])("admits no leaver whose entity is %s at the source", async (fate) => {
+  const fates = ["kept", "deleted", "replaced", "new"].flatMap((fate) => [
+    [fate, "kept"],
+    [fate, "deleted"],
+  ]);
+  it.each(fates)("admits no leaver whose entity is %s at the source, and %s here", async (fate, here) => {
     const [source, target] = [await MemoryServer.start(), await MemoryServer.start()];
     onTestFinished(async () => void (await Promise.all([source.close(), target.close()])));
     const old = new OldVault(source);
@@ -144,6 +148,7 @@ describe("a complete import after an offboarding", () => {
     await target.write("auth/userpass/users/mia/password", body);
     await logIn(target, "mia");
     await target.write(`sys/offboard/${await entityAt(target, "mia")}`);
+    if (here === "deleted") await target.remove(`identity/entity/id/${await entityAt(target, "mia")}`);
 
     if (fate === "deleted" || fate === "replaced")
       await source.remove(`identity/entity/id/${await entityAt(source, "mia")}`);

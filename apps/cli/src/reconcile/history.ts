@@ -1,5 +1,6 @@
 /** Collects from audit files what a cluster has done after its backup. */
 import { type OldStream, readStreams, type Silence, surveyFiles } from "@strongroom/audit";
+import { type Login, loginOf } from "./lost-logins.ts";
 import { type LostWrite, lostWriteOf, othersText, type Renamable } from "./lost-writes.ts";
 import { type Data, isWrite, placeOf, type RequestRecord, wasHeld } from "./recorded-request.ts";
 import { isSweeping, type Revocation, revocationOf, spentToken } from "./revocations.ts";
@@ -19,6 +20,7 @@ export interface History {
   /** The last one to each path. */
   readonly writes: readonly LostWrite[];
   readonly renamed: ReadonlySet<Renamable>;
+  readonly logins: ReadonlyMap<string, Login>;
   /** The highest version that each transit key has had, by the key's path. */
   readonly keyVersions: ReadonlyMap<string, { readonly version: number; readonly time: string }>;
   readonly silences: readonly Silence[];
@@ -72,6 +74,7 @@ class Collector {
   /** The client of each change of access, by path and request ID. A node's files and a device may both have a request. */
   readonly #clients = new Map<string, Map<unknown, string>>();
   readonly #deletions = new Map<string, LostWrite>();
+  readonly #logins = new Map<string, Login>();
   readonly #renamed = new Set<Renamable>();
   readonly #keyVersions = new Map<string, { readonly version: number; readonly time: string }>();
   /** The writes whose responses have not been read, by request ID. */
@@ -113,7 +116,7 @@ class Collector {
       const others = othersText([...(this.#clients.get(write.path)?.values() ?? [])]);
       return { ...write, kind, remedy: remedy + (time > this.#backupTime ? "" : IN_DOUBT) + others, mayBeRewritten };
     });
-    return { revocations, writes, renamed: this.#renamed, keyVersions: this.#keyVersions };
+    return { revocations, writes, logins: this.#logins, renamed: this.#renamed, keyVersions: this.#keyVersions };
   }
 
   #add(record: RequestRecord, node: string): void {
@@ -130,6 +133,8 @@ class Collector {
         this.#later.add(name);
     }
     this.#noteKeyVersion(record);
+    const login = loginOf(record);
+    if (login !== undefined) this.#logins.set(login.entityId + login.displayName, login);
     const write = isRepeated ? undefined : lostWriteOf(record, !!revocation);
     if (write === undefined) return;
     for (const kind of write.renames) this.#renamed.add(kind);

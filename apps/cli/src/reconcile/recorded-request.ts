@@ -24,6 +24,7 @@ export interface RequestRecord {
     readonly path?: string;
     readonly mount_point?: string;
     readonly mount_type?: string;
+    readonly mount_accessor?: string;
     readonly client_token?: string;
     readonly namespace?: { readonly path?: string };
     readonly data?: Data;

@@ -4,6 +4,7 @@ import { scan } from "@strongroom/client/commands";
 import { shellQuoted } from "@strongroom/runtime";
 import { Failures, type PacedApi, put } from "@strongroom/transfer";
 import type { History } from "./history.ts";
+import { lockOut } from "./lost-logins.ts";
 import { type Data, HOLD, type Task } from "./recorded-request.ts";
 import { clientIdOf, idOf, isSweeping, OFFBOARD, type Revocation } from "./revocations.ts";
 
@@ -17,12 +18,13 @@ const NOT_FOUND =
   "This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first";
 const MAY_LACK_ALIAS =
   "A change of aliases or a merge was lost. Give the entity each alias that it had at its offboarding";
+const LOST_LOGIN = "An offboarded client has used this login, which its entity lacks here. Offboard it by this name";
 const UNFINISHED =
   "The records show no clean end of it, and this cluster cannot see what the client did before the restore. List that with `strongroom audit search -client=ID FILES`, and replace the secrets that it has read and the logins that it has set up";
 const MAY_BE_MERGED =
   "Its entity is not found here, or a merge was lost. For each entity that was part of a merge, run: strongroom token revoke -mode=batch ID";
 
-interface RepeaterOptions extends Pick<History, "readPaths" | "writes"> {
+interface RepeaterOptions extends Pick<History, "logins" | "readPaths" | "writes"> {
   readonly isPlan: boolean;
   /** The IDs of the revocations that earlier reconciliations have applied. Undefined if the server keeps none. */
   readonly earlier: ReadonlySet<string> | undefined;
@@ -88,6 +90,7 @@ export class Repeater {
     if (this.#options.earlier.has(id)) return false;
     const count = this.followUps.length;
     const hasRevoked = await this.#other(revocation);
+    if (revocation.kind === "offboarding") await this.#lostLogins(revocation);
     // No later run finds these tasks again, so they are stored together with the ID.
     await this.#write(`${HOLD}/tasks`, { repeated: [id], tasks: this.followUps.slice(count), finished: false });
     return hasRevoked;
@@ -156,8 +159,20 @@ export class Repeater {
     if (!last?.wasClean) remedies.push(UNFINISHED);
     if (this.#options.writes.some((write) => LOGIN_CHANGE.test(write.path))) remedies.push(MAY_LACK_ALIAS);
     if (remedies.length > 0) remind(remedies.join(". "));
-    await this.#restoredValues(id, time);
+    await this.#restoredValues(place, id, time);
     return held.some(({ state }) => state !== "disabled" && state !== "stopped");
+  }
+
+  async #lostLogins({ place, time, subject = "" }: Revocation): Promise<void> {
+    const within = [...this.#options.logins.values()].filter(({ namespace }) => namespace.startsWith(place));
+    const byClient = Map.groupBy(within, ({ namespace, entityId }) => namespace.slice(place.length) + entityId);
+    for (const login of byClient.get((await this.#byHmac([...byClient.keys()])).get(subject) ?? subject) ?? []) {
+      const entity = await this.#read(`${login.namespace}identity/entity/id/${login.entityId}`);
+      const aliases = (entity?.["aliases"] ?? []) as readonly Data[];
+      if (aliases.some((alias) => alias["mount_accessor"] === login.mountAccessor)) continue;
+      if (!this.#options.isPlan) await lockOut(this.#api, login);
+      this.followUps.push({ kind: "withdrawn", path: login.namespace + login.displayName, time, remedy: LOST_LOGIN });
+    }
   }
 
   /** The restored cluster lacks the old trail, and an offboarding's record has only HMACs. The paths that were read resolve them. */
@@ -172,11 +187,13 @@ export class Repeater {
   }
 
   /** The old report omits a secret that was replaced before the offboarding, and whose earlier value is back. */
-  async #restoredValues(client: string, time: string): Promise<void> {
+  async #restoredValues(place: string, client: string, time: string): Promise<void> {
     // Records name a role by its whole path, and an entity or a token without its namespace.
     const own = client.slice(client.lastIndexOf("/") + 1);
     const [hmac = ""] = (await this.#byHmac([own])).keys();
-    const ids = [client, own, tokenIdOf(hmac) ?? own];
+    const home = place + client.slice(0, -own.length);
+    const entity = /(?:^|\/)auth\//.test(home) ? undefined : await this.#read(`${home}identity/entity/id/${own}`);
+    const ids = [client, own, tokenIdOf(hmac) ?? own, entity?.["merged_entity_ids"] ?? []].flat();
     for (const [path, readers] of this.#options.readPaths)
       if (ids.some((id) => readers?.has(id))) this.#mayKnow(path, time);
   }

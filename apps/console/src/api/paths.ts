@@ -1,4 +1,5 @@
 /** Paths as they appear in URLs. A name may contain any printable character, so each segment is escaped. */
+import { orUndefined } from "@strongroom/runtime/errors";
 
 export function encodePath(path: string): string {
   return path.split("/").map(encodeURIComponent).join("/");
@@ -31,9 +32,5 @@ export function queryString(query: Query = {}): string {
 }
 
 function decodeSegment(segment: string): string {
-  try {
-    return decodeURIComponent(segment);
-  } catch {
-    return segment;
-  }
+  return orUndefined(() => decodeURIComponent(segment)) ?? segment;
 }

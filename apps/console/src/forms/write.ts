@@ -1,4 +1,5 @@
 /** The request that a generated form sends, and the command that does the same. Both come from one body. */
+import { orUndefined } from "@strongroom/runtime/errors";
 import { askedWords, fieldWords } from "../api/command-line.ts";
 import type { Json, JsonObject } from "../api/json.ts";
 import { bodyOf, type Edits, type Fields, type Schema } from "./values.ts";
@@ -24,12 +25,8 @@ export function writeBody({ fields, edits, kept = {} }: FormWrite): JsonObject {
 /** Returns the words of the command; none while a value is malformed. */
 export function writeCommand(write: FormWrite): string[] {
   const { operation, path, fields } = write;
-  let body: JsonObject;
-  try {
-    body = writeBody(write);
-  } catch {
-    return [];
-  }
+  const body = orUndefined(() => writeBody(write));
+  if (body === undefined) return [];
   // A list that does not split at commas takes its only item as plain text, which is easier to read than JSON.
   const plain = (name: string, value: Json): Json => {
     const isUnsplit = fields[name]?.type === "array" && !fields[name]["x-strongroom-commas"];

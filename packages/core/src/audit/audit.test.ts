@@ -1,7 +1,7 @@
 import { fromUtf8, utf8 } from "@strongroom/runtime";
 import { kvFactory } from "@strongroom/secrets";
 import { bodyOf, openCluster, ROLES, TestNode, wireCode } from "@strongroom/system/testing";
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 
 type AuditRecord = Record<string, unknown> & {
   readonly type: string;
@@ -220,6 +220,18 @@ describe.each(ROLES)("on the %s", (role) => {
         { type: "response", error: expect.stringContaining("sealed") as string },
       ]);
     });
+  });
+
+  it("waits for both records of a read at once", async () => {
+    await put("a", { x: "1" });
+    const written = Promise.withResolvers<void>();
+    const recorded = vi.spyOn(node.dependencies.audit, "recorded").mockReturnValue(written.promise);
+    const answered = vi.fn();
+    const read = node.call("read", "secret/data/a").then(answered);
+    await vi.waitFor(() => expect(recorded).toHaveBeenCalledTimes(2), 5000);
+    expect(answered).not.toHaveBeenCalled();
+    written.resolve();
+    await read;
   });
 
   describe("on a full disk", () => {

@@ -108,12 +108,20 @@ export async function planShareMove(
     folder,
   });
   const [from, to] = [placeOf(move.from), placeOf(move.to)];
+  const isNew = ({ role, mountUuid, folder }: Share): boolean =>
+    role !== "approver" && !(mountUuid === move.from.mountUuid && from.folder.startsWith(folder));
+  if (move.isCopy) {
+    const giving = (await shares.reaching(tx, to)).filter(({ role }) => role !== "approver");
+    // The original keeps the rules for its changes.
+    const readers = giving.map(({ folder }): Reach => ({ role: "viewer", folder }));
+    const opens = giving.some(isNew) || (await escapedPolicies(services, tx, { from, to }, readers)).length > 0;
+    const warning = `Shares open ${pathOfFolder(to)} to clients that may have no access to ${pathOfFolder(from)}.`;
+    return async () => (opens ? [warning] : []);
+  }
   const { moving, arriving, awaiting, obstacles } = await judgeMove(services, tx, mover, { from, to });
   if (moving.length > 0 && (await move.isOccupied()))
     obstacles.push({ text: `${pathOfFolder(to)} has other secrets.`, holdsShares: true });
   const warnings = obstacles.map(({ text }) => text);
-  const isNew = ({ role, mountUuid, folder }: Share): boolean =>
-    role !== "approver" && !(mountUuid === move.from.mountUuid && from.folder.startsWith(folder));
   // A client that may list the shares names them itself.
   if (awaiting.some(isNew) && !seesShares(mover(), from))
     warnings.push(`Other shares give access to the moved secrets at ${pathOfFolder(to)}.`);

@@ -11,6 +11,10 @@ export function isOffboarded(entity: { readonly disabled?: unknown; readonly met
   return entity.disabled === true && OFFBOARDED in Object(entity.metadata);
 }
 
+export function asOffboarded<Entity extends { readonly metadata?: object }>(entity: Entity): Entity {
+  return { ...entity, disabled: true, metadata: { ...entity.metadata, [OFFBOARDED]: "true" } };
+}
+
 export const IMPORTED_FROM = {
   type: "string",
   // It is kept only when an object is created.

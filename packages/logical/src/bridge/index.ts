@@ -3,7 +3,14 @@
 export type { BridgeHooks, BridgeSync, ImportedObject, OldServerReply, OldServerRule } from "../bridge-hooks.ts";
 export { countCheck } from "./bridge-metrics.ts";
 export { BRIDGE, type Bridge, bridgeTo, isOpen } from "./bridge-row.ts";
-export { IMPORTED_FROM, importedFrom, isOffboarded, OFFBOARDED, requireBridgeVersion } from "./imported-from.ts";
+export {
+  asOffboarded,
+  IMPORTED_FROM,
+  importedFrom,
+  isOffboarded,
+  OFFBOARDED,
+  requireBridgeVersion,
+} from "./imported-from.ts";
 export { IMPORTED_ID, importedId, isImportableId } from "./imported-id.ts";
 export {
   OldServer,

@@ -132,17 +132,18 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
   return { counts, warnings: [...warnings, ...(await moveShares(counts.secrets))] };
 }
 
-/** Returns the function that takes the shares of a folder along and warns of what a move opens, once secrets have moved. */
+/** Returns the function that takes the shares of a folder along and warns of what the secrets are open to, once they have arrived. */
 async function plannedShares(
   { others, mount }: RequestContext,
   { kind, names, folders, leavesShares }: Transfer,
   target: ReturnType<typeof versionedMountAt>,
 ): Promise<(moved: number) => Promise<readonly string[]>> {
-  if (kind !== "move" || leavesShares) return async () => [];
+  if (leavesShares) return async () => [];
   const [from, to] = folders ? [folders.source, folders.target] : present([...names][0], "one secret moves");
   const finish = await others?.planShareMove?.({
     from: { mountUuid: mount.uuid, folder: from },
     to: { mountUuid: target.mount.uuid, folder: to },
+    isCopy: kind === "copy",
     isOccupied: async () => (await KvRows.of(target).list(to, { limit: 1 })).length > 0,
   });
   return async (moved) => (moved > 0 && finish ? await finish() : []);

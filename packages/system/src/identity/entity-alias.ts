@@ -19,7 +19,7 @@ import {
   refused,
   withWarnings,
 } from "@strongroom/logical";
-import { IMPORTED_ID, importedId } from "@strongroom/logical/bridge";
+import { asOffboarded, IMPORTED_ID, importedId } from "@strongroom/logical/bridge";
 import { present } from "@strongroom/runtime";
 import { chosenId } from "../tools/chosen-id.ts";
 import { bindingCheck } from "./binding-check.ts";
@@ -219,8 +219,9 @@ async function write(services: Services, context: SystemContext, settings: Setti
   if (before?.aliases.some((each) => each.mountAccessor === accessor) === true) {
     throw refused("Alias already exists for requested entity and mount accessor");
   }
-  const after: Entity =
-    before === undefined ? { ...created, aliases: [alias] } : { ...before, aliases: [...before.aliases, alias] };
+  let after: Entity = { ...(before ?? created), aliases: [...(before?.aliases ?? []), alias] };
+  // A complete move brings the entity's tokens too, and a refused alias would not stop them.
+  if (settings.get("imported_id") && entities.isLockedOut(transaction, reported)) after = asOffboarded(after);
   if (!after.disabled && !settings.get("readmit")) refuseLeaver(entities, transaction, reported);
   const { hasLookalike } = entities.aliasNames.match(transaction, reported);
   entities.save(transaction, before, after, bindingCheck(services, context, "entity"));

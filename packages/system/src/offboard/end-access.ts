@@ -1,7 +1,7 @@
 /** Ends the logins, tokens, links and webhooks of a client. Each step can be repeated. */
 import { enterNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
 import { recordSubject } from "@strongroom/core/token";
-import { isOffboarded, OFFBOARDED } from "@strongroom/logical/bridge";
+import { asOffboarded, isOffboarded } from "@strongroom/logical/bridge";
 import type { Transaction } from "@strongroom/storage";
 import type { Client } from "../clients/client.ts";
 import { type HeldLease, ownLeases } from "./held-leases.ts";
@@ -37,10 +37,8 @@ export async function endLogins(run: Offboarding, target: Target): Promise<void>
     enterNamespace(tx, client.namespace);
     const { entities } = identities;
     const before = entity && entities.get(tx, entities.mergedInto(tx, entity.id) ?? entity.id);
-    if (before && !isOffboarded(before)) {
-      const metadata = { ...before.metadata, [OFFBOARDED]: "true" };
-      entities.save(tx, before, { ...before, metadata, disabled: true, lastUpdateTimeMs: Math.floor(run.nowMs()) });
-    }
+    if (before && !isOffboarded(before))
+      entities.save(tx, before, { ...asOffboarded(before), lastUpdateTimeMs: Math.floor(run.nowMs()) });
     tokens.cutoffs.set(tx, subjects, run.nowMs());
   });
   if (role !== undefined) await run.request("delete", run.report.pathOf(client.namespace, role));

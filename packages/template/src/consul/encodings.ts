@@ -1,18 +1,19 @@
 /** consul-template's functions that encode, decode and hash. An empty string parses as the zero of its type. */
 import { createHmac } from "node:crypto";
+import { toBase64 } from "@strongroom/runtime";
 import { FunctionError } from "../errors.ts";
 import { parseJson, toJson } from "../format/json.ts";
 import { fitsInt64, parseDecimal, parseFloat64 } from "../format/numbers.ts";
 import { toToml } from "../format/toml-writer.ts";
 import { toYaml } from "../format/yaml-writer.ts";
-import { decodeBase64, encodeBase64, hexDigest, trimSpace } from "../helpers/strings.ts";
+import { decodeBase64, hexDigest, trimSpace } from "../helpers/strings.ts";
 import { type Functions, fn, type TemplateFunction } from "../values/function.ts";
 import type { Value } from "../values/value.ts";
 
 export const ENCODING_FUNCTIONS: Functions = {
-  base64Encode: fn(["bytes"], (_call, bytes) => encodeBase64(bytes)),
+  base64Encode: fn(["bytes"], (_call, bytes) => toBase64(bytes)),
   base64Decode: fn(["string"], (_call, text) => decodeBase64(text)),
-  base64URLEncode: fn(["bytes"], (_call, bytes) => encodeBase64(bytes).replaceAll("+", "-").replaceAll("/", "_")),
+  base64URLEncode: fn(["bytes"], (_call, bytes) => toBase64(bytes).replaceAll("+", "-").replaceAll("/", "_")),
   base64URLDecode: fn(["string"], (_call, text) => decodeBase64(text.replaceAll("-", "+").replaceAll("_", "/"))),
   sha256Hex: hexDigest("sha256"),
   md5sum: hexDigest("md5"),

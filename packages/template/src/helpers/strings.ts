@@ -42,10 +42,6 @@ export function repeat(text: string, count: bigint, budget: Budget): string {
   return text === "" ? "" : text.repeat(Number(count));
 }
 
-export function encodeBase64(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("base64");
-}
-
 /** Accepts only padded base64, with line breaks anywhere. Node's own decoder skips what it does not know. */
 export function decodeBase64(text: string): string {
   const joined = text.replace(/[\r\n]/g, "");

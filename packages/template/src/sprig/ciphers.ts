@@ -1,7 +1,8 @@
 /** Sprig's functions that encrypt with a password, or derive one. */
 import { createCipheriv, createDecipheriv, createHmac, scryptSync } from "node:crypto";
+import { toBase64 } from "@strongroom/runtime";
 import { FunctionError } from "../errors.ts";
-import { decodeBase64, encodeBase64 } from "../helpers/strings.ts";
+import { decodeBase64 } from "../helpers/strings.ts";
 import type { World } from "../helpers/time.ts";
 import { type Call, type Functions, fn } from "../values/function.ts";
 import { bytesOf, textOf } from "../values/text.ts";
@@ -44,7 +45,7 @@ export const CIPHER_FUNCTIONS: Functions<World> = {
     if (plain.length === 0) return "";
     const iv = context.entropy.bytes(IV_BYTES);
     const cipher = createCipheriv(CIPHER, keyOf(password), iv);
-    return encodeBase64(Buffer.concat([iv, cipher.update(plain), cipher.final()]));
+    return toBase64(Buffer.concat([iv, cipher.update(plain), cipher.final()]));
   }),
   decryptAES: fn(["bytes", "string"], (_call, password, text) => {
     if (text === "") return "";

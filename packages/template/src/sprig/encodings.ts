@@ -1,13 +1,14 @@
 /** Sprig's functions that encode, decode and hash. */
+import { toBase64 } from "@strongroom/runtime";
 import { FunctionError } from "../errors.ts";
 import { parseJson, toJson } from "../format/json.ts";
-import { decodeBase64, encodeBase64, hexDigest } from "../helpers/strings.ts";
+import { decodeBase64, hexDigest } from "../helpers/strings.ts";
 import { type Call, type Functions, fn } from "../values/function.ts";
 import { textOf } from "../values/text.ts";
 import type { Value } from "../values/value.ts";
 
 export const ENCODING_FUNCTIONS: Functions = {
-  b64enc: fn(["bytes"], (_call, bytes) => encodeBase64(bytes)),
+  b64enc: fn(["bytes"], (_call, bytes) => toBase64(bytes)),
   // Sprig returns its error message as the result, which would end up in the place of a password.
   b64dec: fn(["string"], (_call, text) => decodeBase64(text)),
   b32enc: fn(["bytes"], ({ budget }, bytes) => {

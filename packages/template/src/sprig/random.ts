@@ -1,9 +1,8 @@
 /** Sprig's functions that give another result at every rendering. */
 import { hash as digest } from "node:crypto";
-import { randomBelow, randomUuid } from "@strongroom/runtime";
+import { randomBelow, randomUuid, toBase64 } from "@strongroom/runtime";
 import bcrypt from "bcryptjs";
 import { FunctionError } from "../errors.ts";
-import { encodeBase64 } from "../helpers/strings.ts";
 import type { World } from "../helpers/time.ts";
 import { type Call, type Functions, fn, type TemplateFunction, variadic } from "../values/function.ts";
 import { bytesOf } from "../values/text.ts";
@@ -16,7 +15,7 @@ export const RANDOM_FUNCTIONS: Functions<World> = {
   randAlpha: characters(/[A-Za-z]/),
   randNumeric: characters(/\d/),
   randAscii: characters(/[ -~]/),
-  randBytes: fn(["int"], ({ context }: Call<World>, count) => encodeBase64(context.entropy.bytes(lengthOf(count)))),
+  randBytes: fn(["int"], ({ context }: Call<World>, count) => toBase64(context.entropy.bytes(lengthOf(count)))),
   randInt: fn(["int", "int"], ({ context }: Call<World>, min, max) => {
     if (max <= min) throw new FunctionError("the maximum must be above the minimum");
     return min + (BigInt(`0x${Buffer.from(context.entropy.bytes(16)).toString("hex")}`) % (max - min));

@@ -52,9 +52,9 @@ async function findFolder(connection: Connection, path: string, mountFlag?: stri
 }
 
 /** Works like `findFolder`, for a command that goes on without a KV engine, or leaves the refusal to the server. */
-export function folderIfAny(connection: Connection, path: string, mountFlag?: string): Promise<OpenFolder | undefined> {
+export function folderIfAny(connection: Connection, path: string): Promise<OpenFolder | undefined> {
   if (connection.preview !== undefined) return Promise.resolve(undefined);
-  return findFolder(connection, path, mountFlag).catch((error: unknown) => {
+  return findFolder(connection, path).catch((error: unknown) => {
     if (error instanceof LocalError || (error instanceof RemoteError && error.status !== 0)) return undefined;
     throw error;
   });
