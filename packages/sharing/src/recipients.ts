@@ -56,7 +56,8 @@ async function newLogin(api: Api, given: string): Promise<string | undefined> {
   }
   await write(api, "identity/entity-alias", { name: first.user, mount_accessor: first.mount.accessor }).catch(
     (error: unknown) => {
-      if (hasStatus(error, 403)) throw new SharingError(`${given} gets no entity: ${(error as Error).message}`);
+      if (hasStatus(error, 403))
+        throw new SharingError(`${given} gets no entity: this name was offboarded, or you may not write aliases.`);
       // A login or another administrator may have been first.
       if (!hasStatus(error, 400)) throw error;
     },

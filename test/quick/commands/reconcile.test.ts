@@ -101,7 +101,7 @@ describe("operator raft hold reconcile", () => {
         withdrawn: sys/offboard/new (2030-01-01T00:20:00.000Z)
             This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first
         withdrawn: userpass-new (2030-01-01T00:20:00.000Z)
-            An offboarded client has used this login, which its entity lacks here. Offboard it by this name
+            An offboarded client has used this login, which its entity lacks here. Run: strongroom offboard -since=2030-01-01T00:30:00.000Z 'userpass-new'
         access: auth/userpass/users/new (2030-01-01T00:20:00.000Z)
             The change may have withdrawn access: make it again. Last by root
         access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
@@ -126,7 +126,7 @@ describe("operator raft hold reconcile", () => {
         withdrawn: sys/offboard/new (2030-01-01T00:20:00.000Z)
             This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first
         withdrawn: userpass-new (2030-01-01T00:20:00.000Z)
-            An offboarded client has used this login, which its entity lacks here. Offboard it by this name
+            An offboarded client has used this login, which its entity lacks here. Run: strongroom offboard -since=2030-01-01T00:30:00.000Z '<id>'
         access: auth/userpass/users/new (2030-01-01T00:20:00.000Z)
             The change may have withdrawn access: make it again. Last by root
         access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)

@@ -102,3 +102,25 @@ it("lists a restored value that the leaver has read before a merge", async () =>
   await reconcile();
   expect(await tasks()).toContain("password secret/data/db");
 });
+
+it("lists a move and the change of an approver in their order", async () => {
+  const old = await Site.open();
+  for (const name of ["lea", "bob"]) await old.person(name);
+  await old.put("shop/db", { password: "first" });
+  await old.write("sys/shares/secret/shop/approver:lea");
+  const [move, add, remove] = [
+    "secret/move/shop",
+    "sys/shares/secret/store/approver:bob",
+    "sys/shares/secret/store/approver:lea",
+  ];
+  const { reconcile, tasks } = await restored(old, async () => {
+    await old.write(move, { destination: "secret/store/", recursive: true });
+    old.time.jumpWall(1);
+    await old.write(add);
+    old.time.jumpWall(1);
+    await old.node.call("delete", remove);
+  });
+  expect(await reconcile(asWritten, "-plan ")).toMatch(new RegExp([move, add, remove].join(".*"), "s"));
+  await reconcile();
+  expect((await tasks()).slice(0, 3)).toEqual([`access ${move}`, `access ${add}`, `withdrawn ${remove}`]);
+});

@@ -15,11 +15,12 @@ export function loginOf(record: RequestRecord): Login | undefined {
   return { namespace, entityId, mountAccessor, displayName, name: displayName.slice(prefix.length) };
 }
 
-/** Gives a free name to a new, offboarded entity. A name that has an entity here may be another person's, and is left alone. */
-export async function lockOut(api: PacedApi, { namespace, mountAccessor, name }: Login): Promise<void> {
+/** Gives a free name to a new, offboarded entity, and returns its ID. A name that is taken may be another person's, and is left alone. */
+export async function lockOut(api: PacedApi, { namespace, mountAccessor, name }: Login): Promise<string | undefined> {
   const path = `${namespace}identity/`;
   const body = JSON.stringify({ alias_name: name, alias_mount_accessor: mountAccessor });
-  if ((await api.call({ method: "PUT", path: `${path}lookup/entity`, body }, [400])).status !== 204) return;
+  if ((await api.call({ method: "PUT", path: `${path}lookup/entity`, body }, [400])).status !== 204) return undefined;
   const { id } = await put(api, `${path}entity`, asOffboarded({}));
   await put(api, `${path}entity-alias`, { name, mount_accessor: mountAccessor, canonical_id: id });
+  return id as string;
 }

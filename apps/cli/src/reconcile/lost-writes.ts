@@ -30,6 +30,7 @@ const LOST: Loss = ["write", "The write is lost: make it again"];
 const BACK: Loss = ["deletion", "It is back: delete it again"];
 const LEASED: Loss = ["credential", "Its credentials have no lease here: remove them in their system"];
 const REOPENED: Loss = ["withdrawn", "What it has closed is open again: repeat the request"];
+const MOVED: Loss = ["access", "The move is lost, and later tasks can name the new path: make it again"];
 const UNKNOWN: Loss = ["access", "This command does not know what the request does: see whether to repeat it"];
 
 /** Undefined if nothing is to be done. A revocation that has ended anything is repeated, and does not get here. */
@@ -70,6 +71,7 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
   if (object !== undefined) classes.push("end");
   const losses = classes.map((each) => lossOf(each, deletes, hasLease)).filter((each) => each !== undefined);
   if (hasRevoked || (classes.includes("revocation") && !hasSucceeded(record))) losses.push(REOPENED);
+  if (effects.some(({ renames }) => renames === "folder" || renames === "mount")) losses.push(MOVED);
   const [loss] = classes.length === 0 ? [hasLease ? LEASED : UNKNOWN] : losses.toSorted(([a], [b]) => byUrgency(a, b));
   if (loss === undefined) return undefined;
   const client = record.auth?.display_name ?? "";
@@ -112,7 +114,13 @@ function lossOf(effect: keyof typeof LOSSES, deletes: boolean, hasLease: boolean
   return effect === "access" ? ["withdrawn", BACK[1]] : BACK;
 }
 
-export function byUrgency(kind: string, other: string): number {
+/** Changes of access keep their order, as in the server's list. */
+export function inOrder(a: Task, b: Task): number {
+  const stage = ({ kind }: Task): string => (kind === "access" ? "withdrawn" : kind);
+  return byUrgency(stage(a), stage(b)) || a.time.localeCompare(b.time) || byUrgency(a.kind, b.kind);
+}
+
+function byUrgency(kind: string, other: string): number {
   return KINDS.indexOf(kind) - KINDS.indexOf(other);
 }
 

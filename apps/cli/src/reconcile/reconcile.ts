@@ -4,7 +4,7 @@ import { asError, shellQuoted } from "@strongroom/runtime";
 import { Failures, inventoryOf, type PacedApi, type Progress, put, Selection } from "@strongroom/transfer";
 import { LocalError } from "../errors.ts";
 import { type History, OVERLAP_MS, readHistory } from "./history.ts";
-import { byUrgency, MAY_HAVE_JOINED, type Renamable } from "./lost-writes.ts";
+import { inOrder, MAY_HAVE_JOINED, type Renamable } from "./lost-writes.ts";
 import { HOLD, type Task } from "./recorded-request.ts";
 import { mayHaveRenamed } from "./renames.ts";
 import { Repeater } from "./repeater.ts";
@@ -94,7 +94,7 @@ export async function reconcile(
   if (hold["snapshot_had_join_token"] && !lost.some(({ path }) => path === JOIN_TOKEN))
     lost.push({ kind: "access", path: JOIN_TOKEN, time: backupTime, remedy: MAY_HAVE_JOINED });
   const tasks = [...repeater.tasks, ...repeater.followUps, ...failed, ...keys, ...bridged, ...silences, ...lost].sort(
-    (a, b) => byUrgency(a.kind, b.kind) || a.time.localeCompare(b.time),
+    inOrder,
   );
   const unlisted = Math.max(0, tasks.length - TASKS_SENT_MAX);
   const hasAllRecords = !history.silences.some(({ isLoss }) => isLoss);

@@ -18,7 +18,7 @@ const NOT_FOUND =
   "This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first";
 const MAY_LACK_ALIAS =
   "A change of aliases or a merge was lost. Give the entity each alias that it had at its offboarding";
-const LOST_LOGIN = "An offboarded client has used this login, which its entity lacks here. Offboard it by this name";
+const LOST_LOGIN = "An offboarded client has used this login, which its entity lacks here. Run:";
 const UNFINISHED =
   "The records show no clean end of it, and this cluster cannot see what the client did before the restore. List that with `strongroom audit search -client=ID FILES`, and replace the secrets that it has read and the logins that it has set up";
 const MAY_BE_MERGED =
@@ -153,14 +153,18 @@ export class Repeater {
     const held = ["logins", "tokens", "leases", "standing"].flatMap((list) => plan[list] as readonly Data[]);
     const { problems } = isPlan ? plan : await put(this.#api, path, { since });
     const reasons = problems as readonly string[];
-    const namespace = place === "" ? "" : `-namespace=${shellQuoted(place)} `;
-    const command = `strongroom offboard ${namespace}-since=${since} ${shellQuoted(name.slice(OFFBOARD.length))}`;
+    const command = this.#offboardCommand(place, name.slice(OFFBOARD.length));
     const remedies = reasons.length > 0 ? [`Run ${command} until it is clean: ${reasons.join("; ")}`] : [];
     if (!last?.wasClean) remedies.push(UNFINISHED);
     if (this.#options.writes.some((write) => LOGIN_CHANGE.test(write.path))) remedies.push(MAY_LACK_ALIAS);
     if (remedies.length > 0) remind(remedies.join(". "));
     await this.#restoredValues(place, id, time);
     return held.some(({ state }) => state !== "disabled" && state !== "stopped");
+  }
+
+  #offboardCommand(place: string, name: string): string {
+    const namespace = place === "" ? "" : `-namespace=${shellQuoted(place)} `;
+    return `strongroom offboard ${namespace}-since=${this.#options.since} ${shellQuoted(name)}`;
   }
 
   async #lostLogins({ place, time, subject = "" }: Revocation): Promise<void> {
@@ -170,8 +174,9 @@ export class Repeater {
       const entity = await this.#read(`${login.namespace}identity/entity/id/${login.entityId}`);
       const aliases = (entity?.["aliases"] ?? []) as readonly Data[];
       if (aliases.some((alias) => alias["mount_accessor"] === login.mountAccessor)) continue;
-      if (!this.#options.isPlan) await lockOut(this.#api, login);
-      this.followUps.push({ kind: "withdrawn", path: login.namespace + login.displayName, time, remedy: LOST_LOGIN });
+      const name = (this.#options.isPlan ? undefined : await lockOut(this.#api, login)) ?? login.displayName;
+      const remedy = `${LOST_LOGIN} ${this.#offboardCommand(login.namespace, name)}`;
+      this.followUps.push({ kind: "withdrawn", path: login.namespace + login.displayName, time, remedy });
     }
   }
 

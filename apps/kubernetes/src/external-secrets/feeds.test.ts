@@ -65,14 +65,33 @@ describe("a restored cluster on hold", () => {
     expect(await stateAfter(RETRY_SECONDS)).toEqual([left, READY]);
   });
 
-  it("is followed, and not asked for its hold, while no secret is missing", async () => {
+  it("is followed while no secret is missing", async () => {
     await hold();
     await start({ dataFrom: [FIND] });
     await model.stop();
     await model.start();
     await node.put("team/a/db", { a: "0" });
     expect(await stateAfter(2)).toEqual([{ ...BOTH, team_a_db: '{"a":"0"}' }, READY]);
-    expect(node.requests).not.toContain("GET sys/seal-status");
+  });
+
+  it.each([
+    [
+      { dataFrom: [A, B], target: { deletionPolicy: "Merge" } },
+      { a: "1", b: "1" },
+    ],
+    [{ dataFrom: [A, B] }, { a: "1", b: "1" }],
+    [{ dataFrom: [FIND] }, BOTH],
+  ])("takes no restored value before it knows that another secret is missing: %j", async (spec, kept) => {
+    await start(spec);
+    await hold();
+    // An earlier round of reads must not count for this one.
+    for (const a of ["2", "1"]) await node.put("team/a/db", { a }).then(() => node.pass(2));
+    const { send } = node.parts.http();
+    vi.spyOn(node.parts.http(), "send").mockImplementation((request) =>
+      send({ ...request, url: new URL(String(request.url).replace("team/b/db", "team/b/lost")) }),
+    );
+    await node.put("team/a/db", { a: "0" });
+    expect(await stateAfter(5)).toEqual([kept, expect.stringMatching(/^False /)]);
   });
 
   it("is read again after its release, since no watch may report that a secret is back", async () => {

@@ -47,6 +47,8 @@ class Feed {
   /** The secrets that the Secret was made of. Its keys do not tell, because of templates and rewrites. */
   #names: readonly string[] | undefined;
   #wasHeld = false;
+  /** All secrets were read again since the Secret was last written, so none is from before a restore. */
+  isReread = false;
 
   /** Reads the secrets of a store again. A generator issues nothing. */
   readonly reread = (): void => {
@@ -78,15 +80,18 @@ class Feed {
   }
 
   async checkHold(fetched: Snapshot["fetched"], replacesData: boolean): Promise<void> {
-    const { entries, delivery } = this.wish;
+    const { entries, delivery, source } = this.wish;
     const names = new Set(entries.flatMap((entry) => namesIn(entry, fetched.get(entry.field)?.members)));
     const isComplete = (this.#names ?? entries.map(({ field }) => field)).every((name) => names.has(name));
     const [mayLose, wasHeld] = [replacesData && !isComplete, this.#wasHeld];
-    this.#wasHeld = mayLose && (await isOnHold(delivery));
+    const mayMix = replacesData && !this.isReread && source.store && Math.max(fetched.size, names.size) > 1;
+    const isHeld = (mayLose || Boolean(mayMix)) && (await isOnHold(delivery));
+    this.#wasHeld = mayLose && isHeld;
     if (this.#wasHeld) throw new SetupError("a secret may be missing from the restored cluster, which is on hold");
-    if (mayLose && wasHeld) {
+    if (isHeld || (mayLose && wasHeld)) {
       // Without a watch, a secret that was written back during the hold still looks absent.
-      this.error = new SetupError("the hold was released: the secrets are being read again");
+      this.error = new SetupError("the cluster was restored: the secrets are being read again");
+      this.isReread = true;
       this.reread();
       throw this.error;
     }
@@ -161,6 +166,7 @@ export class Feeds {
       checkHold: (replacesData) => Promise.all(feeds.map((feed) => feed.checkHold(fetched, replacesData))),
       written: () => {
         for (const one of waiting) one?.resolve();
+        for (const feed of feeds) feed.isReread = false;
         for (const feed of this.#outgoing.values()) feed.close();
         this.#outgoing.clear();
       },

@@ -25,7 +25,7 @@ import {
   methodName,
   serialize,
 } from "@strongroom/proto";
-import { asError, type Metrics, MetricsRegistry, present, type RuntimeParts } from "@strongroom/runtime";
+import { asError, type Metrics, MetricsRegistry, orUndefined, present, type RuntimeParts } from "@strongroom/runtime";
 import { type BodyMemory, bodiesFull } from "../body-memory.ts";
 import { clientAddress } from "../client-address.ts";
 import { GRPC_RESPONSE_BYTES } from "../http/limits.ts";
@@ -295,11 +295,7 @@ export class Dispatcher {
 }
 
 function parse({ input }: DescMethod, request: Uint8Array): unknown {
-  try {
-    return fromBinary(input, request);
-  } catch {
-    return badBatch(`the call's request is not a ${input.typeName}`);
-  }
+  return orUndefined(() => fromBinary(input, request)) ?? badBatch(`the call's request is not a ${input.typeName}`);
 }
 
 function badBatch(message: string): never {

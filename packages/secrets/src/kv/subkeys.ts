@@ -23,7 +23,7 @@ export function subkeys(data: JsonNode, depth: number): Uint8Array {
     if (frame.done > 0) parts.push(COMMA);
     frame.done++;
     parts.push(member.keyBytes, COLON);
-    const members = depth === 0 || frames.length < depth ? membersOf(member.value) : [];
+    const members = (depth === 0 || frames.length < depth) && member.value.isObject() ? member.value.members() : [];
     if (members.length > 0) {
       parts.push(OPEN);
       frames.push({ members, done: 0 });
@@ -32,8 +32,4 @@ export function subkeys(data: JsonNode, depth: number): Uint8Array {
     }
   }
   return concatBytes(parts);
-}
-
-function membersOf(value: JsonNode): readonly JsonMember[] {
-  return value.isObject() ? value.members() : [];
 }

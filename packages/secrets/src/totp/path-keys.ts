@@ -5,7 +5,6 @@ import {
   type Fields,
   fromBase32,
   invalidField,
-  type LogicalResponse,
   ONE_TIME_CODE_ALGORITHMS,
   type PathDefinition,
   qrImage,
@@ -73,7 +72,18 @@ export const pathKeys: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Create a key, in place of the one with the same name.",
-      handler: (context, _request, fields) => save(context, fields),
+      handler: async (context, _request, fields) => {
+        const name = addressNameOf(fields);
+        const generates = fields.get("generate");
+        const key = generates ? generated(context, fields) : takenOver(fields);
+        writeKey(context.storage, name, key);
+        if (!generates || !fields.get("exported")) return { kind: "empty" };
+        const size = fields.get("qr_size");
+        if (size < 0 || size > MAX_QR_SIZE) throw invalidField(`the qr_size value must be from 0 to ${MAX_QR_SIZE}`);
+        const url = writeOtpauthUrl({ ...key, ...codeSettings(key) });
+        const barcode = size === 0 ? {} : { barcode: (await qrImage(url, size)).toString("base64") };
+        return { kind: "data", data: { ...barcode, url } };
+      },
     },
     read: KEYS.readOperation("Show the settings of the key, without the key.", addressNameOf, shown),
     delete: {
@@ -89,19 +99,6 @@ export const pathKeys: PathDefinition = definePath({
 });
 
 export const pathKeyList: PathDefinition = KEYS.listPath("keys");
-
-async function save(context: RequestContext, fields: Given): Promise<LogicalResponse> {
-  const name = addressNameOf(fields);
-  const generates = fields.get("generate");
-  const key = generates ? generated(context, fields) : takenOver(fields);
-  writeKey(context.storage, name, key);
-  if (!generates || !fields.get("exported")) return { kind: "empty" };
-  const size = fields.get("qr_size");
-  if (size < 0 || size > MAX_QR_SIZE) throw invalidField(`the qr_size value must be from 0 to ${MAX_QR_SIZE}`);
-  const url = writeOtpauthUrl({ ...key, ...codeSettings(key) });
-  const barcode = size === 0 ? {} : { barcode: (await qrImage(url, size)).toString("base64") };
-  return { kind: "data", data: { ...barcode, url } };
-}
 
 function generated({ entropy }: RequestContext, fields: Given): KeyRow {
   for (const name of ["url", "key"] as const) {

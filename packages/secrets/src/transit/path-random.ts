@@ -25,11 +25,6 @@ const FIELDS = {
 
 const URL_BYTES = { type: "string", aliases: ["bytes"], description: "The number of bytes, in the path." } as const;
 
-const DESCRIPTION = {
-  synopsis: "Returns random bytes.",
-  description: "They come from the operating system's generator.",
-} as const;
-
 const MAX_BYTES = 128 * 1024;
 
 export const pathRandom: PathDefinition = definePath({
@@ -42,7 +37,8 @@ export const pathRandom: PathDefinition = definePath({
       handler: (context, _request, fields) => random(context, fields),
     },
   },
-  ...DESCRIPTION,
+  synopsis: "Returns random bytes.",
+  description: "They come from the operating system's generator.",
 });
 
 export const pathRandomBytes: PathDefinition = withSegment(pathRandom, { name: "urlbytes", field: URL_BYTES });
@@ -70,7 +66,8 @@ export const pathRandomSource: PathDefinition = definePath({
       },
     },
   },
-  ...DESCRIPTION,
+  synopsis: pathRandom.synopsis,
+  description: pathRandom.description,
 });
 
 function random({ entropy }: RequestContext, fields: Fields<typeof FIELDS>): LogicalResponse {

@@ -7,7 +7,7 @@ import {
   type SystemPath,
   type SystemTouchContext,
 } from "@strongroom/core/endpoint";
-import { type Alias, aliasInUse, type Entity, newEntity, refuseLeaver } from "@strongroom/core/identity";
+import { type Alias, aliasInUse, type Entity, newEntity } from "@strongroom/core/identity";
 import {
   type FieldSchemas,
   type Fields,
@@ -34,7 +34,7 @@ import {
   requireIdentityVersion,
 } from "./identity-fields.ts";
 import { aliasNameAt } from "./mount-alias.ts";
-import { releaseNames } from "./offboarded.ts";
+import { admitName, releaseNames } from "./offboarded.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">;
 
@@ -222,7 +222,7 @@ async function write(services: Services, context: SystemContext, settings: Setti
   let after: Entity = { ...(before ?? created), aliases: [...(before?.aliases ?? []), alias] };
   // A complete move brings the entity's tokens too, and a refused alias would not stop them.
   if (settings.get("imported_id") && entities.isLockedOut(transaction, reported)) after = asOffboarded(after);
-  if (!after.disabled && !settings.get("readmit")) refuseLeaver(entities, transaction, reported);
+  if (!after.disabled) admitName(services, transaction, reported, settings.get("readmit"));
   const { hasLookalike } = entities.aliasNames.match(transaction, reported);
   entities.save(transaction, before, after, bindingCheck(services, context, "entity"));
   const warnings = hasLookalike ? [LOOKALIKE] : [];
@@ -268,9 +268,10 @@ function change(
     customMetadata: customMetadata === undefined ? old.customMetadata : metadataOf(customMetadata),
     lastUpdateTimeMs: Math.floor(nowMs),
   };
-  const moves = canonicalId !== "" && canonicalId !== owner.id;
+  const moves = !["", owner.id].includes(canonicalId);
   const target = moves ? entities.get(transaction, canonicalId) : owner;
   if (target === undefined) throw refused("invalid canonical ID");
+  if (target.disabled && settings.get("readmit")) throw refused(`its entity is disabled: delete the alias ${id} first`);
   const others = target.aliases.filter((each) => each.id !== id);
   if (others.some((each) => each.mountAccessor === mountAccessor)) {
     throw refused("the entity has another alias of this auth method: delete that one first");
@@ -278,8 +279,8 @@ function change(
   if (moves) {
     entities.save(transaction, owner, { ...owner, aliases: owner.aliases.filter((each) => each.id !== id) });
   }
-  if ((moves || isRenamed) && !target.disabled && !settings.get("readmit"))
-    refuseLeaver(entities, transaction, reported ?? { ...alias, aliasCase: undefined });
+  if ((moves || isRenamed) && !target.disabled)
+    admitName(services, transaction, reported ?? { ...alias, aliasCase: undefined }, settings.get("readmit"));
   const after: Entity = { ...target, aliases: [...others, alias] };
   entities.save(transaction, target, after, bindingCheck(services, context, "entity"));
   return { kind: "data", data: { canonical_id: target.id, id } };

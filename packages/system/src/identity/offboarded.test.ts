@@ -14,6 +14,15 @@ const aliasOf = async (name: string) => (await cluster.read<{ aliases: [typeof a
 const logIn = () => cluster.node.call("update", "auth/userpass/login/Eve", { token: null, body });
 const deleteEntity = () => cluster.call("delete", entity());
 
+async function withNewUser<T>(readmit: () => Promise<T>): Promise<T> {
+  await expect(readmit()).rejects.toThrow("delete it first");
+  await expect(logIn()).rejects.toThrow("permission denied");
+  await cluster.call("delete", USER);
+  const result = await readmit();
+  await cluster.write(USER, body);
+  return result;
+}
+
 beforeEach(async () => {
   cluster = await approvalScene();
   await cluster.write(`${USER}/password`, body);
@@ -48,7 +57,9 @@ describe("the login of an offboarded person", () => {
     await expect(logIn()).rejects.toThrow("this name was offboarded");
     const again = { name: "Eve", mount_accessor: alias.mount_accessor };
     await expect(cluster.write("identity/entity-alias", again)).rejects.toThrow("readmit=true");
-    const { id } = await cluster.write<{ id: string }>("identity/entity-alias", { ...again, readmit: true });
+    const { id } = await withNewUser(() =>
+      cluster.write<{ id: string }>("identity/entity-alias", { ...again, readmit: true }),
+    );
     await logIn();
     await cluster.call("delete", `identity/entity-alias/id/${id}`);
     await logIn();
@@ -59,7 +70,7 @@ describe("the login of an offboarded person", () => {
     const move = (more = {}) => cluster.write(`identity/entity-alias/id/${alias.id}`, { canonical_id: id, ...more });
     await expect(move()).rejects.toThrow("readmit=true");
     await expect(logIn()).rejects.toThrow("permission denied");
-    await move({ readmit: true });
+    await withNewUser(() => move({ readmit: true }));
     await logIn();
   });
 
@@ -67,6 +78,17 @@ describe("the login of an offboarded person", () => {
     await deleteEntity();
     const path = `identity/entity-alias/id/${(await aliasOf("ann")).id}`;
     await expect(cluster.write(path, { name: "eve" })).rejects.toThrow("readmit=true");
+  });
+
+  it("does not hinder readmit for a user who has never left", async () => {
+    await cluster.write("auth/userpass/users/new", body);
+    const wish = { name: "new", mount_accessor: alias.mount_accessor, readmit: true };
+    expect(await cluster.write("identity/entity-alias", wish)).toHaveProperty("canonical_id");
+  });
+
+  it("is not readmitted while its alias stays with the disabled entity", async () => {
+    const wish = { name: "eve", mount_accessor: alias.mount_accessor, readmit: true };
+    await expect(cluster.write("identity/entity-alias", wish)).rejects.toThrow(`delete the alias ${alias.id}`);
   });
 
   it("is named by the deletion", async () => {

@@ -1,21 +1,19 @@
-/** What becomes of a leaver's logins when their aliases are deleted. */
+/** What becomes of a leaver's logins when their aliases are deleted or written again. */
 import type { CoreServices } from "@strongroom/core/endpoint";
-import type { Entity } from "@strongroom/core/identity";
+import { type Entity, type ReportedName, refuseLeaver } from "@strongroom/core/identity";
+import { refused } from "@strongroom/logical";
 import { isOffboarded } from "@strongroom/logical/bridge";
 import type { Transaction } from "@strongroom/storage";
 import { authMountOf } from "./identity-body.ts";
 
+type Services = Pick<CoreServices, "identities" | "mounts">;
+
 /** Frees the names whose users are gone, so that a namesake can log in. Returns warnings for the others. */
-export function releaseNames(
-  { identities, mounts }: Pick<CoreServices, "identities" | "mounts">,
-  tx: Transaction,
-  entity: Entity,
-): string[] {
+export function releaseNames(services: Services, tx: Transaction, entity: Entity): string[] {
   if (!entity.disabled) return [];
-  const [{ leaverNames }, table] = [identities.entities, mounts.table(tx, "write")];
+  const { leaverNames } = services.identities.entities;
   return entity.aliases.flatMap((alias) => {
-    const mount = table.byUuid.get(authMountOf(table, alias.mountAccessor)?.uuid ?? "");
-    if (mount?.backend.passwords?.stateOf(mounts.storage(tx, mount), alias.name) === "absent") {
+    if (userState(services, tx, alias) === "absent") {
       leaverNames.remove(tx, alias);
       return [];
     }
@@ -23,4 +21,19 @@ export function releaseNames(
     if (leaverNames.ownerOf(tx, alias)) return `${leaver}, and cannot log in until an alias readmits that name`;
     return isOffboarded(entity) ? `${leaver}, and can now log in again: delete that user at its auth method` : [];
   });
+}
+
+/** Throws `LogicalError` if an enabled entity must not get the name. */
+export function admitName(services: Services, tx: Transaction, name: ReportedName, readmits: boolean): void {
+  const { entities } = services.identities;
+  if (!readmits) refuseLeaver(entities, tx, name);
+  else if (entities.isLockedOut(tx, name) && (userState(services, tx, name) ?? "absent") !== "absent")
+    throw refused(`the user ${name.name} may have the leaver's password and policies: delete it first`);
+}
+
+/** Undefined if the auth method stores no passwords. */
+function userState({ mounts }: Services, tx: Transaction, alias: Omit<ReportedName, "aliasCase">): string | undefined {
+  const table = mounts.table(tx, "write");
+  const mount = table.byUuid.get(authMountOf(table, alias.mountAccessor)?.uuid ?? "");
+  return mount?.backend.passwords?.stateOf(mounts.storage(tx, mount), alias.name.toLowerCase());
 }

@@ -73,10 +73,8 @@ export function leaseQuotaPath(
           const quotas = leaseQuotas.all(transaction);
           const quota = quotaNamed(quotas, fields.get("name"));
           if (quota === undefined) return { kind: "empty" };
-          leaseQuotas.save(
-            transaction,
-            Object.fromEntries(Object.entries(quotas).filter(([, each]) => each !== quota)),
-          );
+          const { [fields.get("name")]: _deleted, ...others } = quotas;
+          leaseQuotas.save(transaction, others);
           deleteLeaseCount(transaction, quota.id);
           recount(transaction, quota);
           return { kind: "empty" };

@@ -42,7 +42,7 @@ const MAX_TASK_BYTES = 480_000;
 const NOT_RECONCILED = "not reconciled";
 const OVERFLOW = "sys/storage/raft/hold/tasks";
 const ACCESS = [NOT_RECONCILED, "revocation", "withdrawn", "access"];
-/** These come first, in this order. */
+/** These come first. */
 const URGENT = [...ACCESS, "password"];
 
 export function emptyList({ snapshotMs, restoredMs }: Hold): TaskList {
@@ -155,7 +155,9 @@ function isUrgent({ kind }: Task): boolean {
   return URGENT.includes(kind);
 }
 
+/** All changes of access rank alike, and so keep their order: a new approver must come before the old one goes. */
 function byUrgency(a: Task, b: Task): number {
-  const rank = (task: Task): number => (isUrgent(task) ? URGENT.indexOf(task.kind) : URGENT.length);
+  const rank = (task: Task): number =>
+    isUrgent(task) ? URGENT.indexOf(task.kind === "access" ? "withdrawn" : task.kind) : URGENT.length;
   return rank(a) - rank(b);
 }
