@@ -124,3 +124,17 @@ it("lists a move and the change of an approver in their order", async () => {
   await reconcile();
   expect((await tasks()).slice(0, 3)).toEqual([`access ${move}`, `access ${add}`, `withdrawn ${remove}`]);
 });
+
+it.each(["dan", "bob"])("never asks to delete the only approver (bob, eve, and then %s)", async (last) => {
+  const old = await Site.open();
+  for (const name of ["bob", "eve", "dan"]) await old.person(name);
+  const protect = async (name: string) => {
+    old.time.jumpWall(1);
+    expect(await old.run({ line: `kv protect secret/shop ${name}` })).toMatchObject({ code: 0 });
+  };
+  await protect("bob");
+  const { reconcile } = await restored(old, () => protect("eve").then(() => protect(last)));
+  const shown = await reconcile();
+  expect(shown).toContain("with one `strongroom kv protect`");
+  expect(shown).not.toMatch(/delete it again|repeat both/);
+});

@@ -23,6 +23,8 @@ const MAY_BE_BRIDGED =
   "It was not compared with the old server, so passwords and secret IDs that have ended since the backup, there or here, may work again: set or destroy each here";
 const MAY_BE_ASKED =
   "What the old server has deleted has ended. A secret ID that was destroyed only here may work again, as may a former password while that server is down: destroy or set each here";
+const PROTECT =
+  "Set the folder's latest approvers with one `strongroom kv protect`. Run `kv unprotect` only if it should have none";
 /** Release 0.5.0 has ended a share by deleting such a policy, which the restored cluster has converted. */
 const FORMER_SHARE = /\/share\/[^/]{1,99}-(?:viewer|editor|approver)-\w{8}$/;
 
@@ -93,9 +95,7 @@ export async function reconcile(
   const { lost, absent } = await checkPaths(run, history, heads);
   if (hold["snapshot_had_join_token"] && !lost.some(({ path }) => path === JOIN_TOKEN))
     lost.push({ kind: "access", path: JOIN_TOKEN, time: backupTime, remedy: MAY_HAVE_JOINED });
-  const tasks = [...repeater.tasks, ...repeater.followUps, ...failed, ...keys, ...bridged, ...silences, ...lost].sort(
-    inOrder,
-  );
+  const tasks = [repeater.tasks, repeater.followUps, failed, keys, bridged, silences, lost].flat().sort(inOrder);
   const unlisted = Math.max(0, tasks.length - TASKS_SENT_MAX);
   const hasAllRecords = !history.silences.some(({ isLoss }) => isLoss);
   const isComplete = repeater.tasks.length + failed.length === 0 && hasAllRecords;
@@ -201,7 +201,8 @@ async function checkPaths({ api, restoreTime }: Run, history: History, heads: Au
     else absent.add(task.path);
     if (isAbsent && mayBeRewritten) lost.push({ ...task, kind: "write", remedy: MAY_BE_REWRITTEN });
   }
-  return { lost, absent };
+  const isApprover = ({ path }: Task): boolean => /(?:^|\/)sys\/shares\//.test(path) && path.includes("/approver:");
+  return { lost: lost.map((task) => (isApprover(task) ? { ...task, remedy: PROTECT } : task)), absent };
 }
 
 /** A version of a symmetric key is shown as its time in seconds. */
