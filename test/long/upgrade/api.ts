@@ -39,7 +39,8 @@ export function apiOf(cluster: LocalCluster, launcher: string): Api {
   const clients = new Map<number | undefined, ServerApi>();
   const clientOf = (node: number): ServerApi => {
     const pid = cluster.nodes[node]?.pid;
-    const client = clients.get(pid) ?? new ServerApi({ ...cluster.connection(node), keepAlive: true });
+    // A stalled machine causes an election, so the client retries as the command line does.
+    const client = clients.get(pid) ?? new ServerApi({ ...cluster.connection(node), keepAlive: true, retries: 2 });
     clients.set(pid, client);
     return client;
   };

@@ -57,6 +57,9 @@ export async function checkUpgrade(release: Release): Promise<void> {
     await upgrade.upgradeOneAndRollBack(released, release.clusterVersion);
     await upgrade.upgradeAll();
     await upgrade.restoreSnapshot(release.clusterVersion >= SUPPORTED_VERSION - 1 ? released : undefined);
+  } catch (error) {
+    upgrade?.printLogs();
+    throw error;
   } finally {
     await upgrade?.close();
     await rm(folder, { recursive: true, force: true });
@@ -132,6 +135,11 @@ class Upgrade {
     for (const { index } of cluster.nodes) await cluster.openNode(index);
     await this.#verify("the release's snapshot restored");
     await this.#consume(true);
+  }
+
+  printLogs(): void {
+    for (const { id, index } of this.#cluster.nodes)
+      process.stdout.write(`The log of ${id} ends with:\n${this.#cluster.lastLogLines(index)}\n`);
   }
 
   async close(): Promise<void> {

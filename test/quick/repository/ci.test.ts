@@ -17,18 +17,19 @@ function run(args: string[], failing = "none") {
   const env = { PATH: `${path}:/usr/bin:/bin` };
   const { status, stdout } = spawnSync("bash", [".ci/run", ...args], { cwd: path, env, encoding: "utf8" });
   const calls = readFileSync(`${path}/calls`, "utf8").split("\n").slice(0, -1);
-  return { status, calls, failures: stdout.split("these commands repeat it\n")[1] };
+  return { status, calls, stdout, failures: stdout.split("these commands repeat it\n")[1] };
 }
 
 describe(".ci/run", () => {
   it("runs one part alone, and refuses an unknown one", () => {
-    expect(run(["quick"])).toEqual({ status: 0, calls: ["ci", "test"], failures: undefined });
+    expect(run(["quick"])).toMatchObject({ status: 0, calls: ["ci", "test"], failures: undefined });
     expect(run(["quik"])).toMatchObject({ status: 2, calls: [] });
   });
 
   it("goes on after failures, also in the background, and lists each with its command", () => {
-    const { status, calls, failures } = run([], '"run check" | "run demo"');
+    const { status, calls, stdout, failures } = run([], '"run check" | "run demo"');
     expect([status, ...calls.slice(-2)]).toEqual([1, "test", "run test:services"]);
+    expect(stdout).toContain("== the last lines of env TEST_BUNDLE=1 npm run demo\nrepeat: one test\n\n== times");
     expect(failures).toBe(`.ci/run static
   npm run check    # exit code 3
     one test
