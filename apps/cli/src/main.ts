@@ -50,7 +50,6 @@ async function dispatch(context: Context, args: readonly string[]): Promise<numb
     return first === undefined ? EXIT.local : EXIT.ok;
   }
   const { name, rest } = resolve(args);
-  if (name === undefined) return unknown(context, args);
   const command = await COMMANDS[name]?.load();
   if (command === undefined) return unknown(context, args);
   try {
@@ -88,13 +87,13 @@ async function runCommand(
   return command.printsOnce ? (await import("./output/undelivered.ts")).savingUndelivered(asked, run) : run(asked);
 }
 
-/** Finds the longest command name at the start of the arguments. */
-function resolve(args: readonly string[]): { name: string | undefined; rest: readonly string[] } {
+/** Finds the longest command name at the start of the arguments; it is empty if there is none. */
+function resolve(args: readonly string[]): { name: string; rest: readonly string[] } {
   for (let length = Math.min(LONGEST_NAME, args.length); length > 0; length--) {
     const name = args.slice(0, length).join(" ");
     if (Object.hasOwn(COMMANDS, name)) return { name, rest: args.slice(length) };
   }
-  return { name: undefined, rest: args };
+  return { name: "", rest: args };
 }
 
 function unknown(context: Context, args: readonly string[]): number {

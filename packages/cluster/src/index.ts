@@ -9,11 +9,9 @@
  */
 
 export { withDiskAdvice } from "./disk/disk-failure.ts";
-export type { DiskKeeperOptions } from "./disk/disk-keeper.ts";
-export { DISK_INTERVAL_MS } from "./disk/disk-keeper.ts";
+export { DISK_INTERVAL_MS, type DiskKeeperOptions } from "./disk/disk-keeper.ts";
 export type { DiskRoom, DiskSpace } from "./disk/disk-space.ts";
-export type { DiskThresholds } from "./disk/disk-watch.ts";
-export { DEFAULT_DISK, DiskWatch } from "./disk/disk-watch.ts";
+export { DEFAULT_DISK, type DiskThresholds, DiskWatch } from "./disk/disk-watch.ts";
 export type { IncarnationSource } from "./disk/incarnations.ts";
 export { FileIncarnations, IncarnationFileError, MemoryIncarnations } from "./disk/incarnations.ts";
 export { NodeDiskSpace } from "./disk/node-disk-space.ts";
@@ -58,8 +56,7 @@ export {
 export { AddressKeeper } from "./membership/address-keeper.ts";
 export type { JoinDependencies, JoinOptions, JoinResult } from "./membership/join-client.ts";
 export { JoinFailedError, joinCluster } from "./membership/join-client.ts";
-export type { JoinAuthority, JoinedMember } from "./membership/join-service.ts";
-export { JoinRefusedError, JoinService } from "./membership/join-service.ts";
+export { type JoinAuthority, type JoinedMember, JoinRefusedError, JoinService } from "./membership/join-service.ts";
 export type { JoinToken, JoinTokenOptions, JoinTokenRow } from "./membership/join-token.ts";
 export {
   decodeJoinToken,
@@ -73,12 +70,10 @@ export {
   NODE_NAME_RULE,
   newJoinToken,
 } from "./membership/join-token.ts";
-export type { MembershipParts } from "./membership/manager.ts";
-export { isCaughtUp, MembershipError, MembershipManager } from "./membership/manager.ts";
+export { isCaughtUp, MembershipError, MembershipManager, type MembershipParts } from "./membership/manager.ts";
 export { beginSwap, completeSwap, hasUnfinishedSwap, SWAP_WORK } from "./offline/directory-swap.ts";
 export { inspectSnapshot, peekSnapshot } from "./offline/inspect.ts";
-export type { RestoreOptions } from "./offline/restore.ts";
-export { restoreSnapshot } from "./offline/restore.ts";
+export { type RestoreOptions, restoreSnapshot } from "./offline/restore.ts";
 export {
   abandonRestore,
   beginRestore,
@@ -89,20 +84,16 @@ export {
   refuseUnfinishedRestore,
 } from "./offline/restore-directory.ts";
 export { readStoppedNode } from "./offline/stopped-node.ts";
-export type { Channel, PortLike, Transferable } from "./port/channel.ts";
-export { localChannelPair, portChannel } from "./port/channel.ts";
+export { type Channel, localChannelPair, type PortLike, portChannel, type Transferable } from "./port/channel.ts";
 export type { ClusterClientParts, ServedCaller, ServedMethod } from "./port/cluster-client.ts";
 export { ClusterClient, ClusterRequestError } from "./port/cluster-client.ts";
 export type { ClusterMember, ClusterStatus } from "./port/cluster-status.ts";
 export type { CallOutcome, CallTarget, ReplicaToWorker, WorkerToReplica } from "./port/messages.ts";
 export { READ_LEASE_MS, SharedReadLease } from "./port/shared-read-lease.ts";
-export type { ReplicaChannel, WorkerChannel } from "./port/worker-port.ts";
-export { WorkerPort } from "./port/worker-port.ts";
-export type { WorkerStoreParts } from "./port/worker-store.ts";
-export { WorkerStore } from "./port/worker-store.ts";
+export { type ReplicaChannel, type WorkerChannel, WorkerPort } from "./port/worker-port.ts";
+export { WorkerStore, type WorkerStoreParts } from "./port/worker-store.ts";
 export { DEFAULT_LOG_TRIMMING, LogTrimmer } from "./proof/log-trimmer.ts";
-export type { AttestationParts } from "./proof/state-attestation.ts";
-export { serveAttestations } from "./proof/state-attestation.ts";
+export { type AttestationParts, serveAttestations } from "./proof/state-attestation.ts";
 export type { ProofAuthenticator } from "./proof/state-proof.ts";
 export type { ProvenState, StateProverParts } from "./proof/state-prover.ts";
 export { StateProver, StateUnprovenError, StateWrongError } from "./proof/state-prover.ts";
@@ -132,19 +123,15 @@ export { Replica } from "./replica/replica.ts";
 export { ReplicaShell } from "./replica/shell.ts";
 export type { ReplicaShellOptions, ReplicaShellParts } from "./replica/shell-options.ts";
 export { Ticker } from "./replica/ticker.ts";
-export type { ScrubResult } from "./scrub/scrub-pass.ts";
-export { scrubPass } from "./scrub/scrub-pass.ts";
-export type { ScrubberOptions } from "./scrub/scrubber.ts";
-export { DEFAULT_SCRUB } from "./scrub/scrubber.ts";
+export { type ScrubResult, scrubPass } from "./scrub/scrub-pass.ts";
+export { DEFAULT_SCRUB, type ScrubberOptions } from "./scrub/scrubber.ts";
 export { archiveSnapshot } from "./snapshot/archive.ts";
 export { SnapshotDamagedError, SnapshotEmptyError, SnapshotRefusedError } from "./snapshot/errors.ts";
 export { imageSource } from "./snapshot/image-source.ts";
 export type { SnapshotRow } from "./snapshot/parser.ts";
 export { snapshotMacInput } from "./snapshot/payload.ts";
-export type { SnapshotSinkOptions } from "./snapshot/sink.ts";
-export { SnapshotSink } from "./snapshot/sink.ts";
-export type { SnapshotSourceOptions } from "./snapshot/source.ts";
-export { SnapshotSource } from "./snapshot/source.ts";
+export { SnapshotSink, type SnapshotSinkOptions } from "./snapshot/sink.ts";
+export { SnapshotSource, type SnapshotSourceOptions } from "./snapshot/source.ts";
 export type { ReceivedSnapshot, SnapshotHeader, SnapshotSigner } from "./snapshot/types.ts";
 export type { Authenticity, CommandAuthenticator, CommandSigner } from "./state/authenticator.ts";
 export { sealedAuthenticator } from "./state/authenticator.ts";
@@ -157,24 +144,20 @@ export {
   VERSION_OF,
 } from "./state/cluster-version.ts";
 export { REPLACE_NODE, ReplicaFatalError } from "./state/errors.ts";
-export type { GenerationBuild, GenerationStore } from "./state/generation-store.ts";
-export { INITIAL_GENERATION } from "./state/generation-store.ts";
+export { type GenerationBuild, type GenerationStore, INITIAL_GENERATION } from "./state/generation-store.ts";
 export { Generations } from "./state/generations.ts";
 export { MEMBERSHIP_KEY, PROPOSER_INDEX_KEY, proposerKey, REPLICA_STATE_KEY } from "./state/keys.ts";
 export type { Instant } from "./state/log-clock.ts";
 export { membershipMutation } from "./state/membership-change.ts";
-export type { MemoryGenerationsOptions } from "./state/memory-generations.ts";
-export { MemoryGenerations } from "./state/memory-generations.ts";
+export { MemoryGenerations, type MemoryGenerationsOptions } from "./state/memory-generations.ts";
 export { DirectoryInUseError, whileNodeStands } from "./state/node-lock.ts";
-export type { NodeRecord } from "./state/node-record.ts";
-export { decodeNodeRecord, demotedNodeKey, encodeNodeRecord, nodeKey } from "./state/node-record.ts";
+export { decodeNodeRecord, demotedNodeKey, encodeNodeRecord, type NodeRecord, nodeKey } from "./state/node-record.ts";
 export type { SnapshotTrailer } from "./state/origin.ts";
 export { SEQUENCE_WINDOW } from "./state/proposer-table.ts";
 export { REGISTRATION_SEQUENCE, registrationMutation } from "./state/registration.ts";
 export type { ReplicaState } from "./state/replica-state.ts";
 export { decodeAppliedIndex, decodeReplicaState, encodeReplicaState } from "./state/replica-state.ts";
-export type { StateMachineOptions } from "./state/state-machine.ts";
-export { StateMachine } from "./state/state-machine.ts";
+export { StateMachine, type StateMachineOptions } from "./state/state-machine.ts";
 export type {
   AppliedMembership,
   AppliedVerdict,
@@ -183,8 +166,7 @@ export type {
   Milestone,
   RowReader,
 } from "./state/types.ts";
-export type { HostPort } from "./transport/address.ts";
-export { AddressError, formatHostPort, isWildcardHost, parseHostPort } from "./transport/address.ts";
+export { AddressError, formatHostPort, type HostPort, isWildcardHost, parseHostPort } from "./transport/address.ts";
 export { decodeMessage, encodeMessage } from "./transport/codec.ts";
 export type { MemoryNetworkDependencies, MemoryNetworkOptions } from "./transport/memory-peer-transport.ts";
 export { MemoryNetwork } from "./transport/memory-peer-transport.ts";
@@ -210,8 +192,7 @@ export type {
   PinnedAddress,
 } from "./transport/transport.ts";
 export { JOIN_METHOD, PeerCallError } from "./transport/transport.ts";
-export type { WalExecutorEvents, WalHostOptions } from "./wal/hosted-wal.ts";
-export { HostedWal, WalFailedError } from "./wal/hosted-wal.ts";
+export { HostedWal, type WalExecutorEvents, WalFailedError, type WalHostOptions } from "./wal/hosted-wal.ts";
 export { openInlineWal } from "./wal/inline-wal.ts";
 export type { LogFiles } from "./wal/log-reader.ts";
 export { MemoryWalDisk } from "./wal/memory-wal-disk.ts";

@@ -5,7 +5,7 @@
  */
 import type { DeviceConfig } from "@strongroom/audit";
 import { SealedError } from "@strongroom/barrier";
-import { type Cancel, type Histogram, present, StrongroomError } from "@strongroom/runtime";
+import { type Cancel, type Histogram, orUndefined, present, StrongroomError } from "@strongroom/runtime";
 import { type Invalidation, runTransaction, type Transaction } from "@strongroom/storage";
 import { AuditTrail, type IncomingRequest } from "./audit/audit-trail.ts";
 import { BackgroundWork } from "./background/background-work.ts";
@@ -214,11 +214,7 @@ export class Core {
   /** From this node's own state, which may be slightly old. Undefined if it is sealed or its state cannot be read. */
   #mountAt({ path, namespace }: IncomingRequest): MountEntry | undefined {
     if (path === "" || namespace !== "") return undefined;
-    try {
-      return this.#locally((tx) => mountEntryAt(this.#services.mounts.table(tx, "read"), path));
-    } catch {
-      return undefined;
-    }
+    return orUndefined(() => this.#locally((tx) => mountEntryAt(this.#services.mounts.table(tx, "read"), path)));
   }
 
   /** The cluster's audit devices, from this node's own state; undefined while it is sealed or if there are none yet. */

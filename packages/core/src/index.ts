@@ -13,14 +13,12 @@ export { type BudgetLimits, defaultBudgetLimits } from "./budgets/limits.ts";
 export { type ResponseHold, releaseAll } from "./budgets/meter.ts";
 export { Turns } from "./budgets/turns.ts";
 export { randomUuid } from "./common/base62.ts";
-export type { Ttl, TtlQuestion } from "./common/ttl.ts";
-export { calculateTtl, SYSTEM_LEASE_TTL_SECONDS } from "./common/ttl.ts";
+export { calculateTtl, SYSTEM_LEASE_TTL_SECONDS, type Ttl, type TtlQuestion } from "./common/ttl.ts";
 export { Core } from "./core.ts";
 export type { AuditDevicesView, CoreDependencies } from "./endpoint/dependencies.ts";
 export type { Lease, LeaseStore, NewLease, TokenExpiry } from "./lease/lease-store.ts";
 export type { AuditMembers } from "./node/audit-members.ts";
-export type { AutopilotSettings } from "./node/autopilot-settings.ts";
-export { currentAutopilotSettings } from "./node/autopilot-settings.ts";
+export { type AutopilotSettings, currentAutopilotSettings } from "./node/autopilot-settings.ts";
 export type { BackupHost, SnapshotPlace, VerifiedSnapshot } from "./node/backup-host.ts";
 export type { CorsSettings } from "./node/browser-settings.ts";
 export type {
@@ -30,10 +28,8 @@ export type {
   JoinTokenOptions,
   SnapshotForm,
 } from "./node/cluster-view.ts";
-export type { HttpsAuthority } from "./node/https-authority.ts";
-export { readHttpsAuthority, writeHttpsAuthority } from "./node/https-authority.ts";
-export type { MemberUnsealSettings } from "./node/member-unseal-settings.ts";
-export { freshMemberUnsealSettings } from "./node/member-unseal-settings.ts";
+export { type HttpsAuthority, readHttpsAuthority, writeHttpsAuthority } from "./node/https-authority.ts";
+export { freshMemberUnsealSettings, type MemberUnsealSettings } from "./node/member-unseal-settings.ts";
 export type { NodeLogs } from "./node/node-logs.ts";
 export type { ListenerReport, ProcessView, Subsystem } from "./node/process-view.ts";
 export { replaceSeal } from "./node/replace-seal.ts";
@@ -49,7 +45,6 @@ export {
 } from "./request/errors.ts";
 export type { AuthInfo, CoreRequest, CoreResult, JsonMembers, LeaseInfo, WrapInfo } from "./request/request.ts";
 export type { RunningRequest } from "./request/running-requests.ts";
-export type { LiveMessage } from "./streams/live-stream.ts";
-export { encodeMessage, LiveStream, lineOf } from "./streams/live-stream.ts";
+export { encodeMessage, type LiveMessage, LiveStream, lineOf } from "./streams/live-stream.ts";
 export { generateRootToken } from "./token/root-token.ts";
 export type { TokenEntry } from "./token/token-entry.ts";

@@ -101,11 +101,13 @@ describe("operator raft hold reconcile", () => {
         withdrawn: sys/offboard/new (2030-01-01T00:20:00.000Z)
             This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first
         withdrawn: userpass-new (2030-01-01T00:20:00.000Z)
-            An offboarded client has used this login, which its entity lacks here. Run: strongroom offboard -since=2030-01-01T00:30:00.000Z 'userpass-new'
+            An offboarded client has used this login, which its entity lacks here. If its alias has another name, create that and offboard it too. Run: strongroom offboard -since=2030-01-01T00:30:00.000Z 'userpass-new'
         access: auth/userpass/users/new (2030-01-01T00:20:00.000Z)
             The change may have withdrawn access: make it again. Last by root
         access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
             The change may have withdrawn access: make it again. Last by root
+        access: logins (2030-01-01T00:30:00.000Z)
+            A token outlives the password, role or secret ID of its login. After the tasks above, list the logins since the restore, and offboard each token that a withdrawn credential has got. Run: strongroom audit search -path='*auth/*' -operation=update -since=2030-01-01T00:30:00.000Z
         password: sys/offboard/mia (2030-01-01T00:20:00.000Z)
             The records do not name 1 of the secrets that the client knew: add earlier ones, or replace those in the report of the offboarding
         no records: gap-1 (2030-01-01T00:10:00.000Z)
@@ -126,13 +128,15 @@ describe("operator raft hold reconcile", () => {
         withdrawn: sys/offboard/new (2030-01-01T00:20:00.000Z)
             This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first
         withdrawn: userpass-new (2030-01-01T00:20:00.000Z)
-            An offboarded client has used this login, which its entity lacks here. Run: strongroom offboard -since=2030-01-01T00:30:00.000Z '<id>'
+            An offboarded client has used this login, which its entity lacks here. If its alias has another name, create that and offboard it too. Run: strongroom offboard -since=2030-01-01T00:30:00.000Z '<id>'
         access: auth/userpass/users/new (2030-01-01T00:20:00.000Z)
             The change may have withdrawn access: make it again. Last by root
         access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
             The change may have withdrawn access: make it again. Last by root
+        access: logins (2030-01-01T00:30:00.000Z)
+            A token outlives the password, role or secret ID of its login. After the tasks above, list the logins since the restore, and offboard each token that a withdrawn credential has got. Run: strongroom audit search -path='*auth/*' -operation=update -since=2030-01-01T00:30:00.000Z
         password: secret/data/bank (2030-01-01T00:20:00.000Z)
-            An offboarded client may know its value: replace it
+            An offboarded client may know its value: replace it with a new one, not with that of a lost write
         no records: node-1 (2030-01-01T00:20:00.000Z)
             there are no records of node-1 from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files"
     `);

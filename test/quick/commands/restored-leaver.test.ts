@@ -1,5 +1,6 @@
 /** What an offboarding leaves to do when the restored cluster lacks the records of the leaver. */
-import { expect, it } from "vitest";
+import { PacedApi } from "@strongroom/transfer";
+import { expect, it, vi } from "vitest";
 import { asWritten, restored, works } from "./restored-site.ts";
 import { Site } from "./site.ts";
 
@@ -137,4 +138,61 @@ it.each(["dan", "bob"])("never asks to delete the only approver (bob, eve, and t
   const shown = await reconcile();
   expect(shown).toContain("with one `strongroom kv protect`");
   expect(shown).not.toMatch(/delete it again|repeat both/);
+});
+
+it.each([
+  [[], ["kv move secret/shop/ secret/store/", "kv put secret/store/db password=second"], true],
+  [[], ["secrets move secret kv", "kv put kv/shop/db password=second"], true],
+  [["kv move secret/shop/db secret/db"], ["kv put secret/db password=second"], true],
+  [["kv copy secret/shop/db secret/db"], ["kv put secret/db password=second"], true],
+  [["kv move secret/shop/db secret/db"], [], false],
+  [[], ["kv put secret/move/db password=second"], false],
+])("warns of restored values that were read at another path (%j, backup, %j)", async (before, after, warns) => {
+  const old = await Site.open();
+  await old.policy("staff", { "secret/*": "read" });
+  await old.put("shop/db", { password: "first" });
+  const { token } = await old.person("max", ["staff"]);
+  await old.read("secret/data/shop/db", { token });
+  expect(await old.session(...before)).not.toContain("exit");
+  const { reconcile } = await restored(old, async () => {
+    expect(await old.session(...after)).not.toContain("exit");
+    await old.write("sys/offboard/max");
+  });
+  expect(/withdrawn: sys.offboard.max .*\n.*from other paths/.test(await reconcile())).toBe(warns);
+});
+
+it("refuses the token of a leaver who logs in while that login is being closed", async () => {
+  const old = await Site.open();
+  const body = { password: "correct-horse" };
+  await old.write("sys/auth/staff", { type: "userpass" });
+  await old.write("auth/staff/users/yan", body);
+  const { site, reconcile } = await restored(old, async () => {
+    await old.logIn("auth/staff/login/yan", body);
+    await old.write("sys/offboard/staff-yan");
+  });
+  const tokens: string[] = [];
+  const call = Reflect.get(PacedApi.prototype, "call");
+  using _ = vi.spyOn(PacedApi.prototype, "call").mockImplementation(async function (this: PacedApi, request, accepted) {
+    if (request.method === "PUT" && request.path.startsWith("identity/entity"))
+      tokens.push((await site.logIn("auth/staff/login/yan", body)).token);
+    return call.call(this, request, accepted);
+  });
+  await reconcile();
+  const valid = await Promise.all(tokens.map((token) => works(site.read("auth/token/lookup-self", { token }))));
+  expect(valid).toEqual([false, false]);
+});
+
+it.each([
+  [["1m"], false],
+  [["1h"], true],
+  [["1m", "1h"], true],
+  [["1h", "1m"], false],
+])("ends a token whose last renewal has run out (%j)", async (increments, isValid) => {
+  const old = await Site.open();
+  const { token, accessor } = await old.logIn("auth/token/create", { policies: ["default"], ttl: "9h" });
+  const { site, reconcile } = await restored(old, async () => {
+    for (const increment of increments) await old.write("auth/token/renew-accessor", { accessor, increment });
+  });
+  expect(await reconcile()).toContain("access: auth/token/renew-accessor");
+  expect(await works(site.read("auth/token/lookup-self", { token }))).toBe(isValid);
 });

@@ -164,3 +164,60 @@ describe("a complete import after an offboarding", () => {
     expect(await lookUp("bob")).toMatchObject({ accessor: "bob" });
   });
 });
+
+it("is unsure of a leaver while tokens from a complete move have no known creator", async () => {
+  const [source, target] = [await MemoryServer.start(), await MemoryServer.start()];
+  onTestFinished(async () => void (await Promise.all([source.close(), target.close()])));
+  const old = new OldVault(source);
+  await source.fill({ "sys/auth/userpass": { type: "userpass" }, "sys/auth/approle": { type: "approle" } });
+  const { id } = await source.write("identity/entity", { name: "lea" });
+  await old.storeMounts();
+  old.putToken("own", { entity_id: id });
+  old.putToken("bob", { path: "auth/userpass/login/bob" });
+  old.putToken("orphan", { path: "auth/token/create-orphan", display_name: "token-ci" });
+  old.putToken("child", { parent: oldId("orphan") });
+  old.putToken("app", { path: "auth/approle/login" });
+  old.putToken("wrapping", { policies: ["response-wrapping"], path: "secret/data/app", num_uses: 1 });
+  await target.report(["import", "-complete"], { other: source, typed: old.share });
+  const listed = (report: object) =>
+    JSON.stringify(report)
+      .match(/(?<=unowned-tokens\/)\w+/g)
+      ?.toSorted();
+  const offboard = (accept: string) => target.write("sys/offboard/lea", { accept, rotate: true });
+  expect(listed(await target.read("sys/offboard/lea"))).toEqual(["app", "orphan", "wrapping"]);
+  expect((await offboard("imports,auth/,unowned-tokens/app"))["problems"]).toEqual([
+    expect.stringContaining("nothing was rotated"),
+    expect.stringContaining("-accept=unowned-tokens/"),
+  ]);
+  await target.write("auth/token/revoke-accessor", { accessor: "orphan" });
+  const report = await offboard("imports,unowned-tokens/");
+  expect([listed(report), report["clean"]]).toEqual([["app", "wrapping"], true]);
+});
+
+it.each([
+  ["token-ci", "auth/token/create-orphan", "auth/token/create-orphan"],
+  ["token", "auth/token/create-orphan", "auth/approle/role/web/secret-id"],
+  ["approle", "auth/approle/login", "auth/token/create-orphan"],
+])("lists a moved %s of %s that has ended, while its %s works", async (display_name, path, made) => {
+  const [source, target] = [await MemoryServer.start(), await MemoryServer.start()];
+  onTestFinished(async () => void (await Promise.all([source.close(), target.close()])));
+  const old = new OldVault(source);
+  await source.fill({
+    "sys/auth/approle": { type: "approle" },
+    "sys/policies/acl/reader": { policy: rule("auth/*", "update") },
+    "identity/entity/name/lea": {},
+  });
+  await old.storeMounts();
+  old.putToken("orphan", { path, display_name });
+  await target.report(["import", "-complete"], { other: source, typed: old.share });
+  await target.write("auth/approle/role/web", {});
+  await target.write(made, {}, { token: oldId("orphan") });
+  await target.write("auth/token/revoke-accessor", { accessor: "orphan" });
+  const offboard = () => target.write("sys/offboard/lea", { accept: "imports,auth/" });
+  expect(await offboard()).toMatchObject({
+    clean: false,
+    grants: expect.arrayContaining([expect.objectContaining({ name: "unowned-tokens/orphan" })]),
+  });
+  await target.write("sys/offboard/orphan", { destroy_secret_ids: true });
+  expect(await offboard()).toMatchObject({ clean: true });
+});

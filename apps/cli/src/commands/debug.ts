@@ -10,6 +10,7 @@ import type { Connection } from "../http/connection.ts";
 import { oneNode } from "../http/one-node.ts";
 import { durationFlagMs } from "../input/duration-flag.ts";
 import { type Command, defineApiCommand } from "./common/api-command.ts";
+import { LOG_FORMAT } from "./common/log-flags.ts";
 
 const SECOND_MS = 1000;
 
@@ -26,13 +27,7 @@ export const debug: Command = defineApiCommand({
     output: { kind: "string", value: "PATH", help: "The bundle's file (default strongroom-debug-TIME.tar.gz)." },
     compress: { kind: "switch", help: "Write an archive; with -compress=false, a folder.", default: "true" },
     target: { kind: "list", value: "NAME", values: TARGETS, help: `Collect only this: ${TARGETS.join(", ")}.` },
-    "log-format": {
-      kind: "string",
-      value: "FORMAT",
-      values: ["standard", "json"],
-      help: "Format of the logs: standard or json.",
-      default: "standard",
-    },
+    "log-format": { ...LOG_FORMAT, help: "Format of the logs: standard or json." },
   },
   async run(context, { flags, readConnection }) {
     const connection = await oneNode(readConnection(), context.terminal);

@@ -1,15 +1,14 @@
-import { type Command, defineCommand } from "../command.ts";
 import { LocalError } from "../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { confirm } from "../input/question.ts";
 import { FORMAT_FLAG } from "../output/format.ts";
 import { print } from "../output/output.ts";
 import { withoutControls } from "../output/stream-output.ts";
 import { exitCodeOf } from "../output/verdict.ts";
+import { type Command, defineApiCommand } from "./common/api-command.ts";
 import { reportOf, reportText } from "./offboard-report.ts";
 
-export const offboard: Command = defineCommand({
+export const offboard: Command = defineApiCommand({
   usage: "[options] CLIENT",
   description: `Ends all access of a person, a role or a token. It disables the entity or deletes the role, revokes the tokens with their children, orphans, wrapped responses and leases, and stops links and webhooks. Secret IDs that the client has made stay until you destroy or adopt them. The access that it has set up for others stays, and is listed. The secrets whose current values the client has read, also through references, become due in \`strongroom expiring\`. The command can be repeated.
 
@@ -21,7 +20,6 @@ Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could 
   strongroom offboard -rotate userpass-mia
   strongroom offboard auth/approle/role/ci`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     plan: { kind: "switch", help: "List what the client holds and knows, and change nothing." },
     rotate: { kind: "switch", help: "Rotate the secrets that the client knows, if they have a rotation." },
@@ -40,12 +38,11 @@ Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could 
     self: { kind: "switch", help: "Go on although the token in use is the client's." },
     yes: { kind: "switch", help: "Do not ask at a terminal." },
   },
-  positional: { min: 1, max: 1 },
-  async run(context, { flags, format, positional: [name = ""] }) {
+  async run(context, { readConnection, flags, format, positional: [name = ""] }) {
     const { terminal } = context;
     // The name becomes a part of the URL, which proxies and the audit trail record.
     if (/^hv[sb]\./.test(name)) throw new LocalError("Name a token by its accessor, which `token lookup` shows.");
-    const connection = connectionFrom(context, flags);
+    const connection = readConnection();
     // The server ends the request in time, and a search of a long trail sends nothing before that.
     const api = new ServerApi({ ...connection, timeoutMs: connection.timeoutMs ?? 0 });
     const { since = "", rotate, self } = flags;

@@ -1,15 +1,13 @@
-import { type Command, defineCommand } from "../command.ts";
 import { EXIT, LocalError } from "../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
+import { type Command, defineApiCommand } from "./common/api-command.ts";
 
-export const printToken: Command = defineCommand({
+export const printToken: Command = defineApiCommand({
   usage: "",
   description: `Prints the token that commands use: VAULT_TOKEN, or else the one that \`login\` stored.
 
   export VAULT_TOKEN=$(strongroom print token)`,
-  flags: CONNECTION_FLAGS,
-  async run(context, { flags }) {
-    const { token } = connectionFrom(context, flags);
+  async run(context, { readConnection }) {
+    const { token } = readConnection();
     if (token === undefined)
       throw new LocalError("There is no token. Log in with `strongroom login`, or set VAULT_TOKEN.");
     context.terminal.out(`${token}\n`);

@@ -2,12 +2,11 @@ import { existsSync, readFileSync } from "node:fs";
 import { renderOnce, writeOutput } from "@strongroom/agent";
 import { auth } from "@strongroom/delivery";
 import { StrongroomError } from "@strongroom/runtime";
-import { type Command, defineCommand } from "../command.ts";
 import { attempt, EXIT, LocalError, RemoteError } from "../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { commandError, openDelivery } from "../run/open-delivery.ts";
+import { type Command, defineApiCommand } from "./common/api-command.ts";
 
-export const render: Command = defineCommand({
+export const render: Command = defineApiCommand({
   usage: "[options] FILE",
   description: `Renders a template of the agent once, with this command's token, and prints the result. With "-" the template comes from standard input. Nothing is printed or written unless the whole template succeeds.
 
@@ -16,7 +15,6 @@ Credentials that the template requests are real, also with -dry-run. Their lease
   strongroom render app.env.tpl
   strongroom render -out=app.env -perms=0640 app.env.tpl`,
   flags: {
-    ...CONNECTION_FLAGS,
     out: { kind: "string", value: "FILE", help: "Replace this file atomically, instead of printing." },
     perms: {
       kind: "string",
@@ -29,7 +27,7 @@ Credentials that the template requests are real, also with -dry-run. Their lease
     "right-delimiter": { kind: "string", value: "TEXT", help: "Text that closes an action.", default: "}}" },
     "sandbox-path": { kind: "string", value: "DIRECTORY", help: "Confine file and writeToFile to this directory." },
   },
-  async run(context, { flags, positional: [file = ""] }) {
+  async run(context, { readConnection, flags, positional: [file = ""] }) {
     const { terminal, environment } = context;
     const { out, perms = "0600", "dry-run": isDry } = flags;
     if (!/^0?[0-7]{3}$/.test(perms)) throw new LocalError(`Invalid -perms "${perms}": give a mode such as 0640.`);
@@ -43,7 +41,7 @@ Credentials that the template requests are real, also with -dry-run. Their lease
       errorOnMissingKey: flags["error-on-missing-key"],
       sandboxPath: flags["sandbox-path"],
     };
-    const connection = connectionFrom(context, flags);
+    const connection = readConnection();
     const login = connection.token === undefined ? undefined : auth.token(connection.token);
     const delivery = openDelivery(connection, { login, follows: false });
     const explain = async (thrown: Error, path = "a computed path"): Promise<Error> => {

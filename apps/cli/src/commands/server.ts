@@ -2,6 +2,7 @@ import { type Command, defineCommand } from "../command.ts";
 import { fromEnvironment } from "../input/environment.ts";
 import { unsupported } from "../input/flags.ts";
 import { configOverrides } from "./common/config-overrides.ts";
+import { LOG_FLAGS } from "./common/log-flags.ts";
 
 /** Runs the server in this process; all other commands are clients. */
 export const server: Command = defineCommand({
@@ -72,25 +73,13 @@ VAULT_API_ADDR, VAULT_CLUSTER_ADDR, VAULT_RAFT_PATH and VAULT_RAFT_NODE_ID take 
       kind: "switch",
       help: "Accepted for Vault's scripts: a server always exits when it fails.",
     },
-    "log-format": {
-      kind: "string",
-      value: "FORMAT",
-      help: "Log format: standard or json.",
-      default: "standard",
-      variable: "VAULT_LOG_FORMAT",
-    },
+    "log-format": LOG_FLAGS["log-format"],
     ...unsupported(
       ["log-file", "log-rotate-bytes", "log-rotate-duration", "log-rotate-max-files"],
       "the server logs to standard error. Redirect that, or leave it to systemd or the container runtime.",
     ),
     ...unsupported(["recovery"], "see operator raft recover."),
-    "log-level": {
-      kind: "string",
-      value: "LEVEL",
-      help: "Log level: debug, info, warn or error.",
-      default: "info",
-      variable: "VAULT_LOG_LEVEL",
-    },
+    "log-level": LOG_FLAGS["log-level"],
   },
   async run({ terminal, environment }, { flags }) {
     // Loading the server takes a while on a busy machine.

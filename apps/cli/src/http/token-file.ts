@@ -5,9 +5,9 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { asError, decodeText, orUndefined } from "@strongroom/runtime";
+import { decodeText, orUndefined } from "@strongroom/runtime";
 import { replaceFile, writeTarget } from "@strongroom/runtime/files";
-import { LocalError } from "../errors.ts";
+import { attempt } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 import { fromEnvironment } from "../input/environment.ts";
 
@@ -26,27 +26,22 @@ function storedToken(environment: Context["environment"]): string | undefined {
  */
 export function storeToken(environment: Context["environment"], token: string): void {
   const file = fileOf(environment);
-  try {
+  const store = (): void => {
     const { kind, path } = writeTarget(file);
     if (kind === "file") replaceFile(path, token, 0o600);
     else writeFileSync(path, token, { flag: "r+" });
-  } catch (cause) {
-    throw new LocalError(
-      `Cannot store the token in ${file}: ${asError(cause).message}. Use -no-store and VAULT_TOKEN.`,
-      { cause },
-    );
-  }
+  };
+  attempt(`Cannot store the token in ${file}`, store, ". Use -no-store and VAULT_TOKEN.");
 }
 
 /** Removes the stored token, if there is one. Follows links, and leaves a device in its place. Throws `LocalError`. */
 export function removeToken(environment: Context["environment"]): void {
   const file = fileOf(environment);
-  try {
+  const remove = (): void => {
     const { kind, path } = writeTarget(file);
     if (kind === "file") rmSync(path, { force: true });
-  } catch (cause) {
-    throw new LocalError(`Cannot remove ${file}: ${asError(cause).message}.`, { cause });
-  }
+  };
+  attempt(`Cannot remove ${file}`, remove, ".");
 }
 
 function fileOf(environment: Context["environment"]): string {

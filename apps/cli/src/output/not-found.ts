@@ -1,7 +1,7 @@
 /** Errors for paths without data. */
 
 import { EXIT, RemoteError } from "../errors.ts";
-import { type ApiResponse, withWarnings } from "../http/server-api.ts";
+import { type ApiBody, type ApiResponse, type ServerApi, withWarnings } from "../http/server-api.ts";
 import type { Context } from "../input/context.ts";
 import type { Format } from "./format.ts";
 
@@ -12,6 +12,13 @@ import type { Format } from "./format.ts";
 export function notFound(path: string, response: ApiResponse): RemoteError {
   const text = [`No value found at ${path}`, ...adviceIn(response)].join("\n\n");
   return new RemoteError(withWarnings(text, response.json), 404);
+}
+
+/** Reads `path`. Throws `notFound` for `name` if nothing is there. */
+export async function readExisting(api: ServerApi, path: string, name: string = path): Promise<ApiBody> {
+  const response = await api.call({ method: "GET", path }, [404]);
+  if (response.status === 404) throw notFound(name, response);
+  return response.json ?? {};
 }
 
 /**

@@ -3,19 +3,17 @@ import { utf8 } from "@strongroom/runtime";
 import { LocalError, type RemoteError } from "../errors.ts";
 import type { ReconnectOptions } from "../http/live-stream.ts";
 import type { Context } from "../input/context.ts";
+import type { FlagsOf } from "../input/flags.ts";
 import type { Terminal } from "../input/terminal.ts";
-import { formatFrom } from "./format.ts";
+import { FORMAT_FLAG, formatFrom } from "./format.ts";
 
-export const STREAM_FORMAT_FLAG = {
+export const STREAM_FORMAT_FLAG: FlagsOf<"format", "string"> = {
   format: {
-    kind: "string",
-    value: "FORMAT",
+    ...FORMAT_FLAG.format,
     values: ["table", "json"],
     help: "Output format: table, or json with one object a line.",
-    default: "table",
-    variable: "VAULT_FORMAT",
   },
-} as const;
+};
 
 export function printsJson(context: Context, flag: string | undefined): boolean {
   const format = formatFrom(context, flag);

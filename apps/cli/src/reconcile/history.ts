@@ -1,8 +1,9 @@
 /** Collects from audit files what a cluster has done after its backup. */
 import { type OldStream, readStreams, type Silence, surveyFiles } from "@strongroom/audit";
 import { type Login, loginOf } from "./lost-logins.ts";
+import { deletesSecret, ORDERED_MAX, placedAmong } from "./lost-moves.ts";
 import { type LostWrite, lostWriteOf, othersText, type Renamable } from "./lost-writes.ts";
-import { type Data, isWrite, placeOf, type RequestRecord, wasHeld } from "./recorded-request.ts";
+import { type Data, isTransfer, isWrite, placeOf, type RequestRecord, wasHeld } from "./recorded-request.ts";
 import { isSweeping, type Revocation, revocationOf, spentToken } from "./revocations.ts";
 
 /** The margin for the difference between a node's clock and the log's. */
@@ -17,8 +18,12 @@ const KEY_PATH = /^(?:(?:encrypt|rewrap|sign|keys)|datakey\/[^/]+)\/([^/]+)/;
 
 export interface History {
   readonly revocations: readonly Revocation[];
-  /** The last one to each path. */
+  /** The last one to each path, and the last before each move of that path. */
   readonly writes: readonly LostWrite[];
+  /** Copies and deletions of secrets count as moves. */
+  readonly moves: readonly LostWrite[];
+  /** False if too many writes precede them, so that their tasks come after those of access. */
+  readonly isOrdered: boolean;
   readonly renamed: ReadonlySet<Renamable>;
   readonly logins: ReadonlyMap<string, Login>;
   /** The highest version that each transit key has had, by the key's path. */
@@ -28,6 +33,8 @@ export interface History {
   readonly streams: ReadonlyMap<string, OldStream>;
   /** The paths that were read at any time, with their namespaces. One with a lost write has its readers' IDs. Empty without an offboarding. */
   readonly readPaths: ReadonlyMap<string, ReadonlySet<unknown> | undefined>;
+  /** Secrets were moved or copied, so a value that a lost write has replaced may have been read at another path. */
+  readonly hasUntracedReads: boolean;
 }
 
 /** Throws the errors of reading the files. */
@@ -36,23 +43,32 @@ export async function readHistory(
   period: Parameters<typeof surveyFiles>[1],
 ): Promise<History> {
   const { streams, silences } = await surveyFiles(files, period);
-  const collector = new Collector(period.backupTime);
-  await readStreams(files, streams, (record, stream) => collector.read(record as RequestRecord, stream));
-  const { revocations, ...rest } = collector.finish();
+  const collect = async (collector: Collector) => {
+    await readStreams(files, streams, (record, stream) => collector.read(record as RequestRecord, stream));
+    return collector.finish(Date.parse(period.restoreTime));
+  };
+  const first = await collect(new Collector(period.backupTime, []));
+  const moves = first.moves.length <= ORDERED_MAX ? first.moves : [];
+  const second = moves.length > 0 ? await collect(new Collector(period.backupTime, moves)) : first;
+  const isOrdered = moves === first.moves && second.writes.filter(({ nextMove }) => nextMove).length <= ORDERED_MAX;
+  const { revocations, ...rest } = isOrdered ? second : first;
   const wanted = new Set(revocations.filter(({ byValue }) => byValue).map(({ name }) => name));
   const names = new Map<string, { readonly accessor: string; readonly uses?: unknown }>();
   const needsReads = revocations.some(({ kind }) => kind === "offboarding");
   const readers = new Map(rest.writes.flatMap(({ path, isSecret }) => (isSecret ? [[path, new Set<unknown>()]] : [])));
   const readPaths = new Map<string, Set<unknown> | undefined>();
+  let hasUntracedReads = false;
   if (wanted.size > 0 || needsReads) {
-    await readStreams(files, streams, (record) => {
-      const { request, error, auth } = record as RequestRecord;
+    await readStreams(files, streams, (parsed) => {
+      const record = parsed as RequestRecord;
+      const { request, error, auth } = record;
+      hasUntracedReads ||= readers.size > 0 && isTransfer(record);
       if (needsReads && request?.operation === "read" && error === undefined) {
         const path = `${request.namespace?.path ?? ""}${request.path}`;
         readPaths.set(path, readers.get(path));
         for (const id of [auth?.entity_id, ...Object.values(auth?.lineage ?? {})].flat()) readers.get(path)?.add(id);
       }
-      for (const [value, accessor, uses] of credentialsIn(record as RequestRecord)) {
+      for (const [value, accessor, uses] of credentialsIn(record)) {
         if (wanted.has(String(value)) && typeof accessor === "string") names.set(String(value), { accessor, uses });
       }
     });
@@ -63,18 +79,23 @@ export async function readHistory(
     if (isLogin && known?.uses !== 1) return [];
     return known === undefined ? { ...revocation, kind: "unnamed" } : { ...revocation, name: known.accessor };
   });
-  return { ...rest, revocations: resolved, silences, streams, readPaths };
+  return { ...rest, isOrdered, revocations: resolved, silences, streams, readPaths, hasUntracedReads };
 }
 
 class Collector {
   readonly #backupTime: string;
+  /** The moves that an earlier pass has found. */
+  readonly #knownMoves: readonly LostWrite[];
+  readonly #moves = new Map<unknown, LostWrite>();
   readonly #revocations = new Map<string, Revocation>();
-  /** The last write of each node, by path. */
+  /** The last write of each node, by path and next move. */
   readonly #writes = new Map<string, Map<string, LostWrite>>();
-  /** The client of each change of access, by path and request ID. A node's files and a device may both have a request. */
+  /** The client of each change of access, by key and request ID. A node's files and a device may both have a request. */
   readonly #clients = new Map<string, Map<unknown, string>>();
   readonly #deletions = new Map<string, LostWrite>();
   readonly #logins = new Map<string, Login>();
+  /** The last one of each token, by accessor. */
+  readonly #renewals = new Map<string, { readonly time: string; readonly endMs: number }>();
   readonly #renamed = new Set<Renamable>();
   readonly #keyVersions = new Map<string, { readonly version: number; readonly time: string }>();
   /** The writes whose responses have not been read, by request ID. */
@@ -86,7 +107,8 @@ class Collector {
   /** The time of a record after each node's head. However fast that node's clock is, the backup was made within seconds of it, or earlier. */
   readonly #headMs = new Map<string, number>();
 
-  constructor(backupTime: string) {
+  constructor(backupTime: string, knownMoves: readonly LostWrite[]) {
+    this.#knownMoves = knownMoves;
     this.#backupTime = backupTime;
   }
 
@@ -104,19 +126,23 @@ class Collector {
     }
   }
 
-  finish(): Omit<History, "silences" | "streams" | "readPaths"> {
+  finish(restoreMs: number): Omit<History, "silences" | "streams" | "readPaths" | "hasUntracedReads" | "isOrdered"> {
     for (const [record, node] of this.#unanswered.values()) if (record.error === undefined) this.#add(record, node);
+    // A renewal can shorten a token, so the backup may give it a later end.
+    for (const [name, { time, endMs }] of this.#renewals)
+      if (endMs < restoreMs) this.#note({ kind: "token", place: "", name, time, path: "auth/token/renew" });
     const revocations = [...this.#revocations.values()].filter(({ name }) => !this.#later.has(name));
-    const writes = [...this.#writes.values()].map((ofNodes) => {
+    const writes = [...this.#writes].map(([key, ofNodes]) => {
       const all = [...ofNodes.values()];
       const write = all.reduce((last, each) => (each.time >= last.time ? each : last));
-      const deletion = this.#deletions.get(write.path);
+      const deletion = this.#deletions.get(key);
       const { kind, remedy, time } = deletion && !write.isCheckable ? { ...deletion, remedy: REPLACED } : write;
       const mayBeRewritten = all.some(({ isCheckable }) => !isCheckable);
-      const others = othersText([...(this.#clients.get(write.path)?.values() ?? [])]);
+      const others = othersText([...(this.#clients.get(key)?.values() ?? [])]);
       return { ...write, kind, remedy: remedy + (time > this.#backupTime ? "" : IN_DOUBT) + others, mayBeRewritten };
     });
-    return { revocations, writes, logins: this.#logins, renamed: this.#renamed, keyVersions: this.#keyVersions };
+    const moves = [...this.#moves.values()].sort((a, b) => a.time.localeCompare(b.time));
+    return { revocations, writes, moves, logins: this.#logins, renamed: this.#renamed, keyVersions: this.#keyVersions };
   }
 
   #add(record: RequestRecord, node: string): void {
@@ -133,17 +159,22 @@ class Collector {
         this.#later.add(name);
     }
     this.#noteKeyVersion(record);
+    this.#noteRenewal(record);
     const login = loginOf(record);
     if (login !== undefined) this.#logins.set(login.entityId + login.displayName, login);
     const write = isRepeated ? undefined : lostWriteOf(record, !!revocation);
-    if (write === undefined) return;
+    if (write !== undefined) this.#noteWrite(placedAmong(this.#knownMoves, write), record, node);
+  }
+
+  #noteWrite(write: LostWrite, record: RequestRecord, node: string): void {
+    const [key, id] = [`${write.nextMove ?? 0} ${write.path}`, record.request?.id];
+    if (isTransfer(record) || deletesSecret(write)) this.#moves.set(id, write);
     for (const kind of write.renames) this.#renamed.add(kind);
-    if (write.isCheckable) this.#deletions.set(write.path, write);
-    const clients = this.#clients.get(write.path) ?? new Map<unknown, string>();
-    if (write.kind === "access" || write.kind === "withdrawn")
-      this.#clients.set(write.path, clients.set(record.request?.id, write.client));
-    const ofNodes = this.#writes.get(write.path) ?? new Map<string, LostWrite>();
-    if (time >= (ofNodes.get(node)?.time ?? "")) this.#writes.set(write.path, ofNodes.set(node, write));
+    if (write.isCheckable) this.#deletions.set(key, write);
+    const clients = this.#clients.get(key) ?? new Map<unknown, string>();
+    if (write.kind === "access" || write.kind === "withdrawn") this.#clients.set(key, clients.set(id, write.client));
+    const ofNodes = this.#writes.get(key) ?? new Map<string, LostWrite>();
+    if (write.time >= (ofNodes.get(node)?.time ?? "")) this.#writes.set(key, ofNodes.set(node, write));
   }
 
   #note(revocation: Revocation | undefined): void {
@@ -156,6 +187,13 @@ class Collector {
     const known = revocation.known && [...new Set([...(before?.known ?? []), ...revocation.known])];
     const last = before?.last && before.last.time > revocation.time ? before.last : revocation.last;
     this.#revocations.set(key, known && last ? { ...first, known, last } : first);
+  }
+
+  #noteRenewal({ time, request, response }: RequestRecord): void {
+    const { accessor, token_ttl: seconds } = response?.auth ?? {};
+    if (!accessor || !seconds || !request?.path?.startsWith("auth/token/renew")) return;
+    if (time >= (this.#renewals.get(accessor)?.time ?? ""))
+      this.#renewals.set(accessor, { time, endMs: Date.parse(time) + seconds * 1000 });
   }
 
   #noteKeyVersion(record: RequestRecord): void {

@@ -20,7 +20,10 @@ export async function lockOut(api: PacedApi, { namespace, mountAccessor, name }:
   const path = `${namespace}identity/`;
   const body = JSON.stringify({ alias_name: name, alias_mount_accessor: mountAccessor });
   if ((await api.call({ method: "PUT", path: `${path}lookup/entity`, body }, [400])).status !== 204) return undefined;
-  const { id } = await put(api, `${path}entity`, asOffboarded({}));
-  await put(api, `${path}entity-alias`, { name, mount_accessor: mountAccessor, canonical_id: id });
-  return id as string;
+  // The alias comes first, so that a concurrent login gets the same entity. A name that is locked out already is refused.
+  const alias = JSON.stringify({ name, mount_accessor: mountAccessor });
+  const { json } = await api.call({ method: "PUT", path: `${path}entity-alias`, body: alias }, [403]);
+  const id = json?.data?.["canonical_id"] as string | undefined;
+  if (id !== undefined) await put(api, `${path}entity/id/${id}`, asOffboarded({}));
+  return id;
 }

@@ -1,7 +1,15 @@
 /** Sorts the writes that a restore has undone, and that cannot be repeated, by what is at stake. */
 import { type BackendEntry, CATALOGUE, routeOf } from "@strongroom/catalogue";
 import type { EffectClass, Operation, StaticEffect } from "@strongroom/logical";
-import { hasSucceeded, isWrite, type Place, placeOf, type RequestRecord, type Task } from "./recorded-request.ts";
+import {
+  hasSucceeded,
+  isTransfer,
+  isWrite,
+  type Place,
+  placeOf,
+  type RequestRecord,
+  type Task,
+} from "./recorded-request.ts";
 
 /** The kinds of tasks, the most urgent first. */
 const KINDS = ["revocation", "withdrawn", "access", "password", "key", "no records", "credential", "deletion", "write"];
@@ -18,6 +26,8 @@ export interface LostWrite extends Task {
   readonly isSecret: boolean;
   /** The clocks of two nodes cannot show whether the deletion by one has followed the write by the other. */
   readonly mayBeRewritten?: boolean;
+  /** The number of the lost move that this write must precede. */
+  readonly nextMove?: number;
   /** The display name of the client, or empty. */
   readonly client: string;
   readonly renames: readonly Renamable[];
@@ -30,7 +40,10 @@ const LOST: Loss = ["write", "The write is lost: make it again"];
 const BACK: Loss = ["deletion", "It is back: delete it again"];
 const LEASED: Loss = ["credential", "Its credentials have no lease here: remove them in their system"];
 const REOPENED: Loss = ["withdrawn", "What it has closed is open again: repeat the request"];
-const MOVED: Loss = ["access", "The move is lost, and later tasks can name the new path: make it again"];
+const MOVED: Loss = ["access", "The move or copy is lost, and later tasks can name the new path: make it again"];
+const RENEWED: Loss = ["access", "A renewal may have shortened another client's token: give it that end again"];
+const TIMED = ". It was limited in time: keep its end, and leave it out if that has passed";
+const BY_VERSION = "Repeat it only for versions from before the backup: later numbers now belong to other values";
 const UNKNOWN: Loss = ["access", "This command does not know what the request does: see whether to repeat it"];
 
 /** Undefined if nothing is to be done. A revocation that has ended anything is repeated, and does not get here. */
@@ -71,7 +84,8 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
   if (object !== undefined) classes.push("end");
   const losses = classes.map((each) => lossOf(each, deletes, hasLease)).filter((each) => each !== undefined);
   if (hasRevoked || (classes.includes("revocation") && !hasSucceeded(record))) losses.push(REOPENED);
-  if (effects.some(({ renames }) => renames === "folder" || renames === "mount")) losses.push(MOVED);
+  if (record.request?.data?.["increment"] && /^auth\/token\/renew(?!-self)/.test(place.path)) losses.push(RENEWED);
+  if (isTransfer(record) && !record.shortened) losses.push(MOVED);
   const [loss] = classes.length === 0 ? [hasLease ? LEASED : UNKNOWN] : losses.toSorted(([a], [b]) => byUrgency(a, b));
   if (loss === undefined) return undefined;
   const client = record.auth?.display_name ?? "";
@@ -80,7 +94,7 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
     kind: loss[0],
     path: object ?? place.namespace + place.path,
     time: record.time,
-    remedy: `${loss[1]}${client ? `. Last by ${client}` : ""}${doubt}`,
+    remedy: `${remedyOf(loss, record)}${client ? `. Last by ${client}` : ""}${doubt}`,
     client,
     // The deletion of a stored value may only have hidden one version of it.
     isCheckable: deletes && classes.some((each) => each !== "secret" && each !== "none"),
@@ -88,6 +102,12 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
     renames: effects.flatMap(({ renames }) => renames ?? []),
     namedBy: effects.flatMap(({ namedBy = [] }) => namedBy),
   };
+}
+
+function remedyOf([kind, remedy]: Loss, { request }: RequestRecord): string {
+  const { ttl, expiration, versions } = request?.data ?? {};
+  if (versions && kind === "deletion") return BY_VERSION;
+  return kind === "access" && (ttl || expiration) ? remedy + TIMED : remedy;
 }
 
 /** A record does not show the options of its mount, so each variant of its type gives an effect. */
@@ -102,7 +122,8 @@ function effectsOf({ path, type, inMount }: Place, operation: Operation): readon
     const effect = route.effects?.[operation] ?? { class: "none" };
     // A key that its first use has created gets a task of its own. To repeat that use would make another key.
     if (operation === "create" && effect.class === "key" && effect.also) return { class: "session" };
-    return system ? effect : { ...effect, namedBy: ["mount", ...(effect.namedBy ?? [])] };
+    const inMountRenames = backend.routes.flatMap(({ effects }) => effects?.update?.renames ?? []);
+    return system ? effect : { ...effect, namedBy: ["mount", ...inMountRenames] };
   });
 }
 
@@ -114,9 +135,9 @@ function lossOf(effect: keyof typeof LOSSES, deletes: boolean, hasLease: boolean
   return effect === "access" ? ["withdrawn", BACK[1]] : BACK;
 }
 
-/** Changes of access keep their order, as in the server's list. */
+/** Changes of access keep their order, as in the server's list. So do other writes, since a deletion may follow a copy. */
 export function inOrder(a: Task, b: Task): number {
-  const stage = ({ kind }: Task): string => (kind === "access" ? "withdrawn" : kind);
+  const stage = ({ kind }: Task): string => ({ access: "withdrawn", write: "deletion" })[kind] ?? kind;
   return byUrgency(stage(a), stage(b)) || a.time.localeCompare(b.time) || byUrgency(a.kind, b.kind);
 }
 

@@ -4,10 +4,11 @@ import { asError, shellQuoted } from "@strongroom/runtime";
 import { Failures, inventoryOf, type PacedApi, type Progress, put, Selection } from "@strongroom/transfer";
 import { LocalError } from "../errors.ts";
 import { type History, OVERLAP_MS, readHistory } from "./history.ts";
+import { withMoveNote } from "./lost-moves.ts";
 import { inOrder, MAY_HAVE_JOINED, type Renamable } from "./lost-writes.ts";
 import { HOLD, type Task } from "./recorded-request.ts";
 import { mayHaveRenamed } from "./renames.ts";
-import { Repeater } from "./repeater.ts";
+import { MAY_KNOW, Repeater } from "./repeater.ts";
 import { isWithinMount, type Revocation } from "./revocations.ts";
 
 /** The server keeps the first thousand that are not done. */
@@ -23,6 +24,10 @@ const MAY_BE_BRIDGED =
   "It was not compared with the old server, so passwords and secret IDs that have ended since the backup, there or here, may work again: set or destroy each here";
 const MAY_BE_ASKED =
   "What the old server has deleted has ended. A secret ID that was destroyed only here may work again, as may a former password while that server is down: destroy or set each here";
+const MAY_HAVE_LOGGED_IN =
+  "A token outlives the password, role or secret ID of its login. After the tasks above, list the logins since the restore, and offboard each token that a withdrawn credential has got. Run: strongroom audit search -path='*auth/*' -operation=update -since=";
+const UNORDERED =
+  "Too many writes of secrets are lost to list them in order. Withdraw access first, and then repeat the writes, deletions, moves and grants in the order of `strongroom audit search FILES`";
 const PROTECT =
   "Set the folder's latest approvers with one `strongroom kv protect`. Run `kv unprotect` only if it should have none";
 /** Release 0.5.0 has ended a share by deleting such a policy, which the restored cluster has converted. */
@@ -95,17 +100,33 @@ export async function reconcile(
   const { lost, absent } = await checkPaths(run, history, heads);
   if (hold["snapshot_had_join_token"] && !lost.some(({ path }) => path === JOIN_TOKEN))
     lost.push({ kind: "access", path: JOIN_TOKEN, time: backupTime, remedy: MAY_HAVE_JOINED });
-  const tasks = [repeater.tasks, repeater.followUps, failed, keys, bridged, silences, lost].flat().sort(inOrder);
+  if ([...lost, ...bridged, ...history.revocations].some(concernsLogin))
+    lost.push({ kind: "access", path: "logins", time: restoreTime, remedy: MAY_HAVE_LOGGED_IN + restoreTime });
+  if (!history.isOrdered) lost.push({ kind: "withdrawn", path: "order", time: backupTime, remedy: UNORDERED });
+  const followUps = repeater.followUps.map((task) => withMoveNote(history.moves, task));
+  const listed = (hold["tasks"] ?? []) as readonly Task[];
+  const writes = withKnownValues(lost, [...followUps, ...listed]);
+  const tasks = [repeater.tasks, followUps, failed, keys, bridged, silences, writes].flat().sort(inOrder);
   const unlisted = Math.max(0, tasks.length - TASKS_SENT_MAX);
   const hasAllRecords = !history.silences.some(({ isLoss }) => isLoss);
   const isComplete = repeater.tasks.length + failed.length === 0 && hasAllRecords;
   const result = { backupTime, repeated: repeater.repeated, advanced, tasks, isComplete };
   if (isPlan) return { ...result, open: tasks, taskCount: tasks.length };
-  const settled = ((hold["tasks"] ?? []) as readonly Task[]).filter(wasExamined(history, backupTime, absent));
+  const settled = listed.filter(wasExamined(history, backupTime, absent));
   const findings = { tasks: tasks.slice(0, TASKS_SENT_MAX), settled, unlisted, all_records: hasAllRecords };
   await put(api, `${HOLD}/tasks`, findings);
   const after = (await api.call({ method: "GET", path: HOLD })).json?.data ?? {};
   return { ...result, taskCount: Number(after["task_count"]), open: after["tasks"] as readonly Task[] };
+}
+
+/** To repeat the write of a secret that a leaver has read would bring the known value back. */
+function withKnownValues(lost: readonly Task[], others: readonly Task[]): readonly Task[] {
+  const known = new Set(others.filter(({ remedy }) => remedy.includes(MAY_KNOW)).map(({ path }) => path));
+  return lost.map((task) => (known.has(task.path) ? { ...task, remedy: `${task.remedy}. ${MAY_KNOW}` } : task));
+}
+
+function concernsLogin({ kind, path }: Task | Revocation): boolean {
+  return ["withdrawn", "access", "secret_id"].includes(kind) && /(?:^|\/)auth\//.test(path);
 }
 
 /** Selects the earlier tasks that this run has looked into again. Those that it has not listed anew are settled. */
@@ -191,17 +212,20 @@ async function checkPaths({ api, restoreTime }: Run, history: History, heads: Au
   if (renamed.has("mount") && (keyVersions.size > 0 || revocations.some(isWithinMount)))
     lost.push({ kind: "withdrawn", path: "sys/remount", time: restoreTime, remedy: MAY_BE_MISSED });
   const absent = new Set<string>();
-  for (const { isCheckable, mayBeRewritten, namedBy, kind, path, time, remedy } of writes) {
-    const task = { kind, path, time, remedy };
-    const { status } = isCheckable ? await api.send({ method: "GET", path: task.path }) : { status: 200 };
-    const isAbsent = status === 404 || (status === 400 && /(?:^|\/)sys\/(?:auth|mounts)\//.test(task.path));
+  const byPath = Map.groupBy(writes, ({ path }) => path);
+  for (const { isCheckable, mayBeRewritten, namedBy, nextMove, kind, path, time, remedy } of writes) {
+    // The cluster marks all tasks of a path as done at once.
+    const label = nextMove && byPath.get(path)?.length !== 1 ? `earlier-${nextMove}:` : "";
+    const task = { kind, path: label + path, time, remedy };
+    const { status } = isCheckable ? await api.send({ method: "GET", path }) : { status: 200 };
+    const isAbsent = status === 404 || (status === 400 && /(?:^|\/)sys\/(?:auth|mounts)\//.test(path));
     if (!isAbsent) lost.push(task);
     else if (FORMER_SHARE.test(task.path) || namedBy.some((kind) => renamed.has(kind)))
       lost.push({ ...task, remedy: MAY_BE_BACK });
     else absent.add(task.path);
     if (isAbsent && mayBeRewritten) lost.push({ ...task, kind: "write", remedy: MAY_BE_REWRITTEN });
   }
-  const isApprover = ({ path }: Task): boolean => /(?:^|\/)sys\/shares\//.test(path) && path.includes("/approver:");
+  const isApprover = ({ path }: Task): boolean => /(?:^|[/:])sys\/shares\//.test(path) && path.includes("/approver:");
   return { lost: lost.map((task) => (isApprover(task) ? { ...task, remedy: PROTECT } : task)), absent };
 }
 

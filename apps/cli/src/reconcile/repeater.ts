@@ -18,13 +18,18 @@ const NOT_FOUND =
   "This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first";
 const MAY_LACK_ALIAS =
   "A change of aliases or a merge was lost. Give the entity each alias that it had at its offboarding";
-const LOST_LOGIN = "An offboarded client has used this login, which its entity lacks here. Run:";
+const LOST_LOGIN =
+  "An offboarded client has used this login, which its entity lacks here. If its alias has another name, create that and offboard it too. Run:";
+export const MAY_KNOW =
+  "An offboarded client may know its value: replace it with a new one, not with that of a lost write";
+const MAY_KNOW_MOVED =
+  "Secrets were moved or copied, so the client may know restored values from other paths. Leave out no lost write of a secret";
 const UNFINISHED =
   "The records show no clean end of it, and this cluster cannot see what the client did before the restore. List that with `strongroom audit search -client=ID FILES`, and replace the secrets that it has read and the logins that it has set up";
 const MAY_BE_MERGED =
   "Its entity is not found here, or a merge was lost. For each entity that was part of a merge, run: strongroom token revoke -mode=batch ID";
 
-interface RepeaterOptions extends Pick<History, "logins" | "readPaths" | "writes"> {
+interface RepeaterOptions extends Pick<History, "hasUntracedReads" | "logins" | "readPaths" | "writes"> {
   readonly isPlan: boolean;
   /** The IDs of the revocations that earlier reconciliations have applied. Undefined if the server keeps none. */
   readonly earlier: ReadonlySet<string> | undefined;
@@ -157,6 +162,7 @@ export class Repeater {
     const remedies = reasons.length > 0 ? [`Run ${command} until it is clean: ${reasons.join("; ")}`] : [];
     if (!last?.wasClean) remedies.push(UNFINISHED);
     if (this.#options.writes.some((write) => LOGIN_CHANGE.test(write.path))) remedies.push(MAY_LACK_ALIAS);
+    if (this.#options.hasUntracedReads) remedies.push(MAY_KNOW_MOVED);
     if (remedies.length > 0) remind(remedies.join(". "));
     await this.#restoredValues(place, id, time);
     return held.some(({ state }) => state !== "disabled" && state !== "stopped");
@@ -203,7 +209,7 @@ export class Repeater {
       if (ids.some((id) => readers?.has(id))) this.#mayKnow(path, time);
   }
 
-  #mayKnow(path: string, time: string, remedy = "An offboarded client may know its value: replace it"): void {
+  #mayKnow(path: string, time: string, remedy = MAY_KNOW): void {
     if (!this.followUps.some((task) => task.path === path && task.remedy === remedy))
       this.followUps.push({ kind: "password", path, time, remedy });
   }

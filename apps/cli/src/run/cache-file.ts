@@ -2,9 +2,9 @@
 import { scryptSync } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";
 import { type CacheKey, decryptCache, encryptCache } from "@strongroom/delivery/host";
-import { asError, type Clock, type Entropy, present } from "@strongroom/runtime";
+import { type Clock, type Entropy, present } from "@strongroom/runtime";
 import { replaceFile, writeTarget } from "@strongroom/runtime/files";
-import { LocalError } from "../errors.ts";
+import { attempt } from "../errors.ts";
 import type { Variables } from "./sources.ts";
 
 interface CacheOptions {
@@ -38,23 +38,20 @@ export class CacheFile {
     const contents: Contents = { saved_ms: this.#parts.clock.wallMs(), variables: [...variables] };
     const scope = present(this.#options.scopes[0], "a connection has an address");
     const sealed = encryptCache(contents, this.#key(scope), this.#parts.entropy);
-    try {
-      replaceFile(this.#find().path, `${MAGIC} ${VERSION} ${sealed.toString("base64")}\n`, 0o600, { flush: true });
-    } catch (cause) {
-      throw new LocalError(`Cannot write the cache ${this.#options.path}: ${asError(cause).message}.`, { cause });
-    }
+    const text = `${MAGIC} ${VERSION} ${sealed.toString("base64")}\n`;
+    const write = (): void => replaceFile(this.#find().path, text, 0o600, { flush: true });
+    attempt(`Cannot write the cache ${this.#options.path}`, write, ".");
   }
 
   /** Reads the cached secrets. Throws `LocalError` if the file cannot be used. */
   load(): { readonly variables: Variables; readonly savedAt: Date } {
-    try {
+    const read = () => {
       const { saved_ms: savedMs, variables } = this.#decrypt(this.#find().text);
       if (this.#parts.clock.wallMs() - savedMs > this.#options.maxAgeMs)
         throw new Error("it is older than -cache-max-age");
       return { variables: new Map(variables), savedAt: new Date(savedMs) };
-    } catch (cause) {
-      throw new LocalError(`Cannot use the cache ${this.#options.path}: ${asError(cause).message}.`, { cause });
-    }
+    };
+    return attempt(`Cannot use the cache ${this.#options.path}`, read, ".");
   }
 
   /** Removes the file if this key and one of the scopes open it. Throws errors of the file system. */

@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, lstatSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { asError } from "@strongroom/runtime";
+import { asError, orUndefined } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import { waitFor } from "../wait.ts";
 import { type Layout, type Owner, writePublicFile } from "./layout.ts";
@@ -181,14 +181,12 @@ class ProcessService implements Service {
 
   /** After a reboot, another program may have the number in the file. */
   pid(): number | undefined {
-    try {
+    return orUndefined(() => {
       const pid = Number(readFileSync(this.#pidFile, "utf8"));
       const words = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
       const config = words.find((word) => word.startsWith("-config="))?.slice("-config=".length);
       return config !== undefined && realpathSync(config) === realpathSync(this.#layout.config) ? pid : undefined;
-    } catch {
-      return undefined;
-    }
+    });
   }
 
   async stop(pid: number): Promise<void> {
@@ -208,12 +206,8 @@ class ProcessService implements Service {
 
 /** A zombie process stays in the list, but has released its locks and ports. */
 function isAlive(pid: number): boolean {
-  try {
-    const status = readFileSync(`/proc/${pid}/status`, "utf8");
-    return !/^State:\tZ/m.test(status) || !/^Threads:\t1$/m.test(status);
-  } catch {
-    return false;
-  }
+  const status = orUndefined(() => readFileSync(`/proc/${pid}/status`, "utf8"));
+  return status !== undefined && (!/^State:\tZ/m.test(status) || !/^Threads:\t1$/m.test(status));
 }
 
 function hiddenProgram(): string | undefined {

@@ -18,8 +18,7 @@ import {
   X509Certificate,
 } from "node:crypto";
 import { isIP } from "node:net";
-import type { Entropy } from "@strongroom/runtime";
-import { assert, DAY_MS, StrongroomError, toHex } from "@strongroom/runtime";
+import { assert, DAY_MS, type Entropy, StrongroomError, toHex } from "@strongroom/runtime";
 import {
   type AltNames,
   algorithmNamed,

@@ -8,8 +8,7 @@
  */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, sign, verify } from "node:crypto";
 import { join } from "node:path";
-import type { Entropy } from "@strongroom/runtime";
-import { assert, StrongroomError } from "@strongroom/runtime";
+import { assert, type Entropy, StrongroomError } from "@strongroom/runtime";
 import { makePrivateDirectory } from "@strongroom/storage";
 import { readTextIfPresent, writeFileDurably } from "../disk/durable-file.ts";
 import type { NodeContact } from "../state/node-record.ts";

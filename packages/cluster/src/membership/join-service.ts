@@ -15,7 +15,7 @@ import {
   toBinary,
 } from "@strongroom/proto";
 import type { Entropy, Logger } from "@strongroom/runtime";
-import { concatBytes, equalBytes, StrongroomError, toHex, utf8 } from "@strongroom/runtime";
+import { concatBytes, equalBytes, orUndefined, StrongroomError, toHex, utf8 } from "@strongroom/runtime";
 import type { CommandDraft, Revision } from "@strongroom/storage";
 import { drawNodeId, verifyIdentitySignature } from "../identity/identity.ts";
 import { VERSION_OF } from "../state/cluster-version.ts";
@@ -204,12 +204,8 @@ function recordOf(request: JoinRequest): NodeRecord {
 
 /** Throws `JoinRefusedError` unless the payload is a complete, signed request. */
 function parseRequest(payload: Uint8Array): JoinRequest {
-  let request: JoinRequest;
-  try {
-    request = fromBinary(JoinRequestSchema, payload);
-  } catch {
-    throw refused("the request to join cannot be read");
-  }
+  const request = orUndefined(() => fromBinary(JoinRequestSchema, payload));
+  if (request === undefined) throw refused("the request to join cannot be read");
   const { tokenId, tokenSecret, publicKey, proof, name, clusterAddress, apiAddress, grpcAddress } = request;
   if (tokenId.length !== 16 || tokenSecret.length !== 32) throw unknownToken();
   if (

@@ -3,17 +3,12 @@
  * the turn or of their group, since they are packed together. In a new leader they also wait until the first entry of
  * its term is applied: only then does it know the newest timestamp in the log, which its own must not precede.
  */
-import type { ProposalId } from "../transport/message.ts";
 import { GroupCommit } from "./group-commit.ts";
-import type { ProposalKind } from "./proposal-tracker.ts";
+import type { Sending } from "./proposal-tracker.ts";
 
 /** One received message, or what verification left of it; `origin` is the node that proposed. */
-export interface Intake {
+export interface Intake extends Sending {
   readonly origin: number;
-  readonly batch: number;
-  readonly kind: ProposalKind;
-  readonly ids: readonly ProposalId[];
-  readonly payloads: readonly Uint8Array[];
 }
 
 /** Above this, further proposals are rejected as busy. */

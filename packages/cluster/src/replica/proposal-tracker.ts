@@ -16,7 +16,7 @@ import type { NotCommittedReason } from "../port/messages.ts";
 import { REGISTRATION_SEQUENCE } from "../state/registration.ts";
 import type { ProposalId } from "../transport/message.ts";
 
-export type ProposalKind = "commands" | "membership";
+type ProposalKind = "commands" | "membership";
 
 export interface NewProposal {
   readonly sequence: number;

@@ -4,8 +4,7 @@
  */
 
 import type { Index } from "@strongroom/raft";
-import type { Random } from "@strongroom/runtime";
-import { copyBytes } from "@strongroom/runtime";
+import { copyBytes, type Random } from "@strongroom/runtime";
 import {
   MemoryTable,
   mapKey,

@@ -22,8 +22,7 @@ import {
   toBinary,
 } from "@strongroom/proto";
 import type { NodeId } from "@strongroom/raft";
-import type { Clock, Timers } from "@strongroom/runtime";
-import { asError, StrongroomError } from "@strongroom/runtime";
+import { asError, type Clock, StrongroomError, type Timers } from "@strongroom/runtime";
 import { CertificateError, caFingerprint, verifyNodeCertificate } from "../identity/certificates.ts";
 import { formatHostPort, parseHostPort } from "./address.ts";
 import { CODE_METADATA, MAX_CONTROL_BYTES } from "./control-server.ts";

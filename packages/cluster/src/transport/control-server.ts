@@ -22,8 +22,7 @@ import {
   create,
   methodDefinition,
 } from "@strongroom/proto";
-import type { Logger } from "@strongroom/runtime";
-import { asError, StrongroomError } from "@strongroom/runtime";
+import { asError, type Logger, StrongroomError } from "@strongroom/runtime";
 import { type Caller, type ControlHandler, JOIN_METHOD } from "./transport.ts";
 
 /** Trailing metadata with an error's stable code. */

@@ -1,8 +1,7 @@
 /** The connection on which one peer sends to this node. This node only answers pings on it. */
 import type { TLSSocket } from "node:tls";
 import type { NodeId } from "@strongroom/raft";
-import type { Cancel, RuntimeParts } from "@strongroom/runtime";
-import { asError } from "@strongroom/runtime";
+import { asError, type Cancel, type RuntimeParts } from "@strongroom/runtime";
 import { PeerCodecError } from "./codec.ts";
 import { encodeFrame, FrameError, FrameReader } from "./frame.ts";
 import { Inbox } from "./inbox.ts";

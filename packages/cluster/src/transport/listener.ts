@@ -8,8 +8,7 @@ import { once } from "node:events";
 import type { AddressInfo, Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 import type { NodeId } from "@strongroom/raft";
-import type { Cancel, Logger, Timers } from "@strongroom/runtime";
-import { asError, assert } from "@strongroom/runtime";
+import { asError, assert, type Cancel, type Logger, type Timers } from "@strongroom/runtime";
 import { formatHostPort, type HostPort } from "./address.ts";
 import {
   ALPN,

@@ -6,8 +6,7 @@
 
 import { connect, type TLSSocket } from "node:tls";
 import type { NodeId } from "@strongroom/raft";
-import type { Cancel, Random, RuntimeParts } from "@strongroom/runtime";
-import { asError, backoffMs } from "@strongroom/runtime";
+import { asError, backoffMs, type Cancel, type Random, type RuntimeParts } from "@strongroom/runtime";
 import { type HostPort, parseHostPort } from "./address.ts";
 import { encodeHello, FRAME_VERSION, FrameError, FrameReader } from "./frame.ts";
 import type { PeerMessage } from "./message.ts";

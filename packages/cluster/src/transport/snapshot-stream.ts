@@ -6,8 +6,7 @@
 import { Writable } from "node:stream";
 import { connect, type TLSSocket } from "node:tls";
 import type { NodeId } from "@strongroom/raft";
-import type { Cancel, Clock, Timers } from "@strongroom/runtime";
-import { asError } from "@strongroom/runtime";
+import { asError, type Cancel, type Clock, type Timers } from "@strongroom/runtime";
 import { parseHostPort } from "./address.ts";
 import { decodeHello, encodeFrame, encodeHello, FRAME_VERSION, FrameError, FrameReader } from "./frame.ts";
 import type { PeerLookup } from "./peer-lookup.ts";

@@ -5,8 +5,7 @@
  */
 import type { Writable } from "node:stream";
 import type { NodeId } from "@strongroom/raft";
-import type { Random, RuntimeParts } from "@strongroom/runtime";
-import { assert } from "@strongroom/runtime";
+import { assert, type Random, type RuntimeParts } from "@strongroom/runtime";
 import type { NodeIdentity } from "../identity/identity.ts";
 import type { HostPort } from "./address.ts";
 import { ControlClient, callPinned } from "./control-client.ts";

@@ -3,8 +3,7 @@
  * lost. For tests, simulations and servers without a directory.
  */
 
-import type { Random } from "@strongroom/runtime";
-import { copyBytes } from "@strongroom/runtime";
+import { copyBytes, type Random } from "@strongroom/runtime";
 import type { WalDisk } from "./wal-disk.ts";
 
 const SECTOR_BYTES = 512;

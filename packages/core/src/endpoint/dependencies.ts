@@ -3,7 +3,7 @@
 import type { AuditDisk, AuditLog, DeviceStatus } from "@strongroom/audit";
 import type { Barrier } from "@strongroom/barrier";
 import type { BackendFactory, PasswordHasher } from "@strongroom/logical";
-import type { Clock, Entropy, Logger, Metrics, MetricsSnapshot, Timers } from "@strongroom/runtime";
+import type { Entropy, Metrics, MetricsSnapshot, RuntimeParts } from "@strongroom/runtime";
 import type { ReplicatedStore } from "@strongroom/storage";
 import type { ConfiguredAuditDevice } from "../audit/configured-devices.ts";
 import type { Budgets } from "../budgets/budgets.ts";
@@ -23,7 +23,7 @@ export interface AuditDevicesView {
   probe(type: string, options: Readonly<Record<string, string>>): Promise<void>;
 }
 
-export interface CoreDependencies {
+export interface CoreDependencies extends RuntimeParts {
   readonly store: ReplicatedStore;
   readonly barrier: Barrier;
   readonly seal: SealGate;
@@ -33,8 +33,6 @@ export interface CoreDependencies {
   readonly process: ProcessView;
   readonly backends: readonly BackendFactory[];
   readonly budgets: Budgets;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly entropy: Entropy;
   readonly kdf: PasswordHasher;
   /** This worker's stream. */
@@ -43,7 +41,6 @@ export interface CoreDependencies {
   /** The streams of all workers. */
   readonly auditDisk: AuditDisk;
   readonly auditMembers: AuditMembers;
-  readonly logger: Logger;
   readonly logs: NodeLogs;
   readonly metrics: Metrics;
   /** Metrics of all threads of the node. */

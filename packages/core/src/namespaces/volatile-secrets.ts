@@ -5,7 +5,7 @@
 import { createHmac } from "node:crypto";
 import type { Barrier } from "@strongroom/barrier";
 import { JsonRow } from "@strongroom/logical";
-import { ByteReader, ByteWriter, copyBytes, type Entropy, fromHex, toHex, utf8 } from "@strongroom/runtime";
+import { ByteReader, ByteWriter, copyBytes, type Entropy, fromHex, NO_BYTES, toHex, utf8 } from "@strongroom/runtime";
 import { createEphemeralKey, openSealed, SealedMessageError, sealTo } from "@strongroom/seal";
 import { type ReplicatedStore, runTransaction, type Transaction, type WaitOptions } from "@strongroom/storage";
 import type { ClusterView } from "../node/cluster-view.ts";
@@ -13,7 +13,6 @@ import type { WorkerCalls } from "../node/worker-calls.ts";
 
 const PURPOSE = "volatile-secret";
 const SALT_BYTES = 16;
-const NO_BYTES = new Uint8Array(0);
 
 export interface SecretRef {
   readonly id: string;

@@ -1,5 +1,5 @@
 /** Calls to the Vault or OpenBao that a mount was imported from. */
-import { fromUtf8, LogicalError } from "@strongroom/runtime";
+import { fromUtf8, LogicalError, orUndefined } from "@strongroom/runtime";
 import type { OldServerReply } from "../bridge-hooks.ts";
 import { invalid } from "../errors.ts";
 import { HttpCallError, type HttpResponse, sendHttp } from "../http.ts";
@@ -125,12 +125,9 @@ export class OldServer {
 }
 
 function replyOf({ status, body }: HttpResponse): OldServerReply {
-  let parsed: unknown;
-  try {
-    parsed = status === 204 ? {} : JSON.parse(fromUtf8(body));
-  } catch {
+  const parsed: unknown = orUndefined(() => (status === 204 ? {} : JSON.parse(fromUtf8(body))));
+  if (parsed === undefined)
     throw new OldServerError(`it answered with status ${status}, and not in JSON: check the address`);
-  }
   const envelope = objectOf(parsed) ?? {};
   const { data, auth, errors } = envelope;
   if (status >= 400 && data === undefined && !Array.isArray(errors)) {

@@ -14,7 +14,7 @@ import {
   updatedSettings,
 } from "@strongroom/logical";
 import { objectOf, textOf } from "@strongroom/network/provider";
-import { fromUtf8 } from "@strongroom/runtime";
+import { fromUtf8, orUndefined } from "@strongroom/runtime";
 import { PAUSED_FIELD } from "../common/cloud-objects.ts";
 import { nameOf } from "../common/name-field.ts";
 import { type Azure, CONFIG, type Connect, refuseOwnApplication } from "./config-row.ts";
@@ -163,12 +163,7 @@ function entriesOf<Member extends string>(
   const refusal = invalidField(
     `${field} must be a JSON list of at most ${MAX_ENTRIES} objects with ${members.join(", ")}`,
   );
-  let list: unknown;
-  try {
-    list = JSON.parse((node.asString() ?? fromUtf8(node.bytes())) || "[]") ?? [];
-  } catch {
-    throw refusal;
-  }
+  const list: unknown = orUndefined(() => JSON.parse((node.asString() ?? fromUtf8(node.bytes())) || "[]") ?? []);
   if (!Array.isArray(list) || list.length > MAX_ENTRIES) throw refusal;
   return list.map(objectOf).map((entry) => {
     const isKnown = ([name, value]: [string, unknown]) =>

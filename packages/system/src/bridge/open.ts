@@ -98,7 +98,19 @@ export function bridgeOpenPaths(services: Services): readonly SystemPath[] {
       operations: {
         update: {
           summary: "Close the bridge for mounts, or for all.",
-          handler: (context, fields) => close(services, context, fields),
+          async handler(context, fields) {
+            const { mounts, sealed } = await search(services, context, fields);
+            const closed: string[] = [];
+            for (const mount of mounts) {
+              const hadBridge = await workOf(services, context, mount).write((storage) => {
+                if (BRIDGE.read(storage) === undefined) return false;
+                storage.delete(BRIDGE.path);
+                return true;
+              });
+              if (hadBridge) closed.push(mount.path);
+            }
+            return { kind: "data", data: { closed, sealed } };
+          },
         },
       },
       synopsis: "Close the bridge, and erase its token.",
@@ -112,7 +124,20 @@ export function bridgeOpenPaths(services: Services): readonly SystemPath[] {
       operations: {
         update: {
           summary: "Return the policy that the bridge's token needs at the old server.",
-          handler: (context, fields) => policy(services, context, fields),
+          async handler(context, fields) {
+            const mounts = [...(await selected(services, context, fields))];
+            const namespace = remoteNamespaceOf(fields);
+            for (const mount of (await searchMounts(services, context)).mounts) {
+              const work = workOf(services, context, mount);
+              const bridge = await work.read((storage) => BRIDGE.read(storage));
+              if (bridge?.namespace === namespace && isOpen(bridge, work.nowMs()))
+                mounts.push({ ...mount, there: bridge.mount });
+            }
+            const rules = (await rulesOf(services, context, mounts)).map(
+              ({ path, capability }) => `path ${JSON.stringify(path)} { capabilities = ["${capability}"] }\n`,
+            );
+            return { kind: "data", data: { policy: rules.join("") } };
+          },
         },
       },
       synopsis: "The policy of the bridge's token.",
@@ -143,34 +168,6 @@ async function open(
   }
   const problems = await syncMounts(services, context, mounts);
   return { kind: "data", data: { problems }, ...(warnings.length > 0 && { warnings }) };
-}
-
-async function close(services: Services, context: Context, fields: Places): Promise<LogicalResponse> {
-  const { mounts, sealed } = await search(services, context, fields);
-  const closed: string[] = [];
-  for (const mount of mounts) {
-    const hadBridge = await workOf(services, context, mount).write((storage) => {
-      if (BRIDGE.read(storage) === undefined) return false;
-      storage.delete(BRIDGE.path);
-      return true;
-    });
-    if (hadBridge) closed.push(mount.path);
-  }
-  return { kind: "data", data: { closed, sealed } };
-}
-
-async function policy(services: Services, context: Context, fields: PolicyFields): Promise<LogicalResponse> {
-  const mounts = [...(await selected(services, context, fields))];
-  const namespace = remoteNamespaceOf(fields);
-  for (const mount of (await searchMounts(services, context)).mounts) {
-    const work = workOf(services, context, mount);
-    const bridge = await work.read((storage) => BRIDGE.read(storage));
-    if (bridge?.namespace === namespace && isOpen(bridge, work.nowMs())) mounts.push({ ...mount, there: bridge.mount });
-  }
-  const rules = (await rulesOf(services, context, mounts)).map(
-    ({ path, capability }) => `path ${JSON.stringify(path)} { capabilities = ["${capability}"] }\n`,
-  );
-  return { kind: "data", data: { policy: rules.join("") } };
 }
 
 /**

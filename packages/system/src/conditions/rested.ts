@@ -11,6 +11,7 @@ export class Rested<T> {
   readonly #factor: number;
   #result: Promise<T> | undefined;
   #restsUntilMs = Number.NEGATIVE_INFINITY;
+  #tookMs = Number.POSITIVE_INFINITY;
 
   constructor(clock: Clock, factor: number, work: () => Promise<T>) {
     this.#work = work;
@@ -31,7 +32,9 @@ export class Rested<T> {
       return this.last;
     } finally {
       const endMs = this.#clock.monotonicMs();
-      this.#restsUntilMs = endMs + Math.min(REST_MAX_MS, this.#factor * (endMs - startMs));
+      // One slow run may only show that the machine has stalled, and alerts must not be late after that.
+      this.#restsUntilMs = endMs + Math.min(REST_MAX_MS, this.#factor * Math.min(endMs - startMs, this.#tookMs));
+      this.#tookMs = endMs - startMs;
     }
   }
 }

@@ -236,6 +236,23 @@ describe("the offboarding of Eve", () => {
     await world.write(WEBHOOK, { adopt: true });
     expect(await offboard({ adopt_unowned_secret_ids: true })).toMatchObject(CLEAN);
   });
+
+  it.each([false, true])(
+    "lists a login before and after the end of its unowned secret ID (only its orphan is left: %s)",
+    async (ends) => {
+      await world.close();
+      await open(9);
+      const secret = await secretId();
+      await world.setVersion(10);
+      const { token, accessor } = authOf(await as("", "auth/approle/login", { role_id: "ci", ...secret }));
+      if (ends) for (const step of ["create-orphan", "revoke-self"]) await as(token, `auth/token/${step}`);
+      expect(JSON.stringify(await offboard())).toContain(`unowned-tokens/${accessor}`);
+      await world.write(`${ROLE}/secret-id/destroy`, secret);
+      expect(await offboard()).toMatchObject({ clean: false, grants: [{ name: `unowned-tokens/${accessor}` }] });
+      await world.write(`sys/offboard/${accessor}`);
+      expect(await offboard()).toMatchObject(CLEAN);
+    },
+  );
 });
 
 describe("the owner of a secret ID", () => {

@@ -121,7 +121,7 @@ function credentialsOf(run: Offboarding, client: Client): Promise<Credentials> {
 }
 
 /** Leaves out sealed namespaces, which the holdings report. */
-async function* allCredentials({ services, tx, nowMs }: Review, within: Namespace): AsyncGenerator<Found> {
+export async function* allCredentials({ services, tx, nowMs }: Review, within: Namespace): AsyncGenerator<Found> {
   const { mounts, namespaces } = services;
   for (const namespace of [within, ...namespaces.tree(tx, "read").descendants(within)]) {
     if (namespace.closing || isBehindSeal(namespace)) continue;

@@ -21,6 +21,7 @@ import { mayLogIn, reportLimits, reportRemains, secretsOf } from "./remains.ts";
 import { markDue, rotate } from "./replace-secrets.ts";
 import { reportJoinTokens, reportSetUp, type SetUpWish } from "./set-up-access.ts";
 import { targetOf } from "./target.ts";
+import { reportUnownedTokens } from "./unowned-tokens.ts";
 import { reportUntraced } from "./untraced-reads.ts";
 
 /** The second search reaches back this far before the end of the access, for the clocks of other nodes. */
@@ -56,6 +57,7 @@ export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since" |
   if (history) await reportUntraced(run, history, wish.setUp);
   if (history) await reportSetUp(run, history, wish.setUp);
   await reportBridges(run, wish.setUp);
+  await reportUnownedTokens(run, { ...holdings, client: target.client }, wish.setUp);
   await reportJoinTokens(run, history?.client ?? target.client);
   await reportInvitations(run, history?.client ?? target.client, holdings.namespaces);
   await reportLimits(run, opened, holdings);
@@ -94,7 +96,8 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   const hasNoLogin = history === undefined || (await reportSetUp(run, history, wish.setUp));
   const isShutOut = hasNoLogin && !(await mayLogIn(run, target)) && !holdings.tokens.some(({ isLive }) => isLive);
   const hasNoBridge = await reportBridges(run, wish.setUp);
-  const rotates = wish.rotates && hasNoBridge && isShutOut && settled.isShutOut && target.doubt === undefined;
+  const hasNoUnowned = await reportUnownedTokens(run, { ...holdings, client: target.client }, wish.setUp);
+  const rotates = wish.rotates && hasNoBridge && hasNoUnowned && isShutOut && settled.isShutOut && !target.doubt;
   if (wish.rotates && !rotates)
     report.problems.add("nothing was rotated, because the client could read the new values");
   const rotated = rotates ? await rotate(run, () => secretsOf(run, history, holdings)) : undefined;

@@ -53,7 +53,18 @@ export function invitationPaths(services: Services): readonly SystemPath[] {
       operations: {
         list: {
           summary: "List the invited people who have no password yet.",
-          handler: (context, fields) => list(services, context, fields),
+          async handler({ transaction: tx, nowMs }, page) {
+            const found = new Map<string, Invitation>();
+            for (const name of await invitedNames(services.identities.rows.view(tx))) {
+              const invitation = findInvitation(services, tx, name);
+              if (invitation !== undefined) found.set(name, invitation);
+              await tx.pacer.step();
+            }
+            return await listPage(tx.pacer, [...found.keys()], page, (name) => {
+              const invitation = found.get(name);
+              return invitation && bodyOf(invitation, stateOfInvitation(services, tx, invitation, nowMs));
+            });
+          },
         },
       },
       synopsis: "The invitations that are not accepted.",
@@ -106,17 +117,13 @@ function touchesOf(
   const name = nameIn(fields);
   const earlier = findInvitation(services, tx, name);
   const mount = mountFor(services, tx, { mount: fields.get("mount") }, earlier);
-  const user = (done: Operation): readonly Touch[] =>
-    mount === undefined ? [] : [{ operation: done, path: `${mount.entry.path}users/${name}` }];
+  const user = (done: Operation, below = ""): readonly Touch[] =>
+    mount === undefined ? [] : [{ operation: done, path: `${mount.entry.path}users/${name}${below}` }];
   if (operation === "delete")
     return earlier ? [...user("delete"), { operation, path: `identity/entity/id/${earlier.row.entityId}` }] : [];
-  if (earlier !== undefined) return [...user("update"), ...user("update").map(passwordOf)];
+  if (earlier !== undefined) return [...user("update"), ...user("update", "/password")];
   const person = [`identity/entity/name/${name}`, "identity/entity-alias"];
   return [...user("create"), ...person.map((path) => ({ operation, path }))];
-}
-
-function passwordOf({ operation, path }: Touch): Touch {
-  return { operation, path: `${path}/password` };
 }
 
 async function write(
@@ -153,23 +160,6 @@ function withdraw(services: Services, { transaction: tx }: SystemContext, name: 
     groups.touch(tx, entity.groupIds);
   }
   return { kind: "empty" };
-}
-
-async function list(
-  services: Services,
-  { transaction: tx, nowMs }: SystemContext,
-  page: Fields<typeof LIST_FIELDS>,
-): Promise<LogicalResponse> {
-  const found = new Map<string, Invitation>();
-  for (const name of await invitedNames(services.identities.rows.view(tx))) {
-    const invitation = findInvitation(services, tx, name);
-    if (invitation !== undefined) found.set(name, invitation);
-    await tx.pacer.step();
-  }
-  return await listPage(tx.pacer, [...found.keys()], page, (name) => {
-    const invitation = found.get(name);
-    return invitation && bodyOf(invitation, stateOfInvitation(services, tx, invitation, nowMs));
-  });
 }
 
 function bodyOf({ name, row, mount }: Invitation, { state, reason }: InvitationState): JsonMembers {

@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { leaseIdOf, leaseOwner, tokenRange } from "@strongroom/core/lease";
 import { deniedByPolicy } from "@strongroom/core/request";
 import { childHashOf, childrenRange, cubbyholeOf, type TokenEntry } from "@strongroom/core/token";
-import { formatTimestamp, invalid, type LogicalResponse, refused } from "@strongroom/logical";
+import { formatTimestamp, invalid, refused } from "@strongroom/logical";
 import { equalBytes } from "@strongroom/runtime";
 
 type Services = Pick<
@@ -33,42 +33,38 @@ export function tokenLogoutPath(services: Services): SystemPath {
     operations: {
       read: {
         summary: "List what a revocation of this request's token would end.",
-        handler: (context) => listDependents(services, context),
+        async handler(context) {
+          requireRevocable(services, context, "read");
+          const items = [];
+          let [count, lastMs] = [0, 0];
+          for await (const { kind, name, expireTimeMs } of dependentsOf(services, context)) {
+            lastMs = Math.max(lastMs, expireTimeMs);
+            if (count++ < LISTED_MAX)
+              items.push({ kind, name, expire_time: expireTimeMs === 0 ? null : formatTimestamp(expireTimeMs) });
+            await context.pacer.step();
+          }
+          const ttl = Math.max(0, Math.ceil((lastMs - context.nowMs) / 1000));
+          return { kind: "data", data: { items, count, longest_ttl: ttl } };
+        },
       },
       update: {
         summary: "End the use of this request's token, and keep what it has issued.",
-        handler: (context) => logOut(services, context),
+        handler(context) {
+          const { transaction: tx, bearer } = context;
+          const { store } = services.tokens;
+          requireRevocable(services, context, "write");
+          if (services.clusterVersion.of(tx) < LOGOUT_VERSION)
+            throw refused(`a logout needs cluster version ${LOGOUT_VERSION}: upgrade all members, or revoke the token`);
+          // The bearer's entry has the uses that remain after this request, which the pipeline stores itself.
+          const entry = store.lookup(tx, bearer.hash, "write");
+          if (entry !== undefined) store.put(tx, bearer.hash, { ...entry, isLoggedOut: true });
+          return { kind: "empty" };
+        },
       },
     },
     synopsis: "End a login, and keep its leases and child tokens.",
     description: `Every node then refuses the token. Its leases and children last until it expires, is revoked by its accessor, or its client is offboarded. It needs no rule of its own, but update on ${REVOKE_SELF}.`,
   });
-}
-
-function logOut(services: Services, context: SystemContext): LogicalResponse {
-  const { transaction: tx, bearer } = context;
-  const { store } = services.tokens;
-  requireRevocable(services, context, "write");
-  if (services.clusterVersion.of(tx) < LOGOUT_VERSION)
-    throw refused(`a logout needs cluster version ${LOGOUT_VERSION}: upgrade all members, or revoke the token`);
-  // The bearer's entry has the uses that remain after this request, which the pipeline stores itself.
-  const entry = store.lookup(tx, bearer.hash, "write");
-  if (entry !== undefined) store.put(tx, bearer.hash, { ...entry, isLoggedOut: true });
-  return { kind: "empty" };
-}
-
-async function listDependents(services: Services, context: SystemContext): Promise<LogicalResponse> {
-  requireRevocable(services, context, "read");
-  const items = [];
-  let [count, lastMs] = [0, 0];
-  for await (const { kind, name, expireTimeMs } of dependentsOf(services, context)) {
-    lastMs = Math.max(lastMs, expireTimeMs);
-    if (count++ < LISTED_MAX)
-      items.push({ kind, name, expire_time: expireTimeMs === 0 ? null : formatTimestamp(expireTimeMs) });
-    await context.pacer.step();
-  }
-  const ttl = Math.max(0, Math.ceil((lastMs - context.nowMs) / 1000));
-  return { kind: "data", data: { items, count, longest_ttl: ttl } };
 }
 
 /** A child stands for its own children and leases too. */

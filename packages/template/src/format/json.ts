@@ -1,5 +1,5 @@
 /** Reads and writes JSON as Go's `encoding/json` does. */
-import type { Budget } from "@strongroom/runtime";
+import { type Budget, orUndefined } from "@strongroom/runtime";
 import { FunctionError } from "../errors.ts";
 import { deeper, isList, JsonNumber, NIL_LIST, Struct, sortedEntries, type Value } from "../values/value.ts";
 
@@ -7,13 +7,9 @@ import { deeper, isList, JsonNumber, NIL_LIST, Struct, sortedEntries, type Value
 export function parseJson(text: string, numbers: "exact" | "float" = "exact"): Value {
   const revive = (_key: string, value: unknown, parsed?: { readonly source?: string }): unknown =>
     typeof value === "number" && numbers === "exact" ? new JsonNumber(parsed?.source ?? String(value)) : value;
-  let data: unknown;
-  try {
-    data = JSON.parse(text, revive);
-  } catch {
-    // The parser's own message quotes the text.
-    throw new FunctionError("the text is not valid JSON");
-  }
+  const data: unknown = orUndefined(() => JSON.parse(text, revive));
+  // The parser's own message quotes the text.
+  if (data === undefined) throw new FunctionError("the text is not valid JSON");
   return adopt(data, 0);
 }
 

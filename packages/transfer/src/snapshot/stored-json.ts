@@ -1,5 +1,5 @@
 /** Reads the JSON that Go has written. An absent or null member has the zero value of its type. */
-import { exactSource, parseExactly } from "@strongroom/runtime";
+import { exactSource, orUndefined, parseExactly } from "@strongroom/runtime";
 import type { Body } from "../move/kind.ts";
 import { RowError } from "./errors.ts";
 
@@ -17,12 +17,8 @@ export class StoredJson {
 
   /** Throws `RowError`, which unlike the parser's own error quotes nothing of the text. */
   static parse(text: string, parser: (text: string) => unknown = parseExactly): StoredJson {
-    let value: unknown;
-    try {
-      value = parser(text);
-    } catch {
-      throw new RowError("it is no JSON");
-    }
+    const value = orUndefined(() => parser(text));
+    if (value === undefined) throw new RowError("it is no JSON");
     return new StoredJson(value);
   }
 

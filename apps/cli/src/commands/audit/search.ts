@@ -16,7 +16,7 @@ import type { Connection } from "../../http/connection.ts";
 import { SECTIONS, SecretNames } from "../../http/secret-names.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Terminal } from "../../input/terminal.ts";
-import { formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 import { exitCodeOf } from "../../output/verdict.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
@@ -50,12 +50,9 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
   strongroom audit search -source=10.1.0.0/16 -errors /var/log/strongroom`,
   flags: {
     format: {
-      kind: "string",
-      value: "FORMAT",
+      ...FORMAT_FLAG.format,
       values: [...SEARCH_PRINTERS.keys()],
       help: "Output format: table, json or csv.",
-      default: "table",
-      variable: "VAULT_FORMAT",
     },
     path: {
       kind: "string",

@@ -1,15 +1,14 @@
 import { listed } from "@strongroom/transfer";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { currentReport, problemLines, waitingLines } from "./report.ts";
 import { callInRoot } from "./root-api.ts";
 
-export const bridgeClose: Command = defineCommand({
+export const bridgeClose: Command = defineApiCommand({
   usage: "[options] [PATH…]",
   description: `Closes the bridge for these mounts and namespaces, or for all, and erases its token there. Learned credentials keep working, and the old server can no longer end them. Without -force, the command first compares with the old server, and refuses while something depends on it.
 
@@ -17,13 +16,12 @@ The token is not revoked, since other mounts may use it. Revoke it at the old se
 
   strongroom bridge close auth/approle/`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     force: { kind: "switch", help: "Close at once. What depends on the old server stops working." },
   },
   positional: { min: 0, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, format, positional: mounts }) {
-    const connection = connectionFrom(context, flags);
+  async run(context, { readConnection, flags, format, positional: mounts }) {
+    const connection = readConnection();
     if (!flags.force) {
       const open = (await currentReport(new ServerApi(connection), mounts)).mounts.filter(
         ({ state }) => state === "open",

@@ -1,14 +1,13 @@
 import { oldServerAddress } from "@strongroom/logical/bridge";
 import { asError } from "@strongroom/runtime";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { fromEnvironment } from "../../input/environment.ts";
 import { readPem } from "../../input/text-input.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { reportText, storedReport } from "./report.ts";
 import { callInRoot } from "./root-api.ts";
 
@@ -17,7 +16,7 @@ const TOKEN_STEPS = `# The policy of the bridge's token. At the old server, run:
 #   vault token create -orphan -period=72h -no-default-policy -policy=strongroom-bridge
 `;
 
-export const bridgeOpen: Command = defineCommand({
+export const bridgeOpen: Command = defineApiCommand({
   usage: "[options] -until=TIME URL PATH…",
   description: `Lets imported mounts accept what the import could not copy. A password or secret ID that is unknown here is checked at the old server, and learned if it is right. A ciphertext of a transit key that stayed there is decrypted there, and the key gets its next version here.
 
@@ -30,7 +29,6 @@ Exit codes: 0 if the bridge works, 3 if it is open and has problems, 1 and 2 for
   strongroom bridge open -plan https://old-vault:8200 auth/approle/ transit/
   strongroom bridge open -until=30d https://old-vault:8200 auth/approle/`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     plan: { kind: "switch", help: "Print the policy that the token needs, and change nothing." },
     until: { kind: "string", value: "TIME", help: "When the bridge closes, such as 30d or 2027-03-01. Required." },
@@ -38,8 +36,8 @@ Exit codes: 0 if the bridge works, 3 if it is open and has problems, 1 and 2 for
     "remote-namespace": { kind: "string", value: "PATH", help: "Namespace at the old server, as in the import." },
   },
   positional: { min: 2, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, format, positional: [address = "", ...mounts] }) {
-    const connection = connectionFrom(context, flags);
+  async run(context, { readConnection, flags, format, positional: [address = "", ...mounts] }) {
+    const connection = readConnection();
     const places = { mounts, remote_namespace: flags["remote-namespace"] ?? "" };
     if (flags.plan) {
       try {

@@ -1,14 +1,13 @@
 import { inventoryOf, Selection } from "@strongroom/transfer";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { transferApi } from "../common/transfer-api.ts";
 import { currentReport, problemLines, reportText } from "./report.ts";
 
-export const bridgeStatus: Command = defineCommand({
+export const bridgeStatus: Command = defineApiCommand({
   usage: "[options] [PATH…]",
   description: `Shows the gaps of imports: the keys, credentials and objects that only the old server has, each with the way to mend it. Among them are passwords and secret IDs that were not learned, transit keys whose old versions decrypt there, and people who have not enrolled in TOTP here. It first compares each bridged mount with the old server.
 
@@ -18,10 +17,10 @@ Exit codes: 0 if nothing is left, 3 if something is left or could not be seen, 1
 
   strongroom bridge status
   strongroom bridge status auth/approle/`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
+  flags: FORMAT_FLAG,
   positional: { min: 0, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, format, positional }) {
-    const api = transferApi({ retries: 0, ...connectionFrom(context, flags) }, 0);
+  async run(context, { readConnection, format, positional }) {
+    const api = transferApi({ retries: 0, ...readConnection() }, 0);
     const report = await currentReport(api, positional);
     const { gaps, mounts, totp_missing: totp, sealed } = report;
     const left = [gaps, problemLines(mounts), totp, sealed].flat();

@@ -1,21 +1,17 @@
 import { LOG_LEVELS } from "@strongroom/runtime";
-import type { FlagsOf } from "../../input/flags.ts";
+import type { FlagDeclaration, FlagsOf } from "../../input/flags.ts";
+
+type Choice = Omit<FlagDeclaration, "help"> & { readonly kind: "string" };
+
+export const LOG_LEVEL: Choice = { kind: "string", value: "LEVEL", values: LOG_LEVELS, default: "info" };
+export const LOG_FORMAT: Choice = {
+  kind: "string",
+  value: "FORMAT",
+  values: ["standard", "json"],
+  default: "standard",
+};
 
 export const LOG_FLAGS: FlagsOf<"log-level" | "log-format", "string"> = {
-  "log-level": {
-    kind: "string",
-    value: "LEVEL",
-    values: LOG_LEVELS,
-    help: "Log level: debug, info, warn or error.",
-    default: "info",
-    variable: "VAULT_LOG_LEVEL",
-  },
-  "log-format": {
-    kind: "string",
-    value: "FORMAT",
-    values: ["standard", "json"],
-    help: "Log format: standard or json.",
-    default: "standard",
-    variable: "VAULT_LOG_FORMAT",
-  },
+  "log-level": { ...LOG_LEVEL, help: "Log level: debug, info, warn or error.", variable: "VAULT_LOG_LEVEL" },
+  "log-format": { ...LOG_FORMAT, help: "Log format: standard or json.", variable: "VAULT_LOG_FORMAT" },
 };

@@ -20,10 +20,7 @@ type Find = (api: ServerApi, typed: string) => Promise<readonly Name[]>;
 const engines: Find = async (api) => namesOf(await mounts(api, "secret"));
 const methods: Find = async (api) => namesOf(await mounts(api, "auth"));
 const policies: Find = async (api) => (await keys(api, "sys/policies/acl")).map((word) => ({ word }));
-const devices: Find = async (api) => {
-  const { json } = await api.call({ method: "GET", path: "sys/audit" });
-  return Object.keys(json?.data ?? {}).map((word) => ({ word }));
-};
+const devices: Find = async (api) => Object.keys((await api.get("sys/audit")).data ?? {}).map((word) => ({ word }));
 
 /** Secrets and folders beside the typed one, or the KV engines. */
 const secrets: Find = async (api, typed) => {

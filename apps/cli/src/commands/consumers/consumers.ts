@@ -1,16 +1,15 @@
 import { parseDurationMs } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
-import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { fullPath } from "../../http/kv-path.ts";
-import { ServerApi } from "../../http/server-api.ts";
+import type { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
-import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, printDone } from "../../output/output.ts";
 import { ProgressBar } from "../../output/progress-bar.ts";
 import { exitCodeOf } from "../../output/verdict.ts";
 import { pause } from "../../wait.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import {
   type Advice,
   CURRENT_SHOWN,
@@ -36,7 +35,7 @@ const SECTIONS: Readonly<Record<string, RegExp>> = {
   openldap: /^static-(?:cred|role)(?:\/|$)/,
 };
 
-export const consumers: Command = defineCommand({
+export const consumers: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Lists the consumers of a KV secret, a folder or a static role, and the version that each has delivered. The agent, \`run\`, the Kubernetes parts and the client library report it. Clients that have read the secret without reporting are counted, and listed if the token may search the audit trail.
 
@@ -49,7 +48,6 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
   strongroom consumers -forget=web-3 secret/app
   strongroom consumers -forget=auth/approle/role/shop secret/app`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     wait: { kind: "switch", help: "Wait until nothing is known to have an old version." },
     "accept-readers": {
@@ -66,9 +64,7 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
     },
     "forget-silent": { kind: "switch", help: "Mark all consumers that have not reported for 30 minutes as stopped." },
   },
-  positional: { min: 1, max: 1 },
-  async run(context, { flags, positional: [given = ""] }) {
-    const format = formatFrom(context, flags.format);
+  async run(context, { connect, flags, format, positional: [given = ""] }) {
     const { timeout = "10m", since = "24h", all } = flags;
     const limitMs = parseDurationMs(timeout);
     if (limitMs === undefined || limitMs < 0) throw new LocalError("-timeout must be a duration, such as 10m.");
@@ -76,7 +72,7 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
     if (flags["accept-readers"] && !flags.wait) throw new LocalError("-accept-readers needs -wait.");
     const forgets = flags.forget !== undefined || flags["forget-silent"];
     if (forgets && flags.wait) throw new LocalError("-forget and -wait exclude each other.");
-    const api = new ServerApi(connectionFrom(context, flags));
+    const api = connect();
     const path = await consumedPath(api, given);
     const meant = { name: flags.forget, isSilent: flags["forget-silent"], since };
     if (forgets) return printDone(context, format, await forget(api, path, meant));

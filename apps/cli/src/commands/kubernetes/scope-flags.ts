@@ -1,13 +1,6 @@
 /** The flags that decide which objects the controller serves. */
 import { LocalError } from "../../errors.ts";
-import type { FlagsOf, FlagValues } from "../../input/flags.ts";
-
-type ScopeFlags = FlagsOf<"watch-namespace" | "controller-class", "string"> &
-  FlagsOf<"only-namespace" | "allowed-address", "list"> &
-  FlagsOf<
-    "external-secrets" | "cluster-external-secrets" | "push-secrets" | "password-generator" | "openbao-provider",
-    "switch"
-  >;
+import type { FlagValues } from "../../input/flags.ts";
 
 interface ScopeOptions {
   readonly watchNamespace: string | undefined;
@@ -21,7 +14,7 @@ interface ScopeOptions {
   readonly openBaoProvider: boolean;
 }
 
-export const SCOPE_FLAGS: ScopeFlags = {
+export const SCOPE_FLAGS = {
   "only-namespace": {
     kind: "list",
     value: "NAME",
@@ -52,10 +45,10 @@ export const SCOPE_FLAGS: ScopeFlags = {
     help: "Serve ExternalSecrets and their stores. With false, only SealedSecrets are served.",
     default: "true",
   },
-};
+} as const;
 
 /** Throws `LocalError` for flags that contradict each other. */
-export function scopeOptions(flags: FlagValues<ScopeFlags>): ScopeOptions {
+export function scopeOptions(flags: FlagValues<typeof SCOPE_FLAGS>): ScopeOptions {
   const additions = ["cluster-external-secrets", "push-secrets", "password-generator", "openbao-provider"] as const;
   const needless = flags["external-secrets"] ? undefined : additions.find((name) => flags[name]);
   if (needless !== undefined) throw new LocalError(`-${needless} does not work with -external-secrets=false.`);

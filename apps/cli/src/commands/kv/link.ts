@@ -7,7 +7,7 @@ import type { Context } from "../../input/context.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
 import { readInputSecret, readText } from "../../input/text-input.ts";
 import { FIELD_FLAG, FORMAT_FLAG, type Format } from "../../output/format.ts";
-import { notFound } from "../../output/not-found.ts";
+import { notFound, readExisting } from "../../output/not-found.ts";
 import { escapedTable, printDone, printKeys } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
 import { pause } from "../../wait.ts";
@@ -128,7 +128,7 @@ export const kvLinkStatus: Command = defineApiCommand({
     return printStatus(
       context,
       format,
-      await statusOf(api, await linkPath(api, positional[0], flags.mount)),
+      await readExisting(api, await linkPath(api, positional[0], flags.mount)),
       flags.field,
     );
   },
@@ -170,7 +170,7 @@ export const kvLinkSync: Command = defineApiCommand({
     await api.call({ method: "PUT", path: `${path}/sync` });
     if (waitMs === 0) return printDone(context, format, `Success! Requested a sync of: ${path}`);
     const untilMs = nodeClock.monotonicMs() + waitMs;
-    let body = await statusOf(api, path);
+    let body = await readExisting(api, path);
     while (body.data?.["syncing"] === true) {
       if (nodeClock.monotonicMs() > untilMs) {
         throw new RemoteError(
@@ -179,7 +179,7 @@ export const kvLinkSync: Command = defineApiCommand({
         );
       }
       await pause(POLL_MS);
-      body = await statusOf(api, path);
+      body = await readExisting(api, path);
     }
     const code = await printStatus(context, format, body);
     return body.data?.["state"] === "failing" ? 2 : code;
@@ -204,12 +204,6 @@ async function linkPath(api: ServerApi, given: string | undefined, mountFlag: st
   const path = await kvPath(api, given ?? "", mountFlag, "versions");
   if (!/^[^/]+$/.test(path.name)) throw new LocalError(`Name the link after its mount, such as ${path.mount}from-aws.`);
   return endpoint(path, "links");
-}
-
-async function statusOf(api: ServerApi, path: string): Promise<ApiBody> {
-  const response = await api.call({ method: "GET", path }, [404]);
-  if (response.status === 404) throw notFound(path, response);
-  return response.json ?? {};
 }
 
 /** Tables show the failed secrets below the settings. */

@@ -2,7 +2,7 @@
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { readPem, readText } from "../../input/text-input.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
-import { notFound } from "../../output/not-found.ts";
+import { readExisting } from "../../output/not-found.ts";
 import { printDone } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
@@ -66,9 +66,7 @@ export const kvRotationGet: Command = defineApiCommand({
   async run(context, { connect, flags, format, positional }) {
     const api = connect();
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotation");
-    const response = await api.call({ method: "GET", path }, [404]);
-    if (response.status === 404) throw notFound(path, response);
-    return printSecret(context, format, response.json ?? {}, flags.field);
+    return printSecret(context, format, await readExisting(api, path), flags.field);
   },
 });
 

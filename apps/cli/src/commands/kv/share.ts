@@ -10,20 +10,20 @@ import {
   shareWithApplication,
   sourceText,
 } from "@strongroom/sharing";
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
-import { addressesOf, CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { addressesOf } from "../../http/connection.ts";
 import { MOUNT_FLAG } from "../../http/kv-path.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { displayMember, escapedTable, print } from "../../output/output.ts";
 import { exitCodeOf } from "../../output/verdict.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { explained, linesOf, openFolder, outcomeText, PLAN_FLAG, warn } from "../common/shared-folder.ts";
 
 const YEAR_MS = 366 * 86_400_000;
 const METHOD_NAMES: readonly string[] = Object.keys(METHODS);
 
-export const kvShare: Command = defineCommand({
+export const kvShare: Command = defineApiCommand({
   usage: "[options] FOLDER [NAME viewer|editor]",
   description: `Shares a folder with a person or a group. To share it with an application, add -app. A viewer finds, reads and watches its secrets. An editor also changes and deletes them. With only FOLDER, the command lists who has access, also through other policies.
 
@@ -35,7 +35,6 @@ Sharing never removes access. If a policy denies this person the folder, or requ
   strongroom kv share -app=kubernetes -subject=shop/web secret/shop web viewer
   strongroom kv share secret/shop`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
     ...MOUNT_FLAG,
@@ -64,7 +63,7 @@ Sharing never removes access. If a policy denies this person the folder, or requ
     },
   },
   positional: { min: 1, max: 3 },
-  async run(context, { flags, format, positional: [path = "", name, role] }) {
+  async run(context, { readConnection, flags, format, positional: [path = "", name, role] }) {
     const { app: method, subject, plan: plans, field } = flags;
     const isList = name === undefined && (flags.for ?? method) === undefined;
     if (!isList && (name === undefined || (role !== "viewer" && role !== "editor"))) {
@@ -78,7 +77,7 @@ Sharing never removes access. If a policy denies this person the folder, or requ
     const forMs =
       flags.for === undefined ? undefined : durationFlagMs("for", flags.for, { minMs: 1000, maxMs: YEAR_MS });
     const ttlSeconds = forMs && Math.floor(forMs / 1000);
-    const connection = connectionFrom(context, flags);
+    const connection = readConnection();
     const { api, folder, namespace } = await openFolder(connection, path, flags.mount);
     if (name === undefined) {
       const access = await explained(accessTo(api, folder));

@@ -2,13 +2,12 @@
 
 import { scan } from "@strongroom/client/commands";
 import { BATCH_WRITES, BatchWriter, type PacedApi } from "@strongroom/transfer";
-import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, fullPath, type KvPath, kvPath, MOUNT_FLAG, nameOf, namespaceOf } from "../../http/kv-path.ts";
 import { type ApiBody, ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, printDone } from "../../output/output.ts";
+import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { transferApi } from "../common/transfer-api.ts";
 import { copyThroughClient, lacksCopies } from "./client-copy.ts";
 import { prepareShares, SHARES_FLAG } from "./moved-shares.ts";
@@ -18,7 +17,7 @@ const WORDS = { copy: ["Copies", "copied"], move: ["Moves", "moved"] } as const;
 
 export function kvTransferCommand(kind: "copy" | "move"): Command {
   const [verb, done] = WORDS[kind];
-  return defineCommand({
+  return defineApiCommand({
     usage: "[options] SOURCE DESTINATION",
     description: `${verb} a secret, or a folder if SOURCE ends in "/", with all versions and metadata, also to another KV engine with versions in the same namespace. The server does this in one atomic request, and the values do not leave it. A DESTINATION that ends in "/" is a folder. No secret is replaced.${kind === "copy" ? " Vault and OpenBao cannot do this, so there the command reads and writes each version itself." : " The shares and approvers of a folder go along, and a move that would shed a gate is refused."}
 
@@ -27,7 +26,6 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
   strongroom kv ${kind} secret/app secret/archive/app
   strongroom kv ${kind} secret/team/ archive/team/`,
     flags: {
-      ...CONNECTION_FLAGS,
       ...FORMAT_FLAG,
       ...MOUNT_FLAG,
       ...(kind === "move" && SHARES_FLAG),
@@ -37,9 +35,9 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       },
       "skip-existing": { kind: "switch", help: "Leave out secrets that exist at the destination." },
     },
-    async run(context, { flags, format, positional }) {
+    async run(context, { readConnection, flags, format, positional }) {
       const [source = "", destination = ""] = positional;
-      const connection = connectionFrom(context, flags);
+      const connection = readConnection();
       const api = new ServerApi(connection);
       const found = await kvPath(api, source, flags.mount, "versions");
       const recursive = found.name === "" || source.endsWith("/");

@@ -1,30 +1,18 @@
-import { LOG_LEVELS } from "@strongroom/runtime";
 import { EXIT } from "../../errors.ts";
 import { reconnectingLines } from "../../http/live-stream.ts";
 import { oneNode } from "../../http/one-node.ts";
 import type { ApiRequest } from "../../http/server-api.ts";
 import { StreamOutput } from "../../output/stream-output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
+import { LOG_FORMAT, LOG_LEVEL } from "../common/log-flags.ts";
 
 export const operatorMonitor: Command = defineApiCommand({
   description: `Prints the log of one node as it is written, at any level, without changing the node's own log. It reconnects when the node restarts; the lines in between are only in the node's own log.
 
   strongroom operator monitor -log-level=debug`,
   flags: {
-    "log-level": {
-      kind: "string",
-      value: "LEVEL",
-      values: LOG_LEVELS,
-      help: "Lowest level: debug, info, warn or error.",
-      default: "info",
-    },
-    "log-format": {
-      kind: "string",
-      value: "FORMAT",
-      values: ["standard", "json"],
-      help: "Format: standard or json.",
-      default: "standard",
-    },
+    "log-level": { ...LOG_LEVEL, help: "Lowest level: debug, info, warn or error." },
+    "log-format": { ...LOG_FORMAT, help: "Format: standard or json." },
   },
   async run(context, { flags, readConnection }) {
     const output = new StreamOutput(context.terminal);

@@ -35,7 +35,6 @@ Exit codes: 0 if the list is complete, 3 if it is not or may not be, 1 and 2 for
   strongroom policy who-can -client=userpass-mia read secret/shop/
   strongroom policy who-can update sys/policies/acl/admin`,
   flags: { ...FORMAT_FLAG, ...CLIENT_FLAG },
-  positional: { min: 2, max: 2 },
   async run(context, { flags, format, positional, readConnection }) {
     const [operation = "", path = ""] = positional;
     const connection = { ...readConnection(), wrapTtl: undefined };

@@ -1,18 +1,15 @@
-import { type Command, defineCommand } from "../../../command.ts";
 import { EXIT, LocalError } from "../../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
-import { ServerApi } from "../../../http/server-api.ts";
 import { HOLD, type Task } from "../../../reconcile/recorded-request.ts";
+import { type Command, defineApiCommand } from "../../common/api-command.ts";
 
-export const operatorRaftHoldDone: Command = defineCommand({
+export const operatorRaftHoldDone: Command = defineApiCommand({
   usage: "[options] PATH...",
   description: `Takes tasks off the list that "operator raft hold status" shows. A PATH with a slash at the end stands for all tasks below it.
 
   strongroom operator raft hold done sys/policies/acl/ci secret/data/app/`,
-  flags: { ...CONNECTION_FLAGS },
   positional: { min: 1, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, positional: paths }) {
-    const api = new ServerApi(connectionFrom(context, flags));
+  async run(context, { connect, positional: paths }) {
+    const api = connect();
     const status = async () => (await api.get(HOLD)).data ?? {};
     const tasks = ((await status())["tasks"] ?? []) as readonly Task[];
     const unknown = paths.find(

@@ -1,13 +1,12 @@
 import { listed } from "@strongroom/transfer";
-import { type Command, defineCommand } from "../../../command.ts";
 import { EXIT } from "../../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { rereadable } from "../../../input/piped-file.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { print } from "../../../output/output.ts";
 import { ProgressBar } from "../../../output/progress-bar.ts";
 import { reconcile } from "../../../reconcile/reconcile.ts";
 import type { Revocation } from "../../../reconcile/revocations.ts";
+import { type Command, defineApiCommand } from "../../common/api-command.ts";
 import { transferApi } from "../../common/transfer-api.ts";
 import { tasksText } from "./hold-tasks-text.ts";
 
@@ -24,7 +23,7 @@ const NOUNS: Readonly<Record<Revocation["kind"], string>> = {
   unnamed: "others",
 };
 
-export const operatorRaftHoldReconcile: Command = defineCommand({
+export const operatorRaftHoldReconcile: Command = defineApiCommand({
   usage: "[options] [PATH...]",
   description: `Reads the audit records that the old cluster wrote after the backup, and brings this restored cluster in line with them. Each PATH is an audit directory of an old node, a file of an audit device, a directory of such files, a pipe, or - for standard input. Give those of all nodes. It works with and without a hold. The token needs sudo in the root namespace.
 
@@ -35,15 +34,14 @@ The command can be repeated: it applies each revocation once, and adds its tasks
   strongroom operator raft hold reconcile -plan old/*/audit
   strongroom operator raft hold reconcile /var/log/strongroom/audit.log*`,
   flags: {
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     plan: { kind: "switch", help: "Show what would be done, and do nothing." },
   },
   positional: { min: 0, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, format, positional }) {
+  async run(context, { readConnection, flags, format, positional }) {
     const files: string[] = [];
     for (const place of positional) files.push(await rereadable(context.terminal, place));
-    const api = transferApi({ ...connectionFrom(context, flags), namespace: undefined }, 0);
+    const api = transferApi({ ...readConnection(), namespace: undefined }, 0);
     const progress = (label: string, total: number): ProgressBar => new ProgressBar(context.terminal, label, total);
     const result = await reconcile(api, { files, isPlan: flags.plan }, progress);
     const { backupTime, repeated, advanced, tasks, open, taskCount, isComplete } = result;

@@ -1,14 +1,12 @@
-import { type Command, defineCommand } from "../../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
-import { ServerApi } from "../../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../../output/format.ts";
 import { display, keyValueTable, print, table } from "../../../output/output.ts";
 import { HOLD, type Task } from "../../../reconcile/recorded-request.ts";
+import { type Command, defineApiCommand } from "../../common/api-command.ts";
 import { tasksText } from "./hold-tasks-text.ts";
 
 type Json = Readonly<Record<string, unknown>>;
 
-export const operatorRaftHoldStatus: Command = defineCommand({
+export const operatorRaftHoldStatus: Command = defineApiCommand({
   description: `Shows whether this restored cluster holds its work in other systems, and what a release would start: the scheduled jobs that are due, such as rotations and backups, and the leases whose credentials would be revoked.
 
 It also lists what is still to be done, even after the release: what "operator raft hold reconcile" has left, and the static roles that may hand out a dead password. "operator raft hold done" takes a task off that list.
@@ -16,9 +14,9 @@ It also lists what is still to be done, even after the release: what "operator r
 To keep the credential of a listed lease, delete the lease with "lease revoke -force -prefix LEASE_ID" before the release.
 
   strongroom operator raft hold status`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
-  async run(context, { flags, format }) {
-    const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
+  flags: { ...FORMAT_FLAG, ...FIELD_FLAG },
+  async run(context, { connect, flags, format }) {
+    const api = connect({ wrapTtl: undefined });
     const data = (await api.get(HOLD)).data ?? {};
     const { jobs, leases, repeated: _, snapshot_members: _ids, tasks = [], ...summary } = data;
     const sections = () => [

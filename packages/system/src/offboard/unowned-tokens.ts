@@ -1,0 +1,64 @@
+/**
+ * The tokens that may be any client's: the orphans and wrapped responses of a complete move, and the logins with a secret ID that had
+ * no owner. Such a token counts after its end too, while something that descends from it works.
+ */
+import { findMove, finishedMoves, isBehindSeal, ownerId } from "@strongroom/core/common";
+import { hasExpired } from "@strongroom/core/token";
+import { formatTimestamp, type Origin } from "@strongroom/logical";
+import type { Client } from "../clients/client.ts";
+import { authMountsOf, displayPrefixOf } from "../clients/login-names.ts";
+import type { Review } from "../policies/review.ts";
+import { type Holdings, ownerTest, TOKEN_ROWS } from "./holdings.ts";
+import { allCredentials } from "./issued-credentials.ts";
+import type { Offboarding } from "./offboarding.ts";
+import { accepts, type SetUpWish } from "./set-up-access.ts";
+
+const DOUBT =
+  "some tokens have no known creator: offboard those that the client may know by their accessors, and repeat with -accept=unowned-tokens/";
+
+type Scope = Pick<Holdings, "namespaces"> & { readonly client: Client };
+
+/** Returns false if the client may have one of these tokens. */
+export async function reportUnownedTokens(run: Offboarding, scope: Scope, wish: SetUpWish): Promise<boolean> {
+  for (const [accessor, detail] of await run.review((review) => unownedTokens(run, review, scope))) {
+    const name = `unowned-tokens/${accessor}`;
+    run.report.grant({ kind: "login", name, state: accepts(wish, name) ? "accepted" : "stays", detail });
+    if (!accepts(wish, name)) run.report.doubts.add(DOUBT);
+  }
+  return !run.report.doubts.has(DOUBT);
+}
+
+/** Returns a description of each, by its accessor. */
+async function unownedTokens({ within }: Offboarding, review: Review, { namespaces, client }: Scope) {
+  const { services, tx, nowMs } = review;
+  const hasMoved = Boolean(findMove(services.namespaceKeys, tx) ?? finishedMoves(services.namespaceKeys, tx)[0]);
+  const open = namespaces.filter((each) => !isBehindSeal(each));
+  const roles = open.flatMap((each) => [...authMountsOf(review, each).values()]).filter((at) => at.backend.credentials);
+  const secretIds = new Map<string, Origin | undefined>();
+  for await (const { accessor, origin } of allCredentials(review, within)) secretIds.set(accessor, origin);
+  const found = new Map<string, string>();
+  // Any other chain of creators begins at a root token, or at a login that shows its client. A secret ID may be adopted by now.
+  const noteStart = ({ creator, credential, credentialOwner }: Origin = {}): void => {
+    const { accessors, displayName: name = "" } = credentialOwner ?? creator ?? {};
+    const isRole = roles.some((mount) => displayPrefixOf(mount) === name) && !secretIds.get(credential ?? "");
+    const isUnowned = isRole ? hasMoved || credential !== undefined : hasMoved && /^token(?:-|$)/.test(name);
+    const first = accessors?.at(-1);
+    if (isUnowned && first && !found.has(first)) found.set(first, `${name}, has made something that still works`);
+  };
+  for (const origin of secretIds.values()) noteStart(origin);
+  for (const namespace of open)
+    for await (const { owner, state } of services.standing.list(tx, namespace))
+      if (state !== "stopped") noteStart(owner);
+  const [isOwn, ids] = [ownerTest(review, client), new Set(namespaces.map(({ id }) => id))];
+  for await (const { key, row } of tx.rows(TOKEN_ROWS)) {
+    const entry = services.tokens.store.openUncached(key, row);
+    if (entry.closing || hasExpired(entry, nowMs) || !ids.has(ownerId(entry)) || isOwn(entry)) continue;
+    const { accessor, origin = {}, loginMountUuid: uuid, displayName, path, policies, creationTimeMs } = entry;
+    const name = origin.credential ? `login with the secret ID ${origin.credential}` : displayName || path;
+    const isMoved = entry.move !== undefined && (uuid === "" || roles.some((mount) => mount.entry.uuid === uuid));
+    if (origin.creator ?? origin.credentialOwner) noteStart(origin);
+    else if (isMoved || (origin.credential !== undefined && !secretIds.get(origin.credential)))
+      found.set(accessor, `${name} of ${formatTimestamp(creationTimeMs)}, with ${policies.join(", ")}`);
+  }
+  return found;
+}

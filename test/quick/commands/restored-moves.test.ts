@@ -1,0 +1,126 @@
+/** An operator who does the tasks of a restore from the top gets the state that was lost. */
+import { expect, it } from "vitest";
+import { HOLD, restored } from "./restored-site.ts";
+import { Site } from "./site.ts";
+
+const SHARE = "sys/shares/secret/shop/viewer:hal";
+const MOVE = "kv move secret/shop/ secret/store/";
+
+async function afterLosing(...lines: string[]) {
+  const old = await Site.open();
+  const { token } = await old.person("hal");
+  for (const name of ["shop/db", "shop/key", "shopping"]) await old.put(name, { password: "first" });
+  await old.write(SHARE);
+  await old.read("secret/data/shop/db", { token });
+  const { site, reconcile, tasks } = await restored(old, async () => {
+    for (const line of lines) {
+      old.time.jumpWall(1);
+      expect(await old.run(line)).toMatchObject({ code: 0 });
+    }
+  });
+  const shown = await reconcile();
+  return { site, shown, tasks: async () => (await tasks()).filter((task) => !task.startsWith("no records")) };
+}
+
+it.each([
+  [
+    ["token create", "kv put secret/shop/db a=1", "kv metadata delete secret/shop/key", MOVE],
+    ["access data/shop/db", "withdrawn metadata/shop/key", "access move/shop", "write auth/token/create"],
+  ],
+  [
+    [MOVE, "kv put secret/shop/db a=1", "kv metadata delete secret/store/key"],
+    ["access move/shop", "access data/shop/db", "withdrawn metadata/store/key"],
+  ],
+  [
+    ["kv metadata delete secret/shop/db", "kv move secret/shopping secret/shop/db"],
+    ["withdrawn metadata/shop/db", "access move/shopping"],
+  ],
+  [
+    ["secrets enable -path=team kv-v2", "kv put team/db a=1", "kv move team/db secret/db"],
+    ["access sys/mounts/team", "access team/data/db", "access team/move/db"],
+  ],
+  [
+    ["kv copy secret/shopping secret/shop/list", MOVE],
+    ["access copy/shopping", "access move/shop"],
+  ],
+  [
+    ["kv copy secret/shopping secret/list", "kv metadata delete secret/shopping"],
+    ["access copy/shopping", "withdrawn metadata/shopping"],
+  ],
+  [
+    ["kv put secret/list a=1", "kv metadata delete secret/shopping", "kv put secret/list a=2"],
+    ["access earlier-1:data/list", "withdrawn metadata/shopping", "write data/list"],
+  ],
+  [
+    ["kv copy secret/shopping secret/a", "kv put secret/shopping a=1", "kv copy secret/shopping secret/b"],
+    ["access earlier-2:copy/shopping", "access data/shopping", "access copy/shopping"],
+  ],
+  [
+    [
+      "kv put secret/shopping a=1",
+      "kv metadata delete secret/shop/key",
+      `write -f ${SHARE}`,
+      "kv put secret/shop/db a=1",
+    ],
+    ["access data/shopping", "withdrawn metadata/shop/key", "access sys/shares/shop/viewer:hal", "write data/shop/db"],
+  ],
+  [
+    ["kv put secret/shopping a=1", "secrets move secret kv"],
+    ["access data/shopping", "access sys/remount"],
+  ],
+  [
+    [MOVE, "kv put secret/shop/new a=1", "kv move secret/shop/ secret/mall/"],
+    ["access earlier-2:move/shop", "access data/shop/new", "access move/shop"],
+  ],
+])("keeps the order of %j", async (lines, expected) => {
+  const { tasks } = await afterLosing(...lines);
+  expect((await tasks()).map((task) => task.replace("secret/", ""))).toEqual(expected);
+});
+
+it("has a task for each use of a path that has moved in between", async () => {
+  const { site, tasks } = await afterLosing(`delete ${SHARE}`, MOVE, `write -f ${SHARE}`, `delete ${SHARE}`);
+  const later = ["access secret/move/shop", `withdrawn ${SHARE}`];
+  expect(await tasks()).toEqual([`withdrawn earlier-1:${SHARE}`, ...later]);
+  await site.run(`${HOLD} done earlier-1:${SHARE}`);
+  expect(await tasks()).toEqual(later);
+});
+
+it.each([
+  ["kv share -for=1h secret/shop hal editor", "limited in time"],
+  ["kv share secret/shop hal editor", undefined],
+  ["kv destroy -versions=1 secret/shop/db", "only for versions"],
+])("names the limit of %s", async (line, limit) => {
+  expect(/(limited in time|only for versions)/.exec((await afterLosing(line)).shown)?.[1]).toBe(limit);
+});
+
+it("does not ask to write a value again that a leaver may know", async () => {
+  const { shown } = await afterLosing("kv put secret/shop/db a=1", "write -f sys/offboard/hal");
+  expect(shown).toMatch(/write: secret.data.shop.db .*\n.*replace it with a new one/);
+});
+
+it("lists withdrawn access first if too many writes precede a deletion", async () => {
+  const old = await Site.open();
+  await old.policy("old", { a: "read" });
+  const { reconcile, tasks } = await restored(old, async () => {
+    for (let at = 0; at <= 500; at++) await old.put(`app/${at}`);
+    old.time.jumpWall(1);
+    for (const path of ["secret/metadata/app/0", "sys/policies/acl/old"]) await old.data("delete", path);
+  });
+  await reconcile();
+  expect((await tasks()).slice(0, 2)).toEqual(["withdrawn order", "withdrawn sys/policies/acl/old"]);
+});
+
+it("sends the operator to the new path of a value that a leaver knows", async () => {
+  const { shown } = await afterLosing("write -f sys/offboard/hal", MOVE);
+  expect(shown).toMatch(
+    /password: secret.data.shop.db .*\n.*If secret.move.shop has moved it, do that at its new path/,
+  );
+});
+
+it("asks for the logins that a deleted user has made until the deletion was repeated", async () => {
+  const { site, shown, tasks } = await afterLosing("delete auth/userpass/users/hal");
+  expect(await tasks()).toEqual(["withdrawn auth/userpass/users/hal", "access logins"]);
+  await site.person("hal");
+  const search = /Run: strongroom (audit search .*)/.exec(shown)?.[1]?.replaceAll("'", "") ?? "";
+  expect((await site.run(search)).out).toContain("auth/userpass/login/hal");
+});
