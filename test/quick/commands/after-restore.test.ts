@@ -414,7 +414,11 @@ it("lists another gap, and a later change, under a path that was marked as done"
   await without(/T00:20:01.*acl.staff/);
   expect(await tasks()).toEqual([]);
   await without(/data.first/);
-  expect(await tasks()).toEqual(["access sys/policies/acl/staff", "no records gap-1"]);
+  expect(await tasks()).toEqual([
+    "access first:sys/policies/acl/staff",
+    "access sys/policies/acl/staff",
+    "no records gap-1",
+  ]);
 });
 
 it.each(["before", "after", "never"])("lists the logins of a bridge that has opened: %s", async (opened) => {

@@ -79,18 +79,18 @@ it.each([
 
 it("has a task for each use of a path that has moved in between", async () => {
   const { site, tasks } = await afterLosing(`delete ${SHARE}`, MOVE, `write -f ${SHARE}`, `delete ${SHARE}`);
-  const later = ["access secret/move/shop", `withdrawn ${SHARE}`];
+  const later = ["access secret/move/shop", `withdrawn first:${SHARE}`, `withdrawn ${SHARE}`];
   expect(await tasks()).toEqual([`withdrawn earlier-1:${SHARE}`, ...later]);
   await site.run(`${HOLD} done earlier-1:${SHARE}`);
   expect(await tasks()).toEqual(later);
 });
 
 it.each([
-  ["kv share -for=1h secret/shop hal editor", "limited in time"],
+  ["kv share -for=1h secret/shop hal editor", "withdraw that access"],
   ["kv share secret/shop hal editor", undefined],
   ["kv destroy -versions=1 secret/shop/db", "only for versions"],
 ])("names the limit of %s", async (line, limit) => {
-  expect(/(limited in time|only for versions)/.exec((await afterLosing(line)).shown)?.[1]).toBe(limit);
+  expect(/(withdraw that access|only for versions)/.exec((await afterLosing(line)).shown)?.[1]).toBe(limit);
 });
 
 it("does not ask to write a value again that a leaver may know", async () => {
@@ -108,6 +108,13 @@ it("lists withdrawn access first if too many writes precede a deletion", async (
   });
   await reconcile();
   expect((await tasks()).slice(0, 2)).toEqual(["withdrawn order", "withdrawn sys/policies/acl/old"]);
+});
+
+it("lists the withdrawals of a policy's changes before the writes in between, and its grants after them", async () => {
+  const path = "sys/policies/acl/default";
+  const change = `write ${path} policy=path"a"{capabilities=["deny"]}`;
+  const { tasks } = await afterLosing(change, `write -f ${SHARE}`, change);
+  expect(await tasks()).toEqual([`access first:${path}`, `access ${SHARE}`, `access ${path}`]);
 });
 
 it("sends the operator to the new path of a value that a leaver knows", async () => {

@@ -12,7 +12,7 @@ export const OVERLAP_MS = 60_000;
 const UNCERTAIN = ["outcome_unknown", "audit_outcome_unknown"];
 /** Up to release 0.5.0, only these errors show a revocation of leases that was committed. */
 const COMMITTED_TEXT = /^(?:failed to revoke: |the leases can no longer be used, )/;
-const REPLACED = "It was deleted and then written anew, and the older one is back: repeat both";
+const REPLACED = "It was deleted and then written anew, and the older one is back: repeat both, with any time limit";
 const IN_DOUBT = ". The backup may have it: check first";
 const KEY_PATH = /^(?:(?:encrypt|rewrap|sign|keys)|datakey\/[^/]+)\/([^/]+)/;
 
@@ -90,8 +90,8 @@ class Collector {
   readonly #revocations = new Map<string, Revocation>();
   /** The last write of each node, by path and next move. */
   readonly #writes = new Map<string, Map<string, LostWrite>>();
-  /** The client of each change of access, by key and request ID. A node's files and a device may both have a request. */
-  readonly #clients = new Map<string, Map<unknown, string>>();
+  /** The changes of access, by key and request ID. A node's files and a device may both have a request. */
+  readonly #changes = new Map<string, Map<unknown, LostWrite>>();
   readonly #deletions = new Map<string, LostWrite>();
   readonly #logins = new Map<string, Login>();
   /** The last one of each token, by accessor. */
@@ -138,8 +138,9 @@ class Collector {
       const deletion = this.#deletions.get(key);
       const { kind, remedy, time } = deletion && !write.isCheckable ? { ...deletion, remedy: REPLACED } : write;
       const mayBeRewritten = all.some(({ isCheckable }) => !isCheckable);
-      const others = othersText([...(this.#clients.get(key)?.values() ?? [])]);
-      return { ...write, kind, remedy: remedy + (time > this.#backupTime ? "" : IN_DOUBT) + others, mayBeRewritten };
+      const changes = [...(this.#changes.get(key)?.values() ?? [])].sort((a, b) => a.time.localeCompare(b.time));
+      const notes = (time > this.#backupTime ? "" : IN_DOUBT) + othersText(changes);
+      return { ...write, kind, remedy: remedy + notes, mayBeRewritten, firstTime: changes[0]?.time };
     });
     const moves = [...this.#moves.values()].sort((a, b) => a.time.localeCompare(b.time));
     return { revocations, writes, moves, logins: this.#logins, renamed: this.#renamed, keyVersions: this.#keyVersions };
@@ -171,8 +172,8 @@ class Collector {
     if (isTransfer(record) || deletesSecret(write)) this.#moves.set(id, write);
     for (const kind of write.renames) this.#renamed.add(kind);
     if (write.isCheckable) this.#deletions.set(key, write);
-    const clients = this.#clients.get(key) ?? new Map<unknown, string>();
-    if (write.kind === "access" || write.kind === "withdrawn") this.#clients.set(key, clients.set(id, write.client));
+    const changes = this.#changes.get(key) ?? new Map<unknown, LostWrite>();
+    if (write.kind === "access" || write.kind === "withdrawn") this.#changes.set(key, changes.set(id, write));
     const ofNodes = this.#writes.get(key) ?? new Map<string, LostWrite>();
     if (write.time >= (ofNodes.get(node)?.time ?? "")) this.#writes.set(key, ofNodes.set(node, write));
   }

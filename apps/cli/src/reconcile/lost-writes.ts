@@ -28,6 +28,8 @@ export interface LostWrite extends Task {
   readonly mayBeRewritten?: boolean;
   /** The number of the lost move that this write must precede. */
   readonly nextMove?: number;
+  /** The time of the first change of access that the task stands for. */
+  readonly firstTime?: string | undefined;
   /** The display name of the client, or empty. */
   readonly client: string;
   readonly renames: readonly Renamable[];
@@ -42,7 +44,7 @@ const LEASED: Loss = ["credential", "Its credentials have no lease here: remove 
 const REOPENED: Loss = ["withdrawn", "What it has closed is open again: repeat the request"];
 const MOVED: Loss = ["access", "The move or copy is lost, and later tasks can name the new path: make it again"];
 const RENEWED: Loss = ["access", "A renewal may have shortened another client's token: give it that end again"];
-const TIMED = ". It was limited in time: keep its end, and leave it out if that has passed";
+const TIMED = ". It was limited in time: keep its end, or withdraw that access if the end has passed";
 const BY_VERSION = "Repeat it only for versions from before the backup: later numbers now belong to other values";
 const UNKNOWN: Loss = ["access", "This command does not know what the request does: see whether to repeat it"];
 
@@ -146,9 +148,9 @@ function byUrgency(kind: string, other: string): number {
 }
 
 /** One path can stand for many objects, as `identity/password` does, so a task about access accounts for each request. */
-export function othersText(clients: readonly string[]): string {
-  if (clients.length < 2) return "";
-  const names = [...new Set(clients)].filter((name) => name !== "");
+export function othersText(changes: readonly LostWrite[]): string {
+  if (changes.length < 2) return "";
+  const names = [...new Set(changes.map(({ client }) => client))].filter((name) => name !== "");
   const more = names.length > NAMED_MAX ? ", and others that `strongroom audit search FILES` lists" : "";
-  return `. The records have ${clients.length} such requests${names.length === 0 ? "" : `, by ${names.slice(0, NAMED_MAX).join(", ")}${more}`}`;
+  return `. The records have ${changes.length} such requests${names.length === 0 ? "" : `, by ${names.slice(0, NAMED_MAX).join(", ")}${more}`}`;
 }

@@ -28,6 +28,8 @@ const MAY_HAVE_LOGGED_IN =
   "A token outlives the password, role or secret ID of its login. After the tasks above, list the logins since the restore, and offboard each token that a withdrawn credential has got. Run: strongroom audit search -path='*auth/*' -operation=update -since=";
 const UNORDERED =
   "Too many writes of secrets are lost to list them in order. Withdraw access first, and then repeat the writes, deletions, moves and grants in the order of `strongroom audit search FILES`";
+const WITHDRAW_FIRST = "It was changed again later: withdraw now what its changes withdrew, and grant at its next task";
+const GRANTING = /(?:^|\/)(?:sys\/polic|auth\/|identity\/group|identity\/entity\/|viewer:|editor:)/;
 const PROTECT =
   "Set the folder's latest approvers with one `strongroom kv protect`. Run `kv unprotect` only if it should have none";
 /** Release 0.5.0 has ended a share by deleting such a policy, which the restored cluster has converted. */
@@ -213,7 +215,7 @@ async function checkPaths({ api, restoreTime }: Run, history: History, heads: Au
     lost.push({ kind: "withdrawn", path: "sys/remount", time: restoreTime, remedy: MAY_BE_MISSED });
   const absent = new Set<string>();
   const byPath = Map.groupBy(writes, ({ path }) => path);
-  for (const { isCheckable, mayBeRewritten, namedBy, nextMove, kind, path, time, remedy } of writes) {
+  for (const { isCheckable, mayBeRewritten, namedBy, nextMove, kind, path, time, firstTime = time, remedy } of writes) {
     // The cluster marks all tasks of a path as done at once.
     const label = nextMove && byPath.get(path)?.length !== 1 ? `earlier-${nextMove}:` : "";
     const task = { kind, path: label + path, time, remedy };
@@ -223,6 +225,8 @@ async function checkPaths({ api, restoreTime }: Run, history: History, heads: Au
     else if (FORMER_SHARE.test(task.path) || namedBy.some((kind) => renamed.has(kind)))
       lost.push({ ...task, remedy: MAY_BE_BACK });
     else absent.add(task.path);
+    if (!isAbsent && firstTime < time && GRANTING.test(path))
+      lost.push({ kind, path: `first:${task.path}`, time: firstTime, remedy: WITHDRAW_FIRST });
     if (isAbsent && mayBeRewritten) lost.push({ ...task, kind: "write", remedy: MAY_BE_REWRITTEN });
   }
   const isApprover = ({ path }: Task): boolean => /(?:^|[/:])sys\/shares\//.test(path) && path.includes("/approver:");

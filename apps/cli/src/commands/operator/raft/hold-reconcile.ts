@@ -33,10 +33,7 @@ The command can be repeated: it applies each revocation once, and adds its tasks
 
   strongroom operator raft hold reconcile -plan old/*/audit
   strongroom operator raft hold reconcile /var/log/strongroom/audit.log*`,
-  flags: {
-    ...FORMAT_FLAG,
-    plan: { kind: "switch", help: "Show what would be done, and do nothing." },
-  },
+  flags: { ...FORMAT_FLAG, plan: { kind: "switch", help: "Show what would be done, and do nothing." } },
   positional: { min: 0, max: Number.POSITIVE_INFINITY },
   async run(context, { readConnection, flags, format, positional }) {
     const files: string[] = [];
