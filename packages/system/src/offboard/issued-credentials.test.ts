@@ -248,7 +248,10 @@ describe("the offboarding of Eve", () => {
       if (ends) for (const step of ["create-orphan", "revoke-self"]) await as(token, `auth/token/${step}`);
       expect(JSON.stringify(await offboard())).toContain(`unowned-tokens/${accessor}`);
       await world.write(`${ROLE}/secret-id/destroy`, secret);
-      expect(await offboard()).toMatchObject({ clean: false, grants: [{ name: `unowned-tokens/${accessor}` }] });
+      expect(await offboard()).toMatchObject({
+        clean: false,
+        grants: [{ name: `unowned-tokens/${accessor}`, state: "stays" }],
+      });
       await world.write(`sys/offboard/${accessor}`);
       expect(await offboard()).toMatchObject(CLEAN);
     },
