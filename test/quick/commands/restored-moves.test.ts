@@ -40,6 +40,10 @@ it.each([
     ["access sys/mounts/team", "access team/data/db", "access team/move/db"],
   ],
   [
+    ["kv copy secret/shop/ secret/partner/", "kv metadata delete secret/partner/key"],
+    ["access copy/shop", "withdrawn metadata/partner/key"],
+  ],
+  [
     ["kv copy secret/shopping secret/shop/list", MOVE],
     ["access copy/shopping", "access move/shop"],
   ],

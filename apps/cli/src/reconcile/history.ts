@@ -170,6 +170,7 @@ class Collector {
   #noteWrite(write: LostWrite, record: RequestRecord, node: string): void {
     const [key, id] = [`${write.nextMove ?? 0} ${write.path}`, record.request?.id];
     if (isTransfer(record) || deletesSecret(write)) this.#moves.set(id, write);
+    if (isTransfer(record)) this.#renamed.add("folder");
     for (const kind of write.renames) this.#renamed.add(kind);
     if (write.isCheckable) this.#deletions.set(key, write);
     const changes = this.#changes.get(key) ?? new Map<unknown, LostWrite>();

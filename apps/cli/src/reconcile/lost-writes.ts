@@ -125,7 +125,7 @@ function effectsOf({ path, type, inMount }: Place, operation: Operation): readon
     // A key that its first use has created gets a task of its own. To repeat that use would make another key.
     if (operation === "create" && effect.class === "key" && effect.also) return { class: "session" };
     const inMountRenames = backend.routes.flatMap(({ effects }) => effects?.update?.renames ?? []);
-    return system ? effect : { ...effect, namedBy: ["mount", ...inMountRenames] };
+    return system ? effect : { ...effect, namedBy: ["mount", ...inMountRenames, ...(effect.namedBy ?? [])] };
   });
 }
 
