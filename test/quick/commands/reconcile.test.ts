@@ -106,7 +106,7 @@ describe("operator raft hold reconcile", () => {
             The change may have withdrawn access: make it again. Last by root
         access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
             The change may have withdrawn access: make it again. Last by root
-        access: logins (2030-01-01T00:30:00.000Z)
+        access: logins (2030-01-01T00:30:00.001Z)
             A token outlives the password, role or secret ID of its login. After the tasks above, list the logins since the restore, and offboard each token that a withdrawn credential has got. Run: strongroom audit search -path='*auth/*' -operation=update -since=2030-01-01T00:30:00.000Z
         password: sys/offboard/mia (2030-01-01T00:20:00.000Z)
             The records do not name 1 of the secrets that the client knew: add earlier ones, or replace those in the report of the offboarding
@@ -133,7 +133,7 @@ describe("operator raft hold reconcile", () => {
             The change may have withdrawn access: make it again. Last by root
         access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
             The change may have withdrawn access: make it again. Last by root
-        access: logins (2030-01-01T00:30:00.000Z)
+        access: logins (2030-01-01T00:30:00.001Z)
             A token outlives the password, role or secret ID of its login. After the tasks above, list the logins since the restore, and offboard each token that a withdrawn credential has got. Run: strongroom audit search -path='*auth/*' -operation=update -since=2030-01-01T00:30:00.000Z
         password: secret/data/bank (2030-01-01T00:20:00.000Z)
             An offboarded client may know its value: replace it with a new one, not with that of a lost write
@@ -356,7 +356,7 @@ describe("the tasks of a hold", () => {
 
       Still to do:
         withdrawn: sys/policies/acl/old (2030-01-01T00:20:01.000Z)
-            It is back: delete it again. Last by root
+            It is back: delete it again. Last by root. If it lets anyone new read a secret, first repeat the earlier writes of that secret below
         no records: node-1 (2030-01-01T00:20:01.000Z)
             there are no records of node-1 from 2030-01-01T00:20:01.000Z to 2030-01-01T00:30:01.000Z. If it served requests later, find those records, and reconcile again with all files
         write: secret/data/app/a (2030-01-01T00:20:00.000Z)
@@ -370,7 +370,7 @@ describe("the tasks of a hold", () => {
       !
       ! Still to do:
       !   withdrawn: sys/policies/acl/old (2030-01-01T00:20:01.000Z)
-      !       It is back: delete it again. Last by root
+      !       It is back: delete it again. Last by root. If it lets anyone new read a secret, first repeat the earlier writes of that secret below
       !
       ! Warning: access that was withdrawn after the backup may work again. "operator raft hold reconcile" and "operator raft hold done" also work after the release.
       ! Release the hold? Type "yes": The cluster is still on hold.
@@ -385,7 +385,7 @@ describe("the tasks of a hold", () => {
       !
       ! Still to do:
       !   withdrawn: sys/policies/acl/old (2030-01-01T00:20:01.000Z)
-      !       It is back: delete it again. Last by root
+      !       It is back: delete it again. Last by root. If it lets anyone new read a secret, first repeat the earlier writes of that secret below
       !
       ! Warning: access that was withdrawn after the backup may work again. "operator raft hold reconcile" and "operator raft hold done" also work after the release.
       Success! The cluster holds no work.

@@ -4,6 +4,7 @@ import { HOLD, restored } from "./restored-site.ts";
 import { Site } from "./site.ts";
 
 const SHARE = "sys/shares/secret/shop/viewer:hal";
+const EARLIER = `earlier-${Date.UTC(2030, 0, 1, 0, 20) + 1}:`;
 const MOVE = "kv move secret/shop/ secret/store/";
 
 async function afterLosing(...lines: string[]) {
@@ -53,11 +54,11 @@ it.each([
   ],
   [
     ["kv put secret/list a=1", "kv metadata delete secret/shopping", "kv put secret/list a=2"],
-    ["access earlier-1:data/list", "withdrawn metadata/shopping", "write data/list"],
+    ["access earlier:data/list", "withdrawn metadata/shopping", "write data/list"],
   ],
   [
     ["kv copy secret/shopping secret/a", "kv put secret/shopping a=1", "kv copy secret/shopping secret/b"],
-    ["access earlier-2:copy/shopping", "access data/shopping", "access copy/shopping"],
+    ["access earlier:copy/shopping", "access data/shopping", "access copy/shopping"],
   ],
   [
     [
@@ -74,27 +75,45 @@ it.each([
   ],
   [
     [MOVE, "kv put secret/shop/new a=1", "kv move secret/shop/ secret/mall/"],
-    ["access earlier-2:move/shop", "access data/shop/new", "access move/shop"],
+    ["access earlier:move/shop", "access data/shop/new", "access move/shop"],
+  ],
+  [
+    [
+      "kv metadata put -max-versions=20 secret/shopping",
+      "kv put secret/shopping a=1",
+      "kv metadata put -cas-required secret/shopping",
+    ],
+    ["access earlier:metadata/shopping", "access data/shopping", "access metadata/shopping"],
+  ],
+  [
+    ["kv reference set secret/shop/db a=secret/shopping#password", "kv put secret/list a=1"],
+    ["access references/shop/db", "write data/list"],
   ],
 ])("keeps the order of %j", async (lines, expected) => {
   const { tasks } = await afterLosing(...lines);
-  expect((await tasks()).map((task) => task.replace("secret/", ""))).toEqual(expected);
+  expect((await tasks()).map((task) => task.replace("secret/", "").replace(/-\d+:/, ":"))).toEqual(expected);
 });
 
 it("has a task for each use of a path that has moved in between", async () => {
   const { site, tasks } = await afterLosing(`delete ${SHARE}`, MOVE, `write -f ${SHARE}`, `delete ${SHARE}`);
   const later = ["access secret/move/shop", `withdrawn first:${SHARE}`, `withdrawn ${SHARE}`];
-  expect(await tasks()).toEqual([`withdrawn earlier-1:${SHARE}`, ...later]);
-  await site.run(`${HOLD} done earlier-1:${SHARE}`);
+  expect(await tasks()).toEqual([`withdrawn ${EARLIER}${SHARE}`, ...later]);
+  await site.run(`${HOLD} done ${EARLIER}${SHARE}`);
   expect(await tasks()).toEqual(later);
 });
 
 it.each([
   ["kv share -for=1h secret/shop hal editor", "withdraw that access"],
   ["kv share secret/shop hal editor", undefined],
+  ["kv undelete -versions=1 secret/shop/db", "only for versions"],
   ["kv destroy -versions=1 secret/shop/db", "only for versions"],
 ])("names the limit of %s", async (line, limit) => {
   expect(/(withdraw that access|only for versions)/.exec((await afterLosing(line)).shown)?.[1]).toBe(limit);
+});
+
+it("counts the patches that one task stands for", async () => {
+  const { shown } = await afterLosing("kv patch secret/shopping a=1", "kv patch secret/shopping b=1");
+  expect(shown).toContain("The records have 2 such requests, by root");
 });
 
 it("does not ask to write a value again that a leaver may know", async () => {
@@ -134,4 +153,21 @@ it("asks for the logins that a deleted user has made until the deletion was repe
   await site.person("hal");
   const search = /Run: strongroom (audit search .*)/.exec(shown)?.[1]?.replaceAll("'", "") ?? "";
   expect((await site.run(search)).out).toContain("auth/userpass/login/hal");
+});
+
+it("warns of a task that further records add, and asks for the logins again", async () => {
+  const old = await Site.open();
+  for (const name of ["hal", "ivy"]) await old.person(name);
+  const { site, reconcile, tasks } = await restored(old, async () => {
+    for (const name of ["hal", "ivy"]) await old.data("delete", `auth/userpass/users/${name}`);
+  });
+  await reconcile((line) => (line.includes("users/hal") ? "" : line));
+  await site.run(`${HOLD} done logins`);
+  for (const isNew of [true, false]) {
+    const shown = await reconcile();
+    expect(shown).toMatch(/users.hal .*\n.*skip it if/);
+    expect(shown).not.toMatch(/users.ivy .*\n.*skip it if/);
+    expect((await tasks()).includes("access logins")).toBe(isNew);
+    await site.run(`${HOLD} done logins`);
+  }
 });

@@ -215,7 +215,10 @@ it("nodes that are all damaged keep their tables, and say so", async () => {
   const inodes = tables.map((table) => statSync(table).ino);
   const largest = [0, 1, 2].map(flipOneBit);
   await Promise.all([0, 1, 2].map((index) => startUntilFetchesFail(index, 1)));
-  const reportsDamage = async (index: number) => (await get(index, "sys/health"))?.json?.["data_damaged"];
+  const reportsDamage = async (index: number) => {
+    const health = await get(index, "sys/health");
+    return health?.json?.["data_damaged"] ?? health?.text ?? cluster.lastLogLines(index);
+  };
   for (const index of [0, 1, 2]) await expect.poll(() => reportsDamage(index), PATIENCE).toBe(true);
   expect(largest.filter((path) => !existsSync(path))).toEqual([]);
   // A member's state would arrive under the same names, but in another folder.

@@ -1,18 +1,17 @@
 import { scan } from "@strongroom/client/commands";
-import { type Command, defineCommand } from "../command.ts";
 import { EXIT, LocalError, RemoteError } from "../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { endpoint, type KvPath, kvPath, MOUNT_FLAG } from "../http/kv-path.ts";
-import { ServerApi } from "../http/server-api.ts";
+import type { ServerApi } from "../http/server-api.ts";
 import { confirm } from "../input/question.ts";
 import type { Terminal } from "../input/terminal.ts";
 import { FORMAT_FLAG } from "../output/format.ts";
 import { print } from "../output/output.ts";
 import { withoutControls } from "../output/stream-output.ts";
+import { type Command, defineApiCommand } from "./common/api-command.ts";
 
 const RECOVERIES_AT_ONCE = 8;
 
-export const recover: Command = defineCommand({
+export const recover: Command = defineApiCommand({
   usage: "[options] -snapshot-id=ID PATH",
   description: `Writes a secret of a loaded snapshot back to the cluster, on a mount with versions as a new version. It replaces a newer value without asking. The token needs the recover capability on the secret's path. Load the snapshot with: strongroom operator raft snapshot load
 
@@ -36,16 +35,15 @@ On a mount with versions, PATH may have data/ after the mount, as in the API. Wi
     "missing-only": { kind: "switch", help: "Write only the secrets that have no value now." },
     yes: { kind: "switch", help: "Do not ask at a terminal." },
     ...MOUNT_FLAG,
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
   },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const [typed = ""] = positional;
     const { "snapshot-id": id, from = typed, plan, "missing-only": missingOnly } = flags;
     if (!id)
       throw new LocalError("Name the snapshot with -snapshot-id. See: strongroom list sys/storage/raft/snapshot-load");
     if (typed.endsWith("/") !== from.endsWith("/")) throw new LocalError("A folder can only be recovered as a folder.");
-    const api = new ServerApi({ ...connectionFrom(context, flags), keepAlive: true });
+    const api = connect({ keepAlive: true });
     const target = await locate(api, typed, flags.mount);
     const source = from === typed ? target : await locate(api, from, flags.mount);
     const recovery = { api, id, target, source, missingOnly };

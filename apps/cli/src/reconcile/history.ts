@@ -1,8 +1,8 @@
 /** Collects from audit files what a cluster has done after its backup. */
 import { type OldStream, readStreams, type Silence, surveyFiles } from "@strongroom/audit";
 import { type Login, loginOf } from "./lost-logins.ts";
-import { deletesSecret, ORDERED_MAX, placedAmong } from "./lost-moves.ts";
-import { type LostWrite, lostWriteOf, othersText, type Renamable } from "./lost-writes.ts";
+import { countsAsMove, ORDERED_MAX, placedAmong } from "./lost-moves.ts";
+import { COUNTED_MAX, type LostWrite, lostWriteOf, othersText, type Renamable } from "./lost-writes.ts";
 import { type Data, isTransfer, isWrite, placeOf, type RequestRecord, wasHeld } from "./recorded-request.ts";
 import { isSweeping, type Revocation, revocationOf, spentToken } from "./revocations.ts";
 
@@ -20,7 +20,7 @@ export interface History {
   readonly revocations: readonly Revocation[];
   /** The last one to each path, and the last before each move of that path. */
   readonly writes: readonly LostWrite[];
-  /** Copies and deletions of secrets count as moves. */
+  /** Includes copies, and all else that counts as a move. */
   readonly moves: readonly LostWrite[];
   /** False if too many writes precede them, so that their tasks come after those of access. */
   readonly isOrdered: boolean;
@@ -90,7 +90,7 @@ class Collector {
   readonly #revocations = new Map<string, Revocation>();
   /** The last write of each node, by path and next move. */
   readonly #writes = new Map<string, Map<string, LostWrite>>();
-  /** The changes of access, by key and request ID. A node's files and a device may both have a request. */
+  /** The requests by key and ID, or by client beyond `COUNTED_MAX`. A node's files and a device may both have a request. */
   readonly #changes = new Map<string, Map<unknown, LostWrite>>();
   readonly #deletions = new Map<string, LostWrite>();
   readonly #logins = new Map<string, Login>();
@@ -132,15 +132,21 @@ class Collector {
     for (const [name, { time, endMs }] of this.#renewals)
       if (endMs < restoreMs) this.#note({ kind: "token", place: "", name, time, path: "auth/token/renew" });
     const revocations = [...this.#revocations.values()].filter(({ name }) => !this.#later.has(name));
-    const writes = [...this.#writes].map(([key, ofNodes]) => {
+    const writes = [...this.#writes].flatMap(([key, ofNodes]) => {
       const all = [...ofNodes.values()];
       const write = all.reduce((last, each) => (each.time >= last.time ? each : last));
       const deletion = this.#deletions.get(key);
-      const { kind, remedy, time } = deletion && !write.isCheckable ? { ...deletion, remedy: REPLACED } : write;
       const mayBeRewritten = all.some(({ isCheckable }) => !isCheckable);
       const changes = [...(this.#changes.get(key)?.values() ?? [])].sort((a, b) => a.time.localeCompare(b.time));
-      const notes = (time > this.#backupTime ? "" : IN_DOUBT) + othersText(changes);
-      return { ...write, kind, remedy: remedy + notes, mayBeRewritten, firstTime: changes[0]?.time };
+      const taskOf = (last: LostWrite, covered: readonly LostWrite[], deleted?: LostWrite): LostWrite => {
+        const { kind, remedy, time } = deleted && !last.isCheckable ? { ...deleted, remedy: REPLACED } : last;
+        const notes = (time > this.#backupTime ? "" : IN_DOUBT) + othersText(covered);
+        return { ...last, kind, remedy: remedy + notes, mayBeRewritten, firstTime: covered[0]?.time };
+      };
+      // A deletion at the time of the last change would also end what was attached to the new object, such as a group's shares.
+      const [anew, ...later] = changes.filter(({ time }) => deletion && time > deletion.time);
+      if (anew === undefined || later.length === 0) return taskOf(write, changes, deletion);
+      return [taskOf(anew, changes.slice(0, -later.length), deletion), taskOf(write, later)];
     });
     const moves = [...this.#moves.values()].sort((a, b) => a.time.localeCompare(b.time));
     return { revocations, writes, moves, logins: this.#logins, renamed: this.#renamed, keyVersions: this.#keyVersions };
@@ -168,13 +174,15 @@ class Collector {
   }
 
   #noteWrite(write: LostWrite, record: RequestRecord, node: string): void {
-    const [key, id] = [`${write.nextMove ?? 0} ${write.path}`, record.request?.id];
-    if (isTransfer(record) || deletesSecret(write)) this.#moves.set(id, write);
+    // A new version does not replace the deletion of the one before it.
+    const hidesVersion = write.isSecret && (write.kind === "deletion" || write.kind === "withdrawn");
+    const [key, id] = [`${write.nextMove ?? 0} ${hidesVersion} ${write.path}`, record.request?.id];
+    if (isTransfer(record) || countsAsMove(write)) this.#moves.set(id, write);
     if (isTransfer(record)) this.#renamed.add("folder");
     for (const kind of write.renames) this.#renamed.add(kind);
     if (write.isCheckable) this.#deletions.set(key, write);
     const changes = this.#changes.get(key) ?? new Map<unknown, LostWrite>();
-    if (write.kind === "access" || write.kind === "withdrawn") this.#changes.set(key, changes.set(id, write));
+    this.#changes.set(key, changes.set(changes.size < COUNTED_MAX ? id : write.client, write));
     const ofNodes = this.#writes.get(key) ?? new Map<string, LostWrite>();
     if (write.time >= (ofNodes.get(node)?.time ?? "")) this.#writes.set(key, ofNodes.set(node, write));
   }

@@ -1,21 +1,25 @@
-/** A task names a path as it was at its time. So what came before a move, a copy or the deletion of a secret must be done first. */
+/** A task names a path as it was at its time. So what came before a move or a copy must be done first. */
 import type { LostWrite } from "./lost-writes.ts";
 import type { Task } from "./recorded-request.ts";
 
 /** More tasks of this kind would push withdrawn access off the cluster's list. */
 export const ORDERED_MAX = 500;
+const SHARE = /(?:^|\/)sys\/shares\//;
 
-export function deletesSecret({ kind, namedBy }: LostWrite): boolean {
-  return kind === "deletion" && namedBy.includes("folder");
+/** True for the deletion of a secret, a change of its settings, and a new share, which must not open a replaced value. */
+export function countsAsMove({ kind, namedBy, isSetting, path }: LostWrite): boolean {
+  return isSetting || (kind === "deletion" && namedBy.includes("folder")) || (kind === "access" && SHARE.test(path));
 }
 
 /** Makes a write a change of access, since those keep their order, if a move follows it. `moves` are sorted by time. */
 export function placedAmong(moves: readonly LostWrite[], write: LostWrite): LostWrite {
   const follows = ({ time, path }: Task): boolean => time > write.time || (time === write.time && path !== write.path);
-  const isInFolder =
-    write.namedBy.includes("folder") || /sys\/(?:shares|expiring|mounts|namespaces)\//.test(write.path);
-  const nextMove = 1 + moves.findIndex((move) => follows(move) && (isInFolder || move.renames.includes("mount")));
-  if (nextMove === 0 && !(moves.length > 0 && deletesSecret(write))) return write;
+  const isInFolder = write.namedBy.includes("folder") || /sys\/(?:expiring|mounts|namespaces)\//.test(write.path);
+  // The changes of one share stay one task unless secrets move or end, so that no ended share is given again.
+  const concerns = ({ path, renames, isSetting }: LostWrite): boolean =>
+    SHARE.test(write.path) ? !isSetting && !SHARE.test(path) : isInFolder || renames.includes("mount");
+  const nextMove = 1 + moves.findIndex((move) => follows(move) && concerns(move));
+  if (nextMove === 0 && !(moves.length > 0 && countsAsMove(write))) return write;
   return { ...write, kind: ["withdrawn", "deletion"].includes(write.kind) ? "withdrawn" : "access", nextMove };
 }
 

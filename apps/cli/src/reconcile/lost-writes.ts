@@ -14,6 +14,7 @@ import {
 /** The kinds of tasks, the most urgent first. */
 const KINDS = ["revocation", "withdrawn", "access", "password", "key", "no records", "credential", "deletion", "write"];
 const NAMED_MAX = 20;
+export const COUNTED_MAX = 1000;
 export const MAY_HAVE_JOINED =
   "A node may have joined. If the files lack its records, reconcile again with them, or withdraw by hand what they may show";
 
@@ -24,6 +25,8 @@ export interface LostWrite extends Task {
   readonly isCheckable: boolean;
   /** The write has replaced a stored value. */
   readonly isSecret: boolean;
+  /** It decides what later writes of secrets do, as their retention and references do. */
+  readonly isSetting: boolean;
   /** The clocks of two nodes cannot show whether the deletion by one has followed the write by the other. */
   readonly mayBeRewritten?: boolean;
   /** The number of the lost move that this write must precede. */
@@ -39,13 +42,14 @@ export interface LostWrite extends Task {
 type Loss = readonly [kind: string, remedy: string];
 
 const LOST: Loss = ["write", "The write is lost: make it again"];
+const CHANGED: Loss = ["write", "The change is lost, and may have removed a setting or a reference: make it again"];
 const BACK: Loss = ["deletion", "It is back: delete it again"];
 const LEASED: Loss = ["credential", "Its credentials have no lease here: remove them in their system"];
 const REOPENED: Loss = ["withdrawn", "What it has closed is open again: repeat the request"];
 const MOVED: Loss = ["access", "The move or copy is lost, and later tasks can name the new path: make it again"];
 const RENEWED: Loss = ["access", "A renewal may have shortened another client's token: give it that end again"];
 const TIMED = ". It was limited in time: keep its end, or withdraw that access if the end has passed";
-const BY_VERSION = "Repeat it only for versions from before the backup: later numbers now belong to other values";
+const BY_VERSION = "Repeat it only for versions with the values that it meant: those since the backup have new numbers";
 const UNKNOWN: Loss = ["access", "This command does not know what the request does: see whether to repeat it"];
 
 /** Undefined if nothing is to be done. A revocation that has ended anything is repeated, and does not get here. */
@@ -87,6 +91,8 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
   const losses = classes.map((each) => lossOf(each, deletes, hasLease)).filter((each) => each !== undefined);
   if (hasRevoked || (classes.includes("revocation") && !hasSucceeded(record))) losses.push(REOPENED);
   if (record.request?.data?.["increment"] && /^auth\/token\/renew(?!-self)/.test(place.path)) losses.push(RENEWED);
+  const isSetting = place.type === "kv" && classes.includes("setting");
+  if (isSetting) losses.unshift(CHANGED);
   if (isTransfer(record) && !record.shortened) losses.push(MOVED);
   const [loss] = classes.length === 0 ? [hasLease ? LEASED : UNKNOWN] : losses.toSorted(([a], [b]) => byUrgency(a, b));
   if (loss === undefined) return undefined;
@@ -101,6 +107,7 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
     // The deletion of a stored value may only have hidden one version of it.
     isCheckable: deletes && classes.some((each) => each !== "secret" && each !== "none"),
     isSecret: classes.includes("secret"),
+    isSetting,
     renames: effects.flatMap(({ renames }) => renames ?? []),
     namedBy: effects.flatMap(({ namedBy = [] }) => namedBy),
   };
@@ -108,7 +115,7 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
 
 function remedyOf([kind, remedy]: Loss, { request }: RequestRecord): string {
   const { ttl, expiration, versions } = request?.data ?? {};
-  if (versions && kind === "deletion") return BY_VERSION;
+  if (versions && (kind === "deletion" || request?.path?.includes("/undelete/"))) return BY_VERSION;
   return kind === "access" && (ttl || expiration) ? remedy + TIMED : remedy;
 }
 
@@ -147,10 +154,10 @@ function byUrgency(kind: string, other: string): number {
   return KINDS.indexOf(kind) - KINDS.indexOf(other);
 }
 
-/** One path can stand for many objects, as `identity/password` does, so a task about access accounts for each request. */
+/** One path can stand for many objects, as `identity/password` does, and a patch keeps the other keys. So a task accounts for each request. */
 export function othersText(changes: readonly LostWrite[]): string {
   if (changes.length < 2) return "";
   const names = [...new Set(changes.map(({ client }) => client))].filter((name) => name !== "");
   const more = names.length > NAMED_MAX ? ", and others that `strongroom audit search FILES` lists" : "";
-  return `. The records have ${changes.length} such requests${names.length === 0 ? "" : `, by ${names.slice(0, NAMED_MAX).join(", ")}${more}`}`;
+  return `. The records have ${changes.length}${changes.length > COUNTED_MAX ? " or more" : ""} such requests${names.length === 0 ? "" : `, by ${names.slice(0, NAMED_MAX).join(", ")}${more}`}`;
 }

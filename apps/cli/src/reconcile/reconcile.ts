@@ -5,35 +5,25 @@ import { Failures, inventoryOf, type PacedApi, type Progress, put, Selection } f
 import { LocalError } from "../errors.ts";
 import { type History, OVERLAP_MS, readHistory } from "./history.ts";
 import { withMoveNote } from "./lost-moves.ts";
-import { inOrder, MAY_HAVE_JOINED, type Renamable } from "./lost-writes.ts";
+import { inOrder, MAY_HAVE_JOINED } from "./lost-writes.ts";
 import { HOLD, type Task } from "./recorded-request.ts";
-import { mayHaveRenamed } from "./renames.ts";
 import { MAY_KNOW, Repeater } from "./repeater.ts";
-import { isWithinMount, type Revocation } from "./revocations.ts";
+import type { Revocation } from "./revocations.ts";
+import { writeTasks } from "./write-tasks.ts";
 
 /** The server keeps the first thousand that are not done. */
 const TASKS_SENT_MAX = 5000;
 const JOIN_TOKEN = "sys/storage/raft/join-token";
-const MAY_BE_BACK =
-  "It may be back under another name, or as a converted share: end it there. `strongroom kv share MOUNT` lists shares";
-const MAY_BE_MISSED =
-  "A mount may have moved, and revocations and lost key versions are applied at their recorded paths. Move it there, reconcile again, and repeat its revocations by prefix";
-const MAY_BE_REWRITTEN =
-  "One node has written it and another has deleted it, in an unknown order: see whether it should exist";
 const MAY_BE_BRIDGED =
   "It was not compared with the old server, so passwords and secret IDs that have ended since the backup, there or here, may work again: set or destroy each here";
 const MAY_BE_ASKED =
   "What the old server has deleted has ended. A secret ID that was destroyed only here may work again, as may a former password while that server is down: destroy or set each here";
 const MAY_HAVE_LOGGED_IN =
   "A token outlives the password, role or secret ID of its login. After the tasks above, list the logins since the restore, and offboard each token that a withdrawn credential has got. Run: strongroom audit search -path='*auth/*' -operation=update -since=";
+const FOUND_LATE =
+  ". An earlier list may have had this task, or a later change that replaces it: skip it if you have done either";
 const UNORDERED =
   "Too many writes of secrets are lost to list them in order. Withdraw access first, and then repeat the writes, deletions, moves and grants in the order of `strongroom audit search FILES`";
-const WITHDRAW_FIRST = "It was changed again later: withdraw now what its changes withdrew, and grant at its next task";
-const GRANTING = /(?:^|\/)(?:sys\/polic|auth\/|identity\/group|identity\/entity\/|viewer:|editor:)/;
-const PROTECT =
-  "Set the folder's latest approvers with one `strongroom kv protect`. Run `kv unprotect` only if it should have none";
-/** Release 0.5.0 has ended a share by deleting such a policy, which the restored cluster has converted. */
-const FORMER_SHARE = /\/share\/[^/]{1,99}-(?:viewer|editor|approver)-\w{8}$/;
 
 export interface Reconciliation {
   readonly backupTime: string;
@@ -99,14 +89,19 @@ export async function reconcile(
       : `${message}. If it served requests later, find those records, and reconcile again with all files`,
     ...(isLoss && { loss: isLoss }),
   }));
-  const { lost, absent } = await checkPaths(run, history, heads);
+  const listed = (hold["tasks"] ?? []) as readonly Task[];
+  const { found, absent } = await writeTasks(api, history, restoreTime, heads);
+  const lost = hold["reconcile_time"] ? withLateNotes(found, listed) : found;
   if (hold["snapshot_had_join_token"] && !lost.some(({ path }) => path === JOIN_TOKEN))
     lost.push({ kind: "access", path: JOIN_TOKEN, time: backupTime, remedy: MAY_HAVE_JOINED });
+  // The cluster reopens a finished task if its time differs, so each change of a login adds a millisecond.
+  const loginsTime = isoOf(
+    Date.parse(restoreTime) + [...history.writes, ...history.revocations].filter(concernsLogin).length,
+  );
   if ([...lost, ...bridged, ...history.revocations].some(concernsLogin))
-    lost.push({ kind: "access", path: "logins", time: restoreTime, remedy: MAY_HAVE_LOGGED_IN + restoreTime });
+    lost.push({ kind: "access", path: "logins", time: loginsTime, remedy: MAY_HAVE_LOGGED_IN + restoreTime });
   if (!history.isOrdered) lost.push({ kind: "withdrawn", path: "order", time: backupTime, remedy: UNORDERED });
   const followUps = repeater.followUps.map((task) => withMoveNote(history.moves, task));
-  const listed = (hold["tasks"] ?? []) as readonly Task[];
   const writes = withKnownValues(lost, [...followUps, ...listed]);
   const tasks = [repeater.tasks, followUps, failed, keys, bridged, silences, writes].flat().sort(inOrder);
   const unlisted = Math.max(0, tasks.length - TASKS_SENT_MAX);
@@ -119,6 +114,12 @@ export async function reconcile(
   await put(api, `${HOLD}/tasks`, findings);
   const after = (await api.call({ method: "GET", path: HOLD })).json?.data ?? {};
   return { ...result, taskCount: Number(after["task_count"]), open: after["tasks"] as readonly Task[] };
+}
+
+/** Further records can add a task before those that are done, or give a finished one a prefix. */
+function withLateNotes(found: readonly Task[], listed: readonly Task[]): Task[] {
+  const early = new Set(listed.flatMap(({ path, time, remedy }) => (remedy.includes(FOUND_LATE) ? [] : time + path)));
+  return found.map((task) => (early.has(task.time + task.path) ? task : { ...task, remedy: task.remedy + FOUND_LATE }));
 }
 
 /** To repeat the write of a secret that a leaver has read would bring the known value back. */
@@ -202,35 +203,6 @@ async function bridgedLogins(
   const problems = (result?.["problems"] ?? {}) as Readonly<Record<string, readonly string[]>>;
   const remedyOf = (mount: string): string => (problems[mount]?.length === 0 ? MAY_BE_ASKED : MAY_BE_BRIDGED);
   return mounts.map(({ path }) => ({ kind: "withdrawn", path: `${path}login`, time, remedy: remedyOf(path) }));
-}
-
-/** Returns the tasks for lost writes and renames. `absent` has the deleted paths that exist here under no name. */
-async function checkPaths({ api, restoreTime }: Run, history: History, heads: AuditHeads) {
-  const { writes, revocations, keyVersions } = history;
-  const renamed = new Set(history.renamed);
-  for (const kind of new Set<Renamable>(["mount", ...writes.flatMap(({ namedBy }) => namedBy)]))
-    if (await mayHaveRenamed(api, kind, restoreTime, heads)) renamed.add(kind);
-  const lost: Task[] = [];
-  if (renamed.has("mount") && (keyVersions.size > 0 || revocations.some(isWithinMount)))
-    lost.push({ kind: "withdrawn", path: "sys/remount", time: restoreTime, remedy: MAY_BE_MISSED });
-  const absent = new Set<string>();
-  const byPath = Map.groupBy(writes, ({ path }) => path);
-  for (const { isCheckable, mayBeRewritten, namedBy, nextMove, kind, path, time, firstTime = time, remedy } of writes) {
-    // The cluster marks all tasks of a path as done at once.
-    const label = nextMove && byPath.get(path)?.length !== 1 ? `earlier-${nextMove}:` : "";
-    const task = { kind, path: label + path, time, remedy };
-    const { status } = isCheckable ? await api.send({ method: "GET", path }) : { status: 200 };
-    const isAbsent = status === 404 || (status === 400 && /(?:^|\/)sys\/(?:auth|mounts)\//.test(path));
-    if (!isAbsent) lost.push(task);
-    else if (FORMER_SHARE.test(task.path) || namedBy.some((kind) => renamed.has(kind)))
-      lost.push({ ...task, remedy: MAY_BE_BACK });
-    else absent.add(task.path);
-    if (!isAbsent && firstTime < time && GRANTING.test(path))
-      lost.push({ kind, path: `first:${task.path}`, time: firstTime, remedy: WITHDRAW_FIRST });
-    if (isAbsent && mayBeRewritten) lost.push({ ...task, kind: "write", remedy: MAY_BE_REWRITTEN });
-  }
-  const isApprover = ({ path }: Task): boolean => /(?:^|[/:])sys\/shares\//.test(path) && path.includes("/approver:");
-  return { lost: lost.map((task) => (isApprover(task) ? { ...task, remedy: PROTECT } : task)), absent };
 }
 
 /** A version of a symmetric key is shown as its time in seconds. */

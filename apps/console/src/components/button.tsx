@@ -1,5 +1,7 @@
 import { Eye, EyeOff, LoaderCircle, type LucideIcon } from "lucide-react";
 import type { ComponentProps, ReactNode } from "react";
+import { Link } from "wouter";
+import type { Place } from "./layout.tsx";
 
 interface ButtonProps extends ComponentProps<"button"> {
   readonly look?: "primary" | "danger" | "quiet" | undefined;
@@ -30,6 +32,18 @@ export function Button({ look, icon: Icon, busy = false, label, children, ...res
 /** The main button of a form. */
 export function SubmitButton(props: ButtonProps): ReactNode {
   return <Button type="submit" look="primary" {...props} />;
+}
+
+type LinkButtonProps = Pick<ButtonProps, "look" | "icon" | "aria-label"> & Place & { readonly replace?: boolean };
+
+/** A link to a page of the console that looks like a button. */
+export function LinkButton({ look, icon: Icon, text, ...link }: LinkButtonProps): ReactNode {
+  return (
+    <Link {...link} className={look ? `button ${look}` : "button"}>
+      {Icon && <Icon />}
+      {text}
+    </Link>
+  );
 }
 
 /** Shows or hides the masked text that `name` names. */

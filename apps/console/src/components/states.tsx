@@ -60,6 +60,16 @@ export function Lines({ lines }: { readonly lines: readonly string[] }): ReactNo
   return [...new Set(lines)].map((line) => <p key={line}>{line}</p>);
 }
 
+/** Shows the lines in one notice, or nothing if there are none. */
+export function Notes({ tone, lines }: { readonly tone: Tone; readonly lines: readonly string[] }): ReactNode {
+  if (lines.length === 0) return null;
+  return (
+    <Notice tone={tone}>
+      <Lines lines={lines} />
+    </Notice>
+  );
+}
+
 /** Shows each warning as a notice of its own. */
 export function Warnings({ warnings }: { readonly warnings: readonly string[] | null | undefined }): ReactNode {
   return warnings?.map((warning) => (
@@ -104,7 +114,6 @@ export interface Explanation {
   readonly capabilities: readonly string[];
   readonly policies: readonly string[];
   readonly rules: readonly { readonly policy: string; readonly path: string; readonly line: number }[];
-  readonly suggestion: string;
 }
 
 function Reason({ call }: { readonly call: ApiError["call"] }): ReactNode {

@@ -216,6 +216,22 @@ describe("the offboarding of Eve", () => {
     });
   });
 
+  it("doubts a batch token from a secret ID without an owner, also after that is used up", async () => {
+    await world.close();
+    await open(9);
+    await world.write(ROLE, { token_type: "batch", secret_id_num_uses: 1 });
+    const secret = await secretId();
+    await world.setVersion(10);
+    const token = await logIn(secret);
+    expect(await offboard()).toMatchObject({
+      verdict: { answer: "unknown" },
+      grants: [{ state: "stays", detail: expect.stringContaining("token revoke -mode=path auth/approle/login") }],
+    });
+    await world.write("sys/leases/revoke-prefix/auth/approle/login", { sync: false });
+    await expect(read(token)).rejects.toThrow("permission denied");
+    expect(await offboard()).toMatchObject({ clean: true, grants: [] });
+  });
+
   it("reports what 0.4.0 has made as without an owner, and leaves it working", async () => {
     await world.close();
     await open(9);

@@ -2,13 +2,13 @@
  * The tokens that may be any client's: the orphans and wrapped responses of a complete move, and the logins with a secret ID that had
  * no owner. Such a token counts after its end too, while something that descends from it works.
  */
-import { findMove, finishedMoves, isBehindSeal, ownerId } from "@strongroom/core/common";
-import { hasExpired } from "@strongroom/core/token";
+import { findMove, finishedMoves, inNamespace, isBehindSeal, type Namespace, ownerId } from "@strongroom/core/common";
+import { hasExpired, type TokenEntry } from "@strongroom/core/token";
 import { formatTimestamp, type Origin } from "@strongroom/logical";
 import type { Client } from "../clients/client.ts";
 import { authMountsOf, displayPrefixOf } from "../clients/login-names.ts";
 import type { Review } from "../policies/review.ts";
-import { type Holdings, ownerTest, TOKEN_ROWS } from "./holdings.ts";
+import { batchTokensIn, type Holdings, ownerTest, TOKEN_ROWS } from "./holdings.ts";
 import { allCredentials } from "./issued-credentials.ts";
 import type { Offboarding } from "./offboarding.ts";
 import { accepts, type SetUpWish } from "./set-up-access.ts";
@@ -28,9 +28,9 @@ export async function reportUnownedTokens(run: Offboarding, scope: Scope, wish: 
   return !run.report.doubts.has(DOUBT);
 }
 
-/** Returns a description of each, by its accessor. */
+/** Returns a description of each, by its accessor or the ID of its record of batch tokens. */
 async function unownedTokens({ within }: Offboarding, review: Review, { namespaces, client }: Scope) {
-  const { services, tx, nowMs } = review;
+  const { services, tx } = review;
   const hasMoved = Boolean(findMove(services.namespaceKeys, tx) ?? finishedMoves(services.namespaceKeys, tx)[0]);
   const open = namespaces.filter((each) => !isBehindSeal(each));
   const roles = open.flatMap((each) => [...authMountsOf(review, each).values()]).filter((at) => at.backend.credentials);
@@ -49,16 +49,37 @@ async function unownedTokens({ within }: Offboarding, review: Review, { namespac
   for (const namespace of open)
     for await (const { owner, state } of services.standing.list(tx, namespace))
       if (state !== "stopped") noteStart(owner);
-  const [isOwn, ids] = [ownerTest(review, client), new Set(namespaces.map(({ id }) => id))];
-  for await (const { key, row } of tx.rows(TOKEN_ROWS)) {
-    const entry = services.tokens.store.openUncached(key, row);
-    if (entry.closing || hasExpired(entry, nowMs) || !ids.has(ownerId(entry)) || isOwn(entry)) continue;
-    const { accessor, origin = {}, loginMountUuid: uuid, displayName, path, policies, creationTimeMs } = entry;
+  for await (const entry of tokensOfOthers(review, { namespaces, client })) {
+    const { accessor, origin = {}, loginMountUuid: uuid, displayName, path, policies, creationTimeMs, record } = entry;
     const name = origin.credential ? `login with the secret ID ${origin.credential}` : displayName || path;
-    const isMoved = entry.move !== undefined && (uuid === "" || roles.some((mount) => mount.entry.uuid === uuid));
+    const isLogin = roles.some((mount) => mount.entry.uuid === uuid);
+    const isMoved = entry.move !== undefined && (uuid === "" || isLogin);
     if (origin.creator ?? origin.credentialOwner) noteStart(origin);
+    else if (record && isLogin) found.set(record.id, `batch tokens: end them with token revoke -mode=path ${path}`);
     else if (isMoved || (origin.credential !== undefined && !secretIds.get(origin.credential)))
       found.set(accessor, `${name} of ${formatTimestamp(creationTimeMs)}, with ${policies.join(", ")}`);
   }
   return found;
+}
+
+async function* tokensOfOthers(review: Review, { namespaces, client }: Scope) {
+  const { services, tx, nowMs } = review;
+  const [isOwn, ids] = [ownerTest(review, client), new Set(namespaces.map(({ id }) => id))];
+  for await (const { key, row } of tx.rows(TOKEN_ROWS)) {
+    const entry = services.tokens.store.openUncached(key, row);
+    if (!entry.closing && !hasExpired(entry, nowMs) && ids.has(ownerId(entry)) && !isOwn(entry)) yield entry;
+  }
+  for (const namespace of namespaces.filter((each) => !isBehindSeal(each)))
+    for await (const { entry } of batchTokensIn(review, namespace, (each) => !isOwn(each)))
+      if (!needsNoSecretId(review, namespace, entry)) yield entry;
+}
+
+/** A record of batch tokens does not show whether its logins had a secret ID, so their role decides. */
+function needsNoSecretId(review: Review, namespace: Namespace, { loginMountUuid, origin }: TokenEntry): boolean {
+  const { services, tx } = review;
+  const mount = services.mounts.all(tx, "read").of(namespace.id).byUuid.get(loginMountUuid);
+  const role = origin?.role?.split("/").at(-1);
+  if (mount === undefined || !role) return false;
+  const storage = inNamespace(tx, namespace, () => services.mounts.storage(tx, mount));
+  return mount.backend.credentials?.isOptional?.(storage, role) === true;
 }

@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import { Button } from "../../components/button.tsx";
+import { SubmitButton } from "../../components/button.tsx";
 import { Form, optionsOf, SelectField, TextField } from "../../components/form.tsx";
 
 export interface Question {
@@ -31,9 +31,7 @@ export function QuestionForm({ verb, onSubmit, children }: QuestionFormProps): R
         onChange={setPath}
       />
       {children}
-      <Button type="submit" look="primary">
-        {verb}
-      </Button>
+      <SubmitButton>{verb}</SubmitButton>
     </Form>
   );
 }

@@ -30,11 +30,11 @@ export function WhoCan(): ReactNode {
   );
 }
 
-function partsOf({ reaches = [], except = [] }: Holder, secretName: (path: string) => string): ReactNode {
+export function partsOf({ reaches = [], except = [] }: Partial<Holder>, nameOf: (path: string) => string): ReactNode {
   return (
     <>
-      <code>{reaches.map(secretName).join(", ")}</code>
-      {except.length > 0 && <div className="muted small">except {except.map(secretName).join(", ")}</div>}
+      <code>{reaches.map(nameOf).join(", ")}</code>
+      {except.length > 0 && <div className="muted small">except {except.map(nameOf).join(", ")}</div>}
     </>
   );
 }

@@ -49,29 +49,28 @@ export function Devices(): ReactNode {
     <>
       <Card flush title="Devices" actions={mayEnable && <Enable />}>
         <Loaded query={devices}>
-          {(found) =>
-            Object.keys(found).length === 0 ? (
-              <Empty icon={ScrollText} title="No device is enabled">
-                Each node keeps its own records for a time. A device receives a copy, for a log system or an archive.
-              </Empty>
-            ) : (
-              <Table
-                wraps
-                label="Audit devices"
-                rows={Object.values(found)}
-                keyOf={({ path }) => path}
-                columns={{
-                  Name: ({ path }) => <strong>{path.slice(0, -1)}</strong>,
-                  Type: ({ type }) => type,
-                  Destination: (device) => <code>{destinationOf(device)}</code>,
-                  ...(status.isSuccess && {
-                    "State on one node": ({ path }: Device) => <State delivery={status.data.devices[path]} />,
-                  }),
-                  Actions: ({ path }) => <Disable name={path.slice(0, -1)} />,
-                }}
-              />
-            )
-          }
+          {(found) => (
+            <Table
+              wraps
+              label="Audit devices"
+              rows={Object.values(found)}
+              empty={
+                <Empty icon={ScrollText} title="No device is enabled">
+                  Each node keeps its own records for a time. A device receives a copy, for a log system or an archive.
+                </Empty>
+              }
+              keyOf={({ path }) => path}
+              columns={{
+                Name: ({ path }) => <strong>{path.slice(0, -1)}</strong>,
+                Type: ({ type }) => type,
+                Destination: (device) => <code>{destinationOf(device)}</code>,
+                ...(status.isSuccess && {
+                  "State on one node": ({ path }: Device) => <State delivery={status.data.devices[path]} />,
+                }),
+                Actions: ({ path }) => <Disable name={path.slice(0, -1)} />,
+              }}
+            />
+          )}
         </Loaded>
       </Card>
       <Command words={["audit", "list", "-detailed"]} />

@@ -6,7 +6,6 @@ import { type Envelope, read } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { Card, Page } from "../../components/layout.tsx";
 import { Notice } from "../../components/states.tsx";
-import { Ago } from "../../components/time.tsx";
 import { useSession } from "../../session/store.ts";
 import { look, nameOf, submit, useClusterName } from "./api.ts";
 import { Asker, CRUMBS, Invitation, Seat, Tally } from "./parts.tsx";
@@ -81,15 +80,9 @@ function Readiness({ custodians, secret_threshold: threshold }: Custody): ReactN
     <Card title="Custodians">
       <Tally given={recent.length} required={custodians.length} what={`checked in the last ${RECENT_DAYS} days`} />
       <ul className="seats" aria-label="Custodians">
-        {custodians.map((custodian) => (
-          <Seat key={custodian.share} name={nameOf(custodian)} isDone={recent.includes(custodian)}>
-            {custodian.proven_at === "" ? (
-              "Never checked"
-            ) : (
-              <>
-                Checked <Ago time={custodian.proven_at} />
-              </>
-            )}
+        {custodians.map((each) => (
+          <Seat key={each.share} name={nameOf(each)} isDone={recent.includes(each)} time={each.proven_at}>
+            {each.proven_at === "" ? "Never checked" : "Checked"}
           </Seat>
         ))}
       </ul>

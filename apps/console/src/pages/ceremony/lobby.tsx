@@ -6,6 +6,7 @@ import type { SealStatus } from "../../api/node.ts";
 import { useLoad } from "../../api/queries.ts";
 import { read } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
+import { LinkButton } from "../../components/button.tsx";
 import { Badge, Card, Page } from "../../components/layout.tsx";
 import { Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
@@ -28,14 +29,7 @@ export function Lobby({ status }: { readonly status: SealStatus }): ReactNode {
     <Page
       title="Ceremonies"
       lead={`Each of these tasks needs key shares. A decision takes ${status.t} of ${status.n} custodians.`}
-      actions={
-        !status.sealed &&
-        session === undefined && (
-          <Link href="/" className="button">
-            Log in
-          </Link>
-        )
-      }
+      actions={!status.sealed && session === undefined && <LinkButton href="/" text="Log in" />}
     >
       {status.sealed && (
         <Notice tone="warn">This node is sealed. Unseal it first; the other ceremonies need that.</Notice>

@@ -1,7 +1,7 @@
 import type { Ceremony } from "@strongroom/sharing/responses";
 import { CircleCheck, CircleSlash, Lock } from "lucide-react";
 import type { ReactNode } from "react";
-import { Link } from "wouter";
+import { LinkButton } from "../../components/button.tsx";
 import { Empty } from "../../components/states.tsx";
 import type { Kind, Member } from "./api.ts";
 
@@ -37,9 +37,7 @@ export function Outcome({ kind, state, members }: OutcomeProps): ReactNode {
   const [title, text] = isPartial ? PARTIAL : (ENDS[state] ?? COMPLETE[kind]);
   const icon = isPartial ? Lock : isComplete ? CircleCheck : CircleSlash;
   const action = (
-    <Link href={isComplete ? "/" : `/ceremony/${kind}`} className="button">
-      {isComplete ? "Open the console" : "Start again"}
-    </Link>
+    <LinkButton href={isComplete ? "/" : `/ceremony/${kind}`} text={isComplete ? "Open the console" : "Start again"} />
   );
   return (
     <div role="status">

@@ -4,6 +4,7 @@ import type { ReactNode } from "react";
 import { BASE } from "../../api/location.ts";
 import { Command, Value } from "../../components/copy.tsx";
 import { Badge, Card, type Place } from "../../components/layout.tsx";
+import { Ago } from "../../components/time.tsx";
 import type { Member } from "./api.ts";
 
 export const CRUMBS: readonly Place[] = [{ text: "Ceremonies", href: "/ceremony" }];
@@ -52,18 +53,22 @@ export function Tally({ given, required, what }: TallyProps): ReactNode {
 interface SeatProps {
   readonly name: string;
   readonly isDone: boolean;
+  /** The time that follows the text. Empty if there is none. */
+  readonly time: string;
   readonly children: ReactNode;
 }
 
 /** One custodian in a list of the class `seats`. */
-export function Seat({ name, isDone, children }: SeatProps): ReactNode {
+export function Seat({ name, isDone, time, children }: SeatProps): ReactNode {
   return (
     <li className="beside">
       <span className={isDone ? "avatar good" : "avatar"} aria-hidden>
         {isDone ? <Check /> : (/^Share (\d+)$/.exec(name)?.[1] ?? /^./u.exec(name)?.[0])}
       </span>
       <strong className="grow">{name}</strong>
-      <span className="muted small">{children}</span>
+      <span className="muted small">
+        {children} {time !== "" && <Ago time={time} />}
+      </span>
     </li>
   );
 }

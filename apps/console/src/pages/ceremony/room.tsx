@@ -149,15 +149,9 @@ function Custodians({ ceremony }: { readonly ceremony: Ceremony }): ReactNode {
         what={state === "verifying" ? "new shares confirmed" : "shares given"}
       />
       <ul className="seats" aria-label="Custodians">
-        {custodians.map((custodian) => (
-          <Seat key={custodian.share} name={nameOf(custodian)} isDone={custodian.given_at !== ""}>
-            {custodian.given_at === "" ? (
-              missing
-            ) : (
-              <>
-                Gave a share <Ago time={custodian.given_at} />
-              </>
-            )}
+        {custodians.map((each) => (
+          <Seat key={each.share} name={nameOf(each)} isDone={each.given_at !== ""} time={each.given_at}>
+            {each.given_at === "" ? missing : "Gave a share"}
           </Seat>
         ))}
       </ul>

@@ -1,10 +1,10 @@
 import { KeyRound } from "lucide-react";
 import type { ReactNode } from "react";
-import { Link } from "wouter";
 import { goTo } from "../../api/location.ts";
 import type { SealStatus } from "../../api/node.ts";
 import { request } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
+import { LinkButton } from "../../components/button.tsx";
 import { Card, Page } from "../../components/layout.tsx";
 import { Empty, Loading } from "../../components/states.tsx";
 import { useSession } from "../../session/store.ts";
@@ -39,13 +39,7 @@ export function StartRekey({ status }: { readonly status: SealStatus }): ReactNo
           <Empty
             icon={KeyRound}
             title="An operator starts this ceremony"
-            action={
-              !isLoggedIn && (
-                <Link href="/" className="button">
-                  Log in
-                </Link>
-              )
-            }
+            action={!isLoggedIn && <LinkButton href="/" text="Log in" />}
           >
             It needs a login with the capability sudo. Custodians then get a link.
           </Empty>

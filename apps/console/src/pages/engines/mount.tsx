@@ -4,6 +4,7 @@ import { Link, Redirect } from "wouter";
 import { useParameter } from "../../api/location.ts";
 import type { Mount } from "../../api/node.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
+import { LinkButton } from "../../components/button.tsx";
 import { Badge, Card, Page, type Place } from "../../components/layout.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { Loading } from "../../components/states.tsx";
@@ -213,9 +214,7 @@ function objectView(places: MountPlaces, page: Omit<MountPageProps, "kind">, rul
   const content = (
     <CollectionItem collection={collection} href={place.href} name={name}>
       {places.forItem(collection, name, rules).map(({ text, href }) => (
-        <Link key={href} className="button" href={href}>
-          {text}
-        </Link>
+        <LinkButton key={href} href={href} text={text} />
       ))}
     </CollectionItem>
   );

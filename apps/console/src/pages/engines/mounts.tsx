@@ -14,12 +14,12 @@ import {
   UserRound,
 } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { Link } from "wouter";
 import { goTo } from "../../api/location.ts";
 import type { Mount } from "../../api/node.ts";
 import { encodePath } from "../../api/paths.ts";
 import { write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
+import { LinkButton } from "../../components/button.tsx";
 import { ActionButton, DeleteButton } from "../../components/dialog.tsx";
 import { SelectField, TextField } from "../../components/form.tsx";
 import { Card, Page, Tile } from "../../components/layout.tsx";
@@ -97,12 +97,7 @@ export function MountList({
   const usable = mounts.filter(({ path }) => rules.mayBelow(path));
   const actions = (
     <>
-      {kind === ENGINES && mayListLeases(rules, "") && (
-        <Link className="button" href={leasesHref("")}>
-          <Timer />
-          Leases
-        </Link>
-      )}
+      {kind === ENGINES && mayListLeases(rules, "") && <LinkButton href={leasesHref("")} icon={Timer} text="Leases" />}
       {mayEnable && <EnableMount kind={kind} />}
     </>
   );

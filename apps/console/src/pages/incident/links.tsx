@@ -1,9 +1,9 @@
 /** The addresses of an incident's steps. */
 import { UserX } from "lucide-react";
 import type { ReactNode } from "react";
-import { Link } from "wouter";
 import { encodePath, queryString } from "../../api/paths.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
+import { LinkButton } from "../../components/button.tsx";
 
 /** `path` is the API path at which the secret is read. */
 export function incidentHref(path: string): string {
@@ -27,13 +27,11 @@ interface OffboardLinkProps {
 export function OffboardLink({ client, name, path }: OffboardLinkProps): ReactNode {
   if (!mayOffboard(useRules(), client)) return null;
   return (
-    <Link
-      className="button"
+    <LinkButton
       aria-label={`Offboard ${name}`}
       href={incidentHref(path) + queryString({ offboard: client })}
-    >
-      <UserX />
-      Offboard
-    </Link>
+      icon={UserX}
+      text="Offboard"
+    />
   );
 }

@@ -3,10 +3,10 @@ import type { OffboardingReport as Report } from "@strongroom/sharing/responses"
 import { useQuery } from "@tanstack/react-query";
 import { UserX } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { Link } from "wouter";
 import { useNamespace } from "../../api/location.ts";
 import { type Envelope, request } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
+import { LinkButton } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { ActionButton } from "../../components/dialog.tsx";
 import { Checkbox } from "../../components/form.tsx";
@@ -62,9 +62,7 @@ export function Offboarding({ client, crumbs }: OffboardingProps): ReactNode {
             <Run client={client} since={since} report={shown.data} onResult={setResult} />
           )}
           {result && back && (
-            <Link className={result.data.clean ? "button primary" : "button"} href={back.href}>
-              Continue
-            </Link>
+            <LinkButton look={result.data.clean ? "primary" : undefined} href={back.href} text="Continue" />
           )}
         </div>
       </div>

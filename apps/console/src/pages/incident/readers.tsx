@@ -1,9 +1,9 @@
 import { EyeOff, SearchX } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { Link } from "wouter";
 import { usePeople, withId } from "../../api/people.ts";
 import { useLoad } from "../../api/queries.ts";
 import { useRules } from "../../api/rules.ts";
+import { LinkButton } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { PersonLink } from "../../components/references.tsx";
@@ -55,13 +55,12 @@ export function Readers({ path }: { readonly path: string }): ReactNode {
     Actions: (reader: Reader) => (
       <>
         {reader.client !== "" && (
-          <Link
-            className="button quiet"
+          <LinkButton
+            look="quiet"
             aria-label={`Requests of ${nameOf(reader)}`}
             href={searchHref(reader.client, since)}
-          >
-            Requests
-          </Link>
+            text="Requests"
+          />
         )}
         <OffboardLink client={reader.client} name={nameOf(reader)} path={path} />
       </>

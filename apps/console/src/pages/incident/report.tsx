@@ -29,56 +29,48 @@ export function ReportTables({ report }: { readonly report: Report }): ReactNode
   return (
     <>
       <Card flush title={isPlan ? "Access that ends" : "Access"}>
-        {held.length === 0 ? (
-          <p className="padded muted">The client holds no login, token, lease, link or webhook.</p>
-        ) : (
-          <SearchTable
-            label="Access"
-            rows={held}
-            textOf={(row) => Object.values(row).join(" ")}
-            columns={{
-              Name: ({ name, detail, until }) => (
-                <>
-                  {name}
-                  <div className="muted small">
-                    {detail}
-                    {until && (
-                      <>
-                        {" "}
-                        · expires <Moment time={until} />
-                      </>
-                    )}
-                  </div>
-                </>
-              ),
-              Kind: ({ kind }) => kind,
-              State: state,
-            }}
-          />
-        )}
+        <SearchTable
+          label="Access"
+          rows={held}
+          empty="The client holds no login, token, lease, link or webhook."
+          textOf={(row) => Object.values(row).join(" ")}
+          columns={{
+            Name: ({ name, detail, until }) => (
+              <>
+                {name}
+                <div className="muted small">
+                  {detail}
+                  {until && (
+                    <>
+                      {" "}
+                      · expires <Moment time={until} />
+                    </>
+                  )}
+                </div>
+              </>
+            ),
+            Kind: ({ kind }) => kind,
+            State: state,
+          }}
+        />
       </Card>
       <Card flush title="Secrets that the client knows">
-        {report.secrets.length === 0 ? (
-          <p className="padded muted">The records that were searched show no read of a current value.</p>
-        ) : (
-          <SearchTable
-            label="Secrets"
-            rows={report.secrets}
-            keyOf={({ path }) => path}
-            textOf={({ path, name, keys, state: text }) => [path, name, ...keys, text].join(" ")}
-            columns={{
-              Secret: (secret) => (
-                <>
-                  <Link href={incidentHref(secret.path)}>{secret.name ?? secret.path}</Link>
-                  <div className="muted small">
-                    {knowledgeOf({ ...secret, via: secret.via?.map(secretName) ?? [] })}
-                  </div>
-                </>
-              ),
-              State: state,
-            }}
-          />
-        )}
+        <SearchTable
+          label="Secrets"
+          rows={report.secrets}
+          empty="The records that were searched show no read of a current value."
+          keyOf={({ path }) => path}
+          textOf={({ path, name, keys, state: text }) => [path, name, ...keys, text].join(" ")}
+          columns={{
+            Secret: (secret) => (
+              <>
+                <Link href={incidentHref(secret.path)}>{secret.name ?? secret.path}</Link>
+                <div className="muted small">{knowledgeOf({ ...secret, via: secret.via?.map(secretName) ?? [] })}</div>
+              </>
+            ),
+            State: state,
+          }}
+        />
       </Card>
     </>
   );

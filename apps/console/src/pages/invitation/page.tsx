@@ -5,7 +5,7 @@ import { Link } from "wouter";
 import { goTo } from "../../api/location.ts";
 import { useLoad } from "../../api/queries.ts";
 import { write } from "../../api/request.ts";
-import { SubmitButton } from "../../components/button.tsx";
+import { LinkButton, SubmitButton } from "../../components/button.tsx";
 import { Value } from "../../components/copy.tsx";
 import { Form, TextField } from "../../components/form.tsx";
 import { Page } from "../../components/layout.tsx";
@@ -77,9 +77,7 @@ function Acceptance({ offer, accept }: AcceptanceProps): ReactNode {
     return (
       <>
         <Notice tone="good">Your password is set. Log in as {name} to continue.</Notice>
-        <Link className="button primary" href="/login?with=userpass" replace>
-          Log in
-        </Link>
+        <LinkButton look="primary" href="/login?with=userpass" replace text="Log in" />
       </>
     );
   }

@@ -9,7 +9,7 @@ import { SearchTable } from "../../components/search-table.tsx";
 import { useSecretName } from "../../components/secret-name.tsx";
 import { Empty, Loaded, Warnings } from "../../components/states.tsx";
 import { nothingFound, useHolders } from "../access/holders.ts";
-import { GrantingRules } from "../access/who-can.tsx";
+import { GrantingRules, partsOf } from "../access/who-can.tsx";
 
 const OPERATIONS = optionsOf(["read", "list", "create", "update", "patch", "delete"]);
 
@@ -47,12 +47,7 @@ export function EffectiveAccess({ id }: { readonly id: string }): ReactNode {
                 [path, secretName(path), ...rules.flatMap(({ policy, from }) => [policy, from])].join(" ")
               }
               columns={{
-                Path: ({ path, except }) => (
-                  <>
-                    <code>{secretName(path)}</code>
-                    {except.length > 0 && <div className="muted small">except {except.map(secretName).join(", ")}</div>}
-                  </>
-                ),
+                Path: ({ path, except }) => partsOf({ reaches: [path], except }, secretName),
                 "Granted by": (reach) => (
                   <GrantingRules {...reach} rules={reach.rules.map((rule) => ({ ...rule, path: "" }))} />
                 ),

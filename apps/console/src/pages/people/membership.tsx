@@ -8,7 +8,7 @@ import { ActionDialog, Opener } from "../../components/dialog.tsx";
 import { Segments, TextField } from "../../components/form.tsx";
 import { LastAdministrator } from "../../components/last-administrator.tsx";
 import { ReferencePicker } from "../../components/references.tsx";
-import { ChangeDialog, type Closable } from "./dialogs.tsx";
+import type { Closable } from "./dialogs.tsx";
 import { change, changeCommand, type Group, groupPath, merged } from "./records.ts";
 
 const DURATIONS = { lasting: "Until removed", limited: "For a limited time" };
@@ -99,26 +99,21 @@ export function RemoveMember({ group, personId, name }: RemoveMemberProps): Reac
   const edit = (now: Group) => ({
     member_entity_ids: merged(now.member_entity_ids, { shown: [personId], wanted: [] }),
   });
-  const dialog = {
-    dangerous: true,
-    verb: "Remove",
-    title: `Remove ${name}?`,
-    children: (
-      <>
-        <p>The member loses the policies of {group.name} at once, unless it has them in another way.</p>
-        {group.name === "admins" && group.member_entity_ids?.join() === personId && <LastAdministrator />}
-      </>
-    ),
-  };
   return (
     <Opener text="Remove" label={`Remove ${name}`} look="quiet">
-      {(onClose) =>
-        isLimited ? (
-          <ActionDialog {...dialog} command={["delete", membership]} run={() => remove(membership)} onClose={onClose} />
-        ) : (
-          <ChangeDialog {...dialog} path={path} shown={group} edit={edit} onClose={onClose} />
-        )
-      }
+      {(onClose) => (
+        <ActionDialog
+          dangerous
+          verb="Remove"
+          title={`Remove ${name}?`}
+          command={isLimited ? ["delete", membership] : changeCommand(path, group, edit)}
+          run={() => (isLimited ? remove(membership) : change(path, edit))}
+          onClose={onClose}
+        >
+          <p>The member loses the policies of {group.name} at once, unless it has them in another way.</p>
+          {group.name === "admins" && group.member_entity_ids?.join() === personId && <LastAdministrator />}
+        </ActionDialog>
+      )}
     </Opener>
   );
 }

@@ -1,12 +1,12 @@
 /** The page of a person, or of any other entity. */
 import { Plus, UserX } from "lucide-react";
 import type { ReactNode } from "react";
-import { Link } from "wouter";
 import { useParameter } from "../../api/location.ts";
 import { PEOPLE_LIST, personHref, shownName } from "../../api/people.ts";
 import { useLoad, useRead } from "../../api/queries.ts";
 import { orMissing, read, write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
+import { LinkButton } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { ActionButton, Opener } from "../../components/dialog.tsx";
 import { Badge, Card, Page, Tabs } from "../../components/layout.tsx";
@@ -47,12 +47,7 @@ export function PersonPage({ id }: { readonly id: string }): ReactNode {
   const actions = query.data && (
     <>
       <Switch entity={query.data} name={name} />
-      {mayOffboard(rules, id) && (
-        <Link className="button" href={`${href}?view=offboard`}>
-          <UserX />
-          Offboard
-        </Link>
-      )}
+      {mayOffboard(rules, id) && <LinkButton href={`${href}?view=offboard`} icon={UserX} text="Offboard" />}
     </>
   );
   return (

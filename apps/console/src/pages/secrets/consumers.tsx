@@ -66,7 +66,6 @@ export function Consumers({ entry }: { readonly entry: Entry }): ReactNode {
       label="Consumers"
       rows={consumers}
       textOf={(each) => `${nameOf(each)} ${each.identity} ${each.state}`}
-      keyOf={(_each, index) => String(index)}
       columns={{
         Consumer: nameOf,
         Identity: ({ identity }) => identity,
@@ -138,31 +137,29 @@ function Rollouts({ consumers }: { readonly consumers: readonly Consumer[] }): R
       <p>The next instance takes the newest values. Correct the secret first, if it has caused the failure.</p>
     </ActionButton>
   );
-  const tableOf = (groups: readonly Group[]): ReactNode =>
-    groups.length === 0 ? (
-      <p className="padded muted">These consumers are in no group, so they all take a new version at once.</p>
-    ) : (
-      <Table
-        label="Rollouts"
-        rows={groups}
-        keyOf={({ group, identity_id: id }) => `${id} ${group}`}
-        columns={{
-          Group: ({ group }) => group,
-          Identity: ({ identity }) => identity,
-          State: ({ state }) => <Badge tone={state === "stopped" ? "bad" : "neutral"}>{state}</Badge>,
-          Turns: ({ turns }) =>
-            turns.map(({ consumer, state, reason, started }) => (
-              <div key={consumer + started}>
-                {consumer}: {state}
-                {reason && `, ${reason}`} (<Ago time={started} />)
-              </div>
-            )),
-          "Last healthy turn": ({ last_turn: turn }) => turn && <Ago time={turn.finished} />,
-          Actions: (each) =>
-            each.turns.some(({ state }) => state !== "running") && may("sys/rollouts/resume", "update") && resume(each),
-        }}
-      />
-    );
+  const tableOf = (groups: readonly Group[]): ReactNode => (
+    <Table
+      label="Rollouts"
+      rows={groups}
+      empty="These consumers are in no group, so they all take a new version at once."
+      keyOf={({ group, identity_id: id }) => `${id} ${group}`}
+      columns={{
+        Group: ({ group }) => group,
+        Identity: ({ identity }) => identity,
+        State: ({ state }) => <Badge tone={state === "stopped" ? "bad" : "neutral"}>{state}</Badge>,
+        Turns: ({ turns }) =>
+          turns.map(({ consumer, state, reason, started }) => (
+            <div key={consumer + started}>
+              {consumer}: {state}
+              {reason && `, ${reason}`} (<Ago time={started} />)
+            </div>
+          )),
+        "Last healthy turn": ({ last_turn: turn }) => turn && <Ago time={turn.finished} />,
+        Actions: (each) =>
+          each.turns.some(({ state }) => state !== "running") && may("sys/rollouts/resume", "update") && resume(each),
+      }}
+    />
+  );
   return (
     <Card flush title="Rollouts of these identities">
       <Loaded query={query}>

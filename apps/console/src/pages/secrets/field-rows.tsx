@@ -4,7 +4,7 @@ import { Plus, X } from "lucide-react";
 import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState } from "react";
 import { withBreaksOf } from "../../api/invisible.ts";
 import { Button, RevealButton } from "../../components/button.tsx";
-import { Suggestions, VERBATIM } from "../../components/form.tsx";
+import { optionsOf, Select, Suggestions, VERBATIM } from "../../components/form.tsx";
 import { InvisibleNote } from "../../components/invisible.tsx";
 import type { SecretField } from "./fields.ts";
 
@@ -112,15 +112,12 @@ function FieldRow({ field, number, focused, isPatch, list, onChange }: FieldRowP
           onKeyDown={submit}
           onChange={({ target }) => onChange({ ...field, text: withBreaksOf(field.text, target.value) })}
         />
-        <select
+        <Select<string>
           aria-label={`Type of ${name}`}
           value={isRemoval ? "Remove" : field.isJson ? "JSON" : "Text"}
-          onChange={({ target }) => retype(target.value)}
-        >
-          <option>Text</option>
-          <option>JSON</option>
-          {isPatch && <option>Remove</option>}
-        </select>
+          options={optionsOf(["Text", "JSON", ...(isPatch ? ["Remove"] : [])])}
+          onChange={retype}
+        />
         <div className="nowrap">
           <RevealButton name={name} shown={isRevealed} onChange={setRevealed} />
           <Button

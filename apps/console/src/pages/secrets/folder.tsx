@@ -1,7 +1,7 @@
 import { Columns3, FileKey, Folder as FolderIcon, Plus, SearchX } from "lucide-react";
 import { type ReactNode, useDeferredValue, useState } from "react";
-import { Link } from "wouter";
 import { useRules } from "../../api/rules.ts";
+import { LinkButton } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { FilterInput } from "../../components/filter-input.tsx";
 import { Checkbox } from "../../components/form.tsx";
@@ -25,20 +25,14 @@ export function Folder({ entry }: { readonly entry: Entry }): ReactNode {
   const actions = (
     <div className="row">
       {!isCubbyhole(entry.mount) && mayBelow(data, "read") && (
-        <Link className="button" href={`${hrefOf(entry.path)}?view=compare`}>
-          <Columns3 />
-          Compare
-        </Link>
+        <LinkButton href={`${hrefOf(entry.path)}?view=compare`} icon={Columns3} text="Compare" />
       )}
       <ShareButton entry={entry} />
       <TransferButton source={entry} />
       {pathsBelow(data, "create").includes("") && (
         <>
           <ImportLink entry={entry} />
-          <Link className="button primary" href={`${hrefOf(entry.path)}?view=new`}>
-            <Plus />
-            Create secret
-          </Link>
+          <LinkButton look="primary" href={`${hrefOf(entry.path)}?view=new`} icon={Plus} text="Create secret" />
         </>
       )}
     </div>

@@ -1,7 +1,7 @@
 import { FileUp } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { Link } from "wouter";
 import { goTo } from "../../api/location.ts";
+import { LinkButton } from "../../components/button.tsx";
 import { Failure } from "../../components/states.tsx";
 import { useDraft } from "../../session/drafts.ts";
 import { textOfFile, useDroppedFiles } from "./file-text.tsx";
@@ -19,10 +19,7 @@ export function ImportLink({ entry }: { readonly entry: Entry }): ReactNode {
   });
   return (
     <>
-      <Link className="button" href={href}>
-        <FileUp />
-        Import .env
-      </Link>
+      <LinkButton href={href} icon={FileUp} text="Import .env" />
       <Failure error={error} />
     </>
   );

@@ -8,7 +8,7 @@ import { useRules } from "../../api/rules.ts";
 import { Button, SubmitButton } from "../../components/button.tsx";
 import { Checkbox, Form, Segments, TextField } from "../../components/form.tsx";
 import { Page } from "../../components/layout.tsx";
-import { Failure, Lines, Notice } from "../../components/states.tsx";
+import { Failure, Notes } from "../../components/states.tsx";
 import { useDraft } from "../../session/drafts.ts";
 import { BatchReview } from "./batch-review.tsx";
 import { placesTo } from "./crumbs.ts";
@@ -64,11 +64,7 @@ export function Import({ entry }: { readonly entry: Entry }): ReactNode {
         <FileText label="Lines of the file" text={text} onChange={(next) => setText(next || undefined)} />
         <Failure error={error} />
         {data && <p role="status">Found {counted(Object.keys(data).length, "variable")}.</p>}
-        {warnings.length > 0 && (
-          <Notice tone="warn">
-            <Lines lines={warnings} />
-          </Notice>
-        )}
+        <Notes tone="warn" lines={warnings} />
         {isFolder && !isCubbyhole(entry.mount) && (
           <div>
             <Segments

@@ -1,6 +1,6 @@
 /** The result of the last change, with the node's warnings. It stays until the user leaves the page. */
 import { type ReactNode, useEffect, useRef, useSyncExternalStore } from "react";
-import { Lines, Notice } from "../../components/states.tsx";
+import { Notes } from "../../components/states.tsx";
 import { Listeners } from "../../session/listeners.ts";
 import type { Entry } from "./store.ts";
 
@@ -33,9 +33,7 @@ export function Report({ entry: { path } }: { readonly entry: Entry }): ReactNod
   if (result === undefined) return null;
   return (
     <div ref={element} tabIndex={-1} className="report">
-      <Notice tone={result.warnings.length > 0 ? "warn" : "good"}>
-        <Lines lines={[result.text, ...result.warnings]} />
-      </Notice>
+      <Notes tone={result.warnings.length > 0 ? "warn" : "good"} lines={[result.text, ...result.warnings]} />
     </div>
   );
 }

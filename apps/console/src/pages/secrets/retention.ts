@@ -8,7 +8,6 @@ const UNITS = [
   ["day", 86_400],
   ["hour", 3600],
   ["minute", 60],
-  ["second", 1],
 ] as const;
 
 /** The secret's own limit applies, whether it is greater or smaller than the engine's. */

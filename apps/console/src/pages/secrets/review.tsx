@@ -1,3 +1,4 @@
+import { orUndefined } from "@strongroom/runtime/errors";
 import { type ReactNode, useState } from "react";
 import { secretWords } from "../../api/command-line.ts";
 import { isObject, type JsonObject } from "../../api/json.ts";
@@ -117,12 +118,8 @@ function heldAsPatch(
 ): GatedError {
   const needsVersion = stored?.config?.cas_required !== false || stored.metadata?.cas_required !== false;
   if (needsVersion || (base.state !== "present" && !isPatch)) return error;
-  try {
-    const body = { data: isPatch ? data : patchOf(dataIn(base), data) };
-    return new GatedError(error.message, { ...error.gated, operation: "patch", body });
-  } catch {
-    return error;
-  }
+  const patch = isPatch ? data : orUndefined(() => patchOf(dataIn(base), data));
+  return patch ? new GatedError(error.message, { ...error.gated, operation: "patch", body: { data: patch } }) : error;
 }
 
 /** Where the engine can keep the other keys, the command asks only for the changed ones. */

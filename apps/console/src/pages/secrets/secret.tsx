@@ -1,9 +1,9 @@
 /** The page of a secret, with the tabs that the token can use. */
 import { Siren } from "lucide-react";
 import type { ReactNode } from "react";
-import { Link } from "wouter";
 import { useParameter } from "../../api/location.ts";
 import { useRules } from "../../api/rules.ts";
+import { LinkButton } from "../../components/button.tsx";
 import { InvisibleNote } from "../../components/invisible.tsx";
 import { Page, Tabs } from "../../components/layout.tsx";
 import { mayReview } from "../access/holders.ts";
@@ -52,10 +52,7 @@ export function Secret({ entry }: { readonly entry: Entry }): ReactNode {
   // Like the menu, the page leads a token without known rules no further than its mounts.
   const offered = views.filter(({ name }) => !rules.isBlind || name === shown?.name || !OF_THE_SYSTEM.includes(name));
   const incident = maySearch && isShared && !rules.isBlind && (
-    <Link className="button" href={incidentHref(data)}>
-      <Siren />
-      Report a leak
-    </Link>
+    <LinkButton href={incidentHref(data)} icon={Siren} text="Report a leak" />
   );
   return (
     <Page {...headingOf(entry)} actions={incident}>

@@ -7,7 +7,7 @@ import { GatedError, hasStatus } from "../../api/request.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
 import { ActionDialog, Opener } from "../../components/dialog.tsx";
 import { Checkbox, optionsOf, Segments, SelectField, TextField } from "../../components/form.tsx";
-import { Lines, Loaded, Notice } from "../../components/states.tsx";
+import { Loaded, Notes } from "../../components/states.tsx";
 import { report } from "./report.tsx";
 import { counted, lossesOfCopy } from "./retention.ts";
 import { apiPath, type Entry, entryAt, hrefOf, isCubbyhole } from "./store.ts";
@@ -130,9 +130,7 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
       {isFolder && (
         <Checkbox label="Leave out secrets that exist there" checked={skipsExisting} onChange={setSkipsExisting} />
       )}
-      <Notice tone={isWhole ? "info" : "warn"}>
-        <Lines lines={consequencesOf(asked)} />
-      </Notice>
+      <Notes tone={isWhole ? "info" : "warn"} lines={consequencesOf(asked)} />
       {kind === "move" && isFolder && <SharesHint goAlong={seesShares || isWhole} />}
       {isObstructed && (
         <SelectField label="Shares and approvers" value={shares} options={SHARES} onChange={setShares} />
@@ -156,13 +154,8 @@ function Losses({ kind, source, target, isWhole }: Transfer): ReactNode {
     }
     const losses = lossesOfCopy(there, isWhole && isElsewhere ? (here ?? null) : undefined);
     const isFinal = kind === "move" && (isWhole || !source.hasVersions);
-    return (
-      losses.length > 0 && (
-        <Notice tone="warn">
-          <p>{[...losses, ...(isFinal ? ["The move leaves no other copy."] : [])].join(" ")}</p>
-        </Notice>
-      )
-    );
+    if (losses.length === 0) return null;
+    return <Notes tone="warn" lines={[losses.join(" ") + (isFinal ? " The move leaves no other copy." : "")]} />;
   };
   return <Loaded query={query}>{contentOf}</Loaded>;
 }

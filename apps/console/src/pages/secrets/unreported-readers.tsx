@@ -1,7 +1,7 @@
 /** The clients that have last read an old version of a secret, and do not report. */
 import type { ReactNode } from "react";
 import { useLoad } from "../../api/queries.ts";
-import { type Envelope, request } from "../../api/request.ts";
+import { read, request } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { ActionButton } from "../../components/dialog.tsx";
 import { Card } from "../../components/layout.tsx";
@@ -22,12 +22,7 @@ export function OldReaders({ path, count }: { readonly path: string; readonly co
   const { may } = useRules();
   const consumers = `sys/consumers/${path}`;
   const query = useLoad(["secret", consumers, "readers", count], (signal) =>
-    request<Envelope<{ readers: readonly Reader[] }>>({
-      operation: "read",
-      path: "sys/unreported-readers",
-      query: { path },
-      signal,
-    }),
+    read<{ readers: readonly Reader[] }>("sys/unreported-readers", { query: { path }, signal }),
   );
   const forget = (name: string): ReactNode => (
     <ActionButton
@@ -46,7 +41,7 @@ export function OldReaders({ path, count }: { readonly path: string; readonly co
   return (
     <Card flush title="Readers of an old version">
       <Loaded query={query}>
-        {({ data: { readers } }) => (
+        {({ readers }) => (
           <Table
             label="Readers of an old version"
             rows={readers.filter(({ old }) => old)}

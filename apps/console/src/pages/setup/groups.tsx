@@ -1,7 +1,7 @@
 /** What the OIDC and LDAP recipes share: the groups of the provider, and the verdict on a trial login. */
-import { Link } from "wouter";
 import { encodePath } from "../../api/paths.ts";
 import { orMissing, read, request, write } from "../../api/request.ts";
+import { LinkButton } from "../../components/button.tsx";
 import { Facts } from "../../components/layout.tsx";
 import type { Auth } from "../login/methods.ts";
 import { findMount } from "./mount-step.ts";
@@ -106,9 +106,7 @@ export async function loginOutcome(auth: Auth, answers: Answers<"mount"> & Answe
       <>
         <Facts facts={{ Groups: joined.join(", ") || "none", Policies: auth.policies?.join(", ") }} />
         <div className="row">
-          <Link className="button" href={`/logins/${encodePath(answers.mount)}/config`}>
-            Open the settings
-          </Link>
+          <LinkButton href={`/logins/${encodePath(answers.mount)}/config`} text="Open the settings" />
         </div>
       </>
     ),

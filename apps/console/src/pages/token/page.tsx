@@ -7,11 +7,11 @@ import { useAction, useRead } from "../../api/queries.ts";
 import { write } from "../../api/request.ts";
 import { rulesOf } from "../../api/rule-set.ts";
 import { useRules } from "../../api/rules.ts";
-import { Button } from "../../components/button.tsx";
+import { Button, LinkButton } from "../../components/button.tsx";
 import { Command, Value } from "../../components/copy.tsx";
 import { ActionButton } from "../../components/dialog.tsx";
 import { Badge, Card, Facts, Page } from "../../components/layout.tsx";
-import { PolicyLink } from "../../components/references.tsx";
+import { References } from "../../components/references.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { Failure, Loaded, Loading, Notice } from "../../components/states.tsx";
 import { Ago, Moment } from "../../components/time.tsx";
@@ -52,19 +52,11 @@ function Details({ session }: { readonly session: Session }): ReactNode {
   const isHome = useNamespace() === namespace;
   const renewal = useAction(() => extend(session));
   const policies = (names: readonly string[] = []): ReactNode =>
-    names.length > 0 &&
-    names.map((name, index) => (
-      <span key={name}>
-        {index > 0 && ", "}
-        {isHome ? <PolicyLink name={name} /> : name}
-      </span>
-    ));
+    names.length > 0 && (isHome ? <References kind="policy" values={names} /> : names.join(", "));
   const actions = (facts: TokenFacts): ReactNode => (
     <>
       {isHome && may("auth/token/create-orphan", "update") && (
-        <Link className="button" href="/logins/token/?run=update+create-orphan">
-          Create a token for an application
-        </Link>
+        <LinkButton href="/logins/token/?run=update+create-orphan" text="Create a token for an application" />
       )}
       {facts.renewable && may(RENEW, "update") && (
         <Button icon={RefreshCw} busy={renewal.isPending} onClick={() => renewal.mutate()}>

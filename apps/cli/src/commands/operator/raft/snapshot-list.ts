@@ -1,15 +1,14 @@
-import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
-import { ServerApi } from "../../../http/server-api.ts";
+import type { ServerApi } from "../../../http/server-api.ts";
 import type { Context } from "../../../input/context.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { display, print, table } from "../../../output/output.ts";
+import { type Command, defineApiCommand } from "../../common/api-command.ts";
 import { BUCKET_FLAGS, type BucketFlags, folderStore } from "./snapshot-source.ts";
 
 type Listed = Readonly<Record<string, string | number | boolean>>;
 
-export const operatorRaftSnapshotList: Command = defineCommand({
+export const operatorRaftSnapshotList: Command = defineApiCommand({
   usage: "[options] [FOLDER]",
   description: `Lists the scheduled backups in a store, the newest first. With FOLDER, which can be s3://BUCKET/FOLDER, it needs no cluster, and names the cluster that saved each backup. With a schedule's name, a node asks the store and marks the schedule's own backups.
 
@@ -18,17 +17,14 @@ export const operatorRaftSnapshotList: Command = defineCommand({
   flags: {
     "auto-snapshot-name": { kind: "string", value: "NAME", help: "List the folder or bucket of this schedule." },
     ...BUCKET_FLAGS,
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
   },
-  async run(context, { flags, format, positional: [folder] }) {
+  async run(context, { connect, flags, format, positional: [folder] }) {
     const schedule = flags["auto-snapshot-name"];
     if ((folder === undefined) === (schedule === undefined))
       throw new LocalError("Give either a folder, or a schedule with -auto-snapshot-name.");
     const backups =
-      folder === undefined
-        ? await ofSchedule(new ServerApi(connectionFrom(context, flags)), schedule ?? "")
-        : await inFolder(context, folder, flags);
+      folder === undefined ? await ofSchedule(connect(), schedule ?? "") : await inFolder(context, folder, flags);
     const [title, member] = folder === undefined ? ["Own", "own"] : ["Cluster", "cluster_id"];
     const rows = backups.map((backup) => ["time", "bytes", member, "name"].map((key) => display(backup[key])));
     return print(context, format, {

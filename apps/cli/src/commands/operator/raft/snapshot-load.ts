@@ -1,15 +1,14 @@
 import { createReadStream } from "node:fs";
-import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
-import { type ApiRequest, ServerApi } from "../../../http/server-api.ts";
+import type { ApiRequest } from "../../../http/server-api.ts";
 import type { Context } from "../../../input/context.ts";
 import { rereadable } from "../../../input/piped-file.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../../output/format.ts";
 import { printSecret } from "../../../output/secret-output.ts";
+import { type Command, defineApiCommand } from "../../common/api-command.ts";
 import { fileSource, readSnapshot } from "./snapshot-file.ts";
 
-export const operatorRaftSnapshotLoad: Command = defineCommand({
+export const operatorRaftSnapshotLoad: Command = defineApiCommand({
   usage: "[options] [FILE]",
   description: `Loads a backup beside the cluster's data, which it does not change. With the id that it prints, read, list and recover reach the secrets of the backup. The cluster verifies that it has signed the backup itself. One snapshot can be loaded at a time, for 72 hours. FILE can also be a pipe, or - for standard input.
 
@@ -18,17 +17,16 @@ export const operatorRaftSnapshotLoad: Command = defineCommand({
   flags: {
     "auto-snapshot-name": { kind: "string", value: "NAME", help: "Load from the folder or bucket of this schedule." },
     url: { kind: "string", value: "URL", help: "The schedule's backup to load.", default: "the newest" },
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
   },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const request = await loadRequest(context, positional[0], {
       schedule: flags["auto-snapshot-name"],
       url: flags.url,
     });
     // The response comes when the whole snapshot is verified.
-    const api = new ServerApi({ ...connectionFrom(context, flags), timeoutMs: 0 });
+    const api = connect({ timeoutMs: 0 });
     return printSecret(context, format, (await api.call(request)).json ?? {}, flags.field);
   },
 });

@@ -1,15 +1,13 @@
-import { type Command, defineCommand } from "../../../command.ts";
 import { EXIT, LocalError } from "../../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
-import { ServerApi } from "../../../http/server-api.ts";
 import type { Terminal } from "../../../input/terminal.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { keyValueTable, print } from "../../../output/output.ts";
+import { type Command, defineApiCommand } from "../../common/api-command.ts";
 import { saveSnapshot, saveStoppedNode, snapshotFacts, snapshotTarget } from "./snapshot-file.ts";
 
 const MEBIBYTE = 1024 * 1024;
 
-export const operatorRaftSnapshotSave: Command = defineCommand({
+export const operatorRaftSnapshotSave: Command = defineApiCommand({
   usage: "[options] (FILE | -)",
   description: `Saves the cluster's whole state to FILE while the cluster keeps working. The snapshot contains every write that was acknowledged before. Names and values stay encrypted and can be read only with the current key shares, or with the current version of the key service's key. Keep these as long as the snapshot, in a different place. FILE appears once the snapshot is complete and its checksums are verified.
 
@@ -22,10 +20,9 @@ With -data-dir the snapshot comes from the data of a stopped node on this machin
   strongroom operator raft snapshot save -data-dir=/srv/node-2 survivor.snap`,
   flags: {
     "data-dir": { kind: "string", value: "DIR", help: "Data directory of a stopped node on this machine." },
-    ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
   },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const [file = ""] = positional;
     const { terminal } = context;
     const target = snapshotTarget(file);
@@ -39,7 +36,7 @@ With -data-dir the snapshot comes from the data of a stopped node on this machin
     const request = { method: "GET", path: "sys/storage/raft/snapshot" } as const;
     const saved =
       directory === undefined
-        ? await take(await new ServerApi(connectionFrom(context, flags)).download(request))
+        ? await take(await connect().download(request))
         : await saveStoppedNode(directory, target, take);
     progress.end();
     if (target.kind === "stdout") return EXIT.ok;

@@ -1,9 +1,7 @@
-import { type Command, defineCommand } from "../../../command.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
-import { ServerApi } from "../../../http/server-api.ts";
 import { printDone } from "../../../output/output.ts";
+import { type Command, defineApiCommand } from "../../common/api-command.ts";
 
-export const operatorRaftSnapshotUnload: Command = defineCommand({
+export const operatorRaftSnapshotUnload: Command = defineApiCommand({
   usage: "[options] SNAPSHOT_ID",
   description: `Removes a loaded snapshot from the cluster. Secrets that were recovered from it stay.
 
@@ -11,12 +9,10 @@ export const operatorRaftSnapshotUnload: Command = defineCommand({
   strongroom operator raft snapshot unload 2f1c9a52-6c0e-4d0b-9a57-3f5e8a1d7c44`,
   flags: {
     force: { kind: "switch", help: "Accepted for Vault's scripts. An unload never waits." },
-    ...CONNECTION_FLAGS,
   },
-  async run(context, { flags, format, positional }) {
+  async run(context, { connect, format, positional }) {
     const [id = ""] = positional;
-    const api = new ServerApi(connectionFrom(context, flags));
-    await api.call({ method: "DELETE", path: `sys/storage/raft/snapshot-load/${id}` });
+    await connect().call({ method: "DELETE", path: `sys/storage/raft/snapshot-load/${id}` });
     return printDone(context, format, `Success! Unloaded the snapshot (if it was loaded): ${id}`);
   },
 });

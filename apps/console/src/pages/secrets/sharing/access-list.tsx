@@ -16,7 +16,7 @@ import { type ReactNode, useState } from "react";
 import { useAction } from "../../../api/queries.ts";
 import { Button } from "../../../components/button.tsx";
 import { ActionDialog } from "../../../components/dialog.tsx";
-import { Failure, Lines, Notice } from "../../../components/states.tsx";
+import { Failure, Notes } from "../../../components/states.tsx";
 import { Table } from "../../../components/table.tsx";
 import { Ago } from "../../../components/time.tsx";
 import { counted } from "../retention.ts";
@@ -71,11 +71,7 @@ export function AccessList({ folder, access }: { readonly folder: Folder; readon
             ),
         }}
       />
-      {notes.length + doubts.length > 0 && (
-        <Notice tone={doubts.length > 0 ? "warn" : "info"}>
-          <Lines lines={[...notes, ...doubts]} />
-        </Notice>
-      )}
+      <Notes tone={doubts.length > 0 ? "warn" : "info"} lines={[...notes, ...doubts]} />
       {ending && (
         <ActionDialog
           verb="End access"

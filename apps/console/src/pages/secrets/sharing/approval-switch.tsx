@@ -4,7 +4,7 @@ import { type ReactNode, useState } from "react";
 import { useAction } from "../../../api/queries.ts";
 import { Button } from "../../../components/button.tsx";
 import { Checkbox, Form, TextField } from "../../../components/form.tsx";
-import { Failure, Lines, Notice } from "../../../components/states.tsx";
+import { Failure, Notes } from "../../../components/states.tsx";
 import { api } from "./api.ts";
 
 export function ApprovalSwitch({ folder, access }: { readonly folder: Folder; readonly access: Access }): ReactNode {
@@ -23,11 +23,7 @@ export function ApprovalSwitch({ folder, access }: { readonly folder: Folder; re
         checked={isOn}
         onChange={(turnsOn) => action.isPending || action.mutate(turnsOn)}
       />
-      {lines.length > 0 && (
-        <Notice>
-          <Lines lines={lines} />
-        </Notice>
-      )}
+      <Notes tone="info" lines={lines} />
       <Failure error={action.error} />
       {(isOn || action.variables === true) && (
         <div className="row">

@@ -16,7 +16,7 @@ import { queries, useAction } from "../../../api/queries.ts";
 import { useRules } from "../../../api/rules.ts";
 import { Button, SubmitButton } from "../../../components/button.tsx";
 import { Command, Value } from "../../../components/copy.tsx";
-import { Form, SelectField, TextField } from "../../../components/form.tsx";
+import { Form, inputsOf, SelectField, TextField } from "../../../components/form.tsx";
 import { Failure } from "../../../components/states.tsx";
 import { Moment } from "../../../components/time.tsx";
 import { INVITATIONS, InviteDialog } from "../../people/invite.tsx";
@@ -105,6 +105,7 @@ export function ApplicationForm({ folder }: { readonly folder: Folder }): ReactN
   const [name, setName] = useState("");
   const [method, setMethod] = useState<Method>("token");
   const [given, setGiven] = useState({ subject: "", mount: "" });
+  const input = inputsOf(given, setGiven);
   const { role, ttlSeconds, flags, fields } = useTerms(method === "token" ? "As long as allowed" : TIMES[""]);
   const { subject: format, type } = METHODS[method];
   const [subject, mount] = [(format && given.subject.trim()) || undefined, (type && given.mount.trim()) || undefined];
@@ -140,24 +141,8 @@ export function ApplicationForm({ folder }: { readonly folder: Folder }): ReactN
       </div>
       <div className="row">
         <SelectField label="Logs in with" value={method} options={TITLES} onChange={setMethod} />
-        {format && (
-          <TextField
-            label={format.label}
-            grow
-            required
-            placeholder={format.example}
-            value={given.subject}
-            onChange={(text) => setGiven({ ...given, subject: text })}
-          />
-        )}
-        {type && (
-          <TextField
-            label="Auth method's path"
-            placeholder={method}
-            value={given.mount}
-            onChange={(text) => setGiven({ ...given, mount: text })}
-          />
-        )}
+        {format && <TextField label={format.label} grow required placeholder={format.example} {...input("subject")} />}
+        {type && <TextField label="Auth method's path" placeholder={method} {...input("mount")} />}
       </div>
       <Failure error={action.error} />
       <Command words={name === "" ? [] : ["kv", "share", ...options, folder.path, name, role]} />

@@ -1,7 +1,7 @@
 /** A role with which an application logs in. */
-import { Link } from "wouter";
 import { encodePath, queryString } from "../../../api/paths.ts";
 import { read, write } from "../../../api/request.ts";
+import { LinkButton } from "../../../components/button.tsx";
 import { Value } from "../../../components/copy.tsx";
 import { Facts } from "../../../components/layout.tsx";
 import { authOf } from "../../login/methods.ts";
@@ -51,9 +51,7 @@ export const approle: Recipe<"name" | "policies" | "secretTtl" | "tokenTtl" | "m
             />
             <p>The test has used up its secret ID. Create one for the application when you deploy it.</p>
             <div className="row">
-              <Link className="button" href={`/logins/${encodePath(mount)}/${query}`}>
-                Create a secret ID
-              </Link>
+              <LinkButton href={`/logins/${encodePath(mount)}/${query}`} text="Create a secret ID" />
             </div>
           </>
         );

@@ -1,8 +1,8 @@
 /** A connection to a database, a role, and the role's first user. */
-import { Link } from "wouter";
 import type { JsonObject } from "../../../api/json.ts";
 import { encodePath, queryString } from "../../../api/paths.ts";
 import { type Envelope, request } from "../../../api/request.ts";
+import { LinkButton } from "../../../components/button.tsx";
 import { Result } from "../../../forms/result.tsx";
 import { durationText } from "../../../forms/values.ts";
 import { RevokeLease } from "../../engines/leases.tsx";
@@ -117,9 +117,7 @@ export const database: Recipe<Name> = {
               need the capability read on <code>{path}</code>.
             </p>
             <div className="row">
-              <Link className="button" href={`/engines/${encodePath(answers.mount)}/${query}`}>
-                Get another user
-              </Link>
+              <LinkButton href={`/engines/${encodePath(answers.mount)}/${query}`} text="Get another user" />
               <RevokeLease id={user.lease_id} />
             </div>
           </>
