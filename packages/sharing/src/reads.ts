@@ -34,6 +34,7 @@ interface Found {
 const DOUBTS = {
   move: "these secrets were read and may have been moved, and are not found at their new paths",
   copy: "these secrets were read, and were copied or may be copies",
+  reference: "these secrets were read, and their former followers may still have the values",
   unmount: "secrets may have been moved or copied from or to these disabled engines",
   import: "secrets were imported, and the reads at their source are unknown",
 };

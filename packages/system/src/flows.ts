@@ -15,6 +15,8 @@ export interface Reached {
   readonly keys: readonly string[] | undefined;
   /** The time at which the way was cut; infinite if it is open. */
   readonly untilMs: number;
+  /** The same for the first of its keys whose way was cut. */
+  readonly cutMs: number;
 }
 
 export class Flows {
@@ -60,6 +62,12 @@ export class Flows {
     return await this.#walk(sources, "source");
   }
 
+  /** Returns the secrets that have taken values of this one, and no longer get the new ones. */
+  async formerFollowersOf(source: FlowEnd): Promise<readonly FlowEnd[]> {
+    const followers = await this.#walk([source], "source");
+    return followers.flatMap(({ secret, cutMs }) => (cutMs < Infinity ? secret : []));
+  }
+
   /** Returns the paths under which the audit trail may have a secret. `*` stands for the unknown path of a disabled mount. */
   pathsOf({ mountUuid, mountPath = "*/", path }: FlowEnd): readonly string[] {
     const entry = this.#table.uuids.has(mountUuid) ? this.#table.byUuid.get(mountUuid)?.entry : undefined;
@@ -103,9 +111,10 @@ export class Flows {
         if ((visited.get(step) ?? 0) >= untilMs) continue;
         visited.set(step, untilMs);
         waiting.push({ start, at: next, untilMs });
-        const known = reached.get(id) ?? { secret: next, start, keys: [], untilMs };
+        const known = reached.get(id) ?? { secret: next, start, keys: [], untilMs, cutMs: untilMs };
         const keys = known.keys && next.key !== undefined ? [...known.keys, next.key] : undefined;
-        if (id !== idOf(start)) reached.set(id, { ...known, keys, untilMs: Math.max(known.untilMs, untilMs) });
+        const cutMs = Math.min(known.cutMs, untilMs);
+        if (id !== idOf(start)) reached.set(id, { ...known, keys, cutMs, untilMs: Math.max(known.untilMs, untilMs) });
       }
     }
     return [...reached.values()];

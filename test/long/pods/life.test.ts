@@ -326,7 +326,7 @@ describe.each(["synced", "plain"])("a %s release", (life) => {
       const lookUp = () => machine.shell('strongroom token lookup "$(cat token)"');
       expect(await restore()).toContain("only copies of later values");
       await lookUp();
-      const [reconcile = "", release = ""] = block("Recover from a lost majority", 2).split("\n");
+      const [reconcile = "", release = ""] = [2, 3].map((at) => block("Recover from a lost majority", at));
       // The volumes that earlier steps have lost belonged to no member of the backup, so no records are missing.
       expect(await machine.shell(reconcile)).toMatch(/Revoked again:\n.*responses: 1\n/);
       await machine.shell(release);

@@ -56,6 +56,8 @@ it("keeps expiring from an all-clear until the secrets that a leaver knew are de
   expect(await expiring()).toMatch(doubt);
   expect(site.shown(await site.run("expiring -within=1s -namespace=team"))).toMatch(doubt);
   await reconcile();
+  expect(await expiring()).toContain("due_secret | secret/db");
+  await site.put("db", { value: 2 });
   expect(await expiring()).toMatch(doubt);
   await site.run(`${HOLD} done secret/data/db`);
   expect(await expiring()).toBe("Nothing needs attention within 1s, among the objects that this token may read.");
@@ -141,7 +143,7 @@ it("keeps expiring from an all-clear while a mark is lost", async () => {
   const { site, reconcile, tasks } = await restored(old, () => old.write("sys/expiring/mark/secret/data/db"));
   await reconcile();
   expect(site.shown(await site.run({ line: "expiring -within=1s", token: ann.token }))).toContain("may be incomplete");
-  expect(await tasks()).toContain("password sys/expiring/mark/secret/data/db");
+  expect(await tasks()).toContain("access sys/expiring/mark/secret/data/db");
 });
 
 it("repeats a logout once, and keeps the token's children", async () => {

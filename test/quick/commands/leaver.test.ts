@@ -48,6 +48,20 @@ describe("a secret that a leaver knows", () => {
     },
   );
 
+  it.each([
+    ["kv reference delete secret/app/db a b", 3],
+    ["kv reference delete secret/app/db a", 3],
+    ["kv move secret/app/ other/", 3],
+    ["kv get secret/app/db", 0],
+  ])("may stay in a follower after %s (exit code %i)", async (line, code) => {
+    const { site } = await open();
+    await site.put("shop/db", { password: "shop/db", user: "app" });
+    await site.session("kv reference set secret/app/db a=secret/shop/db#password b=secret/shop/db#user", line);
+    const result = await site.run("offboard lea");
+    expect([result.code, site.shown(result).includes("has read in secret/app/db")]).toEqual([code, code === 3]);
+    expect((await site.run("offboard -accept=secret/app/db lea")).code).toBe(0);
+  });
+
   it("is named if its mount has moved between the read and the move", async () => {
     const { site } = await open();
     await site.session("secrets move secret kv", "kv move kv/shop/ other/");

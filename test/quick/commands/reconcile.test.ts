@@ -136,7 +136,7 @@ describe("operator raft hold reconcile", () => {
         access: logins (2030-01-01T00:30:00.001Z)
             A token outlives the password, role or secret ID of its login. After the tasks above, list the logins since the restore, and offboard each token that a withdrawn credential has got. Run: strongroom audit search -path='*auth/*' -operation=update -since=2030-01-01T00:30:00.000Z
         password: secret/data/bank (2030-01-01T00:20:00.000Z)
-            An offboarded client may know its value: replace it with a new one, not with that of a lost write
+            An offboarded client may know its value: replace it with a new one, not with that of a lost write. Do so wherever it still exists, also in copies
         no records: node-1 (2030-01-01T00:20:00.000Z)
             there are no records of node-1 from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files"
     `);

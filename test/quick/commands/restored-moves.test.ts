@@ -5,6 +5,7 @@ import { Site } from "./site.ts";
 
 const SHARE = "sys/shares/secret/shop/viewer:hal";
 const EARLIER = `earlier-${Date.UTC(2030, 0, 1, 0, 20) + 1}:`;
+const MARK = "write -f sys/expiring/mark/secret/data/shopping";
 const MOVE = "kv move secret/shop/ secret/store/";
 
 async function afterLosing(...lines: string[]) {
@@ -20,7 +21,12 @@ async function afterLosing(...lines: string[]) {
     }
   });
   const shown = await reconcile();
-  return { site, shown, tasks: async () => (await tasks()).filter((task) => !task.startsWith("no records")) };
+  return {
+    site,
+    shown,
+    reconcile,
+    tasks: async () => (await tasks()).filter((task) => !task.startsWith("no records")),
+  };
 }
 
 it.each([
@@ -89,6 +95,19 @@ it.each([
     ["kv reference set secret/shop/db a=secret/shopping#password", "kv put secret/list a=1"],
     ["access references/shop/db", "write data/list"],
   ],
+  [
+    ["secrets enable -path=flat kv", "kv put flat/key a=1", "kv metadata delete secret/shop/key"],
+    ["access sys/mounts/flat", "access flat/key", "withdrawn metadata/shop/key"],
+  ],
+  [
+    ["kv put secret/shopping a=1", MARK, "write sys/expiring/dismiss path=secret/data/shopping", MARK],
+    [
+      "access data/shopping",
+      "access earlier:sys/expiring/mark/data/shopping",
+      "access sys/expiring/dismiss",
+      "access sys/expiring/mark/data/shopping",
+    ],
+  ],
 ])("keeps the order of %j", async (lines, expected) => {
   const { tasks } = await afterLosing(...lines);
   expect((await tasks()).map((task) => task.replace("secret/", "").replace(/-\d+:/, ":"))).toEqual(expected);
@@ -119,6 +138,22 @@ it("counts the patches that one task stands for", async () => {
 it("does not ask to write a value again that a leaver may know", async () => {
   const { shown } = await afterLosing("kv put secret/shop/db a=1", "write -f sys/offboard/hal");
   expect(shown).toMatch(/write: secret.data.shop.db .*\n.*replace it with a new one/);
+});
+
+it("keeps the copy of a value that a leaver knows due, and marks no later value", async () => {
+  const copy = "kv copy secret/shop/db secret/store/db";
+  const { site, reconcile } = await afterLosing("write -f sys/offboard/hal", copy);
+  await site.run(copy);
+  await site.put("shop/db", { password: "second" });
+  await reconcile();
+  const { out } = await site.run("expiring");
+  expect([out.includes("store/db"), out.includes("shop/db")]).toEqual([true, false]);
+});
+
+it("asks for a new value at an earlier write of a secret that a leaver knows", async () => {
+  const put = "kv put secret/shop/db a=1";
+  const { shown } = await afterLosing(put, "kv copy secret/shop/db secret/db", put, "write -f sys/offboard/hal");
+  expect(shown).toMatch(/earlier-\d+:secret.data.shop.db .*\n.*replace it with a new one/);
 });
 
 it("lists withdrawn access first if too many writes precede a deletion", async () => {

@@ -1,4 +1,4 @@
-import { mkdirSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { Release } from "@strongroom/kubernetes/release";
 import { objectOf } from "@strongroom/kubernetes/testing";
 import { describe, expect, it } from "vitest";
@@ -72,6 +72,7 @@ describe("a repeated recovery", () => {
     const { cluster, release, volume } = await interrupted({});
     for (const pod of release.podNames(3)) {
       mkdirSync(`${volume(pod)}/data/wal`, { recursive: true });
+      writeFileSync(`${volume(pod)}/data/wal/1.wal`, "");
       const status = { initContainerStatuses: [{ name: "gate", state: { running: {} } }] };
       Object.assign((await release.pod(pod)) ?? {}, { status });
     }

@@ -6,15 +6,17 @@ import type { Task } from "./recorded-request.ts";
 export const ORDERED_MAX = 500;
 const SHARE = /(?:^|\/)sys\/shares\//;
 
-/** True for the deletion of a secret, a change of its settings, and a new share, which must not open a replaced value. */
+/** True for the deletion of a secret, a change of its settings or marks, and a new share, which must not open a replaced value. */
 export function countsAsMove({ kind, namedBy, isSetting, path }: LostWrite): boolean {
-  return isSetting || (kind === "deletion" && namedBy.includes("folder")) || (kind === "access" && SHARE.test(path));
+  if (isSetting || path.includes("sys/expiring/")) return true;
+  return (kind === "deletion" && namedBy.includes("folder")) || (kind === "access" && SHARE.test(path));
 }
 
 /** Makes a write a change of access, since those keep their order, if a move follows it. `moves` are sorted by time. */
 export function placedAmong(moves: readonly LostWrite[], write: LostWrite): LostWrite {
   const follows = ({ time, path }: Task): boolean => time > write.time || (time === write.time && path !== write.path);
-  const isInFolder = write.namedBy.includes("folder") || /sys\/(?:expiring|mounts|namespaces)\//.test(write.path);
+  const isInFolder =
+    write.isSecret || write.namedBy.includes("folder") || /sys\/(?:expiring|mounts|namespaces)\//.test(write.path);
   // The changes of one share stay one task unless secrets move or end, so that no ended share is given again.
   const concerns = ({ path, renames, isSetting }: LostWrite): boolean =>
     SHARE.test(write.path) ? !isSetting && !SHARE.test(path) : isInFolder || renames.includes("mount");

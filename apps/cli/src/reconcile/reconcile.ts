@@ -125,7 +125,8 @@ function withLateNotes(found: readonly Task[], listed: readonly Task[]): Task[] 
 /** To repeat the write of a secret that a leaver has read would bring the known value back. */
 function withKnownValues(lost: readonly Task[], others: readonly Task[]): readonly Task[] {
   const known = new Set(others.filter(({ remedy }) => remedy.includes(MAY_KNOW)).map(({ path }) => path));
-  return lost.map((task) => (known.has(task.path) ? { ...task, remedy: `${task.remedy}. ${MAY_KNOW}` } : task));
+  const isKnown = ({ path }: Task): boolean => known.has(path.replace(/^earlier-\d+:/, ""));
+  return lost.map((task) => (isKnown(task) ? { ...task, remedy: `${task.remedy}. ${MAY_KNOW}` } : task));
 }
 
 function concernsLogin({ kind, path }: Task | Revocation): boolean {

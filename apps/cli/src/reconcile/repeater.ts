@@ -21,7 +21,7 @@ const MAY_LACK_ALIAS =
 const LOST_LOGIN =
   "An offboarded client has used this login, which its entity lacks here. If its alias has another name, create that and offboard it too. Run:";
 export const MAY_KNOW =
-  "An offboarded client may know its value: replace it with a new one, not with that of a lost write";
+  "An offboarded client may know its value: replace it with a new one, not with that of a lost write. Do so wherever it still exists, also in copies";
 const MAY_KNOW_MOVED =
   "Secrets were moved or copied, so the client may know restored values from other paths. Leave out no lost write of a secret";
 const UNFINISHED =
@@ -89,6 +89,7 @@ export class Repeater {
 
   /** Returns false if there is nothing to revoke, or if an earlier reconciliation has applied the revocation. */
   async #once(revocation: Revocation): Promise<boolean> {
+    const before = this.followUps.length;
     await this.#knownSecrets(revocation);
     if (!isSweeping(revocation) || this.#options.earlier === undefined) return this.#other(revocation);
     const id = idOf(revocation);
@@ -96,6 +97,7 @@ export class Repeater {
     const count = this.followUps.length;
     const hasRevoked = await this.#other(revocation);
     if (revocation.kind === "offboarding") await this.#lostLogins(revocation);
+    await this.#markDue(this.followUps.slice(before));
     // No later run finds these tasks again, so they are stored together with the ID.
     await this.#write(`${HOLD}/tasks`, { repeated: [id], tasks: this.followUps.slice(count), finished: false });
     return hasRevoked;
@@ -207,6 +209,13 @@ export class Repeater {
     const ids = [client, own, tokenIdOf(hmac) ?? own, entity?.["merged_entity_ids"] ?? []].flat();
     for (const [path, readers] of this.#options.readPaths)
       if (ids.some((id) => readers?.has(id))) this.#mayKnow(path, time);
+  }
+
+  /** A mark follows the copies and rollbacks that tasks repeat. If it is refused, the secret still has its task. */
+  async #markDue(tasks: readonly Task[]): Promise<void> {
+    for (const { path, remedy } of this.#options.isPlan ? [] : tasks)
+      if (remedy === MAY_KNOW)
+        await this.#api.call({ method: "PUT", path: `sys/expiring/mark/${path}`, body: "{}" }, [400, 403, 404]);
   }
 
   #mayKnow(path: string, time: string, remedy = MAY_KNOW): void {

@@ -67,8 +67,13 @@ describe("OfflinePod", () => {
     await expect(pod.untilHeld()).rejects.toThrow("no volume\nIf its volume is lost, add -lost=vault-0.");
   });
 
+  it("has no log if its server was stopped before the first segment was complete", async () => {
+    const { pod } = await start({ [`${VOLUME}/data/wal/next.tmp`]: "" });
+    expect(await pod.hasLog()).toBe(false);
+  });
+
   it("sets the data aside, and lends a file only while it is used", async () => {
-    const { root, pod } = await start({ [`${VOLUME}/data/wal`]: "log" });
+    const { root, pod } = await start({ [`${VOLUME}/data/wal/1.wal`]: "log" });
     expect(await pod.hasLog()).toBe(true);
     for (const _ of [1, 2]) await pod.setDataAside();
     expect(await pod.hasLog()).toBe(false);
@@ -76,7 +81,7 @@ describe("OfflinePod", () => {
     fs.writeFileSync(file, content);
     const seen: boolean[] = [];
     await pod.withFile(file, async (at) => seen.push(fs.readFileSync(root + at, "utf8") === content));
-    expect([seen, filesIn(root)]).toEqual([[true], { [`${VOLUME}/data.old-20300101T000000000Z/wal`]: "log" }]);
+    expect([seen, filesIn(root)]).toEqual([[true], { [`${VOLUME}/data.old-20300101T000000000Z/wal/1.wal`]: "log" }]);
   });
 
   it("saves the audit records of the node, of earlier nodes and of the device, for their owner alone", async () => {

@@ -16,7 +16,7 @@ export const DATA_DIRECTORY: string = `${VOLUME}/data`;
 /** Each gets its arguments as `a` and `b`. */
 const SCRIPTS = {
   remove: `fs.rmSync(a, { recursive: true, force: true });`,
-  exists: `console.log(fs.existsSync(a));`,
+  hasSegment: `console.log(fs.existsSync(a) && fs.readdirSync(a).some((name) => name.endsWith(".wal")));`,
   rename: `if (fs.existsSync(a)) { fs.renameSync(a, b); fs.fsyncSync(fs.openSync(path.dirname(a))); }`,
   list: `console.log(JSON.stringify(fs.globSync("**", { cwd: a, exclude: ["lost+found"] }).filter((name) => fs.statSync(path.join(a, name)).isFile())));`,
   auditFolders: `console.log(JSON.stringify(fs.globSync(["data*/audit", "data*/before-recovery-*/audit"], { cwd: a })));`,
@@ -64,9 +64,9 @@ export class OfflinePod {
     return this.#execute({ command: ["strongroom", ...args] });
   }
 
-  /** False for a volume on which no server has ever had a log. */
+  /** False for a volume on which no server has ever had a log. One that was stopped during its first start leaves only the folder. */
   async hasLog(): Promise<boolean> {
-    return (await text(this.#script("exists", [`${DATA_DIRECTORY}/wal`]))).trim() === "true";
+    return (await text(this.#script("hasSegment", [`${DATA_DIRECTORY}/wal`]))).trim() === "true";
   }
 
   /** Renames the data directory, if there is one. The server then starts as a new node. */

@@ -11,7 +11,7 @@ import { atPlace, type Place, pastRead, placesOf, readPlaces } from "./known-sec
 import type { Trail } from "./trail.ts";
 
 export interface Untraced {
-  readonly kind: "move" | "copy" | "import" | "unmount";
+  readonly kind: "move" | "copy" | "reference" | "import" | "unmount";
   /** The name of a secret, the path of a disabled mount, or `imports`. */
   readonly name: string;
   /** The recorded paths of the reads. There are none if any read may be concerned. */
@@ -41,12 +41,20 @@ export async function untracedReads(
   reads: readonly ClientRead[],
 ): Promise<readonly Untraced[]> {
   const { found, has, hasCopies, hasMovedOriginals } = await resolveTransfers(review, within, recorded);
-  for (const { place, reads: past } of await readPlaces(review, within, reads.map(pastRead))) {
+  const places = [...(await readPlaces(review, within, reads.map(pastRead)))];
+  const readsAt = new Map(places.map((each) => [each.place.mountUuid + each.place.path, each.reads]));
+  for (const { place, flows, reads: past } of places) {
     await review.pacer.step(place.path.length);
+    // A secret through which the client has read is assessed by itself.
+    const followers = (await flows.formerFollowersOf(place)).filter(({ mountUuid, path }) =>
+      past.some((read) => !readsAt.get(mountUuid + path)?.some((same) => same.path === read.path)),
+    );
     await atPlace(review.services, review, place, (hooks, context) => {
       const { id, path: home } = place.namespace;
-      const name = nameOfPath(review, within, home.slice(within.path.length) + context.mount.path + place.path);
+      const nameOf = (path = ""): string => nameOfPath(review, within, home.slice(within.path.length) + path);
+      const name = nameOf(context.mount.path + place.path);
       const paths = past.map(({ path }) => path);
+      for (const each of followers) found.push({ kind: "reference", name: nameOf(flows.pathsOf(each)[0]), paths });
       if (has("move", place)) found.push({ kind: "move", name, paths });
       const isCopy = hooks.isCopy?.(context, place.path);
       // After a deletion, the secret at this path may not be the one that was read.
