@@ -143,6 +143,8 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
       await world.cluster.sweepDuring(administer(world, "auth method", { action: "delete", names }));
       endAccess(world, ({ user }) => user !== undefined);
       world.state.invitation = undefined;
+      // The guests were users of this method.
+      world.state.inviters.length = 0;
       for (const user of USERS) world.state.entities.delete(user);
       for (const user of USERS) world.state.leavers.delete(user);
       await administer(world, "auth method", { names, body: { type: "userpass" } });
