@@ -136,6 +136,6 @@ const EXAMPLES: [Step[]][] = [
   ],
 ];
 
-it("ends with the lost values and readers, and shows nobody a value that the week had not", async () => {
+it("restores the lost values and access, and exposes no value to a new reader", async () => {
   await fc.assert(fc.asyncProperty(weeks, regainsTheWeek), { numRuns: 25, examples: EXAMPLES });
 }, 120_000);
