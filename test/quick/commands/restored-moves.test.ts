@@ -130,6 +130,12 @@ it.each([
   expect(/(withdraw that access|only for versions)/.exec((await afterLosing(line)).shown)?.[1]).toBe(limit);
 });
 
+it("does not ask to repeat a share that has ended after a due mark", async () => {
+  const share = SHARE.replace("viewer", "editor");
+  const { tasks } = await afterLosing(`write -f ${share}`, MARK, `delete ${share}`);
+  expect(await tasks()).toEqual(["access sys/expiring/mark/secret/data/shopping"]);
+});
+
 it("counts the patches that one task stands for", async () => {
   const { shown } = await afterLosing("kv patch secret/shopping a=1", "kv patch secret/shopping b=1");
   expect(shown).toContain("The records have 2 such requests, by root");

@@ -5,10 +5,11 @@ import type { Task } from "./recorded-request.ts";
 /** More tasks of this kind would push withdrawn access off the cluster's list. */
 export const ORDERED_MAX = 500;
 const SHARE = /(?:^|\/)sys\/shares\//;
+const MARK = /(?:^|\/)sys\/expiring\//;
 
 /** True for the deletion of a secret, a change of its settings or marks, and a new share, which must not open a replaced value. */
 export function countsAsMove({ kind, namedBy, isSetting, path }: LostWrite): boolean {
-  if (isSetting || path.includes("sys/expiring/")) return true;
+  if (isSetting || MARK.test(path)) return true;
   return (kind === "deletion" && namedBy.includes("folder")) || (kind === "access" && SHARE.test(path));
 }
 
@@ -19,7 +20,9 @@ export function placedAmong(moves: readonly LostWrite[], write: LostWrite): Lost
     write.isSecret || write.namedBy.includes("folder") || /sys\/(?:expiring|mounts|namespaces)\//.test(write.path);
   // The changes of one share stay one task unless secrets move or end, so that no ended share is given again.
   const concerns = ({ path, renames, isSetting }: LostWrite): boolean =>
-    SHARE.test(write.path) ? !isSetting && !SHARE.test(path) : isInFolder || renames.includes("mount");
+    SHARE.test(write.path)
+      ? !isSetting && !SHARE.test(path) && !MARK.test(path)
+      : isInFolder || renames.includes("mount");
   const nextMove = 1 + moves.findIndex((move) => follows(move) && concerns(move));
   if (nextMove === 0 && !(moves.length > 0 && countsAsMove(write))) return write;
   return { ...write, kind: ["withdrawn", "deletion"].includes(write.kind) ? "withdrawn" : "access", nextMove };
