@@ -8,6 +8,8 @@ export interface PastRead {
   readonly version: number;
   /** True for the call of a webhook, which receives a value before it becomes a version. */
   readonly isWebhook: boolean;
+  /** Set if the client knows only these keys, which follow a secret that it has read. */
+  readonly keys?: readonly string[] | undefined;
   /** Set if the client has read a secret that follows this one. `version` is then the follower's. */
   readonly through?: {
     readonly follower: { readonly mountUuid: string; readonly path: string };

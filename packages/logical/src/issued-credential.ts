@@ -18,8 +18,6 @@ export interface CredentialHooks {
   readonly noun: string;
   /** Yields those that are valid. */
   list(storage: LogicalStorage, nowMs: number): AsyncIterable<IssuedCredential>;
-  /** True if the role of this name admits logins without one. */
-  isOptional?(storage: LogicalStorage, role: string): boolean;
   /** Replaces the origin of one, if it still exists. */
   adopt(storage: LogicalStorage, credential: Pick<IssuedCredential, "rolePath" | "accessor">, origin: Origin): void;
 }

@@ -27,6 +27,7 @@ interface Request {
 
 interface Found {
   readonly requests: readonly Request[];
+  readonly sources?: readonly Record<"path" | "via", string>[];
   /** An item without paths concerns all readers. A member of release 0.5.0 ignores the question. */
   readonly untraced?: readonly { kind: keyof typeof DOUBTS; name: string; paths: readonly string[] }[];
 }
@@ -34,8 +35,8 @@ interface Found {
 const DOUBTS = {
   move: "these secrets were read and may have been moved, and are not found at their new paths",
   copy: "these secrets were read, and were copied or may be copies",
-  reference: "these secrets were read, and their former followers may still have the values",
-  unmount: "secrets may have been moved or copied from or to these disabled engines",
+  reference: "references of these secrets have ended or fail, and both sides may have a value that was read",
+  unmount: "secrets may have been moved, copied or referenced from or to these disabled engines",
   import: "secrets were imported, and the reads at their source are unknown",
 };
 const REQUESTS_MAX = "10000";
@@ -67,14 +68,15 @@ export async function readsBy(api: Api, folder: Folder, recipient: Recipient): P
     const names = listed(others.map(({ person, client }) => person || client));
     doubts.add(`former members are not known, and these others have read here: ${names}`);
   }
-  const { requests, untraced = [] } = await search({ ...own, readers: "true", untraced: "true" });
+  const { requests, untraced = [], sources = [] } = await search({ ...own, readers: "true", untraced: "true" });
   const theirs = new Set(requests.filter(isTheirs).map((each) => each.path));
   for (const [kind, some] of Map.groupBy(untraced, (each) => each.kind)) {
     const names = some.flatMap(({ name, paths }) => (paths.length === 0 ? name : paths.filter((at) => theirs.has(at))));
     if (names.length > 0) doubts.add(kind === "import" ? DOUBTS.import : `${DOUBTS[kind]}: ${listed(names)}`);
   }
   const all = [...last, ...earlier.filter(isTheirs).filter(({ result }) => result === "ok" || result === "wrapped")];
-  const byPath = Map.groupBy(all, (each) => each.path);
+  const followed = sources.filter((each) => theirs.has(each.via)).map((each) => ({ ...each, version: 0 }));
+  const byPath = Map.groupBy([...all, ...followed], (each) => each.path);
   return {
     names: [...byPath.keys()].map((at) => folder.path + at.slice(path.length)).sort(),
     versions: new Map([...byPath].map(([at, reads]) => [at, new Set(reads.map(({ version }) => version))])),

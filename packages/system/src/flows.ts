@@ -1,7 +1,7 @@
 /** The ways of values from secret to secret in one namespace, through chains and through references that have ended. */
 import type { Namespace } from "@strongroom/core/common";
 import type { MountTable } from "@strongroom/core/mounts";
-import type { Flow, FlowEnd, Pacer } from "@strongroom/logical";
+import { type Flow, type FlowEnd, flatMapPaced, type Pacer } from "@strongroom/logical";
 import type { Review } from "./policies/review.ts";
 
 type Side = "source" | "follower";
@@ -62,10 +62,18 @@ export class Flows {
     return await this.#walk(sources, "source");
   }
 
-  /** Returns the secrets that have taken values of this one, and no longer get the new ones. */
-  async formerFollowersOf(source: FlowEnd): Promise<readonly FlowEnd[]> {
-    const followers = await this.#walk([source], "source");
-    return followers.flatMap(({ secret, cutMs }) => (cutMs < Infinity ? secret : []));
+  /** Returns the present and former followers of one secret. With `keys`, only those that still follow these; `*` means all. */
+  followersAt(source: FlowEnd, keys?: readonly string[]): Promise<readonly Reached[]> {
+    const wanted = new Set<string | undefined>(keys);
+    const isWanted = (from: FlowEnd): boolean => idOf(from) !== idOf(source) || wanted.has(from.key) || wanted.has("*");
+    return this.#walk([source], "source", keys && ((flow) => flow.endedMs === undefined && isWanted(flow.source)));
+  }
+
+  /** Returns the sources and the followers of the secrets that `selects` accepts. */
+  async partnersOf(selects: (secret: FlowEnd) => boolean): Promise<readonly FlowEnd[]> {
+    return await flatMapPaced(this.#pacer, [...this.#at.source.values()].flat(), ({ source, follower }) =>
+      selects(source) ? follower : selects(follower) ? source : [],
+    );
   }
 
   /** Returns the paths under which the audit trail may have a secret. `*` stands for the unknown path of a disabled mount. */
@@ -97,14 +105,14 @@ export class Flows {
   }
 
   /** Follows keys, so a secret is not reached through a key that it does not take. */
-  async #walk(starts: readonly FlowEnd[], from: Side): Promise<readonly Reached[]> {
+  async #walk(starts: readonly FlowEnd[], from: Side, takes?: (flow: Flow) => boolean): Promise<readonly Reached[]> {
     const waiting = starts.map((start) => ({ start, at: { ...start, key: undefined } as FlowEnd, untilMs: Infinity }));
     const visited = new Map<string, number>();
     const reached = new Map<string, Reached>();
     for (const { start, at, untilMs: beforeMs } of waiting) {
       for (const flow of this.#at[from].get(idOf(at)) ?? []) {
         await this.#pacer.step();
-        if (at.key !== undefined && (flow[from].key ?? at.key) !== at.key) continue;
+        if (takes?.(flow) === false || !mayBeSameKey(at, flow[from])) continue;
         const next = flow[from === "source" ? "follower" : "source"];
         const [id, untilMs] = [idOf(next), Math.min(beforeMs, flow.endedMs ?? beforeMs)];
         const step = JSON.stringify([id, next.key]);
@@ -119,6 +127,10 @@ export class Flows {
     }
     return [...reached.values()];
   }
+}
+
+function mayBeSameKey(a: FlowEnd, b: FlowEnd): boolean {
+  return a.key === undefined || b.key === undefined || a.key === b.key;
 }
 
 function idOf({ mountUuid, path }: FlowEnd): string {

@@ -1,5 +1,5 @@
 /** The secrets of KV mounts, and the interfaces through which they are read and written. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { canonicalJson } from "@strongroom/runtime";
 import type { Failures } from "./failures.ts";
 import type { Body } from "./move/kind.ts";
@@ -111,7 +111,7 @@ export function digestOf(secret: Secret): string {
           custom: secret.custom_metadata ?? {},
           versions: Object.fromEntries(Object.entries(secret.versions).map(([n, { data }]) => [n, data ?? null])),
         };
-  return createHash("sha256").update(canonicalJson(parts)).digest("base64");
+  return hash("sha256", canonicalJson(parts), "base64");
 }
 
 /** Stands for the state of a secret at one server. */
@@ -136,9 +136,7 @@ export function stampOf(secret: Secret): Stamp {
   ]);
   const deletions = all.flatMap(([, { data, deletion_time }]) => (data && Date.parse(deletion_time)) || []);
   return {
-    hash: createHash("sha256")
-      .update(canonicalJson({ ...secret, versions }))
-      .digest("base64"),
+    hash: hash("sha256", canonicalJson({ ...secret, versions }), "base64"),
     expiresMs: Math.min(...deletions),
     isLossy: secret.lost !== undefined,
   };

@@ -1,15 +1,28 @@
-/** Random chains of copies, against a model of who knows which value. */
+/** Random chains of copies and references, against a model of who knows which value. */
 import type { Verdict } from "@strongroom/runtime";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { works } from "./restored-site.ts";
 import { Site } from "./site.ts";
 
 const PEOPLE = ["ann", "bob", "eve"];
-const KINDS = ["read", "copy", "move", "copy folder", "move folder", "write", "delete", "remount", "unmount"] as const;
+const KINDS = [
+  "read",
+  "copy",
+  "move",
+  "copy folder",
+  "move folder",
+  "write",
+  "delete",
+  "remount",
+  "unmount",
+  "follow",
+  "unfollow",
+] as const;
 /** The numbers choose an existing secret, and a person or a new path. */
 type Step = readonly [kind: (typeof KINDS)[number], first: number, second: number];
 
-const STEP = fc.tuple(fc.constantFrom("read", "read", "copy", "move", ...KINDS), fc.nat(7), fc.nat(7));
+const STEP = fc.tuple(fc.constantFrom("read", "read", "copy", "move", "follow", ...KINDS), fc.nat(7), fc.nat(7));
 /** Chains that random steps seldom make. */
 const CHAINS = [
   "copy 0 2, move 0 4, read 1 0",
@@ -18,6 +31,13 @@ const CHAINS = [
   "write 0 4, copy 0 2, read 2 0, delete 2 0, move 1 2",
   "read 0 0, remount 0 0, copy 0 4, unmount 0 0",
   "copy 0 4, remount 0 0, move 0 6, write 0 0, unmount 2 0, read 1 0",
+  "follow 0 2, read 0 0, delete 0 0",
+  "follow 0 4, read 0 0, unmount 0 0",
+  "follow 0 1, move 0 2, read 0 0, read 1 1",
+  "follow 0 1, move 1 2, read 1 0",
+  "follow 0 1, read 1 0, unfollow 1 0",
+  "follow 0 2, read 0 0, copy 1 4",
+  "follow 0 2, follow 1 4, read 1 0, unfollow 2 0, write 0 0",
   `copy 0 2, read 1 0${", write 0 2".repeat(12)}`,
 ].map((chain) => chain.split(", ").map((step) => step.split(" ").map((word, i) => (i > 0 ? Number(word) : word))));
 
@@ -44,6 +64,10 @@ async function play(site: Site, steps: readonly Step[]) {
     await site.write(at(kind, from), { destination, recursive });
     carry(from, destination, kind === "copy");
   };
+  // A key that follows refuses a write, and a reference refuses a cycle.
+  const create = async (name: string, section: string, body: Record<string, unknown>) => {
+    if (await works(site.write(at(section, name), body))) live.set(name, "");
+  };
   for (const [i, [kind, first, second]] of [["write", 0, 0] as const, ...steps].entries()) {
     const from = [...live.keys()][first % live.size] ?? "";
     const [mount = ""] = from.split("/");
@@ -55,7 +79,9 @@ async function play(site: Site, steps: readonly Step[]) {
       move: () => transfer("move", from, to),
       "copy folder": () => transfer("copy", folderOf(from), folderOf(to), true),
       "move folder": () => transfer("move", folderOf(from), folderOf(to), true),
-      write: () => site.write(at("data", to), { data: { password: `v${i}` } }).then(() => live.set(to, `v${i}`)),
+      write: () => create(to, "data", { data: { password: `v${i}` } }),
+      follow: () => create(to, "references", { keys: { password: `${from}#password` } }),
+      unfollow: () => site.data("delete", at("references", from)),
       delete: () => site.data("delete", at("metadata", from)).then(() => live.delete(from)),
       async remount() {
         await site.write("sys/remount", { from: mount, to: `kv${i}` });
@@ -70,8 +96,15 @@ async function play(site: Site, steps: readonly Step[]) {
     };
     await actions[from === "" ? "write" : kind]();
     await site.pass(5);
+    for (const name of live.keys())
+      live.set(name, (await site.read<{ data: { password: string } }>(at("data", name))).data.password);
   }
   return { live, people };
+}
+
+async function followsWell(site: Site, name: string): Promise<boolean> {
+  const reference = await site.read<{ keys: { state: string }[] }>(at("references", name)).catch(() => undefined);
+  return reference?.keys[0]?.state === "current";
 }
 
 /** Each returns whether its list is complete, and the secrets that it names. */
@@ -98,7 +131,8 @@ describe.each(Object.entries(COMMANDS))("%s", (_name, command) => {
         for (const [name] of [...live].filter(([, value]) => knows.has(value))) {
           const [answer, named] = await command(site, id, folderOf(name));
           answers.add(answer);
-          if (answer === "yes") expect(named).toContain(name);
+          // A follower gets a new value with its source.
+          if (answer === "yes" && !(await followsWell(site, name))) expect(named).toContain(name);
         }
       }
     };

@@ -51,15 +51,86 @@ describe("a secret that a leaver knows", () => {
   it.each([
     ["kv reference delete secret/app/db a b", 3],
     ["kv reference delete secret/app/db a", 3],
+    ["kv reference delete secret/app/db", 3],
     ["kv move secret/app/ other/", 3],
+    ["kv metadata delete secret/shop/db", 3],
+    ["kv put secret/shop/db user=app", 3],
     ["kv get secret/app/db", 0],
   ])("may stay in a follower after %s (exit code %i)", async (line, code) => {
     const { site } = await open();
     await site.put("shop/db", { password: "shop/db", user: "app" });
-    await site.session("kv reference set secret/app/db a=secret/shop/db#password b=secret/shop/db#user", line);
+    await site.session("kv reference set secret/app/db a=secret/shop/db#password b=secret/shop/db#password", line);
     const result = await site.run("offboard lea");
-    expect([result.code, site.shown(result).includes("has read in secret/app/db")]).toEqual([code, code === 3]);
-    expect((await site.run("offboard -accept=secret/app/db lea")).code).toBe(0);
+    expect([result.code, /has read in .*secret.app.db/.test(site.shown(result))]).toEqual([code, code === 3]);
+    expect((await site.run("offboard -accept=secret/app/db -accept=secret/shop/db lea")).code).toBe(0);
+  });
+
+  it.each([
+    ["kv get secret/app/db", []],
+    ["kv reference delete secret/app/db url", ["other/data/job", "secret/data/app/db"]],
+    ["kv move other/job secret/job", ["secret/data/job"]],
+  ])("is due in each follower that keeps it after %s", async (line, paths) => {
+    const { site, due } = await open();
+    await site.put("app/db", { own: "unread" });
+    await site.put("shop/db", { password: "shop/db", pin: "unread" });
+    await site.session(
+      "kv reference set secret/app/db url=secret/shop/db#password pin=secret/shop/db#pin",
+      "kv reference set other/job url=secret/app/db#url",
+      "offboard lea",
+      line,
+      "kv patch secret/shop/db password=new",
+    );
+    await site.pass(5);
+    expect(await due()).toEqual(paths);
+  });
+
+  it.each([
+    ["host=second", ["secret/data/app"]],
+    ["password=second", []],
+  ])("is due in a later follower for as long as its text has it (%s)", async (change, paths) => {
+    const { site, due } = await open();
+    await site.session("offboard lea", "kv patch secret/shop/db host=first pin=unread");
+    const url = "{{secret/shop/db#password}}@{{secret/shop/db#host}}";
+    await site.write("secret/references/app", { keys: { url, pin: "secret/shop/db#pin" } });
+    expect(await due()).toContain("secret/data/app");
+    await site.run(`kv patch secret/shop/db ${change}`);
+    await site.pass(5);
+    await site.session("kv reference delete secret/app", "kv patch secret/shop/db password=third");
+    expect(await due()).toEqual(paths);
+  });
+
+  it.each([
+    "postgres://app:PW@HOST:5432/db",
+    "redis://:PW@HOST",
+    "jdbc:mysql://HOST/db?password=PW&a=HOST",
+    "Pwd=PW;Server=HOST",
+  ])("is due in %s until the password changes", async (form) => {
+    const { site, due, token } = await open();
+    const put = (password: string, host: string) =>
+      site.put("shop/db", { url: form.replace("PW", password).replaceAll("HOST", host) });
+    await put("first", "a");
+    await site.read("secret/data/shop/db", { token });
+    await put("first", "b");
+    await site.run("offboard lea");
+    await put("first", "c");
+    expect(await due()).toEqual(["secret/data/shop/db"]);
+    await put("second", "c");
+    expect(await due()).toEqual([]);
+  });
+
+  it("is dismissed by the name that `expiring` shows, and not marked by a path that reads nothing", async () => {
+    const { site, due } = await open();
+    await site.session("offboard lea", "write sys/expiring/dismiss path=secret/shop/db");
+    for (const path of ["shop/db", "data/absent"])
+      await expect(site.write(`sys/expiring/mark/secret/${path}`)).rejects.toThrow("no secret is at");
+    expect(await due()).toEqual([]);
+  });
+
+  it("is found without a doubt after a flood of refused requests", async () => {
+    const { site, token } = await open();
+    await site.write("sys/batch-read", { paths: Array.from({ length: 200 }, (_, i) => `hidden/${i}`) }, { token });
+    await site.pass(5);
+    expect(await site.session("offboard lea")).toMatch(/secret\/shop\/db.*Clean/s);
   });
 
   it("is named if its mount has moved between the read and the move", async () => {

@@ -388,13 +388,13 @@ describe("the tasks of a hold", () => {
       !       It is back: delete it again. Last by root. If it lets anyone new read a secret, first repeat the earlier writes of that secret below
       !
       ! Warning: access that was withdrawn after the backup may work again. "operator raft hold reconcile" and "operator raft hold done" also work after the release.
-      Success! The cluster holds no work.
+      Success! The cluster is not on hold.
       $ operator raft hold status -field=held
       false
       $ operator raft hold done sys/policies/acl/old
       Success! Tasks left: 0.
       $ operator raft hold release
-      Success! The cluster holds no work."
+      Success! The cluster is not on hold."
     `);
     expect(await tasks()).toEqual([]);
   });

@@ -108,6 +108,10 @@ it.each([
       "access sys/expiring/mark/data/shopping",
     ],
   ],
+  [
+    ["secrets enable -path=flat kv", "kv put flat/old a=1", "kv put flat/key a=2", "kv put flat/old a=1 b=1"],
+    ["write sys/mounts/flat", "write earlier:flat/old", "write flat/key", "write flat/old"],
+  ],
 ])("keeps the order of %j", async (lines, expected) => {
   const { tasks } = await afterLosing(...lines);
   expect((await tasks()).map((task) => task.replace("secret/", "").replace(/-\d+:/, ":"))).toEqual(expected);
@@ -130,10 +134,40 @@ it.each([
   expect(/(withdraw that access|only for versions)/.exec((await afterLosing(line)).shown)?.[1]).toBe(limit);
 });
 
-it("does not ask to repeat a share that has ended after a due mark", async () => {
+it.each([
+  MARK,
+  "kv metadata delete secret/shop/key",
+  "kv copy secret/shop/db secret/db",
+  "kv move secret/shopping secret/list",
+])("does not ask to repeat a share that has ended after %s", async (line) => {
   const share = SHARE.replace("viewer", "editor");
-  const { tasks } = await afterLosing(`write -f ${share}`, MARK, `delete ${share}`);
-  expect(await tasks()).toEqual(["access sys/expiring/mark/secret/data/shopping"]);
+  const { tasks } = await afterLosing(`write -f ${share}`, line, `delete ${share}`);
+  expect((await tasks()).filter((task) => /^access .*shares/.test(task))).toEqual([]);
+});
+
+it.each([
+  ["flat/key", 1],
+  ["flat/data/key", 1],
+  ["secret/key", 0],
+])("lists a copy that was edited later before %s loses its value (%i)", async (name, count) => {
+  const old = await Site.open();
+  await old.session("secrets enable -path=flat kv", `kv put ${name} a=1`);
+  const { reconcile, tasks } = await restored(old, async () => {
+    for (const line of ["put secret/copy a=1", `put ${name} a=2`, "patch secret/copy b=1"]) {
+      old.time.jumpWall(1);
+      await old.run(`kv ${line}`);
+    }
+  });
+  await reconcile();
+  const writes = (await tasks()).filter((task) => task.startsWith("write"));
+  expect(writes.slice(0, -2)).toEqual(Array(count).fill(`write ${EARLIER}secret/data/copy`));
+});
+
+it("says how to repeat the write of a reference", async () => {
+  const old = await Site.open();
+  await old.session("kv put secret/db a=1", "kv reference set secret/app a=secret/db#a");
+  const { reconcile } = await restored(old, () => old.put("db", { a: 2 }).then(() => old.pass(5)));
+  expect(await reconcile()).toMatch(/secret.data.app .*\n.*run `kv reference set` again/);
 });
 
 it("counts the patches that one task stands for", async () => {

@@ -18,11 +18,11 @@ export function placedAmong(moves: readonly LostWrite[], write: LostWrite): Lost
   const follows = ({ time, path }: Task): boolean => time > write.time || (time === write.time && path !== write.path);
   const isInFolder =
     write.isSecret || write.namedBy.includes("folder") || /sys\/(?:expiring|mounts|namespaces)\//.test(write.path);
-  // The changes of one share stay one task unless secrets move or end, so that no ended share is given again.
-  const concerns = ({ path, renames, isSetting }: LostWrite): boolean =>
+  // The changes of one share stay one task unless its folder moves, so that no ended share is given again.
+  const concerns = (move: LostWrite): boolean =>
     SHARE.test(write.path)
-      ? !isSetting && !SHARE.test(path) && !MARK.test(path)
-      : isInFolder || renames.includes("mount");
+      ? move.renames.length > 0 && (write.path.includes(sourceOf(move)) || write.path.includes("/approver:"))
+      : isInFolder || move.renames.includes("mount");
   const nextMove = 1 + moves.findIndex((move) => follows(move) && concerns(move));
   if (nextMove === 0 && !(moves.length > 0 && countsAsMove(write))) return write;
   return { ...write, kind: ["withdrawn", "deletion"].includes(write.kind) ? "withdrawn" : "access", nextMove };
@@ -30,7 +30,11 @@ export function placedAmong(moves: readonly LostWrite[], write: LostWrite): Lost
 
 /** The replacement of a value follows all changes of access, and so all moves. */
 export function withMoveNote(moves: readonly LostWrite[], task: Task): Task {
-  const sourceOf = ({ path }: Task): string => /\/move(\/.*)/.exec(path)?.[1] ?? "";
   const move = task.kind === "password" && moves.find((at) => at.renames[0] && task.path.includes(sourceOf(at)));
   return move ? { ...task, remedy: `${task.remedy}. If ${move.path} has moved it, do that at its new path` } : task;
+}
+
+/** Returns the moved path below its mount, or "" if a whole mount has moved. */
+function sourceOf({ path }: Task): string {
+  return /\/move(\/.*)/.exec(path)?.[1] ?? "";
 }

@@ -25,6 +25,8 @@ export interface LostWrite extends Task {
   readonly isCheckable: boolean;
   /** The write has replaced a stored value. */
   readonly isSecret: boolean;
+  /** It has done so in an engine that keeps the earlier values. */
+  readonly hasVersions: boolean;
   /** It decides what later writes of secrets do, as their retention and references do. */
   readonly isSetting: boolean;
   /** The clocks of two nodes cannot show whether the deletion by one has followed the write by the other. */
@@ -50,6 +52,8 @@ const MOVED: Loss = ["access", "The move or copy is lost, and later tasks can na
 const RENEWED: Loss = ["access", "A renewal may have shortened another client's token: give it that end again"];
 const TIMED = ". It was limited in time: keep its end, or withdraw that access if the end has passed";
 const BY_VERSION = "Repeat it only for versions with the values that it meant: those since the backup have new numbers";
+const FOLLOWED =
+  "Its reference waits during a hold: repeat the writes of its sources and any by hand, and run `kv reference set` again";
 const UNKNOWN: Loss = ["access", "This command does not know what the request does: see whether to repeat it"];
 
 /** Undefined if nothing is to be done. A revocation that has ended anything is repeated, and does not get here. */
@@ -107,13 +111,15 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
     // The deletion of a stored value may only have hidden one version of it.
     isCheckable: deletes && classes.some((each) => each !== "secret" && each !== "none"),
     isSecret: classes.includes("secret"),
+    hasVersions: record.response?.data?.["version"] !== undefined,
     isSetting,
     renames: effects.flatMap(({ renames }) => renames ?? []),
     namedBy: effects.flatMap(({ namedBy = [] }) => namedBy),
   };
 }
 
-function remedyOf([kind, remedy]: Loss, { request }: RequestRecord): string {
+function remedyOf([kind, remedy]: Loss, { request, auth }: RequestRecord): string {
+  if (auth?.display_name === "reference") return FOLLOWED;
   const { ttl, expiration, versions } = request?.data ?? {};
   if (versions && (kind === "deletion" || request?.path?.includes("/undelete/"))) return BY_VERSION;
   return kind === "access" && (ttl || expiration) ? remedy + TIMED : remedy;

@@ -2,7 +2,7 @@
 import type { AuditHeads } from "@strongroom/audit";
 import type { PacedApi } from "@strongroom/transfer";
 import type { History } from "./history.ts";
-import type { Renamable } from "./lost-writes.ts";
+import type { LostWrite, Renamable } from "./lost-writes.ts";
 import type { Task } from "./recorded-request.ts";
 import { mayHaveRenamed } from "./renames.ts";
 import { isWithinMount } from "./revocations.ts";
@@ -11,6 +11,8 @@ const MAY_BE_BACK =
   "It may be back after an earlier task, under another name, or as a converted share: delete it if it exists";
 const WITHDRAW_FIRST =
   "It was changed again later: withdraw now what its changes withdrew, and grant only at its last task, by any path. Create a missing group without members";
+const COPY_FIRST =
+  "It was written again later. If one of its writes took a value from a secret without versions, repeat that now, before a task replaces the value";
 const VALUES_FIRST = ". If it lets anyone new read a secret, first repeat the earlier writes of that secret below";
 const MAY_BE_MISSED =
   "A mount may have moved, and revocations and lost key versions are applied at their recorded paths. Move it there, reconcile again, and repeat its revocations by prefix";
@@ -54,8 +56,20 @@ export async function writeTasks(
       lost.push({ kind, path: `first:${task.path}`, time: firstTime, remedy: WITHDRAW_FIRST });
     if (isAbsent && mayBeRewritten) lost.push({ ...task, kind: "write", remedy: MAY_BE_REWRITTEN });
   }
+  lost.push(...earlyCopies(writes));
   const [firstValue] = writes.flatMap((one) => (one.isSecret && one.kind === "write" && one.firstTime) || []).sort();
   return { found: lost.map((task) => ({ ...task, remedy: remedyOf(task, firstValue) })), absent };
+}
+
+/** A task stands at the last write of its secret. By then, an engine without versions may have lost a value that it needs. */
+function earlyCopies(writes: readonly LostWrite[]): Task[] {
+  const secrets = writes.filter(({ isSecret }) => isSecret);
+  const overwrites = secrets.filter(({ hasVersions }) => !hasVersions);
+  return secrets.flatMap(({ kind, path, time, firstTime = time }) =>
+    firstTime < time && overwrites.some((other) => firstTime < other.time && other.time < time)
+      ? { kind, path: `earlier-${Date.parse(firstTime)}:${path}`, time: firstTime, remedy: COPY_FIRST }
+      : [],
+  );
 }
 
 /** `firstValue` is the time of the first write of a secret whose task follows those of access. */

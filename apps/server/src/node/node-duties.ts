@@ -2,12 +2,11 @@
 
 import { join } from "node:path";
 import type { AuditLog } from "@strongroom/audit";
-import { type Barrier, SharedCommandAuthenticator } from "@strongroom/barrier";
+import { SharedCommandAuthenticator } from "@strongroom/barrier";
 import {
   AddressKeeper,
   Autopilot,
   CheckpointKeeper,
-  type ClusterClient,
   DEFAULT_AUTOPILOT,
   DEFAULT_CHECKPOINTS,
   DEFAULT_LOG_TRIMMING,
@@ -17,18 +16,15 @@ import {
   JoinService,
   LogTrimmer,
   type MembershipManager,
-  type NodeIdentity,
-  type NodeRecord,
   NodeWalDisk,
   StateProver,
   serveAttestations,
   VersionKeeper,
-  type WorkerStore,
 } from "@strongroom/cluster";
 import { type Core, currentAutopilotSettings, freshMemberUnsealSettings } from "@strongroom/core";
 import { asError, type PeriodicDuty, utf8 } from "@strongroom/runtime";
 import { nodeRandom } from "@strongroom/runtime/node";
-import { isStaticSeal, type KeyServices } from "@strongroom/seal";
+import { isStaticSeal } from "@strongroom/seal";
 import { localRow } from "@strongroom/storage";
 import { AutoUnseal } from "../seal/auto-unseal.ts";
 import { JoinOpening } from "../seal/join-opening.ts";
@@ -36,7 +32,7 @@ import { unsealAgain } from "../seal/kept-root-key.ts";
 import { KEY_CHANGE_METHOD, KeyServiceDuty } from "../seal/key-service-duty.ts";
 import { MemberUnsealing } from "../seal/member-unsealing.ts";
 import type { NodeSealGate } from "../seal/node-seal-gate.ts";
-import { SealHost } from "../seal/seal-host.ts";
+import { SealHost, type SealHostParts } from "../seal/seal-host.ts";
 import { StaticKeyDuty } from "../seal/static-key-duty.ts";
 import { HttpsCertifier, serveCertificates } from "../wiring/https-certifier.ts";
 import { joinAuthority } from "../wiring/join-authority.ts";
@@ -44,16 +40,12 @@ import { NodeDirectory } from "../wiring/node-directory.ts";
 import { withMemberNames } from "./member-names.ts";
 import type { WorkerHostParts } from "./worker-parts.ts";
 
-interface DutyParts extends WorkerHostParts {
+interface DutyParts
+  extends WorkerHostParts,
+    Pick<SealHostParts, "store" | "cluster" | "barrier" | "identity" | "self" | "keyServices"> {
   readonly core: Core;
-  readonly store: WorkerStore;
-  readonly cluster: ClusterClient;
-  readonly barrier: Barrier;
   readonly manager: MembershipManager;
-  readonly identity: NodeIdentity;
-  readonly self: NodeRecord;
   readonly seal: NodeSealGate;
-  readonly keyServices: KeyServices;
   readonly auditLog: AuditLog;
 }
 

@@ -3,43 +3,27 @@
  * presents the token again. The key is sent encrypted to an ephemeral key that the node's identity key has signed. The
  * token's row is marked before the key is sent, so that a token unseals one node once.
  */
-import type { Barrier } from "@strongroom/barrier";
 import {
-  type ClusterClient,
   decodeJoinToken,
   decodeJoinTokenRow,
   encodeJoinTokenRow,
   joinTokenKey,
-  type NodeIdentity,
   type ServedCaller,
-  type WorkerStore,
 } from "@strongroom/cluster";
 import type { Core } from "@strongroom/core";
-import {
-  asError,
-  concatBytes,
-  copyBytes,
-  type Entropy,
-  type RuntimeParts,
-  StrongroomError,
-  sleep,
-} from "@strongroom/runtime";
+import { asError, concatBytes, copyBytes, type RuntimeParts, StrongroomError, sleep } from "@strongroom/runtime";
 import { runTransaction, UnavailableError } from "@strongroom/storage";
-import type { NodeDirectory } from "../wiring/node-directory.ts";
 import { createRootKeyRequest, sealRootKey, verifyRootKeyRequest } from "./root-key-request.ts";
+import type { SealHostParts } from "./seal-host.ts";
 
 const OPEN_METHOD = "join.open";
 
-export interface JoinOpeningParts extends RuntimeParts {
+export interface JoinOpeningParts
+  extends RuntimeParts,
+    Pick<SealHostParts, "store" | "cluster" | "barrier" | "identity" | "nodes" | "entropy"> {
   readonly core: Pick<Core, "hasJoinEnded">;
-  readonly store: WorkerStore;
-  readonly cluster: ClusterClient;
-  readonly barrier: Barrier;
-  readonly identity: NodeIdentity;
-  readonly nodes: NodeDirectory;
   /** Unseals this node's barrier; the caller wipes the bytes. */
   readonly open: (rootKey: Uint8Array) => Promise<void>;
-  readonly entropy: Entropy;
 }
 
 /** The token does not allow unsealing: it was not created for it, was already used for it, or has expired. */

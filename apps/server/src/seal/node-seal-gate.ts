@@ -2,14 +2,12 @@
 import { Barrier, createKeyWrap, decodeClusterRecord, SharedKeys } from "@strongroom/barrier";
 import {
   CLUSTER_VERSION_KEY,
-  type ClusterClient,
   createClusterCa,
   encodeClusterVersion,
   encodeNodeRecord,
   type NodeRecord,
   nodeKey,
   SUPPORTED_VERSION,
-  type WorkerStore,
 } from "@strongroom/cluster";
 import {
   AlreadyInitializedError,
@@ -19,15 +17,7 @@ import {
   type SealStatus,
   type StaticKeyStatus,
 } from "@strongroom/core";
-import {
-  type Entropy,
-  fromUtf8,
-  type RuntimeParts,
-  type SecretBytes,
-  silentLogger,
-  toUuid,
-  utf8,
-} from "@strongroom/runtime";
+import { fromUtf8, type RuntimeParts, type SecretBytes, silentLogger, toUuid, utf8 } from "@strongroom/runtime";
 import {
   createEphemeralKey,
   createSeal,
@@ -35,7 +25,6 @@ import {
   decodeSealRecord,
   encodeRequest,
   isStaticSeal,
-  type KeyServices,
   type NewSeal,
   type OperationPhase,
   type OperationReply,
@@ -47,32 +36,34 @@ import { CLUSTER_KEY, limitMs, SEAL_RECORD_KEY, type TimeLimit, Transaction } fr
 import { callServed } from "./call-served.ts";
 import { KEY_CHANGE_METHOD } from "./key-service-duty.ts";
 import { encodeOwnGiven, openOwnReply } from "./operation-messages.ts";
-import { decodeStatus, encodeOwnShare, OWN_METHOD, type OwnCeremonyStatus, SHARE_CONTEXT } from "./seal-host.ts";
+import {
+  decodeStatus,
+  encodeOwnShare,
+  OWN_METHOD,
+  type OwnCeremonyStatus,
+  type SealHostParts,
+  SHARE_CONTEXT,
+} from "./seal-host.ts";
 import { STATIC_KEY_METHOD } from "./static-key-duty.ts";
 import { storedSealRecord } from "./stored-seal-record.ts";
-import type { WorkerTurnover } from "./worker-turnover.ts";
 
-export interface NodeSealGateParts extends RuntimeParts {
-  readonly store: WorkerStore;
-  readonly cluster: ClusterClient;
-  readonly barrier: Barrier;
+export interface NodeSealGateParts
+  extends RuntimeParts,
+    Pick<SealHostParts, "store" | "cluster" | "barrier" | "keyServices" | "turnover" | "entropy"> {
   /** The record of this node that init writes. */
   readonly self: NodeRecord;
   readonly clusterName: string;
-  readonly keyServices: KeyServices;
   /** True on a node that is configured to join: it never creates a cluster. */
   readonly joins: boolean;
   /** Returns the sign that the cluster of this node exists already, if there is one. */
   readonly signOfCluster?: () => Promise<string | undefined>;
   /** True if a cluster has certified this node. */
   readonly isMember: () => boolean;
-  readonly turnover: WorkerTurnover;
   /**
    * Replaces every worker of this node, and ends the turnover. Resolves when only new ones accept connections; never
    * rejects.
    */
   readonly restartWorkers: () => Promise<void>;
-  readonly entropy: Entropy;
 }
 
 /** The status does not wait longer for a key service that is silent. */

@@ -18,7 +18,6 @@ export const SECRET_IDS: CredentialHooks = {
       await storage.pacer.step();
     }
   },
-  isOptional: (storage, role) => ROLES.read(storage, role)?.bindSecretId === false,
   adopt(storage, { rolePath, accessor }, origin) {
     const role = ROLES.read(storage, rolePath.slice(ROLES.folder.length));
     const found = role && findByAccessor(storage, role, accessor);

@@ -3,22 +3,18 @@
  * stored. Operators refer to it by its accessor.
  */
 import { createHmac } from "node:crypto";
-import { JsonRow, type LogicalStorage, type Origin, type RequestContext } from "@strongroom/logical";
+import {
+  JsonRow,
+  type LogicalStorage,
+  type Origin,
+  type RequestContext,
+  type VaultSecretId,
+} from "@strongroom/logical";
 import { assert, fromHex, toHex } from "@strongroom/runtime";
 import type { RoleRow } from "./role-row.ts";
 
-export interface SecretIdRow {
-  readonly accessor: string;
-  readonly creationMs: number;
-  readonly lastUpdatedMs: number;
-  /** In log time. 0: never. */
-  readonly expirationMs: number;
-  readonly ttlSeconds: number;
-  /** The remaining uses. 0: unlimited. */
-  readonly numUses: number;
-  readonly metadata: { readonly [key: string]: string };
-  readonly cidrList: readonly string[];
-  readonly tokenBoundCidrs: readonly string[];
+/** The expiry is in log time, and `numUses` counts the remaining uses. */
+export interface SecretIdRow extends Omit<VaultSecretId, "role" | "key" | "hmac"> {
   /** Names its owner, and ends nothing. Undefined if it was made before cluster version 10, or by another server. */
   readonly origin: Origin | undefined;
   /** Present if a client chose it in the form of a generated one, from cluster version 11 on. */

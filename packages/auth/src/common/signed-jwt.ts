@@ -34,10 +34,7 @@ export function withoutNulls(members: Claims): Claims {
 
 /** Undefined unless `json` is a JSON object. Members that are null are left out. */
 export function parseClaims(json: Uint8Array): Claims | undefined {
-  return orUndefined(() => {
-    const value: unknown = JSON.parse(fromUtf8(json));
-    return typeof value === "object" && value !== null && !Array.isArray(value)
-      ? withoutNulls(value as Claims)
-      : undefined;
-  });
+  const value: unknown = orUndefined(() => JSON.parse(fromUtf8(json)));
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return undefined;
+  return withoutNulls(value as Claims);
 }

@@ -1,5 +1,5 @@
 /** Reads what a response with the status of an error says. Only this file knows the texts of servers. */
-import { fromUtf8 } from "@strongroom/runtime";
+import { fromUtf8, orUndefined } from "@strongroom/runtime";
 import type { JsonObject } from "../types.ts";
 import type { RawReply } from "./http-types.ts";
 
@@ -72,12 +72,8 @@ export function parseObject(
   text: string | Uint8Array,
   parse: (text: string) => unknown = JSON.parse,
 ): JsonObject | undefined {
-  try {
-    const value = parse(typeof text === "string" ? text : fromUtf8(text));
-    return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as JsonObject) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = orUndefined(() => parse(typeof text === "string" ? text : fromUtf8(text)));
+  return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as JsonObject) : undefined;
 }
 
 /** A date is compared with the response's own, because the local clock may be wrong (RFC 9110 §10.2.3). */

@@ -1,5 +1,5 @@
 /** Role definitions and role assignments in Azure Resource Manager. The caller chooses the ID of an assignment. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { OutsideChange } from "@strongroom/logical";
 import { type Json, objectOf, type ProviderApi, textOf } from "@strongroom/network/provider";
 import { toUuid } from "@strongroom/runtime";
@@ -79,9 +79,7 @@ export class AzureAssignments {
   }
 
   #urlOf({ mark, roleId, scope, name }: Assignment): string {
-    const digest = createHash("sha256")
-      .update(JSON.stringify([mark, roleId, scope]).toLowerCase())
-      .digest();
+    const digest = hash("sha256", JSON.stringify([mark, roleId, scope]).toLowerCase(), "buffer");
     return this.#url(`${scope}/${PROVIDER}/roleAssignments/${name ?? toUuid(digest.subarray(0, 16))}`);
   }
 

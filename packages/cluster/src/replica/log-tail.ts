@@ -16,7 +16,7 @@ import {
   toIndex,
   UnavailableError,
 } from "@strongroom/raft";
-import { assert } from "@strongroom/runtime";
+import { assert, NO_BYTES } from "@strongroom/runtime";
 
 export interface LogTailLimits {
   readonly maxBytes: number;
@@ -37,8 +37,6 @@ const ENTRY_COST_BYTES = 96;
 
 /** The part of the limits that applies to entries which every member has. */
 const SHARED_SHARE = 1 / 16;
-
-const NO_BYTES = new Uint8Array(0);
 
 export class LogTail implements LogStorage {
   readonly #limits: LogTailLimits;

@@ -10,7 +10,7 @@
  * worker advances its floor past them, and its next applied command settles their outcome.
  */
 import { decodeConfChangeV2 } from "@strongroom/raft";
-import { assert } from "@strongroom/runtime";
+import { assert, NO_BYTES } from "@strongroom/runtime";
 import { decodeCommand, isMalformed } from "@strongroom/storage";
 import type { NotCommittedReason } from "../port/messages.ts";
 import { REGISTRATION_SEQUENCE } from "../state/registration.ts";
@@ -81,7 +81,6 @@ const MAX_PENDING = 16;
  * without a verdict; their clients got `outcome_unknown` long ago.
  */
 const MAX_ABANDONED = 4_096;
-const NO_BYTES = new Uint8Array(0);
 
 function isUntaken(open: Open): boolean {
   return open.pending.length === 0 && !open.forgotten;

@@ -10,7 +10,7 @@ import {
   type ProposeResult,
   type RawNode,
 } from "@strongroom/raft";
-import { assert } from "@strongroom/runtime";
+import { assert, NO_BYTES } from "@strongroom/runtime";
 import { encodeEntryBody, LIMITS } from "@strongroom/storage";
 import type { WorkerToReplica } from "../port/messages.ts";
 import type { Instant, LogClock } from "../state/log-clock.ts";
@@ -38,8 +38,6 @@ export interface ProposalsParts {
 
 type PeerProposal = Extract<PeerMessage, { type: "propose" | "propose-membership" }>;
 type WorkerProposal = Extract<WorkerToReplica, { type: "propose" | "propose-membership" }>;
-
-const NO_BYTES = new Uint8Array(0);
 
 const PACK_LIMITS = { maxBytes: 256 * 1024, maxCommands: LIMITS.commandsPerEntry };
 

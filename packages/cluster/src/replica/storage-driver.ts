@@ -12,7 +12,7 @@ import {
   type SnapshotMetadata,
   toIndex,
 } from "@strongroom/raft";
-import { assert } from "@strongroom/runtime";
+import { assert, NO_BYTES } from "@strongroom/runtime";
 import type { ApplyResult } from "../state/types.ts";
 import { AppendQueue } from "./append-queue.ts";
 import type { AppliedState, ReceivedGeneration } from "./applied-state.ts";
@@ -46,8 +46,6 @@ export interface StorageDriverParts {
   /** The state was replaced. */
   readonly onSwitched: (received: ReceivedGeneration) => void;
 }
-
-const NO_BYTES = new Uint8Array(0);
 
 export class StorageDriver {
   readonly applies: ApplyPipeline;

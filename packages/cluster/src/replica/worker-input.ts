@@ -1,5 +1,7 @@
 /** Attaches workers to a replica, and passes each of their messages to the part that handles it. */
+
 import type { NodeId } from "@strongroom/raft";
+import { NO_BYTES } from "@strongroom/runtime";
 import type { ClusterTimings } from "@strongroom/storage";
 import type { WorkerToReplica } from "../port/messages.ts";
 import type { Instant } from "../state/log-clock.ts";
@@ -24,8 +26,6 @@ export interface WorkerInputParts {
   /** Peers must get this node's status at once. */
   readonly onStatusChange: () => void;
 }
-
-const NO_BYTES = new Uint8Array(0);
 
 export class WorkerInput {
   readonly #parts: WorkerInputParts;

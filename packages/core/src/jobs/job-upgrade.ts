@@ -3,16 +3,16 @@
  * mounts for due jobs. Afterwards it switches the index on, and gives each mount that has rows one job that plans them.
  */
 import { scopeKey } from "@strongroom/barrier";
-import { asError, type Logger } from "@strongroom/runtime";
+import { asError } from "@strongroom/runtime";
 import { clusterVersionOf, mapKey, prefixRange } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { scopeOf } from "../common/system-scope.ts";
 import { JOB_INDEX } from "../node/cluster-view.ts";
 import { backfillIdOf, SWITCH, SWITCH_KEY } from "./job-keys.ts";
-import { type JobOwners, jobsOf, type MountRef } from "./job-owner.ts";
+import { jobsOf, type MountRef } from "./job-owner.ts";
 import { dueMsOf, idOf, pathOf, planOrRun } from "./job-planner.ts";
-import type { JobRows, RowCursor } from "./job-rows.ts";
-import type { DueJob } from "./job-runner.ts";
+import type { RowCursor } from "./job-rows.ts";
+import type { DueJob, JobRunnerParts } from "./job-runner.ts";
 
 const MOUNTS_PER_COMMAND = 256;
 /** A search of the rows rests for a multiple of its own duration. */
@@ -23,11 +23,7 @@ const LONGEST_REST_MS = 5_000;
 /** Rows that only expire can be many, and are in no hurry. */
 const EXPIRE_EVERY_MS = 60_000;
 
-export interface JobUpgradeParts {
-  readonly rows: JobRows;
-  readonly owners: JobOwners;
-  readonly logger: Logger;
-}
+export type JobUpgradeParts = Pick<JobRunnerParts, "rows" | "owners" | "logger">;
 
 type Offer = (jobs: readonly DueJob[]) => Promise<void>;
 

@@ -13,14 +13,11 @@ import type { Lane } from "../background/lanes.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { ownerId } from "../common/namespace.ts";
 import type { Mount, MountTable } from "../mounts/mount-table.ts";
-import type { Mounts } from "../mounts/mounts.ts";
 import type { LaneHealth } from "./lane-health.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
-import type { LeaseInternals } from "./lease-internals.ts";
-import type { FoundLease } from "./lease-manager.ts";
-import type { LeaseMetrics } from "./lease-metrics.ts";
+import type { FoundLease, LeaseManagerParts } from "./lease-manager.ts";
 import { leaseIdOf, leaseOwner } from "./lease-paths.ts";
-import type { LeaseRef, LeaseRows } from "./lease-rows.ts";
+import type { LeaseRef } from "./lease-rows.ts";
 import type { TokenExpiry } from "./lease-store.ts";
 import { OBSTACLES, type Obstacle, type ParkedLeases } from "./parked-leases.ts";
 
@@ -47,12 +44,11 @@ export interface DueLease {
   readonly lane: Lane;
 }
 
-export interface LeaseRevokerParts extends RuntimeParts {
-  readonly rows: LeaseRows;
-  readonly internals: LeaseInternals;
+export interface LeaseRevokerParts
+  extends RuntimeParts,
+    Pick<LeaseManagerParts, "rows" | "internals" | "mounts" | "metrics"> {
   readonly parked: ParkedLeases;
   readonly health: LaneHealth;
-  readonly mounts: Mounts;
   readonly tokens: TokenExpiry;
   /** The context of an engine's hook: a state to read while the hook runs. */
   readonly context: (
@@ -60,7 +56,6 @@ export interface LeaseRevokerParts extends RuntimeParts {
     mount: Mount,
     wait: { readonly deadlineMs: number; readonly signal: AbortSignal },
   ) => PrepareContext;
-  readonly metrics: LeaseMetrics;
   /** Called when leases of a mount were processed. */
   readonly onWorked: (mountUuid: string) => void;
 }

@@ -12,15 +12,12 @@ import type { LeaderStore } from "../background/leader-store.ts";
 import { type Owned, ROOT_NAMESPACE } from "../common/namespace.ts";
 import { rangePages } from "../common/pages.ts";
 import type { MountEntry } from "../mounts/mount-entry.ts";
-import type { Mounts } from "../mounts/mounts.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { adjustLeaseCount } from "../quotas/lease-counts.ts";
-import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
 import { batchHolder, DUE_LEASES, isTaskKey, taskKey, taskRange } from "./lease-keys.ts";
-import type { FoundLease, LeaseManager } from "./lease-manager.ts";
+import type { FoundLease, LeaseManager, LeaseManagerParts } from "./lease-manager.ts";
 import { prefixesOf } from "./lease-paths.ts";
-import type { LeaseRows } from "./lease-rows.ts";
 
 /**
  * Ends all leases under `prefix` of a mount that were created before the task: compared by their positions in the log,
@@ -60,13 +57,9 @@ const ROW = new JsonRow<LeaseTask>("a lease task", { version: 1 });
 const TASKS_PER_PAGE = 16;
 const LEASES_PER_PAGE = 256;
 
-export interface LeaseTasksParts {
-  readonly barrier: Barrier;
-  readonly rows: LeaseRows;
+export interface LeaseTasksParts extends Pick<LeaseManagerParts, "barrier" | "rows" | "mounts" | "leaseQuotas"> {
   readonly manager: LeaseManager;
-  readonly mounts: Mounts;
   readonly namespaces: NamespaceStore;
-  readonly leaseQuotas: LeaseQuotas;
   readonly logger: Logger;
 }
 

@@ -1,18 +1,14 @@
 /** Connects the parts of the leases, and lists their background tasks. */
-import type { Barrier } from "@strongroom/barrier";
-import type { Entropy, Metrics, RuntimeParts } from "@strongroom/runtime";
+import type { Metrics, RuntimeParts } from "@strongroom/runtime";
 import type { ReplicatedStore } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
-import type { Bounds } from "../identity/bounds.ts";
-import type { Mounts } from "../mounts/mounts.ts";
 import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
-import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import { expiryWorker } from "./expiry-worker.ts";
 import { LaneHealth } from "./lane-health.ts";
 import { LeaseCounter } from "./lease-counter.ts";
 import { LeaseInternals } from "./lease-internals.ts";
-import { LeaseManager } from "./lease-manager.ts";
+import { LeaseManager, type LeaseManagerParts } from "./lease-manager.ts";
 import { type LeaseMetrics, leaseMetrics } from "./lease-metrics.ts";
 import { LeaseRetrier } from "./lease-retrier.ts";
 import { LeaseRevoker, type LeaseRevokerParts } from "./lease-revoker.ts";
@@ -20,15 +16,13 @@ import { LeaseRows } from "./lease-rows.ts";
 import { LeaseTasks } from "./lease-tasks.ts";
 import { ParkedLeases } from "./parked-leases.ts";
 
-export interface LeasesParts extends RuntimeParts, Pick<LeaseRevokerParts, "tokens" | "context" | "onWorked"> {
+export interface LeasesParts
+  extends RuntimeParts,
+    Pick<LeaseRevokerParts, "tokens" | "context" | "onWorked">,
+    Pick<LeaseManagerParts, "barrier" | "mounts" | "leaseQuotas" | "bounds" | "entropy"> {
   readonly store: Pick<ReplicatedStore, "logTimeMs">;
-  readonly barrier: Barrier;
-  readonly mounts: Mounts;
   readonly namespaces: NamespaceStore;
   readonly keys: NamespaceKeys;
-  readonly leaseQuotas: LeaseQuotas;
-  readonly bounds: Bounds;
-  readonly entropy: Entropy;
   readonly metrics: Metrics;
 }
 

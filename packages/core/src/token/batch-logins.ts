@@ -3,7 +3,7 @@
  * secret ID and display name share a record. It expires somewhat later than they do, so most logins write nothing.
  */
 import { createHash } from "node:crypto";
-import type { Barrier, BarrierView } from "@strongroom/barrier";
+import type { BarrierView } from "@strongroom/barrier";
 import { expiringRows, type TokenCreators } from "@strongroom/logical";
 import { NO_BYTES } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
@@ -12,13 +12,11 @@ import type { LeaderStore } from "../background/leader-store.ts";
 import { namespaceOf } from "../common/namespace.ts";
 import { folderPages } from "../common/pages.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
-import { type IdentityRows, readJson, writeJson } from "../identity/identity-rows.ts";
+import { readJson, writeJson } from "../identity/identity-rows.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
-import type { Mounts } from "../mounts/mounts.ts";
-import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { readVersionHistory } from "../node/version-history.ts";
 import type { Authenticator } from "./authenticator.ts";
-import { type Cutoffs, hasCutoffs, longestTokenTtlMs } from "./cutoffs.ts";
+import { type Cutoffs, type CutoffsParts, hasCutoffs, longestTokenTtlMs } from "./cutoffs.ts";
 import { decodeTokenEntry, encodeTokenEntry, type TokenEntry } from "./token-entry.ts";
 
 const DIRECTORY = "batch-login/";
@@ -32,13 +30,9 @@ const PAGE = 256;
 const UNRECORDING = /^0\.[0-3]\./;
 const UNSHARED = { meta: {}, displayName: "", creationTimeMs: 0, issueTimeMs: 0, ttlSeconds: 0, expireTimeMs: 0 };
 
-interface BatchLoginsParts {
-  readonly rows: IdentityRows;
+interface BatchLoginsParts extends Pick<CutoffsParts, "rows" | "mounts" | "namespaces" | "barrier"> {
   readonly cutoffs: Cutoffs;
   readonly authenticator: Authenticator;
-  readonly mounts: Mounts;
-  readonly namespaces: NamespaceStore;
-  readonly barrier: Barrier;
 }
 
 /** As a background task, it notes the time from which on an upgraded cluster keeps records. A late note only warns longer. */

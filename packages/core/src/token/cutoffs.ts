@@ -44,7 +44,7 @@ interface Cutoff {
 
 const NO_CUTOFFS: Head = { latestMs: 0, forgottenMs: 0 };
 
-interface CutoffsParts {
+export interface CutoffsParts {
   readonly rows: IdentityRows;
   readonly mounts: Mounts;
   readonly namespaces: NamespaceStore;

@@ -11,20 +11,16 @@ import { Authenticator } from "./authenticator.ts";
 import { BatchLogins } from "./batch-logins.ts";
 import { BatchTokens } from "./batch-tokens.ts";
 import { Cutoffs } from "./cutoffs.ts";
-import { TokenIssuer } from "./token-issuer.ts";
+import { TokenIssuer, type TokenIssuerParts } from "./token-issuer.ts";
 import { TokenRevoker } from "./token-revoker.ts";
 import { TokenStore } from "./token-store.ts";
 
-export interface TokenServices {
+export interface TokenServices extends Pick<TokenIssuerParts, "batch" | "batchLogins" | "leases" | "bounds"> {
   readonly store: TokenStore;
-  readonly batch: BatchTokens;
-  readonly batchLogins: BatchLogins;
   readonly cutoffs: Cutoffs;
   readonly authenticator: Authenticator;
   readonly issuer: TokenIssuer;
   readonly revoker: TokenRevoker;
-  readonly leases: LeaseStore;
-  readonly bounds: Bounds;
 }
 
 export function tokenServices(parts: {

@@ -1,5 +1,5 @@
 /** Names a process as a consumer: differently from all others on its host, and the same after a restart. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { hostname } from "node:os";
 import { type ConsumerName, checkConsumerName, claimProcessSlot, claimSlot } from "@strongroom/client/http";
 
@@ -12,10 +12,8 @@ export async function claimConsumerName(
   distinguishing: readonly string[],
   environment: NodeJS.ProcessEnv = process.env,
 ): Promise<ConsumerName & { readonly process?: string }> {
-  const hash = createHash("sha256")
-    .update(JSON.stringify([process.cwd(), ...distinguishing]))
-    .digest("hex");
-  const stem = `${label.replaceAll(/[^\w.-]/g, "_").slice(0, 40)}-${hash.slice(0, 6)}`;
+  const digest = hash("sha256", JSON.stringify([process.cwd(), ...distinguishing]), "hex");
+  const stem = `${label.replaceAll(/[^\w.-]/g, "_").slice(0, 40)}-${digest.slice(0, 6)}`;
   const host = environment["STRONGROOM_CONSUMER_HOST"] || hostname();
   const given = environment["STRONGROOM_CONSUMER_INSTANCE"];
   if (!given) {

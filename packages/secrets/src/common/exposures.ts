@@ -82,6 +82,16 @@ export function isMarked(storage: RowReader, name: string, digest: string): bool
   return EXPOSED.read(storage, name)?.digests.includes(digest) === true;
 }
 
+/** Returns the keys whose current values are due. */
+export async function markedKeys(
+  kind: ExposedKind,
+  secret: Secret & { storage: LogicalStorage },
+): Promise<Set<string>> {
+  if (!EXPOSED.read(secret.storage, secret.name)?.digests.length) return new Set();
+  const { current, marked } = await compared(kind, secret, []);
+  return new Set(current.flatMap(({ key, digest }) => (marked.has(digest) ? key : [])));
+}
+
 /** Gives a known value the digests that stand for it from now on. A value that was replaced has none. */
 export function changeExposure(storage: LogicalStorage, name: string, digest: string, next: readonly string[]): void {
   const row = EXPOSED.read(storage, name);

@@ -10,14 +10,12 @@ import {
   rotationBusyError,
 } from "@strongroom/logical";
 import { accountOf, isSameAccount, RETIRED } from "./connection-account.ts";
-import { CONNECTIONS, type ConnectionRow, writeConnection } from "./connection-row.ts";
+import { CONNECTIONS, type ConnectionRow, type NamedConnection, writeConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { PASSWORD } from "./credential-config.ts";
 import { newSecretLater } from "./credentials.ts";
 
-interface Parts {
-  readonly name: string;
-  readonly row: ConnectionRow;
+interface Parts extends NamedConnection {
   readonly connections: Connections;
   /** Asked in the transaction that claims the rotation. */
   readonly isDue?: (storage: RowReader) => boolean;

@@ -21,6 +21,7 @@ const VALUES_MAX = 10_000;
 const SETTING_KEY = /(?:^|[_.-])(?:user|username|host|hostname|port|database|dbname|db_name|region|ttl)$/i;
 const SECRET_KEY = /pass|pwd|secret|token|key/i;
 const SETTING_VALUE = /^[\w.@-]{1,253}$/;
+const INNER_PASSWORD = /:\/\/[^\s/:@]{0,128}:([^\s@]{1,256})@|(?:password|pwd)=([^\s&;]{1,256})/i;
 /** The values between two chances to pause, and the characters of a follower that are searched for them. */
 const PART = 256;
 const SEARCHED_A_PART = 1024 * 1024;
@@ -78,9 +79,10 @@ function* seen(secret: Secret, read: PastRead): Generator<Seen> {
   if (read.through !== undefined) yield* seenThrough(secret, read, read.through);
   else if (read.isWebhook) yield* seenByWebhook(secret, read);
   else {
+    const isKnown = ({ key }: Leaf): boolean => read.keys?.includes(key) ?? true;
     // Without the version that was read, any current value may be an old one.
     for (const { version, isCertain } of versionsRead(secret, read))
-      yield* asSeen(version === undefined ? current(secret) : valuesOf(secret, version), isCertain);
+      yield* asSeen(version === undefined ? current(secret) : valuesOf(secret, version, isKnown), isCertain);
   }
 }
 
@@ -203,10 +205,16 @@ export function* valuesOf(
   const compared = secrets.length > 0 ? secrets : leaves;
   for (let at = 0; at < compared.length; at += partLength) {
     const part = compared.slice(at, at + partLength).filter(selects);
-    if (leaves.length <= VALUES_MAX) yield part.map(({ key, text }) => ({ key, digest: digestOf(text) }));
+    if (leaves.length <= VALUES_MAX) yield part.flatMap(valuesIn);
     else if (part.length === 0) yield [];
     else return yield [{ key: "*", digest: digestOf(document.bytes()) }];
   }
+}
+
+/** The password in a URL or a connection string counts by itself too, so that a new host is no new value. */
+function valuesIn({ key, text }: Leaf): readonly SecretValue[] {
+  const [, inUrl, password = inUrl] = INNER_PASSWORD.exec(text.slice(0, 4096)) ?? [];
+  return (password === undefined ? [text] : [text, password]).map((each) => ({ key, digest: digestOf(each) }));
 }
 
 /** Yields the texts and numbers of a document, and `PAUSE` after each part of the work. */

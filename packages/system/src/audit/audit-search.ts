@@ -13,6 +13,7 @@ import { invalid, withWarnings } from "@strongroom/logical";
 import { verdictOf } from "@strongroom/runtime";
 import { readSnapshot } from "@strongroom/storage";
 import { resolveClient } from "../clients/resolve-client.ts";
+import { pastRead, readPlaces } from "../offboard/known-secrets.ts";
 import { Trail } from "../offboard/trail.ts";
 import { searchTransfers, untracedReads } from "../offboard/transfers.ts";
 import { type Review, type ReviewServices, reviewOf } from "../policies/review.ts";
@@ -56,7 +57,7 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
       untraced: {
         type: "bool",
         description:
-          'With "readers": search everywhere if secrets were moved or copied, and return as "untraced" the reads whose values may be in "path", a folder such as secret/data/shop/.',
+          'With "readers": search everywhere if secrets were moved, copied or referenced, and return as "untraced" the reads whose values may be in "path", a folder such as secret/data/shop/. "sources" has its secrets that were read through a follower.',
         default: false,
       },
       since: { type: "string", description: `The start of the period: ${TIME}.`, default: "" },
@@ -161,7 +162,12 @@ async function searchUntraced(services: ReviewServices, context: Context, given:
     .map((path) => ({ kind: "move", name: path, paths: [path] }));
   const verdict = data.complete ? verdictOf({ doubts: [...trail.gaps] }) : data.verdict;
   const untraced = [...doubted, ...renamed].map((each) => ({ ...each }));
-  return { ...data, complete: verdict.answer === "yes", verdict, untraced };
+  const places = await reviewed(services, context, (review) => readPlaces(review, namespace, reads.map(pastRead)));
+  const sources = [...places].flatMap(({ place, flows, reads: past }) => {
+    const path = place.namespace.path.slice(namespace.path.length) + flows.pathsOf(place)[0];
+    return past.flatMap((read) => (read.through && path.startsWith(given.path) ? { path, via: read.path } : []));
+  });
+  return { ...data, complete: verdict.answer === "yes", verdict, untraced, sources };
 }
 
 /** A search for reads asks who has got the values, so it leaves out a secret's other routes. */

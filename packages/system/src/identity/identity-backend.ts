@@ -3,6 +3,7 @@ import type { CoreServices, SystemPath } from "@strongroom/core/endpoint";
 import { acceptInvitationPaths } from "../people/accept-invitation.ts";
 import { invitationPaths } from "../people/invitation.ts";
 import { ownPasswordPath } from "../people/own-password.ts";
+import type { ReviewServices } from "../policies/review.ts";
 import { entityPaths } from "./entity.ts";
 import { entityAliasPaths } from "./entity-alias.ts";
 import { entityMergePath } from "./entity-merge.ts";
@@ -22,22 +23,7 @@ import { providerSettingsPaths } from "./oidc/provider-settings.ts";
 import { identityTokenPaths } from "./oidc/token.ts";
 import { tokenSettingsPaths } from "./oidc/token-settings.ts";
 
-export function identityPaths(
-  services: Pick<
-    CoreServices,
-    | "budgets"
-    | "clusterVersion"
-    | "dependencies"
-    | "identities"
-    | "leases"
-    | "mounts"
-    | "namespaceKeys"
-    | "namespaces"
-    | "policies"
-    | "standing"
-    | "tokens"
-  >,
-): readonly SystemPath[] {
+export function identityPaths(services: ReviewServices & Pick<CoreServices, "clusterVersion">): readonly SystemPath[] {
   const makers = [
     entityPaths,
     entityMergePath,

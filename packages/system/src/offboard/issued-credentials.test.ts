@@ -223,6 +223,7 @@ describe("the offboarding of Eve", () => {
     const secret = await secretId();
     await world.setVersion(10);
     const token = await logIn(secret);
+    await world.write(ROLE, { bind_secret_id: false, token_bound_cidrs: "192.0.2.0/24" });
     expect(await offboard()).toMatchObject({
       verdict: { answer: "unknown" },
       grants: [{ state: "stays", detail: expect.stringContaining("token revoke -mode=path auth/approle/login") }],

@@ -31,6 +31,8 @@ export interface KnownSecret extends Pick<Exposure, "keys" | "isCertain" | "isDu
   readonly via: readonly string[];
   readonly place: Place;
   readonly reads: readonly PastRead[];
+  /** The secrets that follow the known keys. They need their own marks, since they keep the values if a reference ends. */
+  readonly followers: readonly Pick<KnownSecret, "place" | "reads">[];
 }
 
 /** The reads of one secret, also through its followers. */
@@ -76,7 +78,12 @@ export async function knownSecrets(
       };
     });
     const via = new Set(past.flatMap(({ path, through }) => (through ? path : [])));
-    if (secret !== undefined) secrets.push({ ...secret, place, reads: past, via: [...via].sort() });
+    if (secret === undefined) continue;
+    const followers = (await flows.followersAt(place, secret.keys)).map(({ secret: follower, keys }) => ({
+      place: { ...follower, namespace: place.namespace },
+      reads: [{ timeMs: review.nowMs, version: 0, isWebhook: false, keys }],
+    }));
+    secrets.push({ ...secret, place, reads: past, followers, via: [...via].sort() });
   }
   return secrets.sort((a, b) => (a.path < b.path ? -1 : 1));
 }

@@ -40,13 +40,17 @@ export function markPath(services: Offboarding["services"]): SystemPath {
             return knownSecrets(review, run.within, { reads, holdings: { standing: [], ownerless: [] } });
           });
           const due = known.filter((secret) => context.sudo || secret.path === path);
-          await markDue(run, due);
+          if (known.length === 0 && fields.get("versions") === undefined)
+            throw refused(
+              `no secret is at ${JSON.stringify(path)}: give the path that reads it, such as secret/data/db`,
+            );
+          await markDue(run, context.sudo ? due : due.map((secret) => ({ ...secret, followers: [] })));
           return { kind: "data", data: { due: due.map((secret) => secret.path) } };
         },
       },
     },
     synopsis: "Mark a secret whose value a former reader knows.",
     description:
-      "The token needs read on the secret, or sudo on this path. With sudo, the secrets that it follows are marked too.",
+      "The token needs read on the secret, or sudo on this path. With sudo, its sources and followers are marked too.",
   });
 }

@@ -4,6 +4,7 @@ import { EVERY_REQUEST, parseSearchQuery } from "@strongroom/audit";
 import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
 import { dismissTimedChanges } from "@strongroom/core/expiring";
 import { invalidField, refused } from "@strongroom/logical";
+import { namedSecret } from "../policies/secret-names.ts";
 import type { CredentialWish } from "./issued-credentials.ts";
 import { atPlace, placesOf } from "./known-secrets.ts";
 import { markPath } from "./mark.ts";
@@ -42,7 +43,7 @@ function offboardPath(services: Services, systems: () => readonly SystemBackend[
         type: "comma-string-slice",
         size: "medium",
         description:
-          "Logins that the client has written and cannot use, and moved or copied secrets that it has read: their paths, or folders that end in a slash. The word imports accepts its reads at another server, and unowned-tokens/ the tokens without a known creator.",
+          "Logins that the client has written and cannot use, moved or copied secrets that it has read, and their former followers: their paths, or folders that end in a slash. The word imports accepts its reads at another server, and unowned-tokens/ the tokens without a known creator.",
       },
       destroy_secret_ids: {
         type: "bool",
@@ -110,7 +111,8 @@ function dismissPath(services: Services): SystemPath {
         summary: "Accept that an offboarded client knows a secret, or what a temporary member has set up.",
         async handler({ transaction: tx, namespace, nowMs }, fields) {
           const path = fields.get("path");
-          for (const place of placesOf(services, tx, namespace, path)) {
+          const secret = namedSecret({ services, tx }, namespace, path)?.path ?? path;
+          for (const place of placesOf(services, tx, namespace, secret)) {
             const isDismissed = await atPlace(services, { tx, nowMs }, place, (hooks, context) =>
               hooks.dismiss(context, place.path),
             );

@@ -13,7 +13,7 @@ const ROTATIONS_OF_A_SECRET = 2;
 export function markDue(run: Offboarding, secrets: readonly KnownSecret[]): Promise<void> {
   return inCommands(
     run,
-    secrets,
+    secrets.flatMap((secret) => [...secret.followers, secret]),
     (tx, { place, reads }) =>
       atPlace(run.services, { tx, nowMs: run.nowMs() }, place, (hooks, context) =>
         hooks.markDue(context, place.path, reads),

@@ -23,18 +23,18 @@ export class Trail {
   /** By default it returns the last write of each path, and leaves out those that have failed. */
   async lastWrites(conditions: Partial<SearchQuery>, tooMany: string): Promise<readonly FoundRequest[]> {
     const asked = { since: this.since, operations: ["create", "update", "patch"], limit: WRITTEN_PATHS_MAX };
-    // This selection keeps the last request of each path, whatever its operation. Only refused requests are counted.
-    const writes = await this.search({ ...asked, only: "reads", ...conditions }, "counted");
+    // This selection keeps the last request of each path, whatever its operation.
+    const writes = await this.search({ ...asked, only: "reads", ...conditions });
     if (writes.length >= WRITTEN_PATHS_MAX) this.gaps.add(`${tooMany} than one search can list`);
     return writes;
   }
 
   /** Returns the requests that all members have, oldest first. */
-  async search(conditions: Partial<SearchQuery>, harmless?: SearchGap["kind"]): Promise<readonly FoundRequest[]> {
+  async search(conditions: Partial<SearchQuery>): Promise<readonly FoundRequest[]> {
     const tenant = tenantOf(this.services, this.within);
     const pages = await searchMembers(this.services, { ...EVERY_REQUEST, tenant, ...conditions });
-    // The search for reads reports expired and departed records, as far as they matter.
-    const ignored = ["expired", "departed", harmless];
+    // The search for reads reports expired and departed records, as far as they matter. Only refused requests are counted.
+    const ignored = ["expired", "departed", "counted"];
     this.addGaps(pages.flatMap(({ gaps }) => gaps.filter(({ kind }) => !ignored.includes(kind))));
     return pages.flatMap(({ requests }) => requests).sort((a, b) => (a.time < b.time ? -1 : 1));
   }

@@ -5,6 +5,8 @@
 import { type FoundRequest, mayHaveValue } from "@strongroom/audit";
 import type { Namespace } from "@strongroom/core/common";
 import type { ClientRead } from "../clients/client-reads.ts";
+import type { Flows, Reached } from "../flows.ts";
+import { followersOf } from "../followers.ts";
 import type { Review } from "../policies/review.ts";
 import { nameOfPath } from "../policies/secret-names.ts";
 import { atPlace, type Place, pastRead, placesOf, readPlaces } from "./known-secrets.ts";
@@ -22,9 +24,9 @@ export type Transfers = Readonly<Record<"transfers" | "imports" | "deletions", r
 
 const IMPORTS_MAX = 1000;
 
-/** Returns the requests of all clients that may be moves, copies or imports, and the deletions that may hide their results. */
+/** Returns the requests of all clients that may be moves, copies, references or imports, and the deletions that may hide their results. */
 export async function searchTransfers(trail: Trail): Promise<Transfers> {
-  const asked = { path: "*/move*", alsoAt: ["*/copy*"], only: undefined };
+  const asked = { path: "*/move*", alsoAt: ["*/copy*", "*/references/*"], only: undefined };
   const transfers = (await trail.lastWrites(asked, "more secrets were moved or copied")).filter(mayHaveValue);
   const imported = { path: "*/restore/*", alsoAt: ["*sys/import-record/*"], limit: IMPORTS_MAX };
   const imports = await trail.lastWrites(imported, "there are more imports");
@@ -42,19 +44,27 @@ export async function untracedReads(
 ): Promise<readonly Untraced[]> {
   const { found, has, hasCopies, hasMovedOriginals } = await resolveTransfers(review, within, recorded);
   const places = [...(await readPlaces(review, within, reads.map(pastRead)))];
+  const seen = new Set<Flows>();
   const readsAt = new Map(places.map((each) => [each.place.mountUuid + each.place.path, each.reads]));
   for (const { place, flows, reads: past } of places) {
     await review.pacer.step(place.path.length);
+    const home = place.namespace.path.slice(within.path.length);
+    const nameAt = (at: Reached["secret"]): string => nameOfPath(review, within, home + flows.pathsOf(at)[0]);
+    // A move ends a reference, and any secret that was read may be the moved one.
+    const partners = seen.has(flows) ? [] : await flows.partnersOf((at) => has("move", { ...place, ...at }));
+    seen.add(flows);
+    for (const each of partners) found.push({ kind: "reference", name: nameAt(each), paths: [] });
+    const reached = await flows.followersAt(place);
     // A secret through which the client has read is assessed by itself.
-    const followers = (await flows.formerFollowersOf(place)).filter(({ mountUuid, path }) =>
+    const followers = (await staleFollowers(review, place, reached)).filter(({ mountUuid, path }) =>
       past.some((read) => !readsAt.get(mountUuid + path)?.some((same) => same.path === read.path)),
     );
     await atPlace(review.services, review, place, (hooks, context) => {
-      const { id, path: home } = place.namespace;
-      const nameOf = (path = ""): string => nameOfPath(review, within, home.slice(within.path.length) + path);
-      const name = nameOf(context.mount.path + place.path);
-      const paths = past.map(({ path }) => path);
-      for (const each of followers) found.push({ kind: "reference", name: nameOf(flows.pathsOf(each)[0]), paths });
+      const { id } = place.namespace;
+      const [name, paths] = [nameAt(place), past.map(({ path }) => path)];
+      for (const each of followers) found.push({ kind: "reference", name: nameAt(each), paths });
+      for (const { secret } of reached)
+        if (has("copy", { ...place, ...secret })) found.push({ kind: "copy", name: nameAt(secret), paths });
       if (has("move", place)) found.push({ kind: "move", name, paths });
       const isCopy = hooks.isCopy?.(context, place.path);
       // After a deletion, the secret at this path may not be the one that was read.
@@ -64,6 +74,18 @@ export async function untracedReads(
     });
   }
   return found;
+}
+
+/** Returns the secrets that keep an earlier value of the source, because a reference has ended, stopped or lost its source. */
+async function staleFollowers(review: Review, source: Place, reached: readonly Reached[]) {
+  const stale = reached.flatMap(({ secret, cutMs }) => (cutMs < Infinity ? secret : []));
+  const { services, tx } = review;
+  const mount = services.mounts.all(tx, "read").enabled(source.mountUuid);
+  if (mount === undefined || stale.length === reached.length) return stale;
+  const name = source.path.slice("data/".length);
+  for (const each of await followersOf(services, review, { ...source, mount, name, covers: (it) => it === name }))
+    if (!(await each.isCurrent())) stale.push({ mountUuid: each.mountUuid, path: `data/${each.name}` });
+  return stale;
 }
 
 /** `found` has the doubts that concern all reads. The sets have the IDs of namespaces, which no copy leaves. */
@@ -79,7 +101,7 @@ async function resolveTransfers({ services, tx, pacer }: Review, within: Namespa
     for (const place of places) requests.set(`${place.mountUuid}/${place.path.replace(/\/$/, "")}`, place);
     isImported ||= /sys\/import-record\/[^/]+$/.test(path) || places.some((each) => each.path.startsWith("restore/"));
     // The paths of a disabled mount no longer resolve, so the requests in it cannot be matched.
-    if (/\/(?:move|copy)(?:\/|$)/.test(path)) firstMs = Math.min(firstMs, Date.parse(time));
+    if (/\/(?:move|copy|references)(?:\/|$)/.test(path)) firstMs = Math.min(firstMs, Date.parse(time));
     if (path.includes("sys/mounts/") && Date.parse(time) >= firstMs)
       found.push({ kind: "unmount", name: path.replace("sys/mounts/", "").replace(/\/?$/, "/"), paths: [] });
   }

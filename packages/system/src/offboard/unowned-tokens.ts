@@ -2,8 +2,8 @@
  * The tokens that may be any client's: the orphans and wrapped responses of a complete move, and the logins with a secret ID that had
  * no owner. Such a token counts after its end too, while something that descends from it works.
  */
-import { findMove, finishedMoves, inNamespace, isBehindSeal, type Namespace, ownerId } from "@strongroom/core/common";
-import { hasExpired, type TokenEntry } from "@strongroom/core/token";
+import { findMove, finishedMoves, isBehindSeal, ownerId } from "@strongroom/core/common";
+import { hasExpired } from "@strongroom/core/token";
 import { formatTimestamp, type Origin } from "@strongroom/logical";
 import type { Client } from "../clients/client.ts";
 import { authMountsOf, displayPrefixOf } from "../clients/login-names.ts";
@@ -70,16 +70,5 @@ async function* tokensOfOthers(review: Review, { namespaces, client }: Scope) {
     if (!entry.closing && !hasExpired(entry, nowMs) && ids.has(ownerId(entry)) && !isOwn(entry)) yield entry;
   }
   for (const namespace of namespaces.filter((each) => !isBehindSeal(each)))
-    for await (const { entry } of batchTokensIn(review, namespace, (each) => !isOwn(each)))
-      if (!needsNoSecretId(review, namespace, entry)) yield entry;
-}
-
-/** A record of batch tokens does not show whether its logins had a secret ID, so their role decides. */
-function needsNoSecretId(review: Review, namespace: Namespace, { loginMountUuid, origin }: TokenEntry): boolean {
-  const { services, tx } = review;
-  const mount = services.mounts.all(tx, "read").of(namespace.id).byUuid.get(loginMountUuid);
-  const role = origin?.role?.split("/").at(-1);
-  if (mount === undefined || !role) return false;
-  const storage = inNamespace(tx, namespace, () => services.mounts.storage(tx, mount));
-  return mount.backend.credentials?.isOptional?.(storage, role) === true;
+    for await (const { entry } of batchTokensIn(review, namespace, (each) => !isOwn(each))) yield entry;
 }

@@ -10,9 +10,9 @@ const DOUBTS = {
   copy: (names: string) =>
     `the client has read ${names}, which kv copy may have made or copied: replace the values at the other paths, and repeat with -accept=PATH`,
   reference: (names: string) =>
-    `ended references may have left values that the client has read in ${names}: replace those, also after a move, and repeat with -accept=PATH`,
+    `ended or failing references may have left values that the client has read in ${names}: replace those, also after a move, and repeat with -accept=PATH`,
   unmount: (names: string) =>
-    `secrets may have been moved or copied from or to the disabled ${names}: replace what the client knows of them, and repeat with -accept=PATH`,
+    `secrets may have been moved, copied or referenced from or to the disabled ${names}: replace what the client knows of them, and repeat with -accept=PATH`,
   import: () =>
     "secrets were imported, and the reads at their source are unknown: replace what the client could read there, and repeat with -accept=imports",
 };

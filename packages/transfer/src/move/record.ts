@@ -1,5 +1,5 @@
 /** What earlier imports have written (docs/formats/import-record.md). It tells a change at the source from one made here. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { canonicalJson } from "@strongroom/runtime";
 import { refusalReason } from "../failures.ts";
 import type { PacedApi } from "../paced-api.ts";
@@ -46,7 +46,7 @@ export class ImportRecord {
   /** `source` names the source and its namespace. Each source has a record of its own. Without `api` it is only in memory. */
   constructor(api: PacedApi | undefined, source: string) {
     this.#api = api;
-    this.#prefix = `${createHash("sha256").update(source).digest("hex").slice(0, 16)}-`;
+    this.#prefix = `${hash("sha256", source, "hex").slice(0, 16)}-`;
   }
 
   read(): Promise<void> {
@@ -103,10 +103,7 @@ export class ImportRecord {
   }
 
   digest(path: string, content: unknown): string {
-    return createHash("sha256")
-      .update(canonicalJson([path, content]))
-      .digest("base64url")
-      .slice(0, 22);
+    return hash("sha256", canonicalJson([path, content]), "base64url").slice(0, 22);
   }
 
   /** `path` is the one at the source. */
@@ -156,5 +153,5 @@ export class ImportRecord {
 }
 
 function shardOf(path: string): string {
-  return createHash("sha256").update(path).digest("hex").slice(0, 2);
+  return hash("sha256", path, "hex").slice(0, 2);
 }

@@ -239,7 +239,7 @@ describe("offboarding a role or a token", () => {
     expect(logins).toEqual([{ kind: "role", name: "auth/approle/role/ci", state: "deleted" }]);
     expect(await Promise.all(tokens.map(works))).toEqual([false, true, false, true]);
     expect(await world.read("auth/approle/role/ci")).toBeUndefined();
-    expect((await offboard("auth/approle/role/ci")).clean).toBe(true);
+    expect((await offboard("auth/approle/role/ci", { accept: "unowned-tokens/" })).clean).toBe(true);
   });
 
   it("finds the orphans, the webhook and the reads of a token that is already gone", async () => {

@@ -4,17 +4,19 @@ import { hasReferences } from "./followers.ts";
 import { FORMER } from "./former-followers.ts";
 import { FOLLOWERS, type FollowerPlace, REFERENCES, sourcesOf } from "./reference-rows.ts";
 
-export async function flowsIn({ storage, mount, mountWith }: StandingScope): Promise<readonly Flow[]> {
+export async function flowsIn({ storage, mount, mountWith, nowMs }: StandingScope): Promise<readonly Flow[]> {
   if (!hasReferences(storage)) return [];
   const own = (name: string, key?: string): FlowEnd => endOf({ mountUuid: mount.uuid, name }, key);
   const fromRows = async (folder: string, flowsOf: (name: string) => readonly Flow[]): Promise<Flow[]> =>
     flatMapPaced(storage.pacer, await scanNames((below) => storage.list(folder + below)), flowsOf);
-  // A reference that has ended counts until its job has recorded that.
-  const present = await fromRows(REFERENCES.folder, (name) =>
-    (REFERENCES.read(storage, name)?.keys ?? []).flatMap((each) =>
-      sourcesOf(each).map((source) => ({ source: endOf(source, source.key), follower: own(name, each.key) })),
-    ),
-  );
+  const present = await fromRows(REFERENCES.folder, (name) => {
+    const { keys = [], isEnded } = REFERENCES.read(storage, name) ?? {};
+    // The job that records the end of a reference waits during a hold.
+    const end = isEnded && { endedMs: nowMs };
+    return keys.flatMap((each) =>
+      sourcesOf(each).map((source) => ({ source: endOf(source, source.key), follower: own(name, each.key), ...end })),
+    );
+  });
   const former = await fromRows(FORMER.folder, (id) => {
     const row = FORMER.read(storage, id);
     if (row === undefined) return [];

@@ -95,14 +95,17 @@ export async function reindex(
   { before, after }: Readonly<Record<"before" | "after", readonly FollowedKey[]>>,
 ): Promise<void> {
   const wanted = new Set(placesOf(after).map(idOf));
+  const afterByKey = Map.groupBy(after, ({ key }) => key);
   const isOther = (other: Place): boolean => idOf(other) !== idOf(place);
   const remembers = hasClusterVersion(scope, 10);
   const follower = remembers ? { ...place, mountPath: scope.mountWith(place.mountUuid)?.mount.path } : place;
   for (const source of placesOf([...before, ...after])) {
     const storage = scope.mountWith(source.mountUuid)?.storage;
     if (storage === undefined) continue;
-    const kept = keysTaken(after, source);
-    const keys = [...keysTaken(before, source)].filter((key) => !kept.has(key));
+    const keys = before.flatMap((each) => {
+      const kept = keysTaken(afterByKey.get(each.key) ?? [], source);
+      return [...keysTaken([each], source)].filter((key) => !kept.has(key));
+    });
     if (remembers && keys.length > 0)
       recordFormer(storage, { name: source.name, follower, keys, endedMs: Math.floor(scope.nowMs) });
     let places = (FOLLOWERS.read(storage, source.name)?.places ?? []).filter(isOther);

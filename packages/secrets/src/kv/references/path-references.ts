@@ -175,7 +175,7 @@ async function bind(context: Context, name: string, { named, kept }: ReturnType<
     const problem = comparison.problems.get(key);
     if (problem !== undefined) throw refused(`the key ${JSON.stringify(key)} cannot follow: ${problem}`);
   }
-  follow(context, name, reference, comparison);
+  await follow(context, name, reference, comparison);
 }
 
 async function store(context: Context, name: string, reference: Reference): Promise<void> {

@@ -127,7 +127,7 @@ async function refresh(work: JobContext, { reference: seen, ...place }: Followin
   /** Returns the secrets to read if a version is needed, and may not be written yet. */
   const attempt = (isAudited: boolean): Promise<readonly Place[] | undefined> =>
     work
-      .writeAs(delegation, async (_storage, mandate, mountWith) => {
+      .writeAs(delegation, async (_storage, mandate, mountWith, clusterVersion) => {
         // The transaction may have run before.
         release();
         const home = mountWith(place.mountUuid);
@@ -142,7 +142,7 @@ async function refresh(work: JobContext, { reference: seen, ...place }: Followin
         if (needed.json !== undefined && !isAudited) {
           return placesOf(reference.keys).filter(({ mountUuid }) => mountWith(mountUuid) !== undefined);
         }
-        follow(scope, name, reference, needed);
+        await follow({ ...scope, ...(clusterVersion && { clusterVersion }) }, name, reference, needed);
         return undefined;
       })
       .finally(release);

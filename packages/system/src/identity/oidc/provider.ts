@@ -22,7 +22,7 @@ import {
 import type { JsonMembers } from "@strongroom/core/request";
 import type { DataResponse, FieldSchemas, Fields, LogicalRequest } from "@strongroom/logical";
 import { equalBytes, utf8 } from "@strongroom/runtime";
-import { openAccessToken, sealAccessToken } from "./access-tokens.ts";
+import { type AccessGrant, openAccessToken, sealAccessToken } from "./access-tokens.ts";
 import { fullIssuer } from "./oidc-common.ts";
 import { ALLOW_ALL, builtIn, OPENID } from "./provider-settings.ts";
 import { clientCredentials, isRedirectAllowed, verifiesChallenge } from "./rfc6749.ts";
@@ -32,12 +32,8 @@ type Services = Pick<CoreServices, "dependencies" | "identities">;
 const CODE_LIFE_MS = 300_000;
 const CHALLENGE = /^[\w.~-]{43,128}$/;
 
-interface CodeGrant {
-  readonly provider: string;
-  readonly clientId: string;
-  readonly entityId: string;
+interface CodeGrant extends Pick<AccessGrant, "provider" | "clientId" | "entityId" | "scopes"> {
   readonly redirectUri: string;
-  readonly scopes: readonly string[];
   readonly nonce: string;
   /** Seconds since 1970, if the application has limited the age of the login; otherwise 0. */
   readonly authTime: number;

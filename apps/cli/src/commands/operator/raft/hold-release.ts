@@ -29,7 +29,7 @@ Run "operator raft hold reconcile" first. While access is unreconciled, the comm
         await confirm(terminal, { question: "Release the hold?", refusal: "The cluster is still on hold." });
     }
     await api.call({ method: "DELETE", path });
-    terminal.out("Success! The cluster holds no work.\n");
+    terminal.out("Success! The cluster is not on hold.\n");
     return EXIT.ok;
   },
 });
