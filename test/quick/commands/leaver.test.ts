@@ -102,6 +102,11 @@ describe("a secret that a leaver knows", () => {
   it.each([
     "postgres://app:PW@HOST:5432/db",
     "redis://:PW@HOST",
+    "Server=HOST;Password=&PW;",
+    "jdbc:sqlserver://HOST:1433;user=a@b;password=PW",
+    "smtp://post@shop.example:PW@HOST:587",
+    "r:6379,password=PW,name=HOST",
+    "password = 'PW' host=HOST",
     "jdbc:mysql://HOST/db?password=PW&a=HOST",
     "Pwd=PW;Server=HOST",
   ])("is due in %s until the password changes", async (form) => {
@@ -117,6 +122,18 @@ describe("a secret that a leaver knows", () => {
     await put("second", "c");
     expect(await due()).toEqual([]);
   });
+
+  it.each(["postgres://app:a%20b%26c@db", "jdbc:mysql://db?password=a+b%26c&ssl=true", "Password=a b&c;Server=db"])(
+    "stays due when it becomes a part of %s",
+    async (url) => {
+      const { site, due, token } = await open();
+      await site.put("shop/db", { password: "a b&c" });
+      await site.read("secret/data/shop/db", { token });
+      await site.run("offboard lea");
+      await site.put("shop/db", { url });
+      expect(await due()).toEqual(["secret/data/shop/db"]);
+    },
+  );
 
   it("is dismissed by the name that `expiring` shows, and not marked by a path that reads nothing", async () => {
     const { site, due } = await open();

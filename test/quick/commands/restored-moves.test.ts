@@ -145,13 +145,9 @@ it.each([
   expect((await tasks()).filter((task) => /^access .*shares/.test(task))).toEqual([]);
 });
 
-it.each([
-  ["flat/key", 1],
-  ["flat/data/key", 1],
-  ["secret/key", 0],
-])("lists a copy that was edited later before %s loses its value (%i)", async (name, count) => {
+it.each(["flat/key", "secret/key"])("lists a copy that was edited later before %s loses its value", async (name) => {
   const old = await Site.open();
-  await old.session("secrets enable -path=flat kv", `kv put ${name} a=1`);
+  await old.session("secrets enable -path=flat kv", "write secret/config max_versions=1", `kv put ${name} a=1`);
   const { reconcile, tasks } = await restored(old, async () => {
     for (const line of ["put secret/copy a=1", `put ${name} a=2`, "patch secret/copy b=1"]) {
       old.time.jumpWall(1);
@@ -160,7 +156,23 @@ it.each([
   });
   await reconcile();
   const writes = (await tasks()).filter((task) => task.startsWith("write"));
-  expect(writes.slice(0, -2)).toEqual(Array(count).fill(`write ${EARLIER}secret/data/copy`));
+  expect(writes.slice(0, -2)).toEqual([`write ${EARLIER}secret/data/copy`]);
+});
+
+it("asks to check each task whose request the backup may have", async () => {
+  const old = await Site.open();
+  const beforeBackup = async () => {
+    for (const name of ["copy", "key", "copy"]) {
+      await old.put(name, { a: 1 });
+      await old.policy("staff", { [name]: "read" });
+      old.time.jumpWall(1);
+    }
+  };
+  const { site, reconcile } = await restored(old, () => old.put("late", { a: 1 }), beforeBackup);
+  expect(await reconcile()).toMatch(/first:sys.*earlier-/s);
+  const { tasks } = await site.read<{ tasks: Record<"path" | "remedy", string>[] }>("sys/storage/raft/hold");
+  const certain = tasks.filter(({ remedy }) => !remedy.includes("check first"));
+  expect(certain.map(({ path }) => path)).toEqual(["node-1", "secret/data/late"]);
 });
 
 it("says how to repeat the write of a reference", async () => {

@@ -13,7 +13,6 @@ const UNCERTAIN = ["outcome_unknown", "audit_outcome_unknown"];
 /** Up to release 0.5.0, only these errors show a revocation of leases that was committed. */
 const COMMITTED_TEXT = /^(?:failed to revoke: |the leases can no longer be used, )/;
 const REPLACED = "It was deleted and then written anew, and the older one is back: repeat both, with any time limit";
-const IN_DOUBT = ". The backup may have it: check first";
 const KEY_PATH = /^(?:(?:encrypt|rewrap|sign|keys)|datakey\/[^/]+)\/([^/]+)/;
 
 export interface History {
@@ -139,9 +138,8 @@ class Collector {
       const mayBeRewritten = all.some(({ isCheckable }) => !isCheckable);
       const changes = [...(this.#changes.get(key)?.values() ?? [])].sort((a, b) => a.time.localeCompare(b.time));
       const taskOf = (last: LostWrite, covered: readonly LostWrite[], deleted?: LostWrite): LostWrite => {
-        const { kind, remedy, time } = deleted && !last.isCheckable ? { ...deleted, remedy: REPLACED } : last;
-        const notes = (time > this.#backupTime ? "" : IN_DOUBT) + othersText(covered);
-        return { ...last, kind, remedy: remedy + notes, mayBeRewritten, firstTime: covered[0]?.time };
+        const { kind, remedy } = deleted && !last.isCheckable ? { ...deleted, remedy: REPLACED } : last;
+        return { ...last, kind, remedy: remedy + othersText(covered), mayBeRewritten, firstTime: covered[0]?.time };
       };
       // A deletion at the time of the last change would also end what was attached to the new object, such as a group's shares.
       const [anew, ...later] = changes.filter(({ time }) => deletion && time > deletion.time);

@@ -25,8 +25,6 @@ export interface LostWrite extends Task {
   readonly isCheckable: boolean;
   /** The write has replaced a stored value. */
   readonly isSecret: boolean;
-  /** It has done so in an engine that keeps the earlier values. */
-  readonly hasVersions: boolean;
   /** It decides what later writes of secrets do, as their retention and references do. */
   readonly isSetting: boolean;
   /** The clocks of two nodes cannot show whether the deletion by one has followed the write by the other. */
@@ -111,7 +109,6 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
     // The deletion of a stored value may only have hidden one version of it.
     isCheckable: deletes && classes.some((each) => each !== "secret" && each !== "none"),
     isSecret: classes.includes("secret"),
-    hasVersions: record.response?.data?.["version"] !== undefined,
     isSetting,
     renames: effects.flatMap(({ renames }) => renames ?? []),
     namedBy: effects.flatMap(({ namedBy = [] }) => namedBy),

@@ -90,7 +90,7 @@ export async function reconcile(
     ...(isLoss && { loss: isLoss }),
   }));
   const listed = (hold["tasks"] ?? []) as readonly Task[];
-  const { found, absent } = await writeTasks(api, history, restoreTime, heads);
+  const { found, absent } = await writeTasks(api, history, { backupTime, restoreTime }, heads);
   const lost = hold["reconcile_time"] ? withLateNotes(found, listed) : found;
   if (hold["snapshot_had_join_token"] && !lost.some(({ path }) => path === JOIN_TOKEN))
     lost.push({ kind: "access", path: JOIN_TOKEN, time: backupTime, remedy: MAY_HAVE_JOINED });

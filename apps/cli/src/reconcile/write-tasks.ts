@@ -12,7 +12,8 @@ const MAY_BE_BACK =
 const WITHDRAW_FIRST =
   "It was changed again later: withdraw now what its changes withdrew, and grant only at its last task, by any path. Create a missing group without members";
 const COPY_FIRST =
-  "It was written again later. If one of its writes took a value from a secret without versions, repeat that now, before a task replaces the value";
+  "It was written again later. If one of its writes took a value from another secret, repeat that now, before a task replaces the value";
+const IN_DOUBT = ". The backup may have it: check first";
 const VALUES_FIRST = ". If it lets anyone new read a secret, first repeat the earlier writes of that secret below";
 const MAY_BE_MISSED =
   "A mount may have moved, and revocations and lost key versions are applied at their recorded paths. Move it there, reconcile again, and repeat its revocations by prefix";
@@ -28,7 +29,7 @@ const FORMER_SHARE = /\/share\/[^/]{1,99}-(?:viewer|editor|approver)-\w{8}$/;
 export async function writeTasks(
   api: PacedApi,
   history: History,
-  restoreTime: string,
+  { backupTime, restoreTime }: Readonly<Record<"backupTime" | "restoreTime", string>>,
   heads: AuditHeads,
 ): Promise<{ found: Task[]; absent: ReadonlySet<string> }> {
   const { writes, revocations, keyVersions } = history;
@@ -58,15 +59,18 @@ export async function writeTasks(
   }
   lost.push(...earlyCopies(writes));
   const [firstValue] = writes.flatMap((one) => (one.isSecret && one.kind === "write" && one.firstTime) || []).sort();
-  return { found: lost.map((task) => ({ ...task, remedy: remedyOf(task, firstValue) })), absent };
+  const early = new Set(
+    writes.flatMap(({ time, firstTime = time }) => (firstTime > backupTime ? [] : [firstTime, time])),
+  );
+  const noteOf = ({ time }: Task): string => (early.has(time) ? IN_DOUBT : "");
+  return { found: lost.map((task) => ({ ...task, remedy: remedyOf(task, firstValue) + noteOf(task) })), absent };
 }
 
-/** A task stands at the last write of its secret. By then, an engine without versions may have lost a value that it needs. */
+/** A task stands at the last write of its secret. By then, another task may have replaced the only version of a value that it needs. */
 function earlyCopies(writes: readonly LostWrite[]): Task[] {
   const secrets = writes.filter(({ isSecret }) => isSecret);
-  const overwrites = secrets.filter(({ hasVersions }) => !hasVersions);
   return secrets.flatMap(({ kind, path, time, firstTime = time }) =>
-    firstTime < time && overwrites.some((other) => firstTime < other.time && other.time < time)
+    firstTime < time && secrets.some((other) => firstTime < other.time && other.time < time)
       ? { kind, path: `earlier-${Date.parse(firstTime)}:${path}`, time: firstTime, remedy: COPY_FIRST }
       : [],
   );

@@ -1,4 +1,5 @@
 /** Finds the values of a secret that a past read has returned. Values are compared one by one, whatever their keys. */
+import { unescape as decoded } from "node:querystring";
 import type { JsonNode, PastRead } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import {
@@ -21,7 +22,8 @@ const VALUES_MAX = 10_000;
 const SETTING_KEY = /(?:^|[_.-])(?:user|username|host|hostname|port|database|dbname|db_name|region|ttl)$/i;
 const SECRET_KEY = /pass|pwd|secret|token|key/i;
 const SETTING_VALUE = /^[\w.@-]{1,253}$/;
-const INNER_PASSWORD = /:\/\/[^\s/:@]{0,128}:([^\s@]{1,256})@|(?:password|pwd)=([^\s&;]{1,256})/i;
+const INNER_PASSWORD =
+  /:\/\/[^\s/:]{0,128}:(?!\d{1,5}[;/?])(\S{1,256})@|(?:password|pwd) ?= ?["'{]?([^\s;"'].{0,255})/i;
 /** The values between two chances to pause, and the characters of a follower that are searched for them. */
 const PART = 256;
 const SEARCHED_A_PART = 1024 * 1024;
@@ -205,16 +207,18 @@ export function* valuesOf(
   const compared = secrets.length > 0 ? secrets : leaves;
   for (let at = 0; at < compared.length; at += partLength) {
     const part = compared.slice(at, at + partLength).filter(selects);
-    if (leaves.length <= VALUES_MAX) yield part.flatMap(valuesIn);
+    if (leaves.length <= VALUES_MAX) yield part.flatMap((leaf) => valuesIn(leaf, leaves.length <= PART));
     else if (part.length === 0) yield [];
     else return yield [{ key: "*", digest: digestOf(document.bytes()) }];
   }
 }
 
-/** The password in a URL or a connection string counts by itself too, so that a new host is no new value. */
-function valuesIn({ key, text }: Leaf): readonly SecretValue[] {
-  const [, inUrl, password = inUrl] = INNER_PASSWORD.exec(text.slice(0, 4096)) ?? [];
-  return (password === undefined ? [text] : [text, password]).map((each) => ({ key, digest: digestOf(each) }));
+/** A password inside a URL or a connection string counts by itself too. Its end and its encoding depend on the dialect. */
+function valuesIn({ key, text }: Leaf, looksInside: boolean): readonly SecretValue[] {
+  const [, inUrl, rest = inUrl] = (looksInside && INNER_PASSWORD.exec(text.slice(0, 4096))) || [];
+  const inner = rest ? [rest, ...Array.from(` &;,@"'}`, (end) => rest.split(end, 1)[0] || rest)] : [];
+  const texts = new Set([text, ...inner, ...inner.flatMap((one) => [decoded(one), decoded(one.replaceAll("+", " "))])]);
+  return [...texts].map((one) => ({ key, digest: digestOf(one) }));
 }
 
 /** Yields the texts and numbers of a document, and `PAUSE` after each part of the work. */
