@@ -79,13 +79,9 @@ export interface HeldLease {
 }
 
 /** A login, as passed back to the auth method that granted it when the token is renewed. */
-export interface HeldLogin {
-  readonly displayName: string;
-  readonly policies: readonly string[];
-  readonly metadata: ReadonlyMap<string, string>;
+export interface HeldLogin extends Pick<TokenGrant, "displayName" | "policies" | "metadata" | "internal"> {
   readonly issueTimeMs: number;
   readonly incrementSeconds: number;
   /** The client certificates of the connection that requests the renewal. */
   readonly clientCertificates?: ClientCertificates | undefined;
-  readonly internal: Internal;
 }

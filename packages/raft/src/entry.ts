@@ -49,9 +49,7 @@ function safe(value: number, what: string): number {
 export type EntryType = "EntryNormal" | "EntryConfChange" | "EntryConfChangeV2";
 
 /** One entry of the log. `data` belongs to the proposer and must not change once proposed. */
-export interface Entry {
-  readonly term: Term;
-  readonly index: Index;
+export interface Entry extends EntryId {
   readonly type: EntryType;
   readonly data: Uint8Array;
 }
@@ -90,9 +88,7 @@ export const EMPTY_CONF_STATE: ConfState = {
 };
 
 /** A snapshot's place in the log, and the configuration that was in force after the entry at `index`. */
-export interface SnapshotMetadata {
-  readonly index: Index;
-  readonly term: Term;
+export interface SnapshotMetadata extends EntryId {
   readonly confState: ConfState;
 }
 

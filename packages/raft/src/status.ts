@@ -1,17 +1,12 @@
 /** The status of a node, for operators, membership managers and tests. */
 
-import type { ConfState, Index, NodeId, Term } from "./entry.ts";
-import type { StateType } from "./ready.ts";
+import type { ConfState, HardState, Index, NodeId } from "./entry.ts";
+import type { SoftState } from "./ready.ts";
 import type { ProgressStatus } from "./tracker/progress.ts";
 
 /** Plain fields, no maps: cheap enough for every turn. */
-export interface BasicStatus {
+export interface BasicStatus extends HardState, SoftState {
   readonly id: NodeId;
-  readonly term: Term;
-  readonly vote: NodeId;
-  readonly lead: NodeId;
-  readonly state: StateType;
-  readonly commit: Index;
   readonly applied: Index;
   readonly lastIndex: Index;
   /** The node to which this leader is transferring leadership, or 0. */

@@ -9,14 +9,10 @@ import { describeConfig, describeProgress, type ShownProgress } from "./describe
 import type { EntryId, Index, NodeId, Snapshot, SnapshotMetadata, Term } from "./entry.ts";
 import type { Message, MsgApp, MsgAppResp, MsgPreVote, MsgVote } from "./message.ts";
 import type { StateType } from "./ready.ts";
+import type { BasicStatus } from "./status.ts";
 
 /** The parts of a node that its log lines show. */
-interface Traced {
-  readonly id: NodeId;
-  readonly term: Term;
-  readonly vote: NodeId;
-  readonly lead: NodeId;
-  readonly state: StateType;
+interface Traced extends Pick<BasicStatus, "id" | "term" | "vote" | "lead" | "state"> {
   readonly logger: RaftLogger;
   readonly applying: { readonly applied: Index; readonly handedOut: Index };
   readonly log: {

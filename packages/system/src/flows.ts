@@ -62,11 +62,13 @@ export class Flows {
     return await this.#walk(sources, "source");
   }
 
-  /** Returns the present and former followers of one secret. With `keys`, only those that still follow these; `*` means all. */
+  /** Returns the present and former followers of a secret, which may be its own. With `keys`, only those that still follow these, or any for `*`. */
   followersAt(source: FlowEnd, keys?: readonly string[]): Promise<readonly Reached[]> {
     const wanted = new Set<string | undefined>(keys);
-    const isWanted = (from: FlowEnd): boolean => idOf(from) !== idOf(source) || wanted.has(from.key) || wanted.has("*");
-    return this.#walk([source], "source", keys && ((flow) => flow.endedMs === undefined && isWanted(flow.source)));
+    return this.#walk([source], "source", (flow, at) => {
+      const isFirst = idOf(at) === idOf(source) && at.key === undefined;
+      return !keys || (flow.endedMs === undefined && (!isFirst || wanted.has(flow.source.key) || wanted.has("*")));
+    });
   }
 
   /** Returns the sources and the followers of the secrets that `selects` accepts. */
@@ -104,15 +106,15 @@ export class Flows {
     );
   }
 
-  /** Follows keys, so a secret is not reached through a key that it does not take. */
-  async #walk(starts: readonly FlowEnd[], from: Side, takes?: (flow: Flow) => boolean): Promise<readonly Reached[]> {
+  /** Follows keys, so a secret is not reached through a key that it does not take. Only a walk with `takes` can reach its start. */
+  async #walk(starts: readonly FlowEnd[], from: Side, takes?: (flow: Flow, at: FlowEnd) => boolean) {
     const waiting = starts.map((start) => ({ start, at: { ...start, key: undefined } as FlowEnd, untilMs: Infinity }));
     const visited = new Map<string, number>();
     const reached = new Map<string, Reached>();
     for (const { start, at, untilMs: beforeMs } of waiting) {
       for (const flow of this.#at[from].get(idOf(at)) ?? []) {
         await this.#pacer.step();
-        if (takes?.(flow) === false || !mayBeSameKey(at, flow[from])) continue;
+        if (takes?.(flow, at) === false || !mayBeSameKey(at, flow[from])) continue;
         const next = flow[from === "source" ? "follower" : "source"];
         const [id, untilMs] = [idOf(next), Math.min(beforeMs, flow.endedMs ?? beforeMs)];
         const step = JSON.stringify([id, next.key]);
@@ -122,7 +124,8 @@ export class Flows {
         const known = reached.get(id) ?? { secret: next, start, keys: [], untilMs, cutMs: untilMs };
         const keys = known.keys && next.key !== undefined ? [...known.keys, next.key] : undefined;
         const cutMs = Math.min(known.cutMs, untilMs);
-        if (id !== idOf(start)) reached.set(id, { ...known, keys, cutMs, untilMs: Math.max(known.untilMs, untilMs) });
+        if (takes || id !== idOf(start))
+          reached.set(id, { ...known, keys, cutMs, untilMs: Math.max(known.untilMs, untilMs) });
       }
     }
     return [...reached.values()];

@@ -1,5 +1,6 @@
 /** The secrets that a leaver knows stay in sight when they get another name. */
 import { describe, expect, it } from "vitest";
+import { restored } from "./restored-site.ts";
 import { Site } from "./site.ts";
 
 async function open() {
@@ -62,7 +63,53 @@ describe("a secret that a leaver knows", () => {
     await site.session("kv reference set secret/app/db a=secret/shop/db#password b=secret/shop/db#password", line);
     const result = await site.run("offboard lea");
     expect([result.code, /has read in .*secret.app.db/.test(site.shown(result))]).toEqual([code, code === 3]);
+    // Lea may have read the moved follower at its new path, so its source is in doubt too.
+    expect((await site.run("offboard -accept=secret/app/db lea")).code).toBe(line.includes("move") ? 3 : 0);
     expect((await site.run("offboard -accept=secret/app/db -accept=secret/shop/db lea")).code).toBe(0);
+  });
+
+  it("may stay in a follower whose reference has ended during a hold", async () => {
+    const { site: old } = await open();
+    await old.session("kv reference set secret/app a=secret/shop/db#password");
+    const { site } = await restored(old, () => old.pass(1));
+    const { token } = await site.person("max", ["staff"]);
+    await site.read("secret/data/shop/db", { token });
+    await site.pass(5);
+    expect(await site.session("kv reference delete secret/app", "offboard max")).toContain("has read in secret/app");
+  });
+
+  it.each(["a", "b"])("stays due in a follower of two known secrets after %s is replaced", async (key) => {
+    const { site, due, token } = await open();
+    await site.read("secret/data/shop/unread", { token });
+    await site.session("kv reference set secret/app a=secret/shop/db#password b=secret/shop/unread#password");
+    await site.session("offboard lea", "kv reference delete secret/app", `kv patch secret/app ${key}=new`);
+    expect(await due()).toContain("secret/data/app");
+  });
+
+  it("is due in a key that the secret has composed of it, and in the followers of that key", async () => {
+    const { site, due } = await open();
+    await site.write("secret/references/shop/db", { keys: { header: "Bearer {{secret/shop/db#password}}" } });
+    await site.session("kv reference set secret/app a=secret/shop/db#header", "offboard lea");
+    await site.session("kv reference delete secret/shop/db", "kv patch secret/shop/db password=new");
+    expect(await due()).toEqual(["secret/data/app", "secret/data/shop/db"]);
+  });
+
+  it("may stay in a key that the secret had composed of it", async () => {
+    const { site } = await open();
+    await site.write("secret/references/shop/db", { keys: { header: "Bearer {{secret/shop/db#password}}" } });
+    await site.session("kv reference delete secret/shop/db", "kv patch secret/shop/db password=new");
+    await site.pass(5);
+    expect(await site.session("offboard lea")).toMatch(/has read in secret.shop.db.*exit 3/s);
+  });
+
+  it("is listed as a source only with the follower through which it was read", async () => {
+    const { site, token } = await open();
+    await site.put("vendor", { key: "abc" });
+    await site.session("kv reference set secret/app a=secret/shop/unread#password b=secret/vendor#key");
+    await site.read("secret/data/app", { token });
+    const line = "read -format=json sys/audit-search readers=true untraced=true client=lea path=secret/data/shop/";
+    const { sources } = JSON.parse((await site.run(line)).out).data;
+    expect(sources).toEqual([{ path: "secret/data/shop/unread", via: "secret/data/app" }]);
   });
 
   it.each([
@@ -103,6 +150,8 @@ describe("a secret that a leaver knows", () => {
     "postgres://app:PW@HOST:5432/db",
     "redis://:PW@HOST",
     "Server=HOST;Password=&PW;",
+    "Server=HOST;Password=Shop@PW",
+    "postgres://app:Shop&PW@HOST",
     "jdbc:sqlserver://HOST:1433;user=a@b;password=PW",
     "smtp://post@shop.example:PW@HOST:587",
     "r:6379,password=PW,name=HOST",

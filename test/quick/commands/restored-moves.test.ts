@@ -4,6 +4,7 @@ import { HOLD, restored } from "./restored-site.ts";
 import { Site } from "./site.ts";
 
 const SHARE = "sys/shares/secret/shop/viewer:hal";
+const EDITOR = "sys/shares/secret/shop/editor:hal";
 const EARLIER = `earlier-${Date.UTC(2030, 0, 1, 0, 20) + 1}:`;
 const MARK = "write -f sys/expiring/mark/secret/data/shopping";
 const MOVE = "kv move secret/shop/ secret/store/";
@@ -112,6 +113,7 @@ it.each([
     ["secrets enable -path=flat kv", "kv put flat/old a=1", "kv put flat/key a=2", "kv put flat/old a=1 b=1"],
     ["write sys/mounts/flat", "write earlier:flat/old", "write flat/key", "write flat/old"],
   ],
+  [["kv put secret/shopping a=1", "kv put secret/shopping a=2"], ["write data/shopping"]],
 ])("keeps the order of %j", async (lines, expected) => {
   const { tasks } = await afterLosing(...lines);
   expect((await tasks()).map((task) => task.replace("secret/", "").replace(/-\d+:/, ":"))).toEqual(expected);
@@ -135,14 +137,23 @@ it.each([
 });
 
 it.each([
-  MARK,
-  "kv metadata delete secret/shop/key",
-  "kv copy secret/shop/db secret/db",
-  "kv move secret/shopping secret/list",
-])("does not ask to repeat a share that has ended after %s", async (line) => {
-  const share = SHARE.replace("viewer", "editor");
-  const { tasks } = await afterLosing(`write -f ${share}`, line, `delete ${share}`);
-  expect((await tasks()).filter((task) => /^access .*shares/.test(task))).toEqual([]);
+  [MARK, "access sys/expiring/mark/secret/data/shopping"],
+  ["kv metadata delete secret/shop/key", "withdrawn secret/metadata/shop/key"],
+  [
+    "kv copy secret/shop/db secret/db",
+    `withdrawn first:${EDITOR}`,
+    "access secret/copy/shop/db",
+    `withdrawn ${EDITOR}`,
+  ],
+  [
+    "kv move secret/shopping secret/list",
+    `withdrawn first:${EDITOR}`,
+    "access secret/move/shopping",
+    `withdrawn ${EDITOR}`,
+  ],
+])("does not ask to repeat a share that has ended after %s", async (line, ...expected) => {
+  const { tasks } = await afterLosing(`write -f ${EDITOR}`, line, `delete ${EDITOR}`);
+  expect(await tasks()).toEqual(expected);
 });
 
 it.each(["flat/key", "secret/key"])("lists a copy that was edited later before %s loses its value", async (name) => {
@@ -173,6 +184,15 @@ it("asks to check each task whose request the backup may have", async () => {
   const { tasks } = await site.read<{ tasks: Record<"path" | "remedy", string>[] }>("sys/storage/raft/hold");
   const certain = tasks.filter(({ remedy }) => !remedy.includes("check first"));
   expect(certain.map(({ path }) => path)).toEqual(["node-1", "secret/data/late"]);
+});
+
+it("asks to check the writes that an earlier restore has lost", async () => {
+  const old = await Site.open();
+  const first = await restored(old, () => old.put("db", { a: 1 }));
+  await first.reconcile();
+  await first.site.session("kv put secret/db a=1", `${HOLD} done secret/data/db`, `${HOLD} release`);
+  const second = await restored(first.site, () => first.site.pass(1));
+  expect(await second.reconcile(undefined, `${first.records()} `)).toMatch(/secret.data.db .*\n.*check first/);
 });
 
 it("says how to repeat the write of a reference", async () => {

@@ -69,8 +69,10 @@ export async function writeTasks(
 /** A task stands at the last write of its secret. By then, another task may have replaced the only version of a value that it needs. */
 function earlyCopies(writes: readonly LostWrite[]): Task[] {
   const secrets = writes.filter(({ isSecret }) => isSecret);
+  const times = [...new Set(secrets.map(({ time }) => time))].sort();
+  const previous = new Map(times.map((time, at) => [time, times[at - 1]]));
   return secrets.flatMap(({ kind, path, time, firstTime = time }) =>
-    firstTime < time && secrets.some((other) => firstTime < other.time && other.time < time)
+    firstTime < (previous.get(time) ?? "")
       ? { kind, path: `earlier-${Date.parse(firstTime)}:${path}`, time: firstTime, remedy: COPY_FIRST }
       : [],
   );

@@ -223,11 +223,8 @@ function openIncarnations(wal: WalContents, { settings, clock, logger }: Replica
   return incarnations;
 }
 
-interface BeginParts extends ReplicaHostParts {
-  readonly identity: NodeIdentity;
+interface BeginParts extends ReplicaHostParts, Pick<HealingParts, "identity" | "generations" | "walDirectory"> {
   readonly transport: TlsPeerTransport;
-  readonly generations: Generations;
-  readonly walDirectory: string;
 }
 
 async function recoverOrBegin(

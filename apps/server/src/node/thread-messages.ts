@@ -18,10 +18,7 @@ export interface WalThreadData {
   readonly replicaPort: MessagePort;
 }
 
-export interface WorkerThreadData {
-  readonly settings: NodeSettings;
-  readonly keysBuffer: SharedArrayBuffer;
-  readonly logBuffer: SharedArrayBuffer;
+export interface WorkerThreadData extends Pick<ReplicaThreadData, "settings" | "keysBuffer" | "logBuffer"> {
   readonly turnoverBuffer: SharedArrayBuffer;
   /** The counters of `BodyMemory`, and this worker's slot. */
   readonly bodyCounts: SharedArrayBuffer;

@@ -42,13 +42,7 @@ export function recordBytes(payloadBytes: number): number {
 export function sealRecord(
   buffer: Uint8Array,
   offset: number,
-  record: {
-    readonly type: RecordType;
-    readonly payloadBytes: number;
-    readonly chain: number;
-    readonly position: number;
-    readonly synced: number;
-  },
+  record: Pick<RecordFrame, "type" | "chain" | "position" | "synced"> & { readonly payloadBytes: number },
 ): number {
   const end = offset + recordBytes(record.payloadBytes);
   assert(end <= buffer.length && record.synced <= record.position, "a record is within its buffer and in order");

@@ -23,11 +23,7 @@ export interface WalPort {
 }
 
 export type WalThreadRequest =
-  | {
-      readonly type: "batch";
-      readonly operations: readonly WalOperation[];
-      readonly afterwards: readonly WalOperation[];
-    }
+  | ({ readonly type: "batch" } & WalBatch)
   /** The first message. Element 0 is incremented after each request, and the waiting thread is woken. */
   | { readonly type: "counter"; readonly counter: Int32Array }
   | { readonly type: "close" };

@@ -6,10 +6,7 @@ import { PARKED_MS } from "../background/due-index.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { rangePages } from "../common/pages.ts";
 import { DUE_JOBS, FAILING_JOBS, failingKey, idInJobKey, type JobId, mountOfJob, UNFINISHED_JOBS } from "./job-keys.ts";
-import type { JobMetrics } from "./job-metrics.ts";
-import type { JobOwners } from "./job-owner.ts";
-import type { JobRows } from "./job-rows.ts";
-import type { JobRunner } from "./job-runner.ts";
+import type { JobRunner, JobRunnerParts } from "./job-runner.ts";
 
 const LATE_MS = 60_000;
 const COUNT_EVERY_MS = 10_000;
@@ -18,11 +15,8 @@ const JOBS_PER_PAGE = 256;
 const MOST_LATE = 10_000;
 const MANY = 100_000;
 
-export interface JobKeeperParts {
-  readonly rows: JobRows;
-  readonly owners: JobOwners;
+export interface JobKeeperParts extends Pick<JobRunnerParts, "rows" | "owners" | "metrics"> {
   readonly runner: Pick<JobRunner, "runsLong">;
-  readonly metrics: JobMetrics;
 }
 
 export class JobKeeper implements BackgroundTask {

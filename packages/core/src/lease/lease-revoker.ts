@@ -75,10 +75,8 @@ interface Claim {
   readonly ended: readonly { readonly leaseId: string; readonly ending: Ending }[];
 }
 
-interface ClaimedLease {
-  readonly ref: LeaseRef;
+interface ClaimedLease extends FoundLease {
   readonly lane: Lane;
-  readonly leaseId: string;
   /** As it was before the claim. */
   readonly entry: LeaseEntry;
   readonly claimedUntilMs: number;

@@ -7,23 +7,16 @@ import { asError, type Cancel, type Logger, type Timers } from "@strongroom/runt
 import type { Invalidation, ReplicatedStore, Transaction } from "@strongroom/storage";
 import { changesEpoch, NAMESPACES_EPOCH } from "../common/epochs.ts";
 import { readLocally } from "../common/read-locally.ts";
-import type { NamespaceKeys } from "./namespace-keys.ts";
-import type { NamespaceStore } from "./namespace-store.ts";
-import type { ShareCollection } from "./share-collection.ts";
-import type { VolatileSecrets } from "./volatile-secrets.ts";
+import type { NamespaceSealsParts } from "./namespace-seals.ts";
 
 /** The longest time between a change and the next check. Changes within it share one check. */
 const CHECK_MS = 100;
 /** The pause after a secret was not found. */
 const RETRY_MS = 2_000;
 
-interface KeyKeeperParts {
+interface KeyKeeperParts extends Pick<NamespaceSealsParts, "namespaces" | "secrets" | "keys" | "collection"> {
   readonly store: ReplicatedStore;
   readonly barrier: Pick<Barrier, "sealed">;
-  readonly namespaces: NamespaceStore;
-  readonly secrets: VolatileSecrets;
-  readonly keys: NamespaceKeys;
-  readonly collection: ShareCollection;
   /** Drops what the worker has cached with keys that are wiped now. */
   readonly onKeysWiped: () => void;
   readonly timers: Timers;

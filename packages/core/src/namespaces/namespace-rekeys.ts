@@ -4,7 +4,7 @@
  */
 import type { BarrierView } from "@strongroom/barrier";
 import { JsonRow } from "@strongroom/logical";
-import { type Entropy, fromHex, SecretBytes, toHex } from "@strongroom/runtime";
+import { fromHex, SecretBytes, toHex } from "@strongroom/runtime";
 import {
   CeremonyRefusedError,
   decodeSealRecord,
@@ -16,9 +16,8 @@ import {
 import type { Transaction } from "@strongroom/storage";
 import type { SealableNamespace } from "../common/namespace.ts";
 import { sealScopeOf } from "../common/system-scope.ts";
-import type { NamespaceKeys } from "./namespace-keys.ts";
-import type { NamespaceSeals } from "./namespace-seals.ts";
-import type { ShareCollection, SubmittedShare } from "./share-collection.ts";
+import type { NamespaceSeals, NamespaceSealsParts } from "./namespace-seals.ts";
+import type { SubmittedShare } from "./share-collection.ts";
 
 const PATH = "rekey";
 const NONCE_BYTES = 16;
@@ -45,11 +44,8 @@ interface Approval {
   readonly created?: { readonly shares: readonly SecretBytes[]; readonly pgpKeys: readonly PgpKey[] };
 }
 
-interface NamespaceRekeysParts {
-  readonly keys: NamespaceKeys;
+interface NamespaceRekeysParts extends Pick<NamespaceSealsParts, "keys" | "collection" | "entropy"> {
   readonly seals: NamespaceSeals;
-  readonly collection: ShareCollection;
-  readonly entropy: Entropy;
 }
 
 /** The methods throw `CeremonyRefusedError` for a step out of order, and the errors of `ShareCollection.add`. */

@@ -28,7 +28,7 @@ export interface NamespaceSealStatus extends ShareProgress {
   readonly config: SealConfig;
 }
 
-interface NamespaceSealsParts {
+export interface NamespaceSealsParts {
   readonly namespaces: NamespaceStore;
   readonly keys: NamespaceKeys;
   readonly secrets: VolatileSecrets;

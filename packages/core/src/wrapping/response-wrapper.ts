@@ -34,10 +34,7 @@ const RESPONSE = "response";
 const WRAP_INFO = "wrapinfo";
 
 /** The properties of a wrapped response that are known without unwrapping it. */
-export interface Wrapping {
-  readonly creationPath: string;
-  readonly creationTimeMs: number;
-  readonly ttlSeconds: number;
+export interface Wrapping extends Pick<WrapInfo, "creationPath" | "creationTimeMs" | "ttlSeconds"> {
   /** Accessor of the wrapped token or secret ID; empty if there is none. */
   readonly wrappedAccessor: string;
 }

@@ -1,12 +1,15 @@
 import type { BackendFactory } from "@strongroom/logical";
-import { MemoryLogicalStorage, testContext } from "@strongroom/logical/testing";
+import { MemoryLogicalStorage, runDueJobs, testContext } from "@strongroom/logical/testing";
 import { present } from "@strongroom/runtime";
 import { describe, expect, it } from "vitest";
 import { databaseFactory } from "../database/backend.ts";
 import { STATIC_ROLES, type StaticRoleRow, staticRow } from "../database/static-role-row.ts";
+import { kvFactory } from "../kv/backend.ts";
+import { KvMount } from "../kv/testing/kv-mount.ts";
 import { ACCOUNTS, requireAccount, rotated } from "../ldap/account-row.ts";
 import { ldapFactory } from "../ldap/backend.ts";
 import { STATIC_ROLES as LDAP_ROLES } from "../ldap/static/role-row.ts";
+import { changeExposure, digestOf, isMarked } from "./exposures.ts";
 
 const READ_MS = 100_000;
 
@@ -36,6 +39,25 @@ function databaseRole(settings: Partial<StaticRoleRow>) {
   };
   return { ...mount, rotate };
 }
+
+it.each(["its job", "a repeated offboarding"])(
+  "a mark of release 0.5.0 gets the password in its URL by %s",
+  async (how) => {
+    const mount = new KvMount("1");
+    await mount.ask("POST db", { url: "postgres://app:first@db" });
+    const { storage } = mount;
+    const backend = kvFactory.create({ type: "kv", options: new Map() });
+    const reads = [{ timeMs: Number.MAX_SAFE_INTEGER, version: 0, isWebhook: false }];
+    const mark = () => backend.exposures?.markDue({ ...testContext(), storage }, "db", reads);
+    await mark();
+    changeExposure(storage, "db", digestOf("first"), []);
+    expect(isMarked(storage, "db", digestOf("first"))).toBe(false);
+    await (how === "its job"
+      ? runDueJobs(backend, storage, { nowMs: () => Number.MAX_SAFE_INTEGER } as Parameters<typeof runDueJobs>[2])
+      : mark());
+    expect(isMarked(storage, "db", digestOf("first"))).toBe(true);
+  },
+);
 
 describe("the password of a static role", () => {
   it("is known until the next rotation, even one that the log time puts before the read", async () => {

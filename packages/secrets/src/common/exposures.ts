@@ -26,6 +26,8 @@ const REPLACED_KEPT = 1024;
 export interface SecretValue {
   readonly key: string;
   readonly digest: string;
+  /** The digest of the value that contains this one. Release 0.5.0 marks only that. */
+  readonly within?: string;
 }
 
 /** The values that a read has returned, or may have. */
@@ -148,7 +150,9 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
       const { known, marked, row } = await compared(kind, { ...context, name }, reads);
       const due = [...marked, ...known.map(({ digest }) => digest)];
       const digests = new Set([...formerDigests(kind, row, marked), ...due]);
-      const readsMs = [...new Set([...(row?.readsMs ?? []), ...reads.map(({ timeMs }) => timeMs)])].slice(-READS_KEPT);
+      // A read of some keys covers no other read at that time.
+      const covered = reads.flatMap(({ timeMs, keys }) => (keys ? [] : timeMs));
+      const readsMs = [...new Set([...(row?.readsMs ?? []), ...covered])].slice(-READS_KEPT);
       const sinceMs = row !== undefined && marked.size > 0 ? row.sinceMs : Math.floor(nowMs);
       const replaced = row && replacedIn(row, digests, context);
       if (due.length > 0) EXPOSED.write(storage, name, { sinceMs, digests: [...digests], readsMs, ...replaced });
@@ -192,7 +196,7 @@ export function exposureJob(kind: ExposedKind): JobKind {
         if (row === undefined) return;
         const kept = new Set([...(await restorableOf(kind, secret, formerDigests(kind, row, marked))), ...marked]);
         if (current.length + kept.size === 0) EXPOSED.delete(storage, name);
-        else if (kept.size < row.digests.length)
+        else if (kept.size !== row.digests.length || !row.digests.every((digest) => kept.has(digest)))
           EXPOSED.write(storage, name, { ...row, digests: [...kept], ...replacedIn(row, kept, { clusterVersion }) });
       });
       return work.nowMs() + CHECK_MS;
@@ -235,7 +239,7 @@ function isExposed(kind: ExposedKind, secret: Secret): boolean {
 interface Comparison {
   readonly row: ExposedRow | undefined;
   readonly current: readonly SecretValue[];
-  /** The digests in the row that are still current. */
+  /** The digests of the current values that the row marks. */
   readonly marked: ReadonlySet<string>;
   /** The current values that the reads have returned, or may have. */
   readonly known: readonly (SecretValue & Pick<Seen, "isCertain">)[];
@@ -257,7 +261,9 @@ async function compared(
     for (const { digest } of part) certainty.set(digest, undefined);
     await pacer.step(part.length);
   }
-  const marked = new Set(row?.digests.filter((digest) => certainty.has(digest)));
+  const stored = new Set(row?.digests);
+  const isStored = ({ digest, within = digest }: SecretValue): boolean => stored.has(digest) || stored.has(within);
+  const marked = new Set(current.filter(isStored).map(({ digest }) => digest));
   for (const read of current.length === 0 ? [] : reads) {
     await pacer.step();
     for (const { values, isCertain } of kind.seen(secret, read)) {

@@ -1,5 +1,4 @@
 /** Finds the values of a secret that a past read has returned. Values are compared one by one, whatever their keys. */
-import { unescape as decoded } from "node:querystring";
 import type { JsonNode, PastRead } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import {
@@ -11,6 +10,7 @@ import {
   type Seen,
 } from "../common/exposures.ts";
 import { readableVersion } from "./changes.ts";
+import { innerPasswords } from "./inner-passwords.ts";
 import { KvRows, UPGRADED } from "./kv-rows.ts";
 import { MAX_DEPTH } from "./references/chains.ts";
 import { ROTATIONS } from "./rotation-row.ts";
@@ -22,11 +22,11 @@ const VALUES_MAX = 10_000;
 const SETTING_KEY = /(?:^|[_.-])(?:user|username|host|hostname|port|database|dbname|db_name|region|ttl)$/i;
 const SECRET_KEY = /pass|pwd|secret|token|key/i;
 const SETTING_VALUE = /^[\w.@-]{1,253}$/;
-const INNER_PASSWORD =
-  /:\/\/[^\s/:]{0,128}:(?!\d{1,5}[;/?])(\S{1,256})@|(?:password|pwd) ?= ?["'{]?([^\s;"'].{0,255})/i;
 /** The values between two chances to pause, and the characters of a follower that are searched for them. */
 const PART = 256;
 const SEARCHED_A_PART = 1024 * 1024;
+/** A value can have dozens of readings of its password. */
+const PARSED_A_PART = 8;
 const PAUSE: unique symbol = Symbol("pause");
 const GONE: ReadVersion = { version: undefined, isCertain: false };
 
@@ -205,20 +205,21 @@ export function* valuesOf(
   }
   const secrets = leaves.filter(({ isSetting }) => !isSetting);
   const compared = secrets.length > 0 ? secrets : leaves;
-  for (let at = 0; at < compared.length; at += partLength) {
-    const part = compared.slice(at, at + partLength).filter(selects);
-    if (leaves.length <= VALUES_MAX) yield part.flatMap((leaf) => valuesIn(leaf, leaves.length <= PART));
+  const looksInside = leaves.length <= PART;
+  const length = looksInside ? Math.min(partLength, PARSED_A_PART) : partLength;
+  for (let at = 0; at < compared.length; at += length) {
+    const part = compared.slice(at, at + length).filter(selects);
+    if (leaves.length <= VALUES_MAX) yield part.flatMap((leaf) => valuesIn(leaf, looksInside));
     else if (part.length === 0) yield [];
     else return yield [{ key: "*", digest: digestOf(document.bytes()) }];
   }
 }
 
-/** A password inside a URL or a connection string counts by itself too. Its end and its encoding depend on the dialect. */
+/** A password inside a URL or a connection string counts by itself too. */
 function valuesIn({ key, text }: Leaf, looksInside: boolean): readonly SecretValue[] {
-  const [, inUrl, rest = inUrl] = (looksInside && INNER_PASSWORD.exec(text.slice(0, 4096))) || [];
-  const inner = rest ? [rest, ...Array.from(` &;,@"'}`, (end) => rest.split(end, 1)[0] || rest)] : [];
-  const texts = new Set([text, ...inner, ...inner.flatMap((one) => [decoded(one), decoded(one.replaceAll("+", " "))])]);
-  return [...texts].map((one) => ({ key, digest: digestOf(one) }));
+  const inner = looksInside ? innerPasswords(text) : [];
+  const within = digestOf(text);
+  return [{ key, digest: within }, ...inner.map((one) => ({ key, digest: digestOf(one), within }))];
 }
 
 /** Yields the texts and numbers of a document, and `PAUSE` after each part of the work. */

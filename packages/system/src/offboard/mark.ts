@@ -44,13 +44,13 @@ export function markPath(services: Offboarding["services"]): SystemPath {
             throw refused(
               `no secret is at ${JSON.stringify(path)}: give the path that reads it, such as secret/data/db`,
             );
-          await markDue(run, context.sudo ? due : due.map((secret) => ({ ...secret, followers: [] })));
+          await markDue(run, due);
           return { kind: "data", data: { due: due.map((secret) => secret.path) } };
         },
       },
     },
     synopsis: "Mark a secret whose value a former reader knows.",
     description:
-      "The token needs read on the secret, or sudo on this path. With sudo, its sources and followers are marked too.",
+      "The token needs read on the secret, or sudo on this path. Its followers are marked too, and with sudo its sources.",
   });
 }

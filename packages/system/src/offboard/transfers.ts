@@ -55,10 +55,11 @@ export async function untracedReads(
     seen.add(flows);
     for (const each of partners) found.push({ kind: "reference", name: nameAt(each), paths: [] });
     const reached = await flows.followersAt(place);
-    // A secret through which the client has read is assessed by itself.
-    const followers = (await staleFollowers(review, place, reached)).filter(({ mountUuid, path }) =>
-      past.some((read) => !readsAt.get(mountUuid + path)?.some((same) => same.path === read.path)),
-    );
+    // Another secret through which the client has read is assessed by itself.
+    const followers = (await staleFollowers(review, place, reached)).filter(({ mountUuid, path }) => {
+      const theirs = readsAt.get(mountUuid + path);
+      return theirs === past || past.some((read) => !read.through || !theirs?.some((same) => same.path === read.path));
+    });
     await atPlace(review.services, review, place, (hooks, context) => {
       const { id } = place.namespace;
       const [name, paths] = [nameAt(place), past.map(({ path }) => path)];

@@ -239,6 +239,8 @@ describe("offboarding a role or a token", () => {
     expect(logins).toEqual([{ kind: "role", name: "auth/approle/role/ci", state: "deleted" }]);
     expect(await Promise.all(tokens.map(works))).toEqual([false, true, false, true]);
     expect(await world.read("auth/approle/role/ci")).toBeUndefined();
+    // The other role may have required a secret ID at its logins.
+    expect((await offboard("auth/approle/role/ci")).verdict["answer"]).toBe("unknown");
     expect((await offboard("auth/approle/role/ci", { accept: "unowned-tokens/" })).clean).toBe(true);
   });
 

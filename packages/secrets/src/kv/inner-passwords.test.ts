@@ -1,0 +1,39 @@
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { innerPasswords } from "./inner-passwords.ts";
+
+const PASSWORD = fc.string({ unit: fc.constantFrom(...`12aé ;,&=@:/?#%+"'{}\\`.split("")), minLength: 1 });
+const escaped = (password: string, special: RegExp) => password.replace(special, "\\$&");
+
+/** The pattern matches the passwords that the dialect cannot express. */
+const DIALECTS: [string, (password: string) => string, RegExp?][] = [
+  ["an encoded URL", (it) => `postgres://app:${encodeURIComponent(it)}@db:5432/shop?owner=a@b`],
+  ["a plain URL", (it) => `smtp://a@b:${it}@db`, /^\d.* /],
+  ["a second URL", (it) => `http://proxy:80 redis://:${encodeURIComponent(it)}@db`],
+  ["a query", (it) => `jdbc:mysql://db:3306/shop?user=a@b&${new URLSearchParams({ password: it })}&ssl=true`],
+  ["ADO.NET", (it) => `Password = ${it} ;Server=db`, /;|^ | $/],
+  ["ADO.NET in double quotes", (it) => `Password="${it.replaceAll('"', '""')}";Server="db"`],
+  ["ADO.NET in single quotes", (it) => `Password='${it.replaceAll("'", "''")}';Server='db'`],
+  ["ODBC", (it) => `PWD={${it.replaceAll("}", "}}")}};Driver={SQL}`],
+  ["libpq", (it) => `password=${escaped(it, /[ '"\\]/g)} host=db`],
+  ["libpq in quotes", (it) => `password='${escaped(it, /['\\]/g)}' host='db'`],
+  ["TOML", (it) => `password   = ${JSON.stringify(it)}\nhost = "db"`],
+  ["Redis", (it) => `db:6379,password=${it},ssl=true`, /,|^ | $/],
+  ["an environment file", (it) => `DB_PASSWORD=${it}\r\nDB_HOST=db`, /^ /],
+];
+
+it.each(DIALECTS)("finds any password in %s, and nothing that outlasts its change", (_name, write, unfit?) => {
+  const passwords = PASSWORD.filter((password) => !unfit?.test(password));
+  const property = fc.property(passwords, (password) => innerPasswords(write(password)).includes(password));
+  fc.assert(property, {
+    numRuns: 1000,
+    examples: [["12;a"], ["123/a"], ["12;a=1"], ["x".repeat(2000)]].filter(([it = ""]) => !unfit?.test(it)) as [
+      string,
+    ][],
+  });
+  expect(innerPasswords(write("first")).filter((found) => !found.includes("first"))).toEqual([]);
+});
+
+it.each(["plain", "https://db:8200/v1", "password="])("finds none in %s", (text) => {
+  expect(innerPasswords(text)).toEqual([]);
+});
