@@ -81,9 +81,9 @@ export interface StaticEffect {
   readonly namedBy?: readonly Renamable[];
   /**
    * What a restore loses with the write, if the class does not say it: nothing, a lock, a due secret's mark, a credential's end,
-   * a node, what an import has ended, or a person's new password.
+   * a node, what an import has ended, a person's new password, or the owner of standing access.
    */
-  readonly loss?: "none" | "lock" | "mark" | "end" | "node" | "import" | "password";
+  readonly loss?: "none" | "lock" | "mark" | "end" | "node" | "import" | "password" | "owner";
 }
 
 /** One name of an object: values for the captures of its routes. A capture without a value stands for all names. */

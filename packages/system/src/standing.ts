@@ -60,11 +60,15 @@ function changePath({ namespaces }: Services, verb: string, summary: string, cha
     operations: {
       update: {
         summary,
-        handler({ transaction: tx }, fields) {
+        handler({ transaction: tx, recordEnd }, fields) {
           const given = fields.get("path");
           const { namespace, path } = namespaces.tree(tx, "write").resolve(namespaceOf(tx), given);
-          if (!namespace.closing && change(tx, namespace, path)) return { kind: "empty" };
-          throw refused(`there is no link, webhook or reference at ${JSON.stringify(given)}: sys/standing lists them`);
+          if (namespace.closing || !change(tx, namespace, path))
+            throw refused(
+              `there is no link, webhook or reference at ${JSON.stringify(given)}: sys/standing lists them`,
+            );
+          recordEnd?.({ kind: "object", name: `standing/${verb}/${given}` });
+          return { kind: "empty" };
         },
       },
     },

@@ -199,7 +199,38 @@ it("says how to repeat the write of a reference", async () => {
   const old = await Site.open();
   await old.session("kv put secret/db a=1", "kv reference set secret/app a=secret/db#a");
   const { reconcile } = await restored(old, () => old.put("db", { a: 2 }).then(() => old.pass(5)));
-  expect(await reconcile()).toMatch(/secret.data.app .*\n.*run `kv reference set` again/);
+  expect(await reconcile()).toMatch(/secret.data.app .*\n.*`kv patch`.*Leave the reference alone/);
+});
+
+it("keeps each reference stopped that was stopped after the backup", async () => {
+  const old = await Site.open();
+  await old.put("db", { a: "first" });
+  const names = ["job", "web"];
+  for (const name of names) await old.run(`kv reference set secret/${name} a=secret/db#a`);
+  const { site, reconcile, tasks } = await restored(old, async () => {
+    await old.put("db", { a: "second" }).then(() => old.pass(5));
+    for (const name of names) await old.write("sys/standing/stop", { path: `secret/references/${name}` });
+    await old.put("db", { a: "private" });
+  });
+  await reconcile();
+  for (const task of await tasks()) {
+    const [, path] = task.split("withdrawn sys/standing/stop/");
+    if (path) await site.write("sys/standing/stop", { path });
+  }
+  for (const name of names) await site.run(`kv patch secret/${name} a=second`);
+  await site.session("kv put secret/db a=private", `${HOLD} release -yes`);
+  await site.pass(5);
+  expect(await site.read("sys/storage/raft/hold")).toMatchObject({ held: false });
+  for (const name of names) expect(await site.read(`secret/data/${name}`)).toMatchObject({ data: { a: "second" } });
+});
+
+it.each([
+  ["secret/references/web", "kv reference set secret/web a=secret/shopping#password"],
+  ["secret/rotation/shopping", "kv rotation set -period=720h -key=password secret/shopping"],
+])("leaves %s to its owner, before later changes of access", async (path, line) => {
+  const { shown, tasks } = await afterLosing(line, `delete ${SHARE}`);
+  expect(await tasks()).toEqual([`access ${path}`, `withdrawn ${SHARE}`]);
+  expect(shown).toContain("Let the same client make it again");
 });
 
 it("counts the patches that one task stands for", async () => {

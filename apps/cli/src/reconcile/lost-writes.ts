@@ -42,7 +42,7 @@ export interface LostWrite extends Task {
 type Loss = readonly [kind: string, remedy: string];
 
 const LOST: Loss = ["write", "The write is lost: make it again"];
-const CHANGED: Loss = ["write", "The change is lost, and may have removed a setting or a reference: make it again"];
+const CHANGED: Loss = ["write", "The change is lost, and may have removed a setting: make it again"];
 const BACK: Loss = ["deletion", "It is back: delete it again"];
 const LEASED: Loss = ["credential", "Its credentials have no lease here: remove them in their system"];
 const REOPENED: Loss = ["withdrawn", "What it has closed is open again: repeat the request"];
@@ -51,7 +51,9 @@ const RENEWED: Loss = ["access", "A renewal may have shortened another client's 
 const TIMED = ". It was limited in time: keep its end, or withdraw that access if the end has passed";
 const BY_VERSION = "Repeat it only for versions with the values that it meant: those since the backup have new numbers";
 const FOLLOWED =
-  "Its reference waits during a hold: repeat the writes of its sources and any by hand, and run `kv reference set` again";
+  "Its reference waits during a hold. Use `kv patch` to repeat any write by hand, and to give it the values that it had taken by then. Leave the reference alone: setting it would make you its owner";
+const OWNED =
+  "The change is lost, and may have removed a setting or a reference. Let the same client make it again, since a link, webhook or reference runs with its last writer's access. If that client has left, repeat it yourself, and then stop it with `sys/standing/stop`";
 const UNKNOWN: Loss = ["access", "This command does not know what the request does: see whether to repeat it"];
 
 /** Undefined if nothing is to be done. A revocation that has ended anything is repeated, and does not get here. */
@@ -74,6 +76,7 @@ const LOSSES: Readonly<Record<EffectClass | NonNullable<StaticEffect["loss"]>, L
   certificate: ["credential", "Its certificates are valid, but not stored here: a revocation needs their files"],
   deletion: BACK,
   credential: ["write", "Its credentials are unknown here: issue new ones"],
+  owner: LOST,
   key: LOST,
   secret: LOST,
   setting: LOST,
@@ -93,7 +96,7 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
   const losses = classes.map((each) => lossOf(each, deletes, hasLease)).filter((each) => each !== undefined);
   if (hasRevoked || (classes.includes("revocation") && !hasSucceeded(record))) losses.push(REOPENED);
   if (record.request?.data?.["increment"] && /^auth\/token\/renew(?!-self)/.test(place.path)) losses.push(RENEWED);
-  const isSetting = place.type === "kv" && classes.includes("setting");
+  const isSetting = classes.includes("owner") || (place.type === "kv" && classes.includes("setting"));
   if (isSetting) losses.unshift(CHANGED);
   if (isTransfer(record) && !record.shortened) losses.push(MOVED);
   const [loss] = classes.length === 0 ? [hasLease ? LEASED : UNKNOWN] : losses.toSorted(([a], [b]) => byUrgency(a, b));
@@ -104,7 +107,7 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
     kind: loss[0],
     path: object ?? place.namespace + place.path,
     time: record.time,
-    remedy: `${remedyOf(loss, record)}${client ? `. Last by ${client}` : ""}${doubt}`,
+    remedy: `${remedyOf(loss, record, classes.includes("owner"))}${client ? `. Last by ${client}` : ""}${doubt}`,
     client,
     // The deletion of a stored value may only have hidden one version of it.
     isCheckable: deletes && classes.some((each) => each !== "secret" && each !== "none"),
@@ -115,7 +118,8 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
   };
 }
 
-function remedyOf([kind, remedy]: Loss, { request, auth }: RequestRecord): string {
+function remedyOf([kind, remedy]: Loss, { request, auth }: RequestRecord, hasOwner: boolean): string {
+  if (hasOwner && kind === "write") return OWNED;
   if (auth?.display_name === "reference") return FOLLOWED;
   const { ttl, expiration, versions } = request?.data ?? {};
   if (versions && (kind === "deletion" || request?.path?.includes("/undelete/"))) return BY_VERSION;

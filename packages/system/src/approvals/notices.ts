@@ -102,6 +102,7 @@ export function webhookPath(services: Pick<CoreServices, "clusterVersion" | "ide
   const { rows } = services.identities;
   return defineSystemPath({
     pattern: ROUTE,
+    effect: { loss: "owner" },
     object: {
       noun: "approvals webhook",
       stays: "Its receiver would get notices from both servers. Set it at the cut-over",

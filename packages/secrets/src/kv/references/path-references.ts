@@ -70,7 +70,12 @@ export const pathReferences: PathDefinition = definePath({
     list: "references/*path",
     stays: "Their values are copied, but no longer follow. Set them again with a token that may own them",
   },
-  effect: { asksPolicies: true, touches: touchesOf, sharesRows: "a write of the secret wakes its reference" },
+  effect: {
+    asksPolicies: true,
+    loss: "owner",
+    touches: touchesOf,
+    sharesRows: "a write of the secret wakes its reference",
+  },
   comparison: { uncompared: ["keys"] },
   fields,
   operations: {
