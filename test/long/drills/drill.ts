@@ -32,7 +32,7 @@ interface RunOptions {
   readonly input?: string;
   /** The exit code with which the command must end (default 0). */
   readonly exitCode?: number;
-  /** The values of the placeholders that the operator must fill in. */
+  /** The values of the placeholders and ports that the operator must fill in. */
   readonly values?: Labels;
 }
 
@@ -79,7 +79,7 @@ export class OnCall {
         this.commands.set(keyOf(index), true);
         return this.#site.shell(
           at,
-          command.replaceAll(/\b[A-Z_]+\b/g, (name) => values[name] ?? name) +
+          command.replaceAll(/\b[A-Z_\d]+\b/g, (name) => values[name] ?? name) +
             (exitCode === undefined ? "" : ` && exit 1 || test $? = ${exitCode}`),
           input,
         );

@@ -87,6 +87,8 @@ const replacement: Drill = {
     const started = cluster.startNode(2);
     started.catch(() => {});
     const waiting = await onCall.paged("not_admitted", 2);
+    // Only a machine from setup can use such a line, as the check of a cluster's first year does.
+    for (const remedy of [removed, waiting]) await remedy.run("setup join-line", { node: 0 });
     waiting.says("into the node's join_file");
     writeFileSync(file, await waiting.run("operator raft join-token", { node: 0 }));
     await started;

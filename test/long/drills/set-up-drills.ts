@@ -42,6 +42,24 @@ function certificateDrill(kind: string, name: string, fault: Parameters<typeof i
   };
 }
 
+const expiringCertificate: Drill = {
+  name: "a certificate is near its end",
+  kinds: ["certificate_expiring"],
+  plan: ONE_NODE,
+  async run(site, onCall) {
+    const { cluster } = site;
+    install(site, { spent: 0.9 });
+    const remedy = await onCall.paged("certificate_expiring");
+    await cluster.kill(0, "SIGTERM");
+    await cluster.startNode(0);
+    const values = { 8200: new URL(site.node(0).apiAddress).port };
+    for (const share of cluster.unsealKeys) await remedy.run("operator unseal", { values, input: `${share}\n` });
+    remedy.says("Renew the files");
+    install(site);
+    await remedy.cleared();
+  },
+};
+
 async function otherServer(site: Site): Promise<DevServer> {
   const server = await DevServer.start(site.directory);
   site.onClose(() => server.close());
@@ -114,7 +132,7 @@ const recoveryKey: Drill = {
 };
 
 export const SET_UP_DRILLS: readonly Drill[] = [
-  certificateDrill("certificate_expiring", "a certificate is near its end", { spent: 0.9 }, "Renew the files"),
+  expiringCertificate,
   certificateDrill("certificate_refused", "a new certificate has expired", { spent: 1.1 }, "Put a valid chain"),
   certificateDrill(
     "certificate_name_lost",

@@ -233,6 +233,22 @@ it.each([
   expect(shown).toContain("Let the same client make it again");
 });
 
+const FOLLOW = "kv reference set secret/web a=secret/shopping#password";
+const REVOKE = "token revoke -mode=path auth/userpass/login/hal";
+it.each([
+  [[FOLLOW, REVOKE], "set stop"],
+  [[FOLLOW, "offboard hal"], "set stop"],
+  [[REVOKE, FOLLOW], "set"],
+  [[REVOKE, FOLLOW, REVOKE], "set stop"],
+  [[FOLLOW, FOLLOW, REVOKE, REVOKE], "set set stop"],
+  [[FOLLOW, REVOKE, FOLLOW, REVOKE], "set stop set stop"],
+])("asks to stop a reference that a revocation may have stopped in %j", async (lines, expected) => {
+  const { tasks } = await afterLosing(...lines, "kv put secret/shopping password=private");
+  const own = (await tasks()).filter((task) => task.includes("references/web"));
+  expect(own.map((task) => (task.includes("standing/stop/") ? "stop" : "set")).join(" ")).toBe(expected);
+  expect(new Set(own).size).toBe(own.length);
+});
+
 it("counts the patches that one task stands for", async () => {
   const { shown } = await afterLosing("kv patch secret/shopping a=1", "kv patch secret/shopping b=1");
   expect(shown).toContain("The records have 2 such requests, by root");

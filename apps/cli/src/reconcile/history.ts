@@ -2,7 +2,7 @@
 import { type OldStream, readStreams, type Silence, surveyFiles } from "@strongroom/audit";
 import { type Login, loginOf } from "./lost-logins.ts";
 import { countsAsMove, ORDERED_MAX, placedAmong } from "./lost-moves.ts";
-import { COUNTED_MAX, type LostWrite, lostWriteOf, othersText, type Renamable } from "./lost-writes.ts";
+import { COUNTED_MAX, type LostWrite, lostStops, lostWriteOf, othersText, type Renamable } from "./lost-writes.ts";
 import { type Data, isTransfer, isWrite, placeOf, type RequestRecord, wasHeld } from "./recorded-request.ts";
 import { isSweeping, type Revocation, revocationOf, spentToken } from "./revocations.ts";
 
@@ -87,6 +87,8 @@ class Collector {
   readonly #knownMoves: readonly LostWrite[];
   readonly #moves = new Map<unknown, LostWrite>();
   readonly #revocations = new Map<string, Revocation>();
+  /** Each revocation that can stop standing access, also if an equal one came before it. */
+  readonly #sweeps: Revocation[] = [];
   /** The last write of each node, by path and next move. */
   readonly #writes = new Map<string, Map<string, LostWrite>>();
   /** The requests by key and ID, or by client beyond `COUNTED_MAX`. A node's files and a device may both have a request. */
@@ -146,6 +148,7 @@ class Collector {
       if (anew === undefined || later.length === 0) return taskOf(write, changes, deletion);
       return [taskOf(anew, changes.slice(0, -later.length), deletion), taskOf(write, later)];
     });
+    writes.push(...lostStops(writes, this.#sweeps));
     const moves = [...this.#moves.values()].sort((a, b) => a.time.localeCompare(b.time));
     return { revocations, writes, moves, logins: this.#logins, renamed: this.#renamed, keyVersions: this.#keyVersions };
   }
@@ -157,6 +160,7 @@ class Collector {
     const afterMs = Date.parse(time) - Date.parse(this.#backupTime);
     const isRepeated = revocation !== undefined && (afterMs > 0 || !isSweeping(revocation));
     if (isRepeated) this.#note(revocation);
+    if (isRepeated && isSweeping(revocation)) this.#sweeps.push(revocation);
     if (record.type === "response" && !this.#headMs.has(node)) this.#headMs.set(node, Date.parse(time));
     const afterHeadMs = Date.parse(time) - (this.#headMs.get(node) ?? Number.POSITIVE_INFINITY);
     if (Math.min(afterMs, afterHeadMs) > OVERLAP_MS && !/renew|lookup/.test(record.request?.path ?? "")) {

@@ -27,6 +27,8 @@ export interface LostWrite extends Task {
   readonly isSecret: boolean;
   /** It decides what later writes of secrets do, as their retention and references do. */
   readonly isSetting: boolean;
+  /** Its client has become the owner of a link, a webhook or a reference. */
+  readonly hasOwner: boolean;
   /** The clocks of two nodes cannot show whether the deletion by one has followed the write by the other. */
   readonly mayBeRewritten?: boolean;
   /** The number of the lost move that this write must precede. */
@@ -53,7 +55,7 @@ const BY_VERSION = "Repeat it only for versions with the values that it meant: t
 const FOLLOWED =
   "Its reference waits during a hold. Use `kv patch` to repeat any write by hand, and to give it the values that it had taken by then. Leave the reference alone: setting it would make you its owner";
 const OWNED =
-  "The change is lost, and may have removed a setting or a reference. Let the same client make it again, since a link, webhook or reference runs with its last writer's access. If that client has left, repeat it yourself, and then stop it with `sys/standing/stop`";
+  "The change is lost, and may have removed a setting or a reference. Let the same client make it again, since a link, webhook or reference runs with its last writer's access. If that client has left or lost that access, repeat it yourself, and then stop it with `sys/standing/stop`";
 const UNKNOWN: Loss = ["access", "This command does not know what the request does: see whether to repeat it"];
 
 /** Undefined if nothing is to be done. A revocation that has ended anything is repeated, and does not get here. */
@@ -96,7 +98,8 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
   const losses = classes.map((each) => lossOf(each, deletes, hasLease)).filter((each) => each !== undefined);
   if (hasRevoked || (classes.includes("revocation") && !hasSucceeded(record))) losses.push(REOPENED);
   if (record.request?.data?.["increment"] && /^auth\/token\/renew(?!-self)/.test(place.path)) losses.push(RENEWED);
-  const isSetting = classes.includes("owner") || (place.type === "kv" && classes.includes("setting"));
+  const hasOwner = classes.includes("owner");
+  const isSetting = hasOwner || (place.type === "kv" && classes.includes("setting"));
   if (isSetting) losses.unshift(CHANGED);
   if (isTransfer(record) && !record.shortened) losses.push(MOVED);
   const [loss] = classes.length === 0 ? [hasLease ? LEASED : UNKNOWN] : losses.toSorted(([a], [b]) => byUrgency(a, b));
@@ -107,12 +110,13 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
     kind: loss[0],
     path: object ?? place.namespace + place.path,
     time: record.time,
-    remedy: `${remedyOf(loss, record, classes.includes("owner"))}${client ? `. Last by ${client}` : ""}${doubt}`,
+    remedy: `${remedyOf(loss, record, hasOwner)}${client ? `. Last by ${client}` : ""}${doubt}`,
     client,
     // The deletion of a stored value may only have hidden one version of it.
     isCheckable: deletes && classes.some((each) => each !== "secret" && each !== "none"),
     isSecret: classes.includes("secret"),
     isSetting,
+    hasOwner,
     renames: effects.flatMap(({ renames }) => renames ?? []),
     namedBy: effects.flatMap(({ namedBy = [] }) => namedBy),
   };
@@ -124,6 +128,25 @@ function remedyOf([kind, remedy]: Loss, { request, auth }: RequestRecord, hasOwn
   const { ttl, expiration, versions } = request?.data ?? {};
   if (versions && (kind === "deletion" || request?.path?.includes("/undelete/"))) return BY_VERSION;
   return kind === "access" && (ttl || expiration) ? remedy + TIMED : remedy;
+}
+
+/** The revocations are repeated before any task, so they miss the standing access that a task sets up. */
+export function lostStops(
+  writes: readonly LostWrite[],
+  revocations: readonly Pick<Task, "path" | "time">[],
+): LostWrite[] {
+  const stops = new Map<string, LostWrite>();
+  for (const write of writes.filter(({ hasOwner, isCheckable }) => hasOwner && !isCheckable).sort(inOrder)) {
+    const later = revocations.filter(({ time }) => time >= write.time);
+    const [time] = later.map((each) => each.time).sort();
+    if (time === undefined) continue;
+    const paths = [...new Set(later.map(({ path }) => path))];
+    const named = paths.slice(0, 5).join(", ") + (paths.length > 5 ? ", and others in the records" : "");
+    const remedy = `If \`sys/standing\` lists it, stop it, unless you know that its owner was spared by these later revocations: ${named}. It was written by ${write.client}`;
+    const path = `sys/standing/stop/${write.path}`;
+    stops.set(time + path, { ...write, path, time, firstTime: time, remedy, isSecret: false });
+  }
+  return [...stops.values()];
 }
 
 /** A record does not show the options of its mount, so each variant of its type gives an effect. */

@@ -50,10 +50,7 @@ export interface ListenerConfig {
   readonly proxyProtocol: ProxyProtocolOptions | undefined;
 }
 
-export interface ListenerDefaults {
-  readonly port: number;
-  readonly maxRequestDurationMs: number;
-}
+export type ListenerDefaults = Pick<ListenerConfig, "port" | "maxRequestDurationMs">;
 
 const MAX_REQUEST_BYTES = 256 * 1024 * 1024;
 const DEFAULT_RELOAD_INTERVAL_MS = 10_000;

@@ -15,11 +15,9 @@ import {
   type ClusterClient,
   caFingerprint,
   type NodeIdentity,
-  type NodeRecord,
   type ProvenState,
   type StateProver,
   signNodeCertificate,
-  type WorkerStore,
 } from "@strongroom/cluster";
 import { generateRootToken } from "@strongroom/core";
 import {
@@ -27,7 +25,6 @@ import {
   assert,
   ByteReader,
   ByteWriter,
-  type Entropy,
   fromUtf8,
   type RuntimeParts,
   StrongroomError,
@@ -66,21 +63,18 @@ import type { NodeDirectory } from "../wiring/node-directory.ts";
 import { callServed } from "./call-served.ts";
 import { encodeOwnReply, openOwnGiven } from "./operation-messages.ts";
 import { RekeyHost } from "./rekey-host.ts";
-import { foundRestoredCluster, hasForeignCa } from "./restored-cluster.ts";
+import { foundRestoredCluster, hasForeignCa, type RestoredClusterParts } from "./restored-cluster.ts";
 import { storedSealRecord } from "./stored-seal-record.ts";
 import type { WorkerTurnover } from "./worker-turnover.ts";
 
-export interface SealHostParts extends RuntimeParts {
-  readonly store: WorkerStore;
+export interface SealHostParts extends RuntimeParts, RestoredClusterParts {
   readonly cluster: ClusterClient;
-  readonly barrier: Barrier;
   readonly identity: NodeIdentity;
   readonly nodes: NodeDirectory;
   readonly prover: StateProver;
   readonly keyServices: KeyServices;
   /** The reason why key services have not unsealed this node yet. */
   readonly problem: () => string | undefined;
-  readonly self: NodeRecord;
   /** The identity was just certified, so the cluster port can be opened. */
   readonly onCertified: () => void;
   /** Removes the keys from all threads of this node. */
@@ -89,7 +83,6 @@ export interface SealHostParts extends RuntimeParts {
   readonly recordStep: (step: CeremonyStep) => void;
   /** While it is in progress, this worker and its successor take part in no ceremony. */
   readonly turnover: WorkerTurnover;
-  readonly entropy: Entropy;
 }
 
 /** Methods that only the node's own workers can call. */

@@ -1,8 +1,7 @@
 /** Finds out which static keys the members are configured with, since each member has a copy of its own. */
 import { createKeyWrap } from "@strongroom/barrier";
-import type { ClusterClient } from "@strongroom/cluster";
 import type { StaticKeyStatus } from "@strongroom/core";
-import { type Clock, type Entropy, fromUtf8, StrongroomError, utf8 } from "@strongroom/runtime";
+import { fromUtf8, StrongroomError, utf8 } from "@strongroom/runtime";
 import {
   CEREMONY_METHOD,
   decodeReply,
@@ -13,15 +12,11 @@ import {
   type SealRecord,
   trialRecord,
 } from "@strongroom/seal";
-import type { NodeDirectory } from "../wiring/node-directory.ts";
+import type { MemberUnsealingParts } from "./member-unsealing.ts";
 
-export interface StaticKeySurveyParts {
-  readonly nodeId: number;
-  readonly cluster: Pick<ClusterClient, "call" | "serve">;
-  readonly nodes: Pick<NodeDirectory, "nodes">;
+export interface StaticKeySurveyParts
+  extends Pick<MemberUnsealingParts, "nodeId" | "cluster" | "nodes" | "clock" | "entropy"> {
   readonly keyServices: KeyServices;
-  readonly clock: Clock;
-  readonly entropy: Entropy;
 }
 
 /** A member's current keys by the name of their seal. A member of an earlier release runs, but reports none. */

@@ -2,16 +2,9 @@
  * Admits nodes on behalf of an unsealed node: implements the join service's interface with the store, the barrier and
  * the membership.
  */
-import type { Barrier } from "@strongroom/barrier";
-import {
-  decodeJoinTokenRow,
-  type JoinAuthority,
-  type MembershipManager,
-  signNodeCertificate,
-  type WorkerStore,
-} from "@strongroom/cluster";
+import { decodeJoinTokenRow, type JoinAuthority, signNodeCertificate } from "@strongroom/cluster";
 import type { Core } from "@strongroom/core";
-import { type Clock, type Entropy, StrongroomError, toUuid } from "@strongroom/runtime";
+import { StrongroomError, toUuid } from "@strongroom/runtime";
 import {
   CLUSTER_VERSION_KEY,
   decodeClusterVersion,
@@ -19,16 +12,13 @@ import {
   runTransaction,
   type Transaction,
 } from "@strongroom/storage";
+import type { NodeClusterViewParts } from "./node-cluster-view.ts";
 import type { NodeDirectory } from "./node-directory.ts";
 
-export interface JoinAuthorityParts {
+export interface JoinAuthorityParts
+  extends Pick<NodeClusterViewParts, "store" | "barrier" | "manager" | "clock" | "entropy"> {
   readonly core: Core;
-  readonly store: WorkerStore;
-  readonly barrier: Barrier;
-  readonly manager: MembershipManager;
   readonly nodes: NodeDirectory;
-  readonly clock: Clock;
-  readonly entropy: Entropy;
 }
 
 /** A joining node waits no longer than this for its response either. */

@@ -1,26 +1,22 @@
 /** The linearizable reads of a replica: read indexes for its workers, and read leases while the cluster has them on. */
-import { NO_NODE, type NodeId, type RawNode, type ReadState } from "@strongroom/raft";
+import { NO_NODE, type NodeId, type ReadState } from "@strongroom/raft";
 import { equalBytes, type Random } from "@strongroom/runtime";
 import { READ_LEASES_KEY } from "@strongroom/storage";
 import type { ReadLeaseStatus } from "../port/cluster-status.ts";
 import type { Instant } from "../state/log-clock.ts";
 import type { ApplyResult } from "../state/types.ts";
-import type { LeaseRequestMessage, PeerMessage } from "../transport/message.ts";
+import type { LeaseRequestMessage } from "../transport/message.ts";
 import type { AppliedState } from "./applied-state.ts";
 import type { Leadership } from "./leadership.ts";
 import { LeaseGrantor } from "./lease-grantor.ts";
 import { LeaseHolder } from "./lease-holder.ts";
+import type { ProposalsParts } from "./proposals.ts";
 import { type ReadRequest, ReadService } from "./read-service.ts";
-import type { WorkerRegistry } from "./worker-registry.ts";
 
-export interface ReadsParts {
-  readonly id: NodeId;
-  readonly raft: RawNode;
+export interface ReadsParts extends Pick<ProposalsParts, "id" | "raft" | "workers" | "post"> {
   readonly leadership: Leadership;
-  readonly workers: WorkerRegistry;
   readonly random: Random;
   readonly state: () => AppliedState;
-  readonly post: (to: NodeId, message: PeerMessage) => void;
 }
 
 export class Reads {

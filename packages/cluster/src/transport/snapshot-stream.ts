@@ -6,18 +6,15 @@
 import { Writable } from "node:stream";
 import { connect, type TLSSocket } from "node:tls";
 import type { NodeId } from "@strongroom/raft";
-import { asError, type Cancel, type Clock, type Timers } from "@strongroom/runtime";
+import { asError, type Cancel } from "@strongroom/runtime";
 import { parseHostPort } from "./address.ts";
+import type { ControlClientContext } from "./control-client.ts";
 import { decodeHello, encodeFrame, encodeHello, FRAME_VERSION, FrameError, FrameReader } from "./frame.ts";
-import type { PeerLookup } from "./peer-lookup.ts";
 import { ALPN, clientTlsOptions, peerNodeId, type TlsIdentity } from "./tls-identity.ts";
 import { type Peer, PeerCallError } from "./transport.ts";
 
-export interface SnapshotStreamContext {
+export interface SnapshotStreamContext extends ControlClientContext {
   readonly identity: TlsIdentity;
-  readonly lookup: PeerLookup;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly handshakeTimeoutMs: number;
   /** A receiver that reads nothing for this long has stalled. */
   readonly stallMs: number;

@@ -1,17 +1,14 @@
 /** The stored form of a lease: JSON with a version, encrypted by the barrier. It does not contain the leased secret. */
 import { type Internal, JsonRow, type Origin } from "@strongroom/logical";
 import { fromHex, toHex } from "@strongroom/runtime";
-import type { Provenance } from "./lease-store.ts";
+import type { NewLease, Provenance } from "./lease-store.ts";
 
-export interface LeaseEntry {
-  readonly kind: "secret" | "token";
-  readonly tokenHash: Uint8Array | undefined;
+export interface LeaseEntry extends Pick<NewLease, "kind" | "tokenHash" | "renewable"> {
   /** The time of issue, in log time, like all times here. */
   readonly issueTimeMs: number;
   readonly expireTimeMs: number;
   /** 0: never renewed. */
   readonly lastRenewalMs: number;
-  readonly renewable: boolean;
   readonly ttlSeconds: number;
   readonly maxTtlSeconds: number;
   /** The backend's data, as `LeaseInternals` has encrypted it. */

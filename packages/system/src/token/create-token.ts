@@ -8,19 +8,15 @@ import { ROOT_POLICY } from "@strongroom/policy";
 import { Networks, utf8 } from "@strongroom/runtime";
 
 /** The client's request; times in seconds, 0 for none. */
-export interface TokenWish {
+export interface TokenWish
+  extends Pick<TokenEntry, "policies" | "noDefaultPolicy" | "renewable" | "displayName" | "numUses"> {
   readonly id: string;
-  readonly policies: readonly string[];
   readonly meta: ReadonlyMap<string, string>;
   readonly noParent: boolean;
-  readonly noDefaultPolicy: boolean;
-  readonly renewable: boolean;
   readonly ttlSeconds: number;
   readonly explicitMaxTtlSeconds: number;
   readonly periodSeconds: number;
   readonly type: string;
-  readonly displayName: string;
-  readonly numUses: number;
 }
 
 export interface Maker {
