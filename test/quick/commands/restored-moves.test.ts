@@ -249,6 +249,26 @@ it.each([
   expect(new Set(own).size).toBe(own.length);
 });
 
+it.each([
+  [[`write -f ${EDITOR}`], true],
+  [[`delete ${SHARE}`, `write -f ${SHARE}`], true],
+  [[`delete ${SHARE}`], false],
+])("leaves a share to its client, whose right may have been timed, after %j", async (lines, isLeft) => {
+  expect((await afterLosing(...lines)).shown.includes("Leave it to that client")).toBe(isLeft);
+});
+
+it("asks to end a timed membership that may have lapsed between two grants", async () => {
+  const old = await Site.open();
+  const group = await old.write<{ id: string }>("identity/group", { name: "oncall" });
+  const path = `identity/membership/${group.id}/${(await old.person("kim")).id}`;
+  await old.write(path, { ttl: "4h" });
+  const { reconcile, tasks } = await restored(old, async () => {
+    for (const ttl of ["2s", "4h"]) await old.write(path, { ttl }).then(() => old.pass(5));
+  });
+  expect(await reconcile()).toContain("delete it first");
+  expect((await tasks()).slice(0, 2)).toEqual([`access first:${path}`, `access ${path}`]);
+});
+
 it("counts the patches that one task stands for", async () => {
   const { shown } = await afterLosing("kv patch secret/shopping a=1", "kv patch secret/shopping b=1");
   expect(shown).toContain("The records have 2 such requests, by root");

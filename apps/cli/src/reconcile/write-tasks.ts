@@ -19,7 +19,10 @@ const MAY_BE_MISSED =
   "A mount may have moved, and revocations and lost key versions are applied at their recorded paths. Move it there, reconcile again, and repeat its revocations by prefix";
 const MAY_BE_REWRITTEN =
   "One node has written it and another has deleted it, in an unknown order: see whether it should exist";
-const GRANTING = /(?:^|[/:])(?:sys\/polic|auth\/|identity\/group|identity\/entity\/|viewer:|editor:)/;
+const GRANTING = /(?:^|[/:])(?:sys\/polic|auth\/|identity\/(?:group|entity\/|membership)|viewer:|editor:)/;
+const BY_SHARER =
+  ". Leave it to that client, since a share ends with a timed membership that allowed it. If they cannot, repeat it only if their right to share was permanent, and otherwise end the share";
+const MAY_HAVE_LAPSED = ". If it may have lapsed since the backup, delete it first, which ends all that it had allowed";
 const PROTECT =
   "Set the folder's latest approvers with one `strongroom kv protect`. Run `kv unprotect` only if it should have none";
 /** Release 0.5.0 has ended a share by deleting such a policy, which the restored cluster has converted. */
@@ -45,7 +48,7 @@ export async function writeTasks(
   for (const { isCheckable, mayBeRewritten, namedBy, kind, path, time, firstTime = time, remedy } of writes) {
     // The cluster marks all tasks of a path as done at once.
     const label = byPath.get(path)?.some((other) => other.time > time) ? `earlier-${Date.parse(time)}:` : "";
-    const task = { kind, path: label + path, time, remedy };
+    const task = { kind, path: label + path, time, remedy: remedy + timedNoteOf(path, isCheckable) };
     const { status } = isCheckable ? await api.send({ method: "GET", path }) : { status: 200 };
     const isAbsent = status === 404 || (status === 400 && /(?:^|\/)sys\/(?:auth|mounts)\//.test(path));
     const mayBeCreated = isAbsent && byName.get(nameIn(path))?.some((one) => !one.isCheckable && one.time <= time);
@@ -82,6 +85,13 @@ function earlyCopies(writes: readonly LostWrite[]): Task[] {
 function remedyOf({ kind, path, time, remedy }: Task, firstValue: string | undefined): string {
   if (/(?:^|[/:])sys\/shares\//.test(path) && path.includes("/approver:")) return PROTECT;
   return firstValue && firstValue < time && changesGrants(kind, path) ? remedy + VALUES_FIRST : remedy;
+}
+
+/** The records show neither the end of a timed membership, nor what has ended with it. */
+function timedNoteOf(path: string, isDeletion: boolean): string {
+  if (isDeletion) return "";
+  if (/(?:^|\/)sys\/shares\//.test(path)) return BY_SHARER;
+  return /(?:^|\/)identity\/membership\//.test(path) ? MAY_HAVE_LAPSED : "";
 }
 
 function changesGrants(kind: string, path: string): boolean {
