@@ -269,6 +269,11 @@ it("asks to end a timed membership that may have lapsed between two grants", asy
   expect((await tasks()).slice(0, 2)).toEqual([`access first:${path}`, `access ${path}`]);
 });
 
+it("points to the timed members in both tasks of a group, since a write of its members leaves them", async () => {
+  const write = "write identity/group/name/oncall member_entity_ids=";
+  expect((await afterLosing(write, write)).shown.match(/temporary_members/g)).toHaveLength(2);
+});
+
 it("counts the patches that one task stands for", async () => {
   const { shown } = await afterLosing("kv patch secret/shopping a=1", "kv patch secret/shopping b=1");
   expect(shown).toContain("The records have 2 such requests, by root");

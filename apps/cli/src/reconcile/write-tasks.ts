@@ -21,8 +21,9 @@ const MAY_BE_REWRITTEN =
   "One node has written it and another has deleted it, in an unknown order: see whether it should exist";
 const GRANTING = /(?:^|[/:])(?:sys\/polic|auth\/|identity\/(?:group|entity\/|membership)|viewer:|editor:)/;
 const BY_SHARER =
-  ". Leave it to that client, since a share ends with a timed membership that allowed it. If they cannot, repeat it only if their right to share was permanent, and otherwise end the share";
+  ". Leave it to that client, since a share ends with a timed membership that allowed it. If they cannot, repeat it only if their right to share was permanent, and otherwise only what it withdrew";
 const MAY_HAVE_LAPSED = ". If it may have lapsed since the backup, delete it first, which ends all that it had allowed";
+const MAY_BE_TIMED = ". If a removed member is in temporary_members, delete identity/membership/GROUP_ID/ENTITY_ID too";
 const PROTECT =
   "Set the folder's latest approvers with one `strongroom kv protect`. Run `kv unprotect` only if it should have none";
 /** Release 0.5.0 has ended a share by deleting such a policy, which the restored cluster has converted. */
@@ -48,7 +49,8 @@ export async function writeTasks(
   for (const { isCheckable, mayBeRewritten, namedBy, kind, path, time, firstTime = time, remedy } of writes) {
     // The cluster marks all tasks of a path as done at once.
     const label = byPath.get(path)?.some((other) => other.time > time) ? `earlier-${Date.parse(time)}:` : "";
-    const task = { kind, path: label + path, time, remedy: remedy + timedNoteOf(path, isCheckable) };
+    const note = timedNoteOf(path, isCheckable);
+    const task = { kind, path: label + path, time, remedy: remedy + note };
     const { status } = isCheckable ? await api.send({ method: "GET", path }) : { status: 200 };
     const isAbsent = status === 404 || (status === 400 && /(?:^|\/)sys\/(?:auth|mounts)\//.test(path));
     const mayBeCreated = isAbsent && byName.get(nameIn(path))?.some((one) => !one.isCheckable && one.time <= time);
@@ -57,7 +59,7 @@ export async function writeTasks(
       lost.push({ ...task, remedy: MAY_BE_BACK });
     else absent.add(task.path);
     if (!absent.has(task.path) && firstTime < time && changesGrants(kind, path))
-      lost.push({ kind, path: `first:${task.path}`, time: firstTime, remedy: WITHDRAW_FIRST });
+      lost.push({ kind, path: `first:${task.path}`, time: firstTime, remedy: WITHDRAW_FIRST + note });
     if (isAbsent && mayBeRewritten) lost.push({ ...task, kind: "write", remedy: MAY_BE_REWRITTEN });
   }
   lost.push(...earlyCopies(writes));
@@ -91,6 +93,7 @@ function remedyOf({ kind, path, time, remedy }: Task, firstValue: string | undef
 function timedNoteOf(path: string, isDeletion: boolean): string {
   if (isDeletion) return "";
   if (/(?:^|\/)sys\/shares\//.test(path)) return BY_SHARER;
+  if (/(?:^|\/)identity\/group(?:\/|$)/.test(path)) return MAY_BE_TIMED;
   return /(?:^|\/)identity\/membership\//.test(path) ? MAY_HAVE_LAPSED : "";
 }
 
