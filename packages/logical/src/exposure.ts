@@ -46,6 +46,8 @@ export interface ExposureHooks {
   markDue(context: Context, path: string, reads: readonly PastRead[]): Promise<void>;
   /** True if the secret was copied from another one, which may have the same values. Undefined if that is no longer known. */
   isCopy?(context: Context, path: string): boolean | undefined;
+  /** True unless one of the reads has returned all that the secret has taken from others before `untilMs`. */
+  hasTakenSince(context: Context, path: string, reads: readonly PastRead[], untilMs: number): boolean;
   /** Withdraws `markDue`. Returns false if the secret is not marked. */
   dismiss(context: Context, path: string): boolean;
 }

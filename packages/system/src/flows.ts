@@ -5,6 +5,7 @@ import { type Flow, type FlowEnd, flatMapPaced, type Pacer } from "@strongroom/l
 import type { Review } from "./policies/review.ts";
 
 type Side = "source" | "follower";
+type Takes = (flow: Flow, at: FlowEnd) => boolean;
 
 /** A secret at the other end of one or more flows. */
 export interface Reached {
@@ -107,7 +108,7 @@ export class Flows {
   }
 
   /** Follows keys, so a secret is not reached through a key that it does not take. Only a walk with `takes` can reach its start. */
-  async #walk(starts: readonly FlowEnd[], from: Side, takes?: (flow: Flow, at: FlowEnd) => boolean) {
+  async #walk(starts: readonly FlowEnd[], from: Side, takes?: Takes): Promise<readonly Reached[]> {
     const waiting = starts.map((start) => ({ start, at: { ...start, key: undefined } as FlowEnd, untilMs: Infinity }));
     const visited = new Map<string, number>();
     const reached = new Map<string, Reached>();

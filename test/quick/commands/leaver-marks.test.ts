@@ -29,14 +29,7 @@ it("a known value is due wherever references have put it, unless the offboarding
       else await site.run(`kv reference set secret/${name} ${key}=${kind === "follow" ? source : `{{${source}}}!`}`);
       await site.pass(5);
     };
-    const read = new Set<string>();
-    for (const step of before) {
-      const [kind, { name }, from] = step;
-      if (kind === "read") read.add(name);
-      // The guide excludes a value that a follower has put into another text since it was read.
-      const takesAnew = (kind === "follow" || kind === "compose") && read.has(name) && !read.has(from.name);
-      if (!takesAnew) await take(step);
-    }
+    for (const step of before) await take(step);
     const { verdict } = await site.write<{ verdict: Verdict }>("sys/offboard/lea");
     for (const step of verdict.answer === "yes" ? after : []) {
       await take(step);
@@ -51,3 +44,63 @@ it("a known value is due wherever references have put it, unless the offboarding
   await fc.assert(property, { numRuns: 12 });
   expect(checked).toBeGreaterThan(0);
 });
+
+const FOLLOW = "kv reference set secret/app a=secret/db#a";
+const COMPOSE = "kv reference set secret/app a={{secret/db#a}}!";
+const END = "kv reference delete secret/app a";
+const CHAIN = "kv reference set secret/web a=secret/app#a";
+it.each([
+  [[FOLLOW, "app", COMPOSE, END], "unknown"],
+  [[COMPOSE, "app", FOLLOW, END], "unknown"],
+  [[FOLLOW, CHAIN, "web", "kv reference delete secret/web a", COMPOSE, END], "unknown"],
+  [
+    [FOLLOW, "kv reference set secret/app b={{secret/db#a}}!", CHAIN, "web", "kv reference delete secret/app b"],
+    "unknown",
+  ],
+  [[FOLLOW, "app", COMPOSE, END, "app"], "yes"],
+  [[FOLLOW, "app", COMPOSE], "yes"],
+  [[FOLLOW, "app", COMPOSE, END, "kv put secret/db a=second"], "unknown"],
+  [[FOLLOW, "app", END, "kv put secret/app a=other"], "yes"],
+])("doubts a former follower unless the client has read all that it has taken, in %j", async (steps, answer) => {
+  const site = await Site.open();
+  await site.policy("staff", { "secret/*": "read" });
+  const { token } = await site.person("lea", ["staff"]);
+  await site.put("db", { a: "first" });
+  for (const step of steps) {
+    await (step.startsWith("kv ") ? site.session(step) : site.read(`secret/data/${step}`, { token }));
+    await site.pass(5);
+  }
+  const { verdict } = await site.write<{ verdict: Verdict }>("sys/offboard/lea");
+  expect(verdict.answer).toBe(answer);
+  expect(JSON.stringify(verdict).includes("has read in secret/app:")).toBe(answer === "unknown");
+});
+
+const URL = "postgres://app:p%40ss@db1";
+const MOVES = [
+  ["p@ss", { a: "second", old: "p@ss" }, ["old"]],
+  ["p@ss", { a: "second", url: URL }, ["url"]],
+  [URL, { a: URL.replace("db1", "db2") }, ["a"]],
+  ["A_PASSWORD=one\nB_PASSWORD=two", { a: "A_PASSWORD=new\nB_PASSWORD=two" }, ["a"]],
+  ["p@ss", { a: "second", other: "unread" }, []],
+] as const;
+it.each(MOVES.flatMap((move) => [[], ["db"], ["db", "app"]].map((destroyed) => [...move, destroyed] as const)))(
+  "finds the value %j of a follower's text in its source, which has become %j with %j, without version 1 of %j",
+  async (first, later, keys, destroyed) => {
+    for (const text of ["secret/db#a", "<{{secret/db#a}}>", "<{{secret/db#a|url}}>"]) {
+      const site = await Site.open();
+      await site.policy("staff", { "secret/data/app": "read" });
+      const { token } = await site.person("lea", ["staff"]);
+      await site.put("db", { a: first });
+      await site.session(`kv reference set secret/app a=${text}`);
+      await site.read("secret/data/app", { token });
+      await site.pass(5);
+      await site.put("db", later);
+      await site.pass(5);
+      for (const name of destroyed) await site.session(`kv destroy -versions=1 secret/${name}`);
+      const { secrets } = await site.write<{ secrets: { path: string; keys: string[] }[] }>("sys/offboard/lea");
+      // With both versions gone, nothing can be compared.
+      const expected = destroyed.length === 2 ? Object.keys(later) : keys;
+      expect(secrets.find(({ path }) => path === "secret/data/db")?.keys ?? []).toEqual(expected);
+    }
+  },
+);

@@ -191,6 +191,10 @@ describe("kv unshare", () => {
     expect((await site.run("kv unshare -mark-due secret/shop ann")).out.split("\n").at(-2)).toBe(
       "None of them still has a value that was read.",
     );
+    const codeWith = async (flag: string) => (await site.run(`kv unshare ${flag}secret/shop ann`)).code;
+    expect(await codeWith("-mark-due ")).toBe(0);
+    await site.session("kv move secret/shop/db secret/shop/postgres");
+    expect([await codeWith(""), await codeWith("-mark-due ")]).toEqual([0, 3]);
   });
 
   it("says that another way remains, and ends the credential of an application", async () => {

@@ -6,7 +6,7 @@ import { COUNTED_MAX, type LostWrite, lostStops, lostWriteOf, othersText, type R
 import { type Data, isTransfer, isWrite, placeOf, type RequestRecord, wasHeld } from "./recorded-request.ts";
 import { isSweeping, type Revocation, revocationOf, spentToken } from "./revocations.ts";
 
-/** The margin for the difference between a node's clock and the log's. */
+/** The margin for the difference between a node's clock and the log's, or another node's. */
 export const OVERLAP_MS = 60_000;
 /** The codes of the errors after which a request may have taken effect. */
 const UNCERTAIN = ["outcome_unknown", "audit_outcome_unknown"];
@@ -88,7 +88,7 @@ class Collector {
   readonly #moves = new Map<unknown, LostWrite>();
   readonly #revocations = new Map<string, Revocation>();
   /** Each revocation that can stop standing access, also if an equal one came before it. */
-  readonly #sweeps: Revocation[] = [];
+  readonly #sweeps: (Revocation & { readonly node: string })[] = [];
   /** The last write of each node, by path and next move. */
   readonly #writes = new Map<string, Map<string, LostWrite>>();
   /** The requests by key and ID, or by client beyond `COUNTED_MAX`. A node's files and a device may both have a request. */
@@ -148,7 +148,7 @@ class Collector {
       if (anew === undefined || later.length === 0) return taskOf(write, changes, deletion);
       return [taskOf(anew, changes.slice(0, -later.length), deletion), taskOf(write, later)];
     });
-    writes.push(...lostStops(writes, this.#sweeps));
+    writes.push(...lostStops(writes, this.#sweeps, OVERLAP_MS));
     const moves = [...this.#moves.values()].sort((a, b) => a.time.localeCompare(b.time));
     return { revocations, writes, moves, logins: this.#logins, renamed: this.#renamed, keyVersions: this.#keyVersions };
   }
@@ -160,7 +160,7 @@ class Collector {
     const afterMs = Date.parse(time) - Date.parse(this.#backupTime);
     const isRepeated = revocation !== undefined && (afterMs > 0 || !isSweeping(revocation));
     if (isRepeated) this.#note(revocation);
-    if (isRepeated && isSweeping(revocation)) this.#sweeps.push(revocation);
+    if (isRepeated && isSweeping(revocation)) this.#sweeps.push({ ...revocation, node });
     if (record.type === "response" && !this.#headMs.has(node)) this.#headMs.set(node, Date.parse(time));
     const afterHeadMs = Date.parse(time) - (this.#headMs.get(node) ?? Number.POSITIVE_INFINITY);
     if (Math.min(afterMs, afterHeadMs) > OVERLAP_MS && !/renew|lookup/.test(record.request?.path ?? "")) {
@@ -172,7 +172,7 @@ class Collector {
     const login = loginOf(record);
     if (login !== undefined) this.#logins.set(login.entityId + login.displayName, login);
     const write = isRepeated ? undefined : lostWriteOf(record, !!revocation);
-    if (write !== undefined) this.#noteWrite(placedAmong(this.#knownMoves, write), record, node);
+    if (write !== undefined) this.#noteWrite(placedAmong(this.#knownMoves, { ...write, node }), record, node);
   }
 
   #noteWrite(write: LostWrite, record: RequestRecord, node: string): void {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { lostWriteOf } from "./lost-writes.ts";
+import { inOrder, lostStops, lostWriteOf } from "./lost-writes.ts";
 
 /** Each mount is named for its type. */
 function kindOf(line: string, type = "response"): string | undefined {
@@ -71,5 +71,27 @@ describe("lostWriteOf", () => {
 
   it("lists a revocation without a subject only if its outcome is unknown", () => {
     expect([kindOf("pki/revoke-with-key"), kindOf("pki/revoke-with-key", "request")]).toEqual([undefined, "withdrawn"]);
+  });
+});
+
+describe("lostStops", () => {
+  const at = (seconds: number) => new Date(Date.UTC(2027, 0, 31, 12, 0, seconds)).toISOString();
+  const request = { operation: "update", path: "kv/references/web", mount_point: "kv/", mount_type: "kv" };
+
+  it.each([
+    ["node-1", [-1], undefined],
+    ["node-1", [0], 0],
+    ["node-2", [-61], undefined],
+    ["node-2", [-60], 0],
+    ["node-2", [9, -1, 5], 5],
+  ])("allows for another node's clock, with revocations on %s at %j s after the write", (node, seconds, expected) => {
+    const write = lostWriteOf({ time: at(0), type: "response", request });
+    const writes = write ? [{ ...write, node: "node-1" }] : [];
+    const revocations = seconds.map((each) => ({ path: "sys/offboard/ada", time: at(each), node }));
+    const tasks = [...writes, ...lostStops(writes, revocations, 60_000)].sort(inOrder);
+    expect(tasks.map(({ path, time }) => [path, time])).toEqual([
+      [request.path, at(0)],
+      ...(expected === undefined ? [] : [[`sys/standing/stop/${request.path}`, at(expected)]]),
+    ]);
   });
 });

@@ -37,6 +37,8 @@ export interface LostWrite extends Task {
   readonly firstTime?: string | undefined;
   /** The display name of the client, or empty. */
   readonly client: string;
+  /** The node whose clock gave the time. */
+  readonly node?: string;
   readonly renames: readonly Renamable[];
   readonly namedBy: readonly Renamable[];
 }
@@ -133,13 +135,15 @@ function remedyOf([kind, remedy]: Loss, { request, auth }: RequestRecord, hasOwn
 /** The revocations are repeated before any task, so they miss the standing access that a task sets up. */
 export function lostStops(
   writes: readonly LostWrite[],
-  revocations: readonly Pick<Task, "path" | "time">[],
+  revocations: readonly Pick<LostWrite, "path" | "time" | "node">[],
+  skewMs: number,
 ): LostWrite[] {
   const stops = new Map<string, LostWrite>();
   for (const write of writes.filter(({ hasOwner, isCheckable }) => hasOwner && !isCheckable).sort(inOrder)) {
-    const later = revocations.filter(({ time }) => time >= write.time);
-    const [time] = later.map((each) => each.time).sort();
-    if (time === undefined) continue;
+    const earliest = new Date(Date.parse(write.time) - skewMs).toISOString();
+    const later = revocations.filter(({ time, node }) => time >= (node === write.node ? write.time : earliest));
+    if (later.length === 0) continue;
+    const [time = write.time] = later.flatMap((each) => (each.time >= write.time ? each.time : [])).sort();
     const paths = [...new Set(later.map(({ path }) => path))];
     const named = paths.slice(0, 5).join(", ") + (paths.length > 5 ? ", and others in the records" : "");
     const remedy = `If \`sys/standing\` lists it, stop it, unless you know that its owner was spared by these later revocations: ${named}. It was written by ${write.client}`;

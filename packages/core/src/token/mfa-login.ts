@@ -89,12 +89,8 @@ function admit(
   if (requirements.size === 0) return issue(tx, services, { grant, identity, request });
   if (mfaHeaders.length > 0) {
     const passcodes = new Map(mfaHeaders.map(codeInHeader));
-    const name = identities.mfa.unsatisfied(tx, requirements, {
-      ...request,
-      identity,
-      mountAccessor: mount.accessor,
-      passcodes,
-    });
+    const attempt = { ...request, identity, mountAccessor: mount.accessor, passcodes };
+    const name = identities.mfa.unsatisfied(tx, requirements, attempt);
     if (name instanceof MfaQuestion) return name;
     return name === undefined ? issue(tx, services, { grant, identity, request }) : denial("permission denied");
   }
@@ -138,12 +134,8 @@ export function completeLogin(
   if (isOutdated(tx, services, pending))
     throw refused("the user or role of this login has changed, or its logins were revoked: log in again");
   const requirements = identities.mfa.requirements(tx, mount, identity);
-  const name = identities.mfa.unsatisfied(tx, requirements, {
-    ...request,
-    identity,
-    mountAccessor: mount.accessor,
-    passcodes,
-  });
+  const attempt = { ...request, identity, mountAccessor: mount.accessor, passcodes };
+  const name = identities.mfa.unsatisfied(tx, requirements, attempt);
   if (name instanceof MfaQuestion) return name;
   if (name !== undefined) {
     if (tries + 1 >= MAX_TRIES) identities.expiring.delete(tx, id);

@@ -312,6 +312,16 @@ describe.each(ROLES)("on the %s", (role) => {
       expect(await hash("", {})).toEqual({
         sum: "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
       });
+      const starts = {
+        "sha2-224": "23097d22",
+        "sha2-384": "cb00753f",
+        "sha2-512": "ddaf35a1",
+        "sha3-224": "e642824c",
+        "sha3-384": "ec014982",
+        "sha3-512": "b751850b",
+      };
+      for (const [algorithm, start] of Object.entries(starts))
+        expect(await hash("", { input, algorithm })).toEqual({ sum: expect.stringMatching(`^${start}`) });
       for (const body of [{ input: "%" }, { input, algorithm: "md5" }, { input, format: "x" }]) {
         expect(await world.code("update", "sys/tools/hash", { body })).toMatch(/^invalid_request/);
       }

@@ -56,6 +56,7 @@ export interface ExposedKind {
   /** Is called only for a secret that has current values. The caller pauses between the items. */
   seen(secret: Secret, read: PastRead): Iterable<Seen>;
   isCopy?(secret: Secret): boolean | undefined;
+  hasTakenSince?(secret: Secret, reads: readonly PastRead[], untilMs: number): boolean;
   /** Returns the path that rotates one of the keys, if there is one. */
   rotatePath(storage: RowReader, name: string, keys: readonly string[]): string | undefined;
 }
@@ -160,6 +161,10 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
     isCopy({ mount, ...context }, path) {
       const name = nameOf(path, mount);
       return name === undefined || kind.isCopy === undefined ? false : kind.isCopy({ ...context, name });
+    },
+    hasTakenSince({ mount, ...context }, path, reads, untilMs) {
+      const name = nameOf(path, mount);
+      return name !== undefined && kind.hasTakenSince?.({ ...context, name }, reads, untilMs) === true;
     },
     dismiss({ storage, mount, nowMs }, path) {
       const name = nameOf(path, mount);

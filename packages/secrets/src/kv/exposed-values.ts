@@ -14,7 +14,7 @@ import { innerPasswords } from "./inner-passwords.ts";
 import { KvRows, UPGRADED } from "./kv-rows.ts";
 import { MAX_DEPTH } from "./references/chains.ts";
 import { ROTATIONS } from "./rotation-row.ts";
-import { authorOfVersion, decodeAuthors, NO_AUTHORS } from "./version-authors.ts";
+import { authorOfVersion, decodeAuthors, NO_AUTHORS, type WriteOperation } from "./version-authors.ts";
 
 /** A larger secret is compared as a whole, which bounds the row of its digests. */
 const VALUES_MAX = 10_000;
@@ -64,6 +64,13 @@ export const EXPOSED_VERSIONED: ExposedKind = {
     const first = decodeAuthors(KvRows.reader(storage).metadata(name)?.authors ?? NO_AUTHORS).at(-1);
     return first?.operation === "copy" || (first?.firstVersion === 1 ? false : undefined);
   },
+  hasTakenSince(secret, reads, untilMs) {
+    const { writtenMs } = historyOf(secret);
+    const taken = writtenBy(secret, "reference").findLast((each) => writtenMs(each) < Math.floor(untilMs)) ?? 0;
+    // Only a read of the secret itself shows all its keys. If that version is gone, all current values count as read.
+    const own = reads.filter(({ through, isWebhook }) => through === undefined && !isWebhook);
+    return taken > 0 && own.every((read) => versionsRead(secret, read).some(({ version = taken }) => version < taken));
+  },
   rotatePath(storage, name, keys) {
     const key = ROTATIONS.read(storage, name)?.key;
     return key && keys.includes(key) ? `rotate/${name}` : undefined;
@@ -89,9 +96,8 @@ function* seen(secret: Secret, read: PastRead): Generator<Seen> {
 }
 
 function* seenByWebhook(secret: Secret, { timeMs }: PastRead): Generator<Seen> {
-  const { metadata, versions, writtenMs } = historyOf(secret);
-  const authors = decodeAuthors(metadata?.authors ?? new Uint8Array(0));
-  const rotations = versions.filter((each) => authorOfVersion(authors, each)?.operation === "rotate");
+  const { versions, writtenMs } = historyOf(secret);
+  const rotations = writtenBy(secret, "rotate");
   const next = rotations.find((each) => writtenMs(each) > timeMs);
   for (const version of [rotations.findLast((each) => writtenMs(each) <= timeMs), next]) {
     if (version !== undefined) yield* asSeen(addedBy(secret, version), true);
@@ -106,21 +112,24 @@ function* seenThrough(source: Secret, read: PastRead, through: NonNullable<PastR
   const storage = source.mountWith?.(place.mountUuid)?.storage;
   const follower = storage && { storage, name: place.path.slice(EXPOSED_VERSIONED.prefix.length) };
   const isTaken = ({ key }: Leaf): boolean => keys?.includes(key) ?? true;
+  const atRead = versionsRead(source, { timeMs: Math.min(read.timeMs, untilMs), version: 0 });
+  // Once the source's version of that time is gone, a taken value may be under any key, or inside another text.
+  const formsIn = (leaf: Leaf): readonly string[] =>
+    atRead.includes(GONE) ? formsOf(leaf, innerPasswords(leaf.text)) : isTaken(leaf) ? formsOf(leaf) : [];
   for (const { version, isCertain } of follower ? versionsRead(follower, read) : [GONE]) {
-    if (follower !== undefined && version !== undefined) {
-      yield* asSeen(heldBy(follower, version, { source, isTaken }), isCertain);
-      continue;
-    }
-    for (const then of versionsRead(source, { timeMs: Math.min(read.timeMs, untilMs), version: 0 }))
-      yield* asSeen(valuesOf(source, then.version ?? currentVersion(source), isTaken), false);
+    if (follower && version !== undefined) yield* asSeen(heldBy(follower, version, source, formsIn), isCertain);
+    else
+      for (const then of atRead)
+        yield* asSeen(then === GONE ? current(source) : valuesOf(source, then.version, isTaken), false);
   }
 }
 
-/** Yields the current values of the source that a version of a follower has. A taken one may be a part of a text. */
+/** Yields the values of the source's versions that a version of a follower has, as a whole or in a form inside a text. */
 function* heldBy(
   follower: Stored,
   version: number,
-  { source, isTaken }: { readonly source: Secret; readonly isTaken: (leaf: Leaf) => boolean },
+  source: Stored,
+  formsIn: (leaf: Leaf) => readonly string[],
 ): Generator<readonly SecretValue[]> {
   const texts = new Set<string>();
   for (const leaf of leavesOf(KvRows.reader(follower.storage).document(follower.name, version))) {
@@ -128,19 +137,15 @@ function* heldBy(
     else texts.add(leaf.text);
   }
   const all = [...texts].join("\n");
-  const isHeld = (leaf: Leaf): boolean =>
-    texts.has(leaf.text) || (isTaken(leaf) && formsOf(leaf).some((form) => all.includes(form)));
-  yield* valuesOf(
-    source,
-    currentVersion(source),
-    isHeld,
-    Math.min(PART, Math.ceil(SEARCHED_A_PART / (all.length + 1))),
-  );
+  const isHeld = (leaf: Leaf): boolean => texts.has(leaf.text) || formsIn(leaf).some((form) => all.includes(form));
+  const partLength = Math.min(PARSED_A_PART, Math.ceil(SEARCHED_A_PART / (all.length + 1)));
+  for (const each of historyOf(source).versions) yield* valuesOf(source, each, isHeld, partLength);
 }
 
 /** A text has a value as it is or as part of JSON, and each reference of a chain may percent-encode it. */
-function formsOf({ text, node }: Leaf): readonly string[] {
-  let forms = [text.toWellFormed(), node.kind === "string" ? fromUtf8(node.bytes().subarray(1, -1)) : text];
+function formsOf({ text, node }: Leaf, parts: readonly string[] = []): readonly string[] {
+  const inJson = node.kind === "string" ? fromUtf8(node.bytes().subarray(1, -1)) : text;
+  let forms = [text, inJson, ...parts].map((form) => form.toWellFormed());
   for (let depth = 0; depth < MAX_DEPTH; depth++) forms = [...new Set([...forms, ...forms.map(encodeURIComponent)])];
   return forms;
 }
@@ -162,6 +167,12 @@ function historyOf({ storage, name }: Stored) {
   const metadata = KvRows.reader(storage).metadata(name);
   const writtenMs = (version: number): number => metadata?.versions.get(version)?.createdMs ?? Number.POSITIVE_INFINITY;
   return { metadata, writtenMs, versions: metadata?.versions.versions().toSorted((a, b) => a - b) ?? [] };
+}
+
+function writtenBy(secret: Stored, operation: WriteOperation): readonly number[] {
+  const { metadata, versions } = historyOf(secret);
+  const authors = decodeAuthors(metadata?.authors ?? NO_AUTHORS);
+  return versions.filter((each) => authorOfVersion(authors, each)?.operation === operation);
 }
 
 function currentVersion({ storage, name, nowMs }: Secret): number | undefined {

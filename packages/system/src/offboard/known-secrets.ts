@@ -44,7 +44,7 @@ interface ReadPlace {
 
 type ReadAt = PastRead & { readonly path: string };
 type Receivers = Pick<Holdings, "standing" | "ownerless">;
-type Context = Parameters<ExposureHooks["assess"]>[0];
+export type Use<T> = (hooks: ExposureHooks, context: Parameters<ExposureHooks["assess"]>[0]) => Promise<T> | T;
 
 export async function knownSecrets(
   review: Review,
@@ -143,7 +143,7 @@ export async function atPlace<T>(
   { mounts }: Pick<CoreServices, "mounts">,
   { tx, nowMs }: Pick<Review, "tx" | "nowMs">,
   { namespace, mountUuid }: Place,
-  use: (hooks: ExposureHooks, context: Context) => Promise<T> | T,
+  use: Use<T>,
 ): Promise<T | undefined> {
   mounts.guard(tx, mountUuid);
   const mount = mounts.all(tx, "read").enabled(mountUuid);

@@ -9,7 +9,7 @@ import type { Flows, Reached } from "../flows.ts";
 import { followersOf } from "../followers.ts";
 import type { Review } from "../policies/review.ts";
 import { nameOfPath } from "../policies/secret-names.ts";
-import { atPlace, type Place, pastRead, placesOf, readPlaces } from "./known-secrets.ts";
+import { atPlace, type Place, pastRead, placesOf, readPlaces, type Use } from "./known-secrets.ts";
 import type { Trail } from "./trail.ts";
 
 export interface Untraced {
@@ -55,15 +55,18 @@ export async function untracedReads(
     seen.add(flows);
     for (const each of partners) found.push({ kind: "reference", name: nameAt(each), paths: [] });
     const reached = await flows.followersAt(place);
-    // Another secret through which the client has read is assessed by itself.
-    const followers = (await staleFollowers(review, place, reached)).filter(({ mountUuid, path }) => {
-      const theirs = readsAt.get(mountUuid + path);
-      return theirs === past || past.some((read) => !read.through || !theirs?.some((same) => same.path === read.path));
-    });
+    const paths = past.map(({ path }) => path);
+    for (const each of await staleFollowers(review, place, reached)) {
+      const theirs = readsAt.get(each.mountUuid + each.path) ?? [];
+      // Another secret through which the client has read is assessed by itself, unless a reference has changed its text since.
+      const isRead =
+        theirs !== past && past.every(({ through, path }) => through && theirs.some((it) => it.path === path));
+      const isChanged: Use<boolean> = (hooks, context) => hooks.hasTakenSince(context, each.path, theirs, each.untilMs);
+      if (!isRead || (await atPlace(review.services, review, { ...place, ...each }, isChanged)))
+        found.push({ kind: "reference", name: nameAt(each), paths });
+    }
     await atPlace(review.services, review, place, (hooks, context) => {
-      const { id } = place.namespace;
-      const [name, paths] = [nameAt(place), past.map(({ path }) => path)];
-      for (const each of followers) found.push({ kind: "reference", name: nameAt(each), paths });
+      const [{ id }, name] = [place.namespace, nameAt(place)];
       for (const { secret } of reached)
         if (has("copy", { ...place, ...secret })) found.push({ kind: "copy", name: nameAt(secret), paths });
       if (has("move", place)) found.push({ kind: "move", name, paths });
@@ -79,13 +82,14 @@ export async function untracedReads(
 
 /** Returns the secrets that keep an earlier value of the source, because a reference has ended, stopped or lost its source. */
 async function staleFollowers(review: Review, source: Place, reached: readonly Reached[]) {
-  const stale = reached.flatMap(({ secret, cutMs }) => (cutMs < Infinity ? secret : []));
+  const stale = reached.flatMap(({ secret, cutMs, untilMs }) => (cutMs < Infinity ? { ...secret, untilMs } : []));
   const { services, tx } = review;
   const mount = services.mounts.all(tx, "read").enabled(source.mountUuid);
   if (mount === undefined || stale.length === reached.length) return stale;
   const name = source.path.slice("data/".length);
   for (const each of await followersOf(services, review, { ...source, mount, name, covers: (it) => it === name }))
-    if (!(await each.isCurrent())) stale.push({ mountUuid: each.mountUuid, path: `data/${each.name}` });
+    if (!(await each.isCurrent()))
+      stale.push({ mountUuid: each.mountUuid, path: `data/${each.name}`, untilMs: Infinity });
   return stale;
 }
 

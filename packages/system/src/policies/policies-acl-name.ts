@@ -35,17 +35,15 @@ const FIELDS = {
 const TEXTS = ["policy", "rules"];
 /** `policyChange` shows the text. */
 const COMPARISON = { ignores: [...TEXTS, "version"], dependsOn: { update: TEXTS, patch: TEXTS, delete: TEXTS } };
+const ON_BOTH_ROUTES = { repeatable: true, caseless: true, keepsSpelling: true, emptyIsAbsent: "duration" } as const;
 
 export function policiesAclNamePath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policies/acl/*name",
-    repeatable: true,
+    ...ON_BOTH_ROUTES,
     object: { noun: "policy", list: "policies/acl" },
     effect: { class: "access", rehearses: true },
     access: "policy",
-    caseless: true,
-    keepsSpelling: true,
-    emptyIsAbsent: "duration",
     comparison: COMPARISON,
     explain: (context, write) => policyChange({ services, systems: systems() }, context, write),
     fields: FIELDS,
@@ -92,13 +90,10 @@ export function policiesAclNamePath(services: Services, systems: () => readonly 
 export function policyNamePath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policy/*name",
-    repeatable: true,
+    ...ON_BOTH_ROUTES,
     effect: { class: "access", sameAs: "policies/acl/*name", rehearses: true },
     access: "policy",
     reply: "top-level",
-    caseless: true,
-    keepsSpelling: true,
-    emptyIsAbsent: "duration",
     comparison: COMPARISON,
     explain: (context, write) => policyChange({ services, systems: systems() }, context, write),
     fields: {

@@ -3,22 +3,13 @@ import { createHash } from "node:crypto";
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { type FieldSchemas, invalid } from "@strongroom/logical";
 
-const ALGORITHMS: ReadonlyMap<string, string> = new Map([
-  ["sha2-224", "sha224"],
-  ["sha2-256", "sha256"],
-  ["sha2-384", "sha384"],
-  ["sha2-512", "sha512"],
-  ["sha3-224", "sha3-224"],
-  ["sha3-256", "sha3-256"],
-  ["sha3-384", "sha3-384"],
-  ["sha3-512", "sha3-512"],
-]);
+const ALGORITHMS = ["sha2", "sha3"].flatMap((family) => [224, 256, 384, 512].map((bits) => `${family}-${bits}`));
 
 const BODY = {
   input: { type: "string", secret: true, size: "body", description: "The input in base64." },
   algorithm: {
     type: "string",
-    choices: [...ALGORITHMS.keys()],
+    choices: ALGORITHMS,
     description: "The hash function: sha2-224, -256, -384 or -512, or sha3-224, -256, -384 or -512.",
     default: "sha2-256",
   },
@@ -52,14 +43,13 @@ function pathOf(pattern: string, captures: FieldSchemas): SystemPath {
         summary: "Hash the input.",
         handler: (_context, given) => {
           const name = (given.get("urlalgorithm") ?? given.get("algorithm")) as string;
-          const algorithm = ALGORITHMS.get(name);
-          if (algorithm === undefined) throw invalid(`unsupported algorithm ${name}`);
+          if (!ALGORITHMS.includes(name)) throw invalid(`unsupported algorithm ${name}`);
           const format = given.get("format");
           if (format !== "hex" && format !== "base64") {
             throw invalid(`unsupported encoding format "${format}"; must be "hex" or "base64"`);
           }
           const input = inputOf(given.get("input"));
-          const sum = createHash(algorithm).update(input).digest(format);
+          const sum = createHash(name.replace("sha2-", "sha")).update(input).digest(format);
           return { kind: "data", data: { sum } };
         },
       },

@@ -1,4 +1,5 @@
 import { formatTailCursor, parseTailCursor, type SearchGap } from "@strongroom/audit";
+import type { AuditRecord as StoredRecord } from "@strongroom/audit/auditor";
 import { trimAround } from "@strongroom/runtime";
 import { EXIT } from "../../errors.ts";
 import { parseMessage, reconnectingLines, streamLines } from "../../http/live-stream.ts";
@@ -9,21 +10,10 @@ import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { gapWarning, queryOf } from "./records.ts";
 
-interface AuditRecord {
-  readonly time: string;
-  readonly type: string;
-  readonly stream: string;
-  readonly seq: number;
+type AuditRecord = StoredRecord & {
   readonly event?: string;
-  readonly error?: string;
-  readonly auth?: { readonly display_name?: string };
-  readonly request?: {
-    readonly operation?: string;
-    readonly path?: string;
-    readonly remote_address?: string;
-    readonly namespace?: { readonly path?: string };
-  };
-}
+  readonly request?: { readonly namespace?: { readonly path?: string } };
+};
 
 type Message =
   | { readonly type: "record"; readonly node?: string; readonly record: AuditRecord }

@@ -13,7 +13,7 @@ export const kvUnshare: Command = defineCommand({
   usage: "[options] FOLDER NAME",
   description: `Takes back the share of a folder with a person, a group or an application, whose credentials end. The command says whether another way to the folder remains. It names the secrets that NAME has read, and offers to mark them as due in \`strongroom expiring\`. It can be repeated.
 
-Exit codes: 0 if no way remains, 3 if one does or that is unknown, 1 and 2 for errors.
+Exit codes: 0 if no way remains, 3 if one does or that is unknown, 1 and 2 for errors. With -mark-due, it is also 3 if the reads are not all known.
 
   strongroom kv unshare secret/shop ann
   strongroom kv unshare -mark-due secret/shop application:web`,
@@ -53,7 +53,8 @@ Exit codes: 0 if no way remains, 3 if one does or that is unknown, 1 and 2 for e
       body: { data },
       table: () => linesOf(due === undefined ? offer : [dueText(due.length, reads)]),
     });
-    return verdict === undefined ? EXIT.ok : exitCodeOf(verdict);
+    const code = verdict === undefined ? EXIT.ok : exitCodeOf(verdict);
+    return code === EXIT.ok && flags["mark-due"] ? exitCodeOf(reads.verdict) : code;
   },
 });
 

@@ -29,6 +29,12 @@ export const KEY_SOURCE_FIELD = {
   default: "existing",
 } as const;
 
+export const CA_KEY_CONDITIONS = [
+  { when: "exported", is: ["internal", "exported"], fields: ["key_type", "key_bits", "key_name"] },
+  { when: "exported", is: ["existing"], fields: ["key_ref"] },
+  { when: "key_type", is: ["rsa", "ec"], fields: ["key_bits"] },
+] as const;
+
 type Given = Fields<typeof CA_KEY_FIELDS>;
 
 export function prepareCaKey(fields: Given): Promise<unknown> {

@@ -2,7 +2,7 @@
 import { definePath, NEEDS_PREPARE, type PathDefinition } from "@strongroom/logical";
 import { algorithmFor, caConstraints, keyUsage, usageMask, writeCsr } from "@strongroom/x509";
 import { documentData, outputOf } from "../issuance/output.ts";
-import { CA_KEY_FIELDS, caKey, KEY_SOURCE_FIELD, prepareCaKey } from "./ca-key.ts";
+import { CA_KEY_CONDITIONS, CA_KEY_FIELDS, caKey, KEY_SOURCE_FIELD, prepareCaKey } from "./ca-key.ts";
 import { CA_FIELDS, caNames, caRequestOf } from "./ca-template.ts";
 
 const CROSS_SIGN = "intermediate/cross-sign";
@@ -23,11 +23,7 @@ export const intermediatePaths: readonly PathDefinition[] = [
     returnsSecrets: ["private_key"],
     form: {
       common: ["common_name", "key_type", "key_ref"],
-      conditions: [
-        { when: "exported", is: ["internal", "exported"], fields: ["key_type", "key_bits", "key_name"] },
-        { when: "exported", is: ["existing"], fields: ["key_ref"] },
-        { when: "key_type", is: ["rsa", "ec"], fields: ["key_bits"] },
-      ],
+      conditions: CA_KEY_CONDITIONS,
     },
     emptyIsAbsent: true,
     fields: {

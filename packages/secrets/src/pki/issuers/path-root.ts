@@ -26,7 +26,7 @@ import { documentData, encoded, outputOf } from "../issuance/output.ts";
 import { validityOf } from "../issuance/validity.ts";
 import { DEFAULT_ROLE } from "../roles/role-row.ts";
 import { unixSeconds } from "../times.ts";
-import { CA_KEY_FIELDS, caKey, KEY_SOURCE_FIELD, prepareCaKey } from "./ca-key.ts";
+import { CA_KEY_CONDITIONS, CA_KEY_FIELDS, caKey, KEY_SOURCE_FIELD, prepareCaKey } from "./ca-key.ts";
 import { CA_FIELDS, caExtensions, caNames, caRequestOf } from "./ca-template.ts";
 import { ISSUERS, KEYS } from "./directory.ts";
 import { followLatest, importIssuer } from "./import.ts";
@@ -43,11 +43,7 @@ export const rootPaths: readonly PathDefinition[] = [
       form: {
         required: ["common_name"],
         common: ["ttl", "issuer_name", "key_type", "key_ref"],
-        conditions: [
-          { when: "exported", is: ["internal", "exported"], fields: ["key_type", "key_bits", "key_name"] },
-          { when: "exported", is: ["existing"], fields: ["key_ref"] },
-          { when: "key_type", is: ["rsa", "ec"], fields: ["key_bits"] },
-        ],
+        conditions: CA_KEY_CONDITIONS,
       },
       emptyIsAbsent: true,
       fields: FIELDS,
