@@ -267,7 +267,9 @@ describe("JoinService", () => {
         throw new PeerCallError("peer_refused", error.message, { remoteCode: error.code });
       }
     };
-    return joinCluster({ ...options, token, timeoutMs: 1 }, { ...dependencies(), transport: { call } });
+    // With a clock that stands still, the deadline allows exactly one try.
+    const clock = { ...nodeClock, monotonicMs: () => 0 };
+    return joinCluster({ ...options, token, timeoutMs: 1 }, { ...dependencies(), clock, transport: { call } });
   };
 
   it("accepts one key for each token", async () => {
