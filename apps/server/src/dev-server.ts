@@ -19,7 +19,7 @@ import {
   type StoredServerCertificates,
   type WorkerToReplica,
 } from "@strongroom/cluster";
-import { type Core, SYSTEM_LEASE_TTL_SECONDS } from "@strongroom/core";
+import { type Core, DEFAULT_TTLS } from "@strongroom/core";
 import { DEFAULT_JSON_LIMITS } from "@strongroom/logical";
 import { asError, type LogLevel, MetricsRegistry, present, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
@@ -240,10 +240,7 @@ function settingsOf(choices: DevChoices): NodeSettings {
     sharesPorts: false,
     logLevel,
     logFormat,
-    leaseTtls: {
-      defaultLeaseTtlSeconds: SYSTEM_LEASE_TTL_SECONDS,
-      maxLeaseTtlSeconds: SYSTEM_LEASE_TTL_SECONDS,
-    },
+    leaseTtls: DEFAULT_TTLS,
     userLockout: {},
     configuredAuditDevices: [],
   };

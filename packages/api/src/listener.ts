@@ -7,10 +7,7 @@ import type { ForwardedForOptions } from "./forwarded-for.ts";
 import type { ProxyProtocolOptions } from "./proxy-protocol.ts";
 import type { HttpTlsOptions } from "./tls-options.ts";
 
-interface ListenerAddress {
-  readonly host: string;
-  readonly port: number;
-}
+type ListenerAddress = Pick<ListenerOptions, "host" | "port">;
 
 export interface ListenerOptions {
   readonly host: string;

@@ -12,14 +12,10 @@ export { withDiskAdvice } from "./disk/disk-failure.ts";
 export { DISK_INTERVAL_MS, type DiskKeeperOptions } from "./disk/disk-keeper.ts";
 export type { DiskRoom, DiskSpace } from "./disk/disk-space.ts";
 export { DEFAULT_DISK, type DiskThresholds, DiskWatch } from "./disk/disk-watch.ts";
-export type { IncarnationSource } from "./disk/incarnations.ts";
 export { FileIncarnations, IncarnationFileError, MemoryIncarnations } from "./disk/incarnations.ts";
 export { NodeDiskSpace } from "./disk/node-disk-space.ts";
-export type { AutopilotConfig, AutopilotOptions, AutopilotParts } from "./duties/autopilot.ts";
 export { Autopilot, DEFAULT_AUTOPILOT } from "./duties/autopilot.ts";
-export type { CheckpointKeeperOptions, CheckpointKeeperParts } from "./duties/checkpoint-keeper.ts";
 export { CheckpointKeeper, DEFAULT_CHECKPOINTS } from "./duties/checkpoint-keeper.ts";
-export type { VersionKeeperOptions, VersionKeeperParts } from "./duties/version-keeper.ts";
 export { DEFAULT_VERSION_KEEPING, VersionKeeper } from "./duties/version-keeper.ts";
 export { DamageWatch } from "./heal/damage-watch.ts";
 export { StateFetch, switchTable } from "./heal/replace-table.ts";
@@ -40,7 +36,6 @@ export {
 } from "./identity/certificates.ts";
 export type { ServerCertificateOptions, StoredServerCertificates } from "./identity/certificates-files.ts";
 export { createServerCertificates } from "./identity/certificates-files.ts";
-export type { NodeMembership } from "./identity/identity.ts";
 export { drawNodeId, IdentityError, NodeIdentity, verifyIdentitySignature } from "./identity/identity.ts";
 export type { NodeCertificate } from "./identity/node-certificates.ts";
 export {
@@ -54,7 +49,6 @@ export {
   storedHttpsCa,
 } from "./identity/node-certificates.ts";
 export { AddressKeeper } from "./membership/address-keeper.ts";
-export type { JoinDependencies, JoinOptions, JoinResult } from "./membership/join-client.ts";
 export { JoinFailedError, joinCluster } from "./membership/join-client.ts";
 export { type JoinAuthority, type JoinedMember, JoinRefusedError, JoinService } from "./membership/join-service.ts";
 export type { JoinToken, JoinTokenOptions, JoinTokenRow } from "./membership/join-token.ts";
@@ -94,13 +88,11 @@ export { type ReplicaChannel, type WorkerChannel, WorkerPort } from "./port/work
 export { WorkerStore, type WorkerStoreParts } from "./port/worker-store.ts";
 export { DEFAULT_LOG_TRIMMING, LogTrimmer } from "./proof/log-trimmer.ts";
 export { type AttestationParts, serveAttestations } from "./proof/state-attestation.ts";
-export type { ProofAuthenticator } from "./proof/state-proof.ts";
 export type { ProvenState, StateProverParts } from "./proof/state-prover.ts";
 export { StateProver, StateUnprovenError, StateWrongError } from "./proof/state-prover.ts";
 export type { AppliedState, ReceivedGeneration } from "./replica/applied-state.ts";
 export { AuthenticatorGate } from "./replica/authenticator-gate.ts";
 export type { Effect } from "./replica/effects.ts";
-export type { LogTailLimits, LogTailStart } from "./replica/log-tail.ts";
 export type { Pace, ReplicaOptions, ReplicaParts, ReplicaTimings } from "./replica/options.ts";
 export {
   DEFAULT_FLUSH_EVERY_BYTES,
@@ -121,7 +113,6 @@ export {
 } from "./replica/recovered.ts";
 export { Replica } from "./replica/replica.ts";
 export { ReplicaShell } from "./replica/shell.ts";
-export type { ReplicaShellOptions, ReplicaShellParts } from "./replica/shell-options.ts";
 export { Ticker } from "./replica/ticker.ts";
 export { type ScrubResult, scrubPass } from "./scrub/scrub-pass.ts";
 export { DEFAULT_SCRUB, type ScrubberOptions } from "./scrub/scrubber.ts";
@@ -155,7 +146,6 @@ export { decodeNodeRecord, demotedNodeKey, encodeNodeRecord, type NodeRecord, no
 export type { SnapshotTrailer } from "./state/origin.ts";
 export { SEQUENCE_WINDOW } from "./state/proposer-table.ts";
 export { REGISTRATION_SEQUENCE, registrationMutation } from "./state/registration.ts";
-export type { ReplicaState } from "./state/replica-state.ts";
 export { decodeAppliedIndex, decodeReplicaState, encodeReplicaState } from "./state/replica-state.ts";
 export { StateMachine, type StateMachineOptions } from "./state/state-machine.ts";
 export type {
@@ -168,7 +158,6 @@ export type {
 } from "./state/types.ts";
 export { AddressError, formatHostPort, type HostPort, isWildcardHost, parseHostPort } from "./transport/address.ts";
 export { decodeMessage, encodeMessage } from "./transport/codec.ts";
-export type { MemoryNetworkDependencies, MemoryNetworkOptions } from "./transport/memory-peer-transport.ts";
 export { MemoryNetwork } from "./transport/memory-peer-transport.ts";
 export type {
   DriverMessage,
@@ -180,7 +169,6 @@ export type {
   ProposeMembershipMessage,
   ProposeMessage,
 } from "./transport/message.ts";
-export type { TlsPeerTransportDependencies, TlsPeerTransportOptions } from "./transport/tls-peer-transport.ts";
 export { TlsPeerTransport } from "./transport/tls-peer-transport.ts";
 export type {
   Caller,
@@ -194,7 +182,6 @@ export type {
 export { JOIN_METHOD, PeerCallError } from "./transport/transport.ts";
 export { HostedWal, type WalExecutorEvents, WalFailedError, type WalHostOptions } from "./wal/hosted-wal.ts";
 export { openInlineWal } from "./wal/inline-wal.ts";
-export type { LogFiles } from "./wal/log-reader.ts";
 export { MemoryWalDisk } from "./wal/memory-wal-disk.ts";
 export { NodeWalDisk } from "./wal/node-wal-disk.ts";
 export { executeOperations } from "./wal/operations.ts";

@@ -17,17 +17,12 @@ export { calculateTtl, SYSTEM_LEASE_TTL_SECONDS, type Ttl, type TtlQuestion } fr
 export { Core } from "./core.ts";
 export type { AuditDevicesView, CoreDependencies } from "./endpoint/dependencies.ts";
 export type { Lease, LeaseStore, NewLease, TokenExpiry } from "./lease/lease-store.ts";
+export { DEFAULT_TTLS, type LockoutDefaults } from "./mounts/mounts.ts";
 export type { AuditMembers } from "./node/audit-members.ts";
 export { type AutopilotSettings, currentAutopilotSettings } from "./node/autopilot-settings.ts";
 export type { BackupHost, SnapshotPlace, VerifiedSnapshot } from "./node/backup-host.ts";
 export type { CorsSettings } from "./node/browser-settings.ts";
-export type {
-  ClusterMember,
-  ClusterSummary,
-  ClusterView,
-  JoinTokenOptions,
-  SnapshotForm,
-} from "./node/cluster-view.ts";
+export type { ClusterSummary, ClusterView, JoinTokenOptions, SnapshotForm } from "./node/cluster-view.ts";
 export { type HttpsAuthority, readHttpsAuthority, writeHttpsAuthority } from "./node/https-authority.ts";
 export { freshMemberUnsealSettings, type MemberUnsealSettings } from "./node/member-unseal-settings.ts";
 export type { NodeLogs } from "./node/node-logs.ts";

@@ -335,7 +335,7 @@ export function definePath<const S extends FieldSchemas>(path: PathDefinition<S>
   return path;
 }
 
-export type BackendDefinition = Omit<Backend, "route">;
+type BackendDefinition = Omit<Backend, "route">;
 
 /**
  * Compiles the paths. A duplicate pattern, a capture without a field, a `create` without an existence check or a write

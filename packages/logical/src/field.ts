@@ -130,7 +130,7 @@ export type FieldElement = string | number | boolean;
 export type FieldSchemas = Readonly<Record<string, FieldSchema>>;
 
 /** The type of `Fields.get` for a schema: never `undefined` if it has a default. */
-export type FieldValue<S extends FieldSchema> = S extends { readonly default: string | number | boolean }
+type FieldValue<S extends FieldSchema> = S extends { readonly default: string | number | boolean }
   ? FieldTypes[S["type"]]
   : FieldTypes[S["type"]] | undefined;
 

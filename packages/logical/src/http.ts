@@ -8,7 +8,6 @@ import { LogicalError } from "@strongroom/runtime";
 
 export { type HttpRequest, type HttpResponse, parseHttpUrl } from "@strongroom/network/http";
 export type { ProviderApi, ProviderCall } from "@strongroom/network/provider";
-export type { ClientTls as HttpClientTls } from "@strongroom/network/tls";
 
 /** A `NetworkError` as the error of a request. */
 export class HttpCallError extends LogicalError {

@@ -34,7 +34,6 @@ export type { Pacer } from "@strongroom/storage";
 export type {
   AliasCase,
   Backend,
-  BackendDefinition,
   BackendFactory,
   LoginRole,
   OperationDefinition,
@@ -79,17 +78,7 @@ export type { RefusalSubcode } from "./errors.ts";
 export { addressWarnings, denied, invalid, invalidField, refused, refusedField, warningsOf } from "./errors.ts";
 export type { AgeSurvey, Authority, JobSubject } from "./expiring.ts";
 export type { Exposure, ExposureHooks, PastRead } from "./exposure.ts";
-export type {
-  FieldElement,
-  FieldSchema,
-  FieldSchemas,
-  FieldType,
-  FieldTypes,
-  FieldValue,
-  Meaning,
-  PublicPart,
-  TextPlace,
-} from "./field.ts";
+export type { FieldElement, FieldSchema, FieldSchemas, FieldType, Meaning, PublicPart, TextPlace } from "./field.ts";
 export { Fields } from "./field.ts";
 export {
   commaSeparated,
@@ -177,14 +166,10 @@ export type {
   DataResponse,
   EffectResponse,
   EffectResult,
-  EmptyResponse,
   ListResponse,
   LogicalResponse,
   NeedResponse,
-  NotFoundResponse,
   RawResponse,
-  RefusalResponse,
-  StreamResponse,
 } from "./response.ts";
 export { listResponse, NEEDS_PREPARE, withWarnings } from "./response.ts";
 export { type RootCredential, rootRotated, scheduledRoot } from "./root-schedule.ts";

@@ -87,14 +87,12 @@ export interface Ended {
 /** While a complete move is `open`, the old server revokes, rotates and spends counted uses. */
 export type MoveState = "open" | "cut-over";
 
-export interface RequestContext {
-  readonly storage: LogicalStorage;
+export interface RequestContext extends Mounted {
   /**
    * The log's time, never the node's own clock: milliseconds since 1970, possibly with a fraction, constant during a
    * run.
    */
   readonly nowMs: number;
-  readonly mount: MountInfo;
   readonly entropy: Entropy;
   /** The result of the operation's `prepare` for this attempt, if it declares one. */
   readonly prepared?: unknown;

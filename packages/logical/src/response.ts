@@ -44,7 +44,7 @@ export interface AuthResponse extends Warned {
 }
 
 /** Status 204, or 200 and an envelope without data if there are warnings. */
-export interface EmptyResponse extends Warned {
+interface EmptyResponse extends Warned {
   readonly kind: "empty";
   /** The status with warnings: 200 by default, or for example 202 for work that has only begun. */
   readonly status?: number;
@@ -86,7 +86,7 @@ export interface NeedResponse extends Warned {
 export const NEEDS_PREPARE: NeedResponse = { kind: "need" };
 
 /** Status 404 with `{"errors":[]}`, or an envelope without data if there are warnings. */
-export interface NotFoundResponse extends Warned {
+interface NotFoundResponse extends Warned {
   readonly kind: "not-found";
 }
 
@@ -103,13 +103,13 @@ export interface RawResponse extends Warned {
 }
 
 /** A refusal whose writes are committed first, such as the count of wrong passwords. */
-export interface RefusalResponse extends Warned {
+interface RefusalResponse extends Warned {
   readonly kind: "refusal";
   readonly error: LogicalError;
 }
 
 /** Bytes without an envelope. The listener reads them once, or ends them by `return`. */
-export interface StreamResponse extends Warned {
+interface StreamResponse extends Warned {
   readonly kind: "stream";
   readonly contentType: string;
   readonly body: AsyncIterable<Uint8Array>;

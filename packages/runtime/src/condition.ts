@@ -53,7 +53,6 @@ export interface ConditionState {
 
 export const NOT_CHECKED = "the first check has not run yet";
 
-/** Declares a kind of condition. */
 export function defineCondition(kind: ConditionKind): ConditionKind {
   return kind;
 }

@@ -59,4 +59,4 @@ export const nodeEntropy: Entropy = {
   },
 };
 
-export { valueDigest } from "./value-digest.ts";
+export { sha256Hex, valueDigest } from "./value-digest.ts";

@@ -3,7 +3,11 @@ import { createHash } from "node:crypto";
 
 /** Returns the SHA-256 of a parsed JSON value in the canonical form of RFC 8785, in hexadecimal. */
 export function valueDigest(value: unknown): string {
-  return createHash("sha256").update(canonical(value)).digest("hex");
+  return sha256Hex(canonical(value));
+}
+
+export function sha256Hex(data: Uint8Array | string): string {
+  return createHash("sha256").update(data).digest("hex");
 }
 
 function canonical(value: unknown): string {

@@ -6,11 +6,8 @@
 export { type Environment, KeyServiceSettings, withEnvironment } from "@strongroom/cloud/key-service";
 export type { CeremonySelector, CeremonyStep } from "./ceremony/ceremony-journal.ts";
 export type {
-  CeremonyCounts,
-  CeremonyReply,
   CollectorQuestion,
   RekeyOptions,
-  RekeyOutcome,
   RekeyPhase,
   RekeyStatus,
   TokenEncoding,
@@ -24,7 +21,6 @@ export { decodeRequest, encodeRequest } from "./ceremony/ceremony-requests.ts";
 export { CeremonyService, type CeremonyStatus, type ShareOutcome, splitShares } from "./ceremony/ceremony-service.ts";
 export type { CeremonyKind, CeremonyState, CeremonyView, CustodianView } from "./ceremony/ceremony-view.ts";
 export { isFinal, progressOf } from "./ceremony/ceremony-view.ts";
-export type { CeremonyMember, MemberProof } from "./ceremony/member-proof.ts";
 export { createEphemeralKey, type EphemeralKey, openSealed, sealTo } from "./ceremony/sealed-message.ts";
 export { type AddShareResult, CEREMONY_TTL_MS, UnsealCeremony } from "./ceremony/unseal-ceremony.ts";
 export { type AutoSealKey, createSeal, type NewSeal, type NewSealOptions, sealRootKey } from "./create-seal.ts";
@@ -57,9 +53,7 @@ export { trialRecord } from "./seal-migration.ts";
 export type { KeyWrap, SealedUnsealKey, SealRecord, SealType, WrappedKey } from "./seal-record.ts";
 export { decodeSealRecord, encodeSealRecord } from "./seal-record.ts";
 export { checkSealConfig, checkShare, combineShares, type SealConfig, splitKey, UNSEAL_KEY_BYTES } from "./shamir.ts";
-export type { ShareProof, ShareScope } from "./share-commitment.ts";
 export { findCommitment, isShareProof, proveShare, shareCommitment } from "./share-commitment.ts";
 export { formatShare, hexText, parseShare } from "./share-text.ts";
 export { type JoinLeader, requestJoinToken } from "./vouching/join-client.ts";
-export type { JoinAdmission, JoinAnswer, JoinChallenge } from "./vouching/join-messages.ts";
 export { JoinVoucher } from "./vouching/join-voucher.ts";

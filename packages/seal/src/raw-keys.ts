@@ -29,7 +29,6 @@ export function publicKeyFromRaw(curve: Curve, raw: Uint8Array): KeyObject {
   return createPublicKey({ key: Buffer.concat([SPKI_PREFIX[curve], raw]), format: "der", type: "spki" });
 }
 
-/** The raw public key of a private key. */
 export function rawPublicKey(privateKey: KeyObject): Uint8Array {
   const der = createPublicKey(privateKey).export({ format: "der", type: "spki" });
   return Uint8Array.from(der.subarray(-PUBLIC_KEY_BYTES));

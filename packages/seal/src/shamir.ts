@@ -38,7 +38,6 @@ export function checkSealConfig({ shares, threshold }: SealConfig): void {
   }
 }
 
-/** Bytes of one share. */
 function shareBytes({ shares }: SealConfig): number {
   return shares === 1 ? UNSEAL_KEY_BYTES : UNSEAL_KEY_BYTES + 1;
 }

@@ -13,7 +13,7 @@ const INFO = utf8("strongroom share commitment v1");
 const SIGNATURE_BYTES = 64;
 
 /** The context of a share: under another generation or barrier the same share has another commitment. */
-export interface ShareScope {
+interface ShareScope {
   readonly barrierId: Uint8Array;
   readonly generation: number;
 }
@@ -36,7 +36,7 @@ export function findCommitment(
 }
 
 /** What a custodian signs to prove that a share still exists. */
-export interface ShareProof extends ShareScope {
+interface ShareProof extends ShareScope {
   /** Unix milliseconds, as the server told them. */
   readonly timeMs: number;
 }

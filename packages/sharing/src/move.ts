@@ -61,6 +61,8 @@ export async function planMove(api: Api, move: Move): Promise<MovePlan> {
     .map((each) => `The share of ${each.folder} with ${named(each.to)} does not reach ${to.path}.`);
   for (const policy of source.left_policies ?? [])
     notes.push(`A deny, gate or limit of the policy "${policy}" stays at ${from.path}. Repeat it for ${to.path}.`);
+  if (source.in_child_namespace)
+    notes.push(`Enclosing namespaces were not checked. Repeat their restrictions of ${from.path} for ${to.path}.`);
   if (!target) notes.push(`The shares of ${parent(to)} cannot be listed. If it has any, they open the moved secrets.`);
   for (const { folder, to: holder } of target?.shares.filter(givesAccess) ?? []) {
     const isAround = to.path.startsWith(folder);

@@ -45,6 +45,8 @@ export interface Listing {
   readonly obstacles?: readonly string[];
   /** The policies that restrict the source of a move, and not its destination. */
   readonly left_policies?: readonly string[];
+  /** The server has not looked at the policies of the enclosing namespaces, which a tenant must not probe. */
+  readonly in_child_namespace?: boolean;
 }
 
 export interface Step {

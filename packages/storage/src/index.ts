@@ -80,7 +80,7 @@ export { BYTES_A_STEP, type Pacer, STEPS_OF_A_ROW, type TransactionPacer, UNPACE
 export { makePrivateDirectory, syncDirectory, syncPath } from "./private-directory.ts";
 export { READ_LEASES_KEY, READ_LEASES_VALUE, READ_LEASES_VERSION } from "./read-leases-row.ts";
 export { isTracked, OutdatedReadError, type PendingWrites, ReadSet } from "./read-set.ts";
-export { decodeRemoval, encodeRemoval, removedNodeKey } from "./removed-node-row.ts";
+export { decodeRemoval, encodeRemoval, removalTimes, removedNodeKey } from "./removed-node-row.ts";
 export type { Revision } from "./revision.ts";
 export { ABSENT_REVISION, compareRevisions, equalRevisions } from "./revision.ts";
 export type { Row } from "./row.ts";

@@ -245,10 +245,11 @@ async function writeBadValue(): Promise<void> {
   const reason = await untilStopped();
   await sleep(STOPPED_MS);
   const down = INSTANCES - (await countWith(`${user} 10`));
-  if (down !== 1) violations.push(`the bad value has taken down ${down} instances`);
+  if (down > 1) violations.push(`the bad value has taken down ${down} instances`);
+  // The failed instance starts again with the last healthy version, and then waits like the others.
+  await waitUntil("the failed instance is back", async () => (await countWith(`${user} 10`)) === INSTANCES);
   await ask("secret/data/shop", { data: { PAGE_SIZE: "20" } });
-  await waitUntil("the failed instance is back", async () => (await countWith(`${user} 20`)) >= 1);
   await resume();
   await untilAllHave(`${user} 20`);
-  say(`a bad value took down ${down} of ${INSTANCES} instances (${reason}); the corrected one reached all`);
+  say(`a bad value stopped the rollout (${reason}), and its instance came back; the corrected one reached all`);
 }

@@ -81,6 +81,7 @@ const MOVES = [
   ["p@ss", { a: "second", url: URL }, ["url"]],
   [URL, { a: URL.replace("db1", "db2") }, ["a"]],
   ["A_PASSWORD=one\nB_PASSWORD=two", { a: "A_PASSWORD=new\nB_PASSWORD=two" }, ["a"]],
+  [{ pin: 'p"ss' }, { a: "second", old: 'p"ss' }, ["old"]],
   ["p@ss", { a: "second", other: "unread" }, []],
 ] as const;
 it.each(MOVES.flatMap((move) => [[], ["db"], ["db", "app"]].map((destroyed) => [...move, destroyed] as const)))(

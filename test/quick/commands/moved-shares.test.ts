@@ -54,6 +54,20 @@ async function open(verb = "move") {
   return { site, tokens, mover, move };
 }
 
+it.each(["-namespace=team kv/a/ kv/b/", "team/kv/a/ team/kv/b/", "-namespace=team kv/a/x kv/b/x"])(
+  "kv move %s warns of the policies of enclosing namespaces",
+  async (line) => {
+    const site = await Site.open();
+    await site.write("sys/namespaces/team", {});
+    await site.write("team/sys/mounts/kv", { type: "kv", options: { version: "2" } });
+    await site.write("team/kv/data/a/x", { data: { password: "p" } });
+    await site.put("a/x", { password: "p" });
+    const warning = expect.stringContaining("Enclosing namespaces were not checked");
+    expect(await site.run(`kv move ${line}`)).toMatchObject({ code: 0, err: warning });
+    expect(await site.run("kv move secret/a/ secret/b/")).toMatchObject({ code: 0, err: "" });
+  },
+);
+
 describe.each(Object.entries(MOVES))("kv move: %s", (kind, line) => {
   it.each(Object.entries(RULES))("warns of a %s that stays behind, also without a share", async (_name, rule) => {
     const { tokens, move } = await open();

@@ -318,9 +318,9 @@ describe("the tasks of a hold", () => {
     const { site, reconcile, tasks } = await restored(old, async () => {
       await old.put("app/a", { n: 1 });
       await old.policy("brief", { a: "read" });
-      await old.write("sys/mounts/brief", { type: "kv" });
+      await old.write("sys/auth/brief", { type: "userpass" });
       old.time.jumpWall(1000);
-      await old.data("delete", "sys/mounts/brief");
+      await old.data("delete", "sys/auth/brief");
       for (const name of ["brief", "old", "older"]) await old.data("delete", `sys/policies/acl/${name}`);
     });
     await reconcile();

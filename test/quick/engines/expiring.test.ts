@@ -191,3 +191,16 @@ it("a secret gets no rotation before cluster version 8", async () => {
   await setClusterVersion(node, 7);
   await expect(secret("secret", "app", { period: "1h" })).rejects.toThrow("cluster version 8");
 });
+
+it.each([
+  [{ ttl: "2h" }, "2h"],
+  [{ period: "200h" }, "200h"],
+  [{ period: "2h", explicit_max_ttl: "3h" }, "2h"],
+  [{ ttl: "400h" }, "300h"],
+])("lists a token of 300 hours below one with %j as ending within %s", async (lifetime, end) => {
+  const createBy = async (parent: { token: string }, body: Body) =>
+    authOf(await node.call("update", "auth/token/create", { token: parent.token, body }));
+  const child = await createBy(await createBy(await token(lifetime), { ttl: "500h" }), { ttl: "300h" });
+  expect(await list(end)).toContain(`token ${child.accessor}`);
+  expect(await list(`${Number.parseInt(end, 10) - 1}h`)).not.toContain(`token ${child.accessor}`);
+});

@@ -183,7 +183,7 @@ const NAMESPACE_MUTANTS = [
       "a tenant's administrator unlocks without the key",
       " || ownerId(token) === namespace.id",
     ],
-    ["any-key-unlocks", "a wrong key unlocks", 'key !== "" && hashOf(utf8(key)) !== namespace.lockHash', "false"],
+    ["any-key-unlocks", "a wrong key unlocks", 'key !== "" && sha256Hex(utf8(key)) !== namespace.lockHash', "false"],
   ]),
   ...mutantsOf({ file: `${CORE}/wrapping/response-wrapper.ts`, test: NAMESPACES }, [
     [

@@ -2,11 +2,11 @@
  * The files that the agent has written, each with the template or sink that owns it. It notices a file that was removed or
  * changed, and writes it again from memory, which needs no cluster.
  */
-import { createHash } from "node:crypto";
 import { lstatSync, type Stats } from "node:fs";
 import { resolve } from "node:path";
 import { parseObject } from "@strongroom/delivery";
 import { asError, concatBytes, type Logger, orUndefined } from "@strongroom/runtime";
+import { sha256Hex } from "@strongroom/runtime/node";
 import { AgentError } from "../errors.ts";
 import { distinctOutputs, MODE_BITS, type OutputFile, readOutput, writeOutputs } from "./output-file.ts";
 import type { SavedText } from "./persistent-cache.ts";
@@ -100,7 +100,7 @@ export class KeptFiles {
     const files: OwnedFile[] = [];
     for (const [path, digest] of Object.entries(this.#earlier[owner] ?? {})) {
       const bytes = readOutput(path);
-      if (bytes === undefined || digestOf(bytes) !== digest) return false;
+      if (bytes === undefined || sha256Hex(bytes) !== digest) return false;
       files.push({ owner, path, bytes, createsDirectories: true });
     }
     for (const file of files) this.#keep(file);
@@ -114,7 +114,7 @@ export class KeptFiles {
 
   #keep(file: OwnedFile): void {
     const path = resolve(file.path);
-    const kept = { file, digest: digestOf(file.bytes), stats: statsOf(path), appearance: look(file) };
+    const kept = { file, digest: sha256Hex(file.bytes), stats: statsOf(path), appearance: look(file) };
     for (const files of this.#owners.values()) files.delete(path);
     this.#owners.set(file.owner, (this.#owners.get(file.owner) ?? new Map<string, Kept>()).set(path, kept));
   }
@@ -153,15 +153,11 @@ function look({ path, appended }: OutputFile): string {
   if (stats === undefined) return "missing";
   const bytes = readOutput(path);
   if (appended !== undefined) return String(bytes?.includes(Buffer.from(appended)));
-  return `${stats.mode} ${stats.uid} ${stats.gid} ${bytes === undefined ? stats.mtimeMs : digestOf(bytes)}`;
+  return `${stats.mode} ${stats.uid} ${stats.gid} ${bytes === undefined ? stats.mtimeMs : sha256Hex(bytes)}`;
 }
 
 /** Undefined unless the path is a regular file. */
 function statsOf(path: string): Stats | undefined {
   const stats = orUndefined(() => lstatSync(path));
   return stats?.isFile() ? stats : undefined;
-}
-
-export function digestOf(bytes: Uint8Array | string): string {
-  return createHash("sha256").update(bytes).digest("hex");
 }

@@ -1,7 +1,7 @@
 /** Keeps the files of one `template` block current. */
 import type { Reader } from "@strongroom/delivery";
+import { sha256Hex } from "@strongroom/runtime/node";
 import type { Reaction, TemplateConfig } from "../config/template-config.ts";
-import { digestOf } from "../host/kept-files.ts";
 import type { Rendered } from "../templates/index.ts";
 import type { OwedReactions } from "./owed-reactions.ts";
 import type { Reactions } from "./reactions.ts";
@@ -61,7 +61,7 @@ export class FileTarget extends Target<Rendered> {
       ...others.map((file) => ({ ...file, createsDirectories: true })),
       { path, bytes, mode, user, group, backup, createsDirectories },
     ];
-    const digest = files.map((file) => digestOf(file.bytes)).join();
+    const digest = files.map((file) => sha256Hex(file.bytes)).join();
     this.inputs.follow(inputs);
     this.#parts.owed.recall(
       this.name,

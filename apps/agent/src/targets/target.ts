@@ -8,10 +8,11 @@ import {
   type Rollout,
   type Subscription,
 } from "@strongroom/delivery";
+import { sha256Hex } from "@strongroom/runtime/node";
 import type { TemplateSource } from "../config/template-config.ts";
 import { AgentError } from "../errors.ts";
 import type { OutputStatus } from "../health.ts";
-import { digestOf, type KeptFiles } from "../host/kept-files.ts";
+import type { KeptFiles } from "../host/kept-files.ts";
 import type { Parts } from "../parts.ts";
 import { InputWatch } from "../templates/index.ts";
 import type { TemplateSet } from "./template-set.ts";
@@ -51,7 +52,7 @@ export abstract class Target<Value> implements Member {
   constructor(name: string, sources: readonly TemplateSource[], parts: TargetParts, folders: readonly string[] = []) {
     const texts = sources.map((source) => [source.name, parts.templates.textOf(source)]);
     this.name = name;
-    this.key = `${name} ${digestOf(JSON.stringify([...texts, ...folders]))}`;
+    this.key = `${name} ${sha256Hex(JSON.stringify([...texts, ...folders]))}`;
     this.inputs = new InputWatch(parts.timers, () => this.refresh());
     this.#sources = sources;
     this.#parts = parts;

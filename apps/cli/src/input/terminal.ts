@@ -17,7 +17,6 @@ export interface Terminal {
   readonly interactive: boolean;
   /** True if standard output is a regular file. */
   readonly outputIsFile?: boolean;
-  /** True if standard input is a terminal. */
   readonly inputIsTerminal?: boolean;
   /** Returns standard input as it arrives, whatever its size. */
   inputBytes(): AsyncIterable<Uint8Array>;

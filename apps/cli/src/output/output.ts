@@ -146,7 +146,6 @@ async function printField(
   return EXIT.ok;
 }
 
-/** Prints a list of keys. */
 export async function printKeys(context: Context, format: Format, body: ApiBody): Promise<number> {
   if (body.wrap_info != null) return print(context, format, { body });
   const keys = Array.isArray(body.data?.["keys"]) ? body.data["keys"].map(String) : [];

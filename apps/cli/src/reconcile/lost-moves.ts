@@ -5,12 +5,13 @@ import type { Task } from "./recorded-request.ts";
 /** More tasks of this kind would push withdrawn access off the cluster's list. */
 export const ORDERED_MAX = 500;
 const SHARE = /(?:^|\/)sys\/shares\//;
+const MOUNT = /(?:^|\/)sys\/mounts\//;
 const MARK = /(?:^|\/)sys\/expiring\//;
 
-/** True for the deletion of a secret, a change of its settings or marks, and a new share, which must not open a replaced value. */
+/** True for the deletion of a secret or an engine, a change of a secret's settings or marks, and a new share, which must not open a replaced value. */
 export function countsAsMove({ kind, namedBy, isSetting, path }: LostWrite): boolean {
   if (isSetting || MARK.test(path)) return true;
-  return (kind === "deletion" && namedBy.includes("folder")) || (kind === "access" && SHARE.test(path));
+  return kind === "deletion" ? namedBy.includes("folder") || MOUNT.test(path) : kind === "access" && SHARE.test(path);
 }
 
 /** Makes a write a change of access, since those keep their order, if a move follows it. `moves` are sorted by time. */
@@ -18,11 +19,11 @@ export function placedAmong(moves: readonly LostWrite[], write: LostWrite): Lost
   const follows = ({ time, path }: Task): boolean => time > write.time || (time === write.time && path !== write.path);
   const isInFolder =
     write.isSecret || write.namedBy.includes("folder") || /sys\/(?:expiring|mounts|namespaces)\//.test(write.path);
-  // The changes of one share stay one task unless its folder moves, so that no ended share is given again.
+  // The changes of one share stay one task unless its folder moves, so that no ended share is given again. So do a mount's.
   const concerns = (move: LostWrite): boolean =>
     SHARE.test(write.path)
       ? move.renames.length > 0 && (write.path.includes(sourceOf(move)) || write.path.includes("/approver:"))
-      : isInFolder || move.renames.includes("mount");
+      : (isInFolder && !(MOUNT.test(write.path) && move.path === write.path)) || move.renames.includes("mount");
   const nextMove = 1 + moves.findIndex((move) => follows(move) && concerns(move));
   if (nextMove === 0 && !(moves.length > 0 && countsAsMove(write))) return write;
   return { ...write, kind: ["withdrawn", "deletion"].includes(write.kind) ? "withdrawn" : "access", nextMove };

@@ -27,6 +27,8 @@ export interface LostWrite extends Task {
   readonly isSecret: boolean;
   /** It decides what later writes of secrets do, as their retention and references do. */
   readonly isSetting: boolean;
+  /** The path of the role, key or settings that it has changed or deleted in an engine. These decide what clients get. */
+  readonly restricted?: string | undefined;
   /** Its client has become the owner of a link, a webhook or a reference. */
   readonly hasOwner: boolean;
   /** The clocks of two nodes cannot show whether the deletion by one has followed the write by the other. */
@@ -49,6 +51,10 @@ const LOST: Loss = ["write", "The write is lost: make it again"];
 const CHANGED: Loss = ["write", "The change is lost, and may have removed a setting: make it again"];
 const BACK: Loss = ["deletion", "It is back: delete it again"];
 const LEASED: Loss = ["credential", "Its credentials have no lease here: remove them in their system"];
+const UNLISTED: Loss = [
+  "withdrawn",
+  "Its certificates are valid again if their leases were revoked: write the entries of the old cluster's last CRL to `certs/import`, or revoke the issuer",
+];
 const REOPENED: Loss = ["withdrawn", "What it has closed is open again: repeat the request"];
 const MOVED: Loss = ["access", "The move or copy is lost, and later tasks can name the new path: make it again"];
 const RENEWED: Loss = ["access", "A renewal may have shortened another client's token: give it that end again"];
@@ -118,10 +124,18 @@ export function lostWriteOf(record: RequestRecord, hasRevoked = false): LostWrit
     isCheckable: deletes && classes.some((each) => each !== "secret" && each !== "none"),
     isSecret: classes.includes("secret"),
     isSetting,
+    restricted: restrictedBy(place, effects),
     hasOwner,
     renames: effects.flatMap(({ renames }) => renames ?? []),
     namedBy: effects.flatMap(({ namedBy = [] }) => namedBy),
   };
+}
+
+/** A route such as `keys/NAME/config` changes the object above it. */
+function restrictedBy({ namespace, path, type }: Place, effects: readonly StaticEffect[]): string | undefined {
+  const effect = effects.find((each) => ["setting", "deletion"].includes(each.loss ?? each.class ?? ""));
+  if (effect === undefined || type === "system" || type === "kv") return undefined;
+  return namespace + (effect.also ? path.replace(/\/[^/]*$/, "") : path);
 }
 
 function remedyOf([kind, remedy]: Loss, { request, auth }: RequestRecord, hasOwner: boolean): string {
@@ -173,7 +187,7 @@ function effectsOf({ path, type, inMount }: Place, operation: Operation): readon
 function lossOf(effect: keyof typeof LOSSES, deletes: boolean, hasLease: boolean): Loss | undefined {
   const loss = LOSSES[effect];
   if (loss === undefined) return undefined;
-  if (hasLease) return LEASED;
+  if (hasLease) return effect === "certificate" ? UNLISTED : LEASED;
   if (!deletes) return loss;
   return effect === "access" ? ["withdrawn", BACK[1]] : BACK;
 }

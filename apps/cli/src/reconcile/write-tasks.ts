@@ -46,13 +46,16 @@ export async function writeTasks(
   const absent = new Set<string>();
   const byPath = Map.groupBy(writes, ({ path }) => path);
   const byName = Map.groupBy(writes, ({ path }) => nameIn(path));
-  for (const { isCheckable, mayBeRewritten, namedBy, kind, path, time, firstTime = time, remedy } of writes) {
+  for (const write of writes) {
+    const { isCheckable, mayBeRewritten, namedBy, path, time, firstTime = time, remedy } = write;
+    const isAbsent = isCheckable && (await isMissing(api, path));
+    const kind = await kindOf(api, write);
     // The cluster marks all tasks of a path as done at once.
     const label = byPath.get(path)?.some((other) => other.time > time) ? `earlier-${Date.parse(time)}:` : "";
     const note = timedNoteOf(path, isCheckable);
-    const task = { kind, path: label + path, time, remedy: remedy + note };
-    const { status } = isCheckable ? await api.send({ method: "GET", path }) : { status: 200 };
-    const isAbsent = status === 404 || (status === 400 && /(?:^|\/)sys\/(?:auth|mounts)\//.test(path));
+    const version = write.kind === "write" ? undefined : keyVersions.get(path)?.version;
+    const skip = version ? `. Before any new key gets this name, write version=${version} to ${path}/skip` : "";
+    const task = { kind, path: label + path, time, remedy: remedy + note + skip };
     const mayBeCreated = isAbsent && byName.get(nameIn(path))?.some((one) => !one.isCheckable && one.time <= time);
     if (!isAbsent) lost.push(task);
     else if (mayBeCreated || FORMER_SHARE.test(task.path) || namedBy.some((kind) => renamed.has(kind)))
@@ -69,6 +72,17 @@ export async function writeTasks(
   );
   const noteOf = ({ time }: Task): string => (early.has(time) ? IN_DOUBT : "");
   return { found: lost.map((task) => ({ ...task, remedy: remedyOf(task, firstValue) + noteOf(task) })), absent };
+}
+
+/** A role that the backup lacks gives nothing, and its task must follow that of its engine. */
+async function kindOf(api: PacedApi, { kind, restricted }: LostWrite): Promise<string> {
+  if (restricted === undefined || (await isMissing(api, restricted))) return kind;
+  return { write: "access", deletion: "withdrawn" }[kind] ?? kind;
+}
+
+async function isMissing(api: PacedApi, path: string): Promise<boolean> {
+  const { status } = await api.send({ method: "GET", path });
+  return status === 404 || (status === 400 && /(?:^|\/)sys\/(?:auth|mounts)\//.test(path));
 }
 
 /** A task stands at the last write of its secret. By then, another task may have replaced the only version of a value that it needs. */

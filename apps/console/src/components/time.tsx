@@ -1,7 +1,7 @@
 /** Times and durations as people read them. */
 import { type ReactNode, useEffect, useState } from "react";
 
-const UNITS = [
+export const UNITS = [
   ["day", 86_400],
   ["hour", 3600],
   ["minute", 60],

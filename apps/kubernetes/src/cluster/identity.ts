@@ -1,6 +1,7 @@
 /** Creates the certificates of the webhook, of a release's servers, and of its CA. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
+import type { KeyPair } from "@strongroom/network/tls";
 import type { Entropy } from "@strongroom/runtime";
 import {
   algorithmFor,
@@ -26,10 +27,7 @@ import {
 import { toPem } from "@strongroom/x509/pem";
 
 /** A certificate and its key, in PEM. */
-export interface Identity {
-  readonly cert: string;
-  readonly key: string;
-}
+export type Identity = KeyPair;
 
 interface IdentityRequest {
   /** The start of the common name. */

@@ -95,7 +95,6 @@ export interface Definition {
   readonly columns?: Readonly<Record<string, string>>;
 }
 
-/** Returns the CustomResourceDefinition. */
 export function customResourceDefinition(definition: Definition): object {
   const {
     resource,

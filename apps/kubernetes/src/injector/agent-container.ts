@@ -17,7 +17,6 @@ const SECRET_VOLUMES = [
   { key: "tls-secret", name: "vault-tls-secrets", mountPath: "/vault/tls" },
   { key: "agent-extra-secret", name: "extra-secrets", mountPath: "/vault/custom" },
 ] as const;
-/** The user of the image. */
 export const IMAGE_USER = 10_001;
 const ID_RANGE = { min: 0, max: 2 ** 31 - 1 };
 

@@ -6,3 +6,4 @@ export { check, type Report } from "./check.ts";
 export { createDefinition, installableDefinitions } from "./installed-definitions.ts";
 export { readCluster } from "./read-cluster.ts";
 export { readManifests } from "./read-manifests.ts";
+export type { Scope } from "./rehearsal.ts";

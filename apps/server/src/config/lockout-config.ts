@@ -1,11 +1,9 @@
 /** The `user_lockout` blocks of a configuration. */
 
 import { CATALOGUE } from "@strongroom/catalogue";
+import type { LockoutDefaults } from "@strongroom/core";
 import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
 import type { UserLockout } from "@strongroom/logical";
-
-/** The default lockout settings, by the type of the auth mount. */
-export type LockoutDefaults = Readonly<Record<string, UserLockout>>;
 
 /** The auth methods that count failed logins. */
 const TYPES = CATALOGUE.flatMap(({ type, locksOut }) => (locksOut ? type : [])).sort();

@@ -5,7 +5,7 @@
 
 import { isAbsolute } from "node:path";
 import { DEFAULT_DISK, DEFAULT_PACE } from "@strongroom/cluster/node";
-import type { BudgetLimits, ConfiguredAuditDevice } from "@strongroom/core";
+import type { BudgetLimits, ConfiguredAuditDevice, LockoutDefaults } from "@strongroom/core";
 import type { HclObject, Position } from "@strongroom/hcl";
 import { ConfigError, interpretSources, ObjectReader, parseConfigSource } from "@strongroom/hcl/config";
 import { HOUR_MS, LOG_LEVEL_NAMES, type LogLevel, logLevelOf, MIB } from "@strongroom/runtime";
@@ -13,7 +13,7 @@ import { readAuditDevices } from "./audit-devices.ts";
 import { type InitialRequest, readInitialRequests } from "./initialize-config.ts";
 import { readLimits } from "./limits-config.ts";
 import { type ListenerConfig, readAddress, readListeners } from "./listener-config.ts";
-import { type LockoutDefaults, readUserLockout } from "./lockout-config.ts";
+import { readUserLockout } from "./lockout-config.ts";
 import { finishBlock, IGNORED_TELEMETRY } from "./other-keys.ts";
 import { type RestoreConfig, readRestore } from "./restore-config.ts";
 import { type RetryJoinConfig, readRetryJoin } from "./retry-join-config.ts";

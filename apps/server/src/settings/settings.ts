@@ -59,7 +59,6 @@ export interface NodeSettings {
   readonly sharesPorts: boolean;
   readonly logLevel: LogLevel;
   readonly logFormat: LogFormat;
-  /** Default lease TTLs. */
   readonly leaseTtls: { readonly defaultLeaseTtlSeconds: number; readonly maxLeaseTtlSeconds: number };
   readonly userLockout: LockoutDefaults;
   readonly configuredAuditDevices: readonly ConfiguredAuditDevice[];

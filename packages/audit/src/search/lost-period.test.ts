@@ -65,6 +65,18 @@ describe("the survey of a lost period", () => {
     expect(silences.map(({ source }) => source)).toEqual([B, "n1"]);
   });
 
+  it.each<[string, string[], string[]]>([
+    ["nothing of a member whose streams had ended", [], ["id-2", "id-3"]],
+    ["only its replacement of the same name", [start(C, 11, "n2")], ["id-2", "id-3"]],
+    ["its last stream", [line(B, 3, 3)], ["id-3"]],
+    ["a later stream of its directory", [start(C, 11, "n2", B)], ["id-3"]],
+    ["a node that may not be the one without a head", [line(B, 3, 3), start(D, 11, "n3")], ["id-3"]],
+  ])("doubts the members without an open stream, if the files have %s", async (_title, lines, expected) => {
+    const heads = [head(A, { node: "n1", member: "c/1" }), head(B, { member: "c/2", end: END })];
+    const { silences } = await survey([start(A, 1, "n1"), ...lines], heads, ["1", "2", "3"]);
+    expect(silences.filter(({ isLoss }) => isLoss).map(({ source }) => source)).toEqual(expected);
+  });
+
   it("does not count the streams of the restored cluster, or of another one", async () => {
     const signed = (key: string) => line(A, 1, 12, { type: "stream", key });
     const none = (whose: string) => ({

@@ -89,9 +89,8 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
   const known = new Set(heads.streams.map(({ stream }) => stream));
   const open = heads.streams.filter(({ stream, end, time }) => !end && time < restoreTime && !departed.has(stream));
   const later = starts.filter(({ stream }) => streams.get(stream)?.backupSeq === 0);
-  const named = later
-    .flatMap(({ after = [] }) => after.map(({ stream }) => stream))
-    .filter((stream) => !known.has(stream));
+  const earlier = later.flatMap(({ after = [] }) => after.map(({ stream }) => stream));
+  const named = earlier.filter((stream) => !known.has(stream));
   const absent = [...new Set([...open.map(({ stream }) => stream), ...named])].filter((stream) => !streams.has(stream));
   const lastTimes = new Map<string, string>();
   for (const [stream, { lastTime }] of spans) {
@@ -99,6 +98,9 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
     if (!departed.has(stream) && lastTime > (lastTimes.get(node) ?? "")) lastTimes.set(node, lastTime);
   }
   const silences = [
+    ...unheardMembers(period, new Set([...streams.keys(), ...earlier, ...absent])).map(({ id, node }) =>
+      lost(id, `the files may lack the records of the member ${node} from ${backupTime} to ${restoreTime}`),
+    ),
     ...absent.map((stream) => {
       const whose = nodes.has(stream) ? ` of the node ${nodes.get(stream)}` : "";
       return lost(
@@ -120,6 +122,17 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
     })),
   ];
   return { streams, silences };
+}
+
+/**
+ * Returns the members that have none of the streams in `heard`. A node begins a stream with its first request, so one that was
+ * idle since its start has no open head. Names prove nothing, because a replacement can have the same one.
+ */
+function unheardMembers(period: LostPeriod, heard: ReadonlySet<string>): Record<"id" | "node", string>[] {
+  return (period.members ?? []).flatMap((id) => {
+    const own = period.heads.streams.filter(({ member }) => member.endsWith(`/${id}`));
+    return own.some(({ stream }) => heard.has(stream)) ? [] : { id: `id-${id}`, node: own[0]?.node ?? id };
+  });
 }
 
 /** Calls `onRecord` for the records of `streams`, in the order of the files. */

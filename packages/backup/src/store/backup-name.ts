@@ -4,7 +4,7 @@
  */
 import type { BackupStore, StoredFile } from "./backup-store.ts";
 
-export interface BackupName {
+interface BackupName {
   readonly filePrefix: string;
   readonly timeMs: number;
   /** 16 hexadecimal digits. */

@@ -1,6 +1,7 @@
 /** The settings and messages of the HTTP transport. */
-import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import type { IncomingMessage } from "node:http";
 import type { Readable } from "node:stream";
+import type { HttpResponse } from "@strongroom/network/http";
 import type { ClientTls } from "@strongroom/network/tls";
 
 /** The way to a cluster's HTTP API. Nothing is taken from the environment. */
@@ -43,11 +44,7 @@ export interface RawRequest {
   readonly upload?: (() => Readable) | undefined;
 }
 
-export interface RawReply {
-  readonly status: number;
-  readonly headers: Readonly<IncomingHttpHeaders>;
-  readonly body: Uint8Array;
-}
+export type RawReply = HttpResponse;
 
 /** The body of an error is complete. That of a success is a stream, which the caller must read or destroy. */
 export type OpenReply = { readonly address: string } & (

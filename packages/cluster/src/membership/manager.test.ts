@@ -152,6 +152,15 @@ describe("MembershipManager", () => {
     expect(log.slice(5)).toEqual(["ConfChangeRemoveNode 6"]);
   });
 
+  it("stores no time for the removal of a learner that has served nothing", async () => {
+    const learner = member(2, { voter: false, online: false, match: 0 });
+    const { manager, memory, time } = managerOf([member(1), learner], { clusterVersion: 11, leadsSinceIndex: 0 });
+    time.advance(5_000);
+    await manager.addLearner(2, RECORD, NOTHING, OPTIONS);
+    expect(await manager.removeUnreached(2, NOTHING, OPTIONS)).toBe(true);
+    expect(decodeRemoval((await memory.linearizableSnapshot(OPTIONS)).get(removedNodeKey(2))?.value)).toBe(0);
+  });
+
   it.each([{ leadsSinceIndex: 5_000 }, {}])(
     "keeps a learner that an earlier leader may have reached: %o",
     async (tenure) => {

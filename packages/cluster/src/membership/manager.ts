@@ -111,7 +111,8 @@ export class MembershipManager {
     const status = await this.#parts.client.leaderStatus();
     const member = memberOf(status, nodeId);
     if (member.voter) await this.#relinquishVote(member, status);
-    await this.#remove(nodeId, status, { guards: [], mutations: [] }, options);
+    const value = encodeRemoval(this.#parts.clock.wallMs(), status.clusterVersion);
+    await this.#remove(nodeId, value, { guards: [], mutations: [] }, options);
   }
 
   /**
@@ -127,12 +128,11 @@ export class MembershipManager {
     if (member?.match !== 0 || member.voter || member.permanentNonVoter === true) return false;
     const { revision } = await this.#read(nodeId, options);
     if (leadsSinceIndex === undefined || (revision?.index ?? 0) <= leadsSinceIndex) return false;
-    await this.#remove(nodeId, status, draft, options);
+    await this.#remove(nodeId, encodeRemoval(0, status.clusterVersion), draft, options);
     return true;
   }
 
-  async #remove(nodeId: number, status: ClusterStatus, draft: CommandDraft, options: WaitOptions): Promise<void> {
-    const value = encodeRemoval(this.#parts.clock.wallMs(), status.clusterVersion);
+  async #remove(nodeId: number, value: Uint8Array, draft: CommandDraft, options: WaitOptions): Promise<void> {
     const guards: Guard[] = [{ kind: "absent", key: removedNodeKey(nodeId) }, ...draft.guards];
     const mutations = [
       { kind: "put", key: removedNodeKey(nodeId), term: 0, value },

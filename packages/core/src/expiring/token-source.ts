@@ -30,9 +30,11 @@ export function tokenSource(tokens: TokenStore, namespaces: NamespaceStore): Sou
         if (prefix === undefined || token.closing) return;
         const detail = `${prefix}${displayName}, policies: ${policies.join(", ")}`;
         if (expireTimeMs === 0) survey.add({ kind: "permanent_token", name: accessor, timeMs: undefined, detail });
-        else if (ttlSeconds >= LONG_LIVED_S && expireTimeMs > nowMs && expireTimeMs <= untilMs) {
-          survey.add({ kind: "token", name: accessor, timeMs: expireTimeMs, detail });
-        }
+        if (ttlSeconds < LONG_LIVED_S) return;
+        const timeMs = tokens.endOf(tx, token);
+        const cause = timeMs < expireTimeMs ? "; ends with its creator's token or timed access" : "";
+        if (timeMs > nowMs && timeMs <= untilMs)
+          survey.add({ kind: "token", name: accessor, timeMs, detail: detail + cause });
       });
       if (!isComplete) survey.warn(`Only ${MOST_ROWS} tokens were examined; others are missing.`);
     },

@@ -93,7 +93,6 @@ export function keepRecording(tx: Transaction, subject: string, nowMs: number): 
   return nowMs + RETENTION_MS;
 }
 
-/** Ends the recording with this key. */
 export function endRecording(tx: Transaction, key: Uint8Array): void {
   tx.delete(key);
   raiseEpochs(tx, [epochOf(subjectOf(key))]);

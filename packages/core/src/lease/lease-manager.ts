@@ -27,7 +27,6 @@ import type { Lease, LeaseStore, NewLease } from "./lease-store.ts";
 const ID_LENGTH = 24;
 const LEASES_PER_PAGE = 256;
 
-/** A lease that was found. */
 export interface FoundLease {
   readonly ref: LeaseRef;
   readonly entry: LeaseEntry;

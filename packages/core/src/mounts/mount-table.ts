@@ -54,7 +54,6 @@ export class ClusterMounts {
     this.#builder = builder;
   }
 
-  /** The table of the namespace with this id. */
   of(namespaceId: string): MountTable {
     let table = this.#tables.get(namespaceId);
     if (table === undefined) {

@@ -69,7 +69,7 @@ export interface SystemTtls {
   readonly maxLeaseTtlSeconds: number;
 }
 
-const DEFAULT_TTLS: SystemTtls = {
+export const DEFAULT_TTLS: SystemTtls = {
   defaultLeaseTtlSeconds: SYSTEM_LEASE_TTL_SECONDS,
   maxLeaseTtlSeconds: SYSTEM_LEASE_TTL_SECONDS,
 };

@@ -83,6 +83,17 @@ export class TokenStore {
     return nowMs >= endMs;
   }
 
+  /** Returns the time at which a token ends by itself, with a membership or with an ancestor, if nothing is renewed. */
+  endOf(tx: Transaction, entry: TokenEntry): number {
+    let endMs = entry.origin?.bounds ? (this.#bounds?.endOf(tx, entry.origin.bounds) ?? 0) : Infinity;
+    let at: TokenEntry | undefined = entry;
+    for (let distance = 0; at !== undefined && !at.closing && distance <= CHECKED_ANCESTORS; distance++) {
+      if (at.expireTimeMs !== 0) endMs = Math.min(endMs, at.expireTimeMs);
+      at = at.parentHash && this.lookup(tx, at.parentHash, "read");
+    }
+    return endMs;
+  }
+
   /** True if a move has brought the token, and the old server still counts its uses. Guarded. */
   awaitsCutOver(tx: Transaction, { move, numUses }: TokenEntry): boolean {
     return numUses > 0 && move !== undefined && stateOfMove(this.#barrier, tx, move) !== "cut-over";

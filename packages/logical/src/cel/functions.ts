@@ -2,6 +2,7 @@
 import { type CelFunc, CelScalar, celFunc, isCelList, isCelMap, isCelUint } from "@bufbuild/cel";
 import { fromJsonString } from "@bufbuild/protobuf";
 import { ValueSchema } from "@bufbuild/protobuf/wkt";
+import { orUndefined } from "@strongroom/runtime";
 
 const { BOOL, DYN } = CelScalar;
 
@@ -16,9 +17,9 @@ export const FUNCTIONS: readonly CelFunc[] = [
     "decode_json",
     [DYN],
     DYN,
-    (text) => typeof text === "string" && orFalse(() => fromJsonString(ValueSchema, text)),
+    (text) => typeof text === "string" && (orUndefined(() => fromJsonString(ValueSchema, text)) ?? false),
   ),
-  celFunc("encode_json", [DYN], DYN, (value) => orFalse(() => JSON.stringify(plain(value)))),
+  celFunc("encode_json", [DYN], DYN, (value) => orUndefined(() => JSON.stringify(plain(value))) ?? false),
 ];
 
 function plain(value: unknown): unknown {
@@ -28,12 +29,4 @@ function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
   if (typeof value === "object" && value !== null) throw new TypeError("the value has no JSON form");
   return typeof value === "bigint" ? Number(value) : value;
-}
-
-function orFalse<T>(convert: () => T): T | false {
-  try {
-    return convert();
-  } catch {
-    return false;
-  }
 }

@@ -212,6 +212,20 @@ describe("sys/audit-search", () => {
     expect(await since(removedMs + 15_000)).toMatchObject({ complete: true, gaps: [] });
   });
 
+  it("has a gap for a removed node without a head, unless it never got the log", async () => {
+    const { node, search } = await world();
+    const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
+    const remove = (id: number, atMs: number) =>
+      runTransaction(node.store, (tx) => tx.put(removedNodeKey(id), 0, encodeRemoval(atMs, 11)), wait);
+    await remove(2, 0);
+    expect(await search({ path: DB })).toMatchObject({ complete: true, gaps: [] });
+    await remove(3, node.store.logTimeMs());
+    expect(await search({ path: DB })).toMatchObject({ complete: false, gaps: [{ node: "id-3", kind: "departed" }] });
+    expect(bodyOf(await node.call("read", "sys/offboard/userpass-mia"))).toMatchObject({
+      verdict: { reasons: expect.arrayContaining([expect.stringContaining("id-3: its records")]) },
+    });
+  });
+
   it.each([
     ["this release", RESTORES_KEY],
     ["release 0.5.0", HOLD_KEY],

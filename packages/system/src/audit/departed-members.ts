@@ -2,7 +2,7 @@
 import type { SearchGap } from "@strongroom/audit";
 import { memberOf, readAuditHeads } from "@strongroom/core/audit";
 import type { CoreServices } from "@strongroom/core/endpoint";
-import { decodeRemoval, readSnapshot, removedNodeKey } from "@strongroom/storage";
+import { readSnapshot, removalTimes } from "@strongroom/storage";
 import { findRestore } from "../raft/restore-row.ts";
 
 /** A node commits its heads only every few seconds, and may serve until its removal has reached it. */
@@ -17,15 +17,15 @@ export async function departedMembers(
   const { store, barrier } = services.dependencies;
   const present = new Set(members.map(({ nodeId }) => memberOf(barrier, nodeId)));
   const snapshot = store.localSnapshot();
-  const { departed, restore } = await readSnapshot(snapshot, async (tx) => ({
-    departed: (await readAuditHeads(tx, barrier)).flatMap(({ member, node, time }) => {
-      if (present.has(member)) return [];
-      // A node that was idle for hours can serve a request and die before its next head.
-      const removedMs = decodeRemoval(tx.get(removedNodeKey(Number(member.split("/")[1])))?.value);
-      return { node, lastMs: Math.max(Date.parse(time), removedMs) };
-    }),
+  const { heads, removals, restore } = await readSnapshot(snapshot, async (tx) => ({
+    heads: (await readAuditHeads(tx, barrier)).filter(({ member }) => !present.has(member)),
+    removals: await removalTimes(tx),
     restore: findRestore(services, tx),
   })).finally(() => snapshot.release());
+  const departed = heads.map(({ node, time }) => ({ node, lastMs: Date.parse(time) }));
+  // An idle node can serve a request and die before its next head, which may be its first.
+  for (const [id, lastMs] of removals)
+    departed.push({ node: heads.find(({ member }) => member.endsWith(`/${id}`))?.node ?? `id-${id}`, lastMs });
   const gaps = [...Map.groupBy(departed, ({ node }) => node)].flatMap(([node, streams]): SearchGap[] => {
     const until = new Date(Math.max(...streams.map(({ lastMs }) => lastMs)) + UNREPORTED_MS).toISOString();
     const message = `its records before ${until} have left the cluster, with a removal or a recovery`;

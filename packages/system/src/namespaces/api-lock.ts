@@ -1,5 +1,4 @@
 /** `sys/namespaces/api-lock`: refuses all requests to a namespace and its descendants, such as after a break-in. */
-import { createHash } from "node:crypto";
 import {
   lockedBy,
   type Namespace,
@@ -13,6 +12,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import type { NamespaceStore } from "@strongroom/core/namespaces";
 import { type FieldSchemas, refused, type Touch } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
+import { sha256Hex } from "@strongroom/runtime/node";
 import type { Transaction } from "@strongroom/storage";
 import { NO_SUCH_NAMESPACE } from "./namespace-body.ts";
 
@@ -51,7 +51,7 @@ function lockPath({ namespaces }: Pick<CoreServices, "namespaces">, capture: str
             throw refused(`cannot lock namespace "${namespace.path}": ${subject}is already locked`);
           }
           const key = randomBase62(entropy, KEY_LENGTH);
-          namespaces.put(transaction, { ...namespace, lockHash: hashOf(key) });
+          namespaces.put(transaction, { ...namespace, lockHash: sha256Hex(key) });
           return { kind: "data", data: { unlock_key: textJson(key) } };
         },
       },
@@ -84,7 +84,8 @@ function unlockPath({ namespaces }: Pick<CoreServices, "namespaces">, capture: s
           if (key === "" && (!sudo || ownerId(token) === namespace.id)) {
             throw refused("provided empty key; only a token of a parent namespace with sudo can unlock without one");
           }
-          if (key !== "" && hashOf(utf8(key)) !== namespace.lockHash) throw refused("incorrect unlock key");
+          // The key is random, so the time that a comparison of hashes takes reveals nothing about it.
+          if (key !== "" && sha256Hex(utf8(key)) !== namespace.lockHash) throw refused("incorrect unlock key");
           namespaces.put(transaction, { ...namespace, lockHash: "" });
           return { kind: "empty", ...(key === "" && { warnings: ["Namespace unlocked using sudo capabilities"] }) };
         },
@@ -108,11 +109,6 @@ function named(
   if (namespace === undefined || namespace.closing) throw refused(NO_SUCH_NAMESPACE);
   if (namespace === ROOT_NAMESPACE) throw refused("root namespace cannot be locked/unlocked");
   return namespace;
-}
-
-/** The key is random, so the time that a comparison of hashes takes reveals nothing about it. */
-function hashOf(key: Uint8Array): string {
-  return createHash("sha256").update(key).digest("hex");
 }
 
 /** Returns the same request as the namespace itself and each of its ancestors would get it. */

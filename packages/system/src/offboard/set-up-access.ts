@@ -6,6 +6,7 @@ import type { FoundRequest } from "@strongroom/audit";
 import { inNamespace, inNamespaceAsync, isOpen, ROOT_NAMESPACE } from "@strongroom/core/common";
 import { type SystemBackend, type Target, targetOf } from "@strongroom/core/endpoint";
 import { refsOf } from "@strongroom/core/lease";
+import type { MountTable } from "@strongroom/core/mounts";
 import { atObject, setsUpAccess, storedObject } from "@strongroom/core/pipeline";
 import { joinOrigins } from "@strongroom/core/token";
 import { effectOf, formatTimestamp, type Operation } from "@strongroom/logical";
@@ -101,10 +102,7 @@ async function* objectsOf(
   if (!isOpen(namespace) || path.startsWith(SHARES_PATH)) return;
   const operation = write.operation as Operation;
   const table = services.mounts.all(tx, "read").of(namespace.id);
-  const moved = refsOf(table, path).flatMap(
-    (ref) => table.byUuid.get(ref.mountUuid)?.entry.path.concat(ref.path) ?? [],
-  );
-  for (const each of new Set([path, ...moved])) {
+  for (const each of pathsToday(table, path)) {
     const target = targetOf(systems, table, each);
     const login = target && inNamespace(tx, namespace, () => detachedLogin({ services, tx }, client, target));
     if (login !== undefined) yield { name: run.report.pathOf(namespace, login), admits: true };
@@ -120,6 +118,14 @@ async function* objectsOf(
       return [{ name: run.report.pathOf(namespace, object.target.path), ...reach }];
     });
   }
+}
+
+/** Returns a recorded path, and those that it has after moves of mounts. */
+export function pathsToday(table: MountTable, path: string): ReadonlySet<string> {
+  const moved = refsOf(table, path).flatMap(
+    (ref) => table.byUuid.get(ref.mountUuid)?.entry.path.concat(ref.path) ?? [],
+  );
+  return new Set([path, ...moved]);
 }
 
 /** Returns the path of a login that a person has used, unless it is known to lead to their entity. Its alias may be gone. */

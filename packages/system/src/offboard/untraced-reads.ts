@@ -1,7 +1,11 @@
 /** Each read that the audit trail cannot follow is a doubt until the operator accepts it. */
+import { isOpen } from "@strongroom/core/common";
+import { targetOf } from "@strongroom/core/endpoint";
+import { effectOf } from "@strongroom/logical";
+import type { Review } from "../policies/review.ts";
 import type { History } from "./history.ts";
 import type { Offboarding } from "./offboarding.ts";
-import { accepts, type SetUpWish, someOf } from "./set-up-access.ts";
+import { accepts, pathsToday, type SetUpWish, someOf } from "./set-up-access.ts";
 import { searchTransfers, untracedReads } from "./transfers.ts";
 
 const DOUBTS = {
@@ -13,16 +17,37 @@ const DOUBTS = {
     `ended or failing references may have left values that the client has read in ${names}: replace those, also after a move, and repeat with -accept=PATH`,
   unmount: (names: string) =>
     `secrets may have been moved, copied or referenced from or to the disabled ${names}: replace what the client knows of them, and repeat with -accept=PATH`,
+  key: (names: string) =>
+    `the client has read the keys at ${names}: rotate or replace each, and repeat with -accept=PATH`,
   import: () =>
     "secrets were imported, and the reads at their source are unknown: replace what the client could read there, and repeat with -accept=imports",
 };
 
 export async function reportUntraced(run: Offboarding, history: History, wish: SetUpWish): Promise<void> {
   const recorded = await searchTransfers(history);
-  const found = await run.review((review) => untracedReads(review, run.within, recorded, history.reads));
+  const found = await run.review(async (review) => [
+    ...(await untracedReads(review, run.within, recorded, history.reads)),
+    ...(await keysRead(review, history, wish)).map((name) => ({ kind: "key", name }) as const),
+  ]);
   for (const { kind, name } of found)
     run.report.grant({ kind: "reads", name, state: accepts(wish, name) ? "accepted" : "untraced", detail: kind });
   const open = found.filter(({ name }) => !accepts(wish, name));
   for (const [kind, some] of Map.groupBy(open, (each) => each.kind))
     run.report.doubts.add(DOUBTS[kind](someOf([...new Set(some.map(({ name }) => name))])));
+}
+
+/** Returns the recorded paths of the reads that have returned keys, such as exports. */
+async function keysRead({ services, tx, pacer }: Review, history: History, wish: SetUpWish): Promise<string[]> {
+  const found = new Set<string>();
+  for (const read of history.reads) {
+    await pacer.step();
+    const { namespace, path } = services.namespaces.tree(tx, "read").resolve(history.within, read.path);
+    if (!isOpen(namespace)) continue;
+    const table = services.mounts.all(tx, "read").of(namespace.id);
+    for (const each of pathsToday(table, path)) {
+      const match = targetOf(wish.systems, table, each)?.match;
+      if (match && effectOf(match.route, "read").revealsKey?.(match.captures)) found.add(read.path);
+    }
+  }
+  return [...found];
 }

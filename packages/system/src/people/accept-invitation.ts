@@ -17,10 +17,10 @@ import {
   toBase32,
 } from "@strongroom/logical";
 import { equalBytes, present, utf8 } from "@strongroom/runtime";
+import { sha256Hex } from "@strongroom/runtime/node";
 import { shownKey } from "../identity/mfa-totp.ts";
 import {
   findInvitation,
-  hashOfSecret,
   type Invitation,
   type InvitationServices,
   stateOfInvitation,
@@ -86,7 +86,7 @@ function openInvitation(
   { transaction: tx, nowMs }: SystemContext,
   fields: Fields<typeof LINK_FIELDS>,
 ): Invitation {
-  const hash = utf8(hashOfSecret(fields.get("secret")));
+  const hash = utf8(sha256Hex(fields.get("secret")));
   const found = findInvitation(services, tx, fields.get("name").toLowerCase());
   if (found === undefined || !equalBytes(hash, utf8(found.row.secretHash)))
     throw refused(

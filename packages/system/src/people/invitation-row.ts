@@ -1,5 +1,4 @@
 /** An invitation as it is stored, and the checks that each use of its link makes (ADR 88). */
-import { createHash } from "node:crypto";
 import type { BarrierView } from "@strongroom/barrier";
 import { type Namespace, ownedBy } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
@@ -57,10 +56,6 @@ export const INVITATION_PATH = "identity/invitation/";
 const FOLDER = "invitation/";
 const NAME_MAX = 256;
 const ROW = new JsonRow<InvitationRow>("an invitation", { version: 1 });
-
-export function hashOfSecret(secret: string): string {
-  return createHash("sha256").update(secret).digest("hex");
-}
 
 /** Deletes the row if `row` is undefined. */
 export function storeInvitation(view: BarrierView, name: string, row: InvitationRow | undefined): void {

@@ -6,12 +6,12 @@ import { AUTH_PREFIX, type Mount } from "@strongroom/core/mounts";
 import { checkApproved } from "@strongroom/core/policies";
 import { denied, formatTimestamp, invalidField, type LogicalError, refused } from "@strongroom/logical";
 import { fromUtf8, present, trimAround } from "@strongroom/runtime";
+import { sha256Hex } from "@strongroom/runtime/node";
 import type { Transaction } from "@strongroom/storage";
 import { authMountsOf, personOf } from "../clients/login-names.ts";
 import { aliasNameAt } from "../identity/mount-alias.ts";
 import {
   findInvitation,
-  hashOfSecret,
   type Invitation,
   type InvitationServices,
   invitedEntity,
@@ -73,7 +73,7 @@ export async function invite(
   const secret = fromUtf8(randomBase62(context.entropy, SECRET_CHARACTERS));
   const createdMs = Math.floor(nowMs);
   const expiresMs = createdMs + wish.ttlSeconds * 1000;
-  const ids = { mountUuid: login.mount.entry.uuid, entityId: entity.id, secretHash: hashOfSecret(secret) };
+  const ids = { mountUuid: login.mount.entry.uuid, entityId: entity.id, secretHash: sha256Hex(secret) };
   const row = { ...ids, createdMs, expiresMs, inviter, delegation, operation, seen } as const;
   storeInvitation(services.identities.rows.view(tx), name, row);
   const endMs = Math.min(...(origin.bounds ?? []).map((bound) => bound.endMs));

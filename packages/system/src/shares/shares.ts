@@ -132,6 +132,7 @@ async function listShares(
     ...(ends && {
       obstacles: (await judgeMove(services, tx, mover, ends)).obstacles.map(({ text }) => text),
       left_policies: await escapedPolicies(services, tx, ends, [{ role: "editor", folder: ends.to.folder }]),
+      in_child_namespace: context.namespace.parent !== undefined,
     }),
   };
   return { kind: "data", data };

@@ -1,18 +1,7 @@
 /** The flags that decide which objects the controller serves. */
+import type { Scope } from "@strongroom/kubernetes/takeover";
 import { LocalError } from "../../errors.ts";
 import type { FlagValues } from "../../input/flags.ts";
-
-interface ScopeOptions {
-  readonly watchNamespace: string | undefined;
-  readonly onlyNamespaces: readonly string[];
-  readonly controllerClass: string;
-  readonly allowedAddresses: readonly string[];
-  readonly externalSecrets: boolean;
-  readonly clusterExternalSecrets: boolean;
-  readonly pushSecrets: boolean;
-  readonly passwordGenerator: boolean;
-  readonly openBaoProvider: boolean;
-}
 
 export const SCOPE_FLAGS = {
   "only-namespace": {
@@ -48,7 +37,7 @@ export const SCOPE_FLAGS = {
 } as const;
 
 /** Throws `LocalError` for flags that contradict each other. */
-export function scopeOptions(flags: FlagValues<typeof SCOPE_FLAGS>): ScopeOptions {
+export function scopeOptions(flags: FlagValues<typeof SCOPE_FLAGS>): Scope {
   const additions = ["cluster-external-secrets", "push-secrets", "password-generator", "openbao-provider"] as const;
   const needless = flags["external-secrets"] ? undefined : additions.find((name) => flags[name]);
   if (needless !== undefined) throw new LocalError(`-${needless} does not work with -external-secrets=false.`);

@@ -1,14 +1,10 @@
 /** What becomes of a secret's versions, by the rules of the engine. A setting that the token may not read is undefined. */
+import { UNITS } from "../../components/time.tsx";
 import type { Metadata, Settings, Version } from "./store.ts";
 
 const DEFAULT_MAX_VERSIONS = 10;
 /** A version that was just deleted must look so although the browser's clock is a little behind. */
 const CLOCK_SLACK_MS = 60_000;
-const UNITS = [
-  ["day", 86_400],
-  ["hour", 3600],
-  ["minute", 60],
-] as const;
 
 /** The secret's own limit applies, whether it is greater or smaller than the engine's. */
 export function versionsKept(secret: Settings | undefined, engine: Settings | undefined): number | undefined {

@@ -80,7 +80,6 @@ export class OidcStore {
     writeText(this.#rows.view(tx), CONFIG, issuer);
   }
 
-  /** The name and settings of the client with this id. */
   clientById(tx: Transaction, id: string): { readonly name: string; readonly client: OidcClient } | undefined {
     const name = id === "" ? undefined : readText(this.#rows.view(tx), clientIdPath(id));
     const client = name === undefined ? undefined : this.clients.get(tx, name);

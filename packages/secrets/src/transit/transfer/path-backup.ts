@@ -43,7 +43,7 @@ const RESTORE = {
 
 export const pathBackup: PathDefinition = definePath({
   pattern: "backup/:name",
-  effect: { class: "session", also: "export/:type/:name", as: "read" },
+  effect: { class: "session", also: "export/:type/:name", as: "read", revealsKey: () => true },
   returnsSecrets: ["backup"],
   fields: {
     name: NAME,

@@ -18,7 +18,12 @@ const FIELDS = {
 
 export const pathByokExport: PathDefinition = definePath({
   pattern: "byok-export/:destination/:source",
-  effect: { also: "export/:type/:name", as: "read", names: (_context, fields) => [{ name: fields.get("source") }] },
+  effect: {
+    also: "export/:type/:name",
+    as: "read",
+    names: (_context, fields) => [{ name: fields.get("source") }],
+    revealsKey: () => true,
+  },
   fields: FIELDS,
   operations: {
     read: {

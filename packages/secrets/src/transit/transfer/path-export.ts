@@ -13,6 +13,7 @@ import type { KeySettings } from "../keys/key-settings.ts";
 import { segmentOf, withSegment } from "../optional-segment.ts";
 import { EXPORT_TYPES, exportedText, exportFormatOf, exportTypeOf } from "./exported-key.ts";
 
+const PUBLIC_TYPES = ["public-key", "certificate-chain"];
 const FIELDS = {
   type: {
     type: "string",
@@ -30,6 +31,7 @@ const FIELDS = {
 
 export const pathExport: PathDefinition = definePath({
   pattern: "export/:type/:name",
+  effect: { revealsKey: (captures) => !PUBLIC_TYPES.includes(captures.get("type") ?? "") },
   returnsSecrets: ["keys"],
   fields: FIELDS,
   operations: {
@@ -42,7 +44,7 @@ export const pathExport: PathDefinition = definePath({
         if (settings === undefined) return { kind: "not-found" };
         refuseSoftDeleted(settings);
         const wanted = exportTypeOf(fields.get("type") ?? "", settings.type);
-        if (!settings.exportable && wanted !== "public-key" && wanted !== "certificate-chain") {
+        if (!settings.exportable && !PUBLIC_TYPES.includes(wanted)) {
           throw refused("private key material is not exportable");
         }
         const selected = selectedVersions(settings, segmentOf(fields, "version"));

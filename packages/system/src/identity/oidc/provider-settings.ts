@@ -195,7 +195,7 @@ function clientPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/client/:name",
       object: { noun: "OIDC application", list: "oidc/client" },
-      effect: SETTINGS_EFFECT,
+      effect: { ...SETTINGS_EFFECT, revealsKey: () => true },
       returnsSecrets: ["client_secret"],
       access: "policy",
       fields: {

@@ -1,5 +1,5 @@
 /** MongoDB's statements and `write_concern`, which are JSON objects. Names and passwords never become part of a text. */
-import { invalidField, refused } from "@strongroom/logical";
+import { invalidField, isMembers, type JsonValue, refused } from "@strongroom/logical";
 import { orUndefined } from "@strongroom/runtime";
 import { unpackTexts } from "../../statements.ts";
 import { ADMIN, isDatabaseName } from "./connection-url.ts";
@@ -29,8 +29,8 @@ export function readCreation(statements: readonly string[]): Creation {
   const { db: given, roles } = objectOf(statements) ?? {};
   const db = databaseOf(given, ADMIN);
   if (db === undefined || !Array.isArray(roles) || roles.length === 0) throw invalid();
-  const readRole = (each: unknown) => {
-    const { role, db: own } = isObject(each) ? each : { role: each, db };
+  const readRole = (each: JsonValue) => {
+    const { role, db: own } = isMembers(each) ? each : { role: each, db };
     const database = databaseOf(own, db);
     if (typeof role !== "string" || role === "" || database === undefined) throw invalid();
     return { role, db: database };
@@ -64,12 +64,8 @@ function databaseOf(value: unknown, fallback: string): string | undefined {
 /** Returns undefined unless the texts hold exactly one object. */
 function objectOf(texts: readonly string[]): Members | undefined {
   const [text = "", ...others] = unpackTexts(texts).filter((each) => each.trim() !== "");
-  const value: unknown = orUndefined(() => JSON.parse(text));
-  return isObject(value) && others.length === 0 ? value : undefined;
-}
-
-function isObject(value: unknown): value is Members {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
+  const value: JsonValue | undefined = orUndefined(() => JSON.parse(text));
+  return isMembers(value) && others.length === 0 ? value : undefined;
 }
 
 function isCount(value: unknown): value is number {
