@@ -45,6 +45,17 @@ it("lists the write of a secret before the disabling of an engine, and no engine
   expect((await tasks()).slice(0, -1)).toEqual(["access secret/data/a", "withdrawn sys/mounts/pki"]);
 });
 
+it("counts the change of a role as one of access if its engine has moved since the backup", async () => {
+  const old = await open();
+  const { reconcile, tasks } = await restored(old, async () => {
+    await old.write("sys/remount", { from: "pki", to: "ca" });
+    old.time.jumpWall(1000);
+    await old.write("ca/roles/any", { allowed_domains: "example.com" });
+  });
+  await reconcile();
+  expect(await tasks()).toContain("access ca/roles/any");
+});
+
 it("lists the settings of a new key after that key", async () => {
   const old = await open();
   const { reconcile, tasks } = await restored(old, async () => {

@@ -49,7 +49,7 @@ export async function writeTasks(
   for (const write of writes) {
     const { isCheckable, mayBeRewritten, namedBy, path, time, firstTime = time, remedy } = write;
     const isAbsent = isCheckable && (await isMissing(api, path));
-    const kind = await kindOf(api, write);
+    const kind = await kindOf(api, write, renamed.has("mount"));
     // The cluster marks all tasks of a path as done at once.
     const label = byPath.get(path)?.some((other) => other.time > time) ? `earlier-${Date.parse(time)}:` : "";
     const note = timedNoteOf(path, isCheckable);
@@ -74,9 +74,9 @@ export async function writeTasks(
   return { found: lost.map((task) => ({ ...task, remedy: remedyOf(task, firstValue) + noteOf(task) })), absent };
 }
 
-/** A role that the backup lacks gives nothing, and its task must follow that of its engine. */
-async function kindOf(api: PacedApi, { kind, restricted }: LostWrite): Promise<string> {
-  if (restricted === undefined || (await isMissing(api, restricted))) return kind;
+/** A role that the backup lacks gives nothing, and its task must follow that of its engine. After a move, it may be elsewhere. */
+async function kindOf(api: PacedApi, { kind, restricted }: LostWrite, hasMoved: boolean): Promise<string> {
+  if (restricted === undefined || (!hasMoved && (await isMissing(api, restricted)))) return kind;
   return { write: "access", deletion: "withdrawn" }[kind] ?? kind;
 }
 
