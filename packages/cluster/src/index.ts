@@ -159,26 +159,9 @@ export type {
 export { AddressError, formatHostPort, type HostPort, isWildcardHost, parseHostPort } from "./transport/address.ts";
 export { decodeMessage, encodeMessage } from "./transport/codec.ts";
 export { MemoryNetwork } from "./transport/memory-peer-transport.ts";
-export type {
-  DriverMessage,
-  DropReason,
-  NodeStatusMessage,
-  PeerMessage,
-  ProposalDroppedMessage,
-  ProposalId,
-  ProposeMembershipMessage,
-  ProposeMessage,
-} from "./transport/message.ts";
+export type { PeerMessage } from "./transport/message.ts";
 export { TlsPeerTransport } from "./transport/tls-peer-transport.ts";
-export type {
-  Caller,
-  CallOptions,
-  ControlHandler,
-  Peer,
-  PeerTransport,
-  PeerTransportEvents,
-  PinnedAddress,
-} from "./transport/transport.ts";
+export type { Caller, CallOptions, Peer, PeerTransport } from "./transport/transport.ts";
 export { JOIN_METHOD, PeerCallError } from "./transport/transport.ts";
 export { HostedWal, type WalExecutorEvents, WalFailedError, type WalHostOptions } from "./wal/hosted-wal.ts";
 export { openInlineWal } from "./wal/inline-wal.ts";
@@ -187,13 +170,10 @@ export { NodeWalDisk } from "./wal/node-wal-disk.ts";
 export { executeOperations } from "./wal/operations.ts";
 export { createWal, recoverWal } from "./wal/recovery.ts";
 export type {
-  InstalledSnapshot,
-  WalBase,
   WalContents,
   WalEvents,
   WalGroup,
   WalHandle,
-  WalIdentity,
   WalRecovery,
 } from "./wal/types.ts";
 export type { WalDisk } from "./wal/wal-disk.ts";

@@ -127,8 +127,8 @@ export interface OperationEffect<S extends FieldSchemas = FieldSchemas, Context 
   readonly withoutObject?: string;
   /** The reason why a credential stores no origin. An offboarding cannot end it, and lists the request instead. */
   readonly withoutOrigin?: string;
-  /** Says whether a read with these captures returns a key that stays in use, and that no mark can follow. An offboarding lists it. */
-  revealsKey?(captures: ReadonlyMap<string, string>): boolean;
+  /** Says whether a request with these captures reveals a key that stays in use, and that no mark can follow. An offboarding lists it. */
+  revealsKey?(captures: ReadonlyMap<string, string>, operation: Operation): boolean;
 }
 
 export type DeclaredEffect<S extends FieldSchemas = FieldSchemas, Context = TouchContext> =

@@ -94,6 +94,7 @@ const restore: Drill = {
     assert.match(await unreconciled.run("operator raft hold status"), /withdrawn: sys\/policies\/acl\/old/);
     await cluster.request(0, { method: "DELETE", path: "sys/policies/acl/old" });
     await unreconciled.run("operator raft hold done", { values: { PATH: "sys/policies/acl/old" } });
+    await unreconciled.run("operator raft hold done", { values: { PATH: "since-restore" } });
     await unreconciled.cleared();
 
     const tasks = await onCall.paged("restore_tasks");
@@ -122,6 +123,8 @@ const unheld: Drill = {
     const remedy = await onCall.paged("restore_unreconciled");
     await remedy.run("operator raft hold reconcile", { values: { AUDIT_FILES: records } });
     assert.equal((await site.cluster.request(0, { method: "GET", path: "auth/token/lookup-self", token })).status, 403);
+    assert.match(await remedy.run("operator raft hold status"), /access: since-restore/);
+    await remedy.run("operator raft hold done", { values: { PATH: "since-restore" } });
     await remedy.cleared();
   },
 };

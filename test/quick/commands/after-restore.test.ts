@@ -56,6 +56,7 @@ it("keeps expiring from an all-clear until the secrets that a leaver knew are de
   expect(await expiring()).toMatch(doubt);
   expect(site.shown(await site.run("expiring -within=1s -namespace=team"))).toMatch(doubt);
   await reconcile();
+  await site.run(`${HOLD} done since-restore`);
   expect(await expiring()).toContain("due_secret | secret/db");
   await site.put("db", { value: 2 });
   expect(await expiring()).toMatch(doubt);
@@ -142,6 +143,7 @@ it("keeps expiring from an all-clear while a mark is lost", async () => {
   const ann = await old.person("ann");
   const { site, reconcile, tasks } = await restored(old, () => old.write("sys/expiring/mark/secret/data/db"));
   await reconcile();
+  await site.run(`${HOLD} done since-restore`);
   expect(site.shown(await site.run({ line: "expiring -within=1s", token: ann.token }))).toContain("may be incomplete");
   expect(await tasks()).toContain("access sys/expiring/mark/secret/data/db");
 });

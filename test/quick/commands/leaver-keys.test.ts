@@ -1,11 +1,11 @@
-/** Keys that a leaver has read. No mark follows them, so each is a doubt until the operator accepts it. */
+/** Keys that a leaver has seen. No mark follows them, so each is a doubt until the operator accepts it. */
 import type { Verdict } from "@strongroom/runtime";
 import { expect, it } from "vitest";
 import { Site } from "./site.ts";
 
 async function open() {
   const site = await Site.open();
-  await site.policy("staff", { "*": "read" });
+  await site.policy("staff", { "*": "create read update" });
   const { token } = await site.person("lea", ["staff"]);
   const offboard = async (body = {}) => (await site.write<{ verdict: Verdict }>("sys/offboard/lea", body)).verdict;
   return { site, token, offboard };
@@ -35,9 +35,46 @@ it.each([
   expect(await offboard({ accept: path })).toMatchObject({ answer: "yes" });
 });
 
-it("doubts the secret of an OIDC application", async () => {
+it("doubts the secret of an OIDC application once the leaver has read it", async () => {
   const { site, token, offboard } = await open();
-  await site.write("identity/oidc/client/wiki", {});
+  await site.write("identity/oidc/client/wiki", {}, { token });
+  expect(JSON.stringify(await site.read("sys/offboard/lea"))).not.toContain("the keys at");
   await site.read("identity/oidc/client/wiki", { token });
   expect(await offboard()).toMatchObject(doubtOf("identity/oidc/client/wiki"));
+});
+
+it.each([
+  "root/generate/exported",
+  "root/rotate/exported",
+  "issuers/generate/root/exported",
+  "intermediate/generate/exported",
+  "issuers/generate/intermediate/exported",
+  "keys/generate/exported",
+  "root/generate/internal",
+  "intermediate/generate/internal",
+  "keys/generate/internal",
+])("doubts the key of a CA from %s if it was returned", async (route) => {
+  const { site, token, offboard } = await open();
+  await site.write("sys/mounts/pki", { type: "pki" });
+  const path = `pki/${route}`;
+  const made = await site.write<object>(path, { common_name: "ca", key_type: "ec" }, { token });
+  expect(await offboard()).toMatchObject("private_key" in made ? doubtOf(path) : { answer: "yes" });
+  expect(await offboard({ accept: path })).toMatchObject({ answer: "yes" });
+});
+
+it("doubts no key of a request that was refused", async () => {
+  const { site, token, offboard } = await open();
+  await site.write("sys/mounts/pki", { type: "pki" });
+  await expect(site.write("pki/keys/generate/exported", { key_type: "none" }, { token })).rejects.toThrow();
+  expect(await offboard()).toMatchObject({ answer: "yes" });
+});
+
+it("doubts a TOTP key that the leaver has created, and none whose settings she has read", async () => {
+  const { site, token, offboard } = await open();
+  const key = { generate: true, issuer: "bank", account_name: "shop" };
+  await site.write("sys/mounts/totp", { type: "totp" });
+  await site.write("totp/keys/other", key);
+  await site.read("totp/keys/other", { token });
+  await site.write("totp/keys/bank", key, { token });
+  expect(await offboard()).toMatchObject(doubtOf("totp/keys/bank"));
 });

@@ -106,8 +106,8 @@ describe("operator raft hold reconcile", () => {
             The change may have withdrawn access: make it again. Last by root
         access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
             The change may have withdrawn access: make it again. Last by root
-        access: logins (2030-01-01T00:30:00.001Z)
-            A token outlives the password, role or secret ID of its login. After the tasks above, list the logins since the restore, and offboard each token that a withdrawn credential has got. Run: strongroom audit search -path='*auth/*' -operation=update -since=2030-01-01T00:30:00.000Z
+        access: since-restore (2030-01-01T00:30:00.006Z)
+            Withdrawn access has worked again, and a login, an orphan token or a share can outlive it. After the tasks above, review the requests since the restore. Offboard each token that should not exist, and undo each write that should have been refused. Run: strongroom audit search -since=2030-01-01T00:30:00.000Z
         password: sys/offboard/mia (2030-01-01T00:20:00.000Z)
             The records do not name 1 of the secrets that the client knew: add earlier ones, or replace those in the report of the offboarding
         no records: gap-1 (2030-01-01T00:10:00.000Z)
@@ -133,8 +133,8 @@ describe("operator raft hold reconcile", () => {
             The change may have withdrawn access: make it again. Last by root
         access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
             The change may have withdrawn access: make it again. Last by root
-        access: logins (2030-01-01T00:30:00.001Z)
-            A token outlives the password, role or secret ID of its login. After the tasks above, list the logins since the restore, and offboard each token that a withdrawn credential has got. Run: strongroom audit search -path='*auth/*' -operation=update -since=2030-01-01T00:30:00.000Z
+        access: since-restore (2030-01-01T00:30:00.006Z)
+            Withdrawn access has worked again, and a login, an orphan token or a share can outlive it. After the tasks above, review the requests since the restore. Offboard each token that should not exist, and undo each write that should have been refused. Run: strongroom audit search -since=2030-01-01T00:30:00.000Z
         password: secret/data/bank (2030-01-01T00:20:00.000Z)
             An offboarded client may know its value: replace it with a new one, not with that of a lost write. Do so wherever it still exists, also in copies
         no records: node-1 (2030-01-01T00:20:00.000Z)
@@ -177,6 +177,8 @@ describe("operator raft hold reconcile", () => {
       Still to do:
         revocation: pki/revoke (2030-01-01T00:20:00.000Z)
             The certificate is not stored here: revoke it as a file
+        access: since-restore (2030-01-01T00:30:00.005Z)
+            Withdrawn access has worked again, and a login, an orphan token or a share can outlive it. After the tasks above, review the requests since the restore. Offboard each token that should not exist, and undo each write that should have been refused. Run: strongroom audit search -since=2030-01-01T00:30:00.000Z
         key: transit/keys/cards (2030-01-01T00:20:00.000Z)
             The versions after the backup, up to 2, are lost: encrypt or sign their data again, or restore a backup of the key
         key: transit/keys/reused (2030-01-01T00:20:00.000Z)
@@ -203,6 +205,8 @@ describe("operator raft hold reconcile", () => {
         pki/
 
       Still to do:
+        access: since-restore (2030-01-01T00:30:00.005Z)
+            Withdrawn access has worked again, and a login, an orphan token or a share can outlive it. After the tasks above, review the requests since the restore. Offboard each token that should not exist, and undo each write that should have been refused. Run: strongroom audit search -since=2030-01-01T00:30:00.000Z
         key: transit/keys/cards (2030-01-01T00:20:00.000Z)
             The versions after the backup, up to 2, are lost: encrypt or sign their data again, or restore a backup of the key
         key: transit/keys/reused (2030-01-01T00:20:00.000Z)
@@ -235,6 +239,8 @@ describe("operator raft hold reconcile", () => {
       Still to do:
         revocation: auth/token/revoke (2030-01-01T00:20:00.000Z)
             It would end this command's token: reconcile again with another one
+        access: since-restore (2030-01-01T00:30:00.001Z)
+            Withdrawn access has worked again, and a login, an orphan token or a share can outlive it. After the tasks above, review the requests since the restore. Offboard each token that should not exist, and undo each write that should have been refused. Run: strongroom audit search -since=2030-01-01T00:30:00.000Z
         no records: node-1 (2030-01-01T00:20:00.000Z)
             there are no records of node-1 from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files
       exit 2"
@@ -326,6 +332,7 @@ describe("the tasks of a hold", () => {
     await reconcile();
     await site.data("delete", "sys/policies/acl/older");
     await reconcile();
+    await site.run(`${HOLD} done since-restore`);
     const shown = await site.session(
       `${HOLD} status`,
       `${HOLD} done secret/data`,

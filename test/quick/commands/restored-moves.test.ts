@@ -183,7 +183,7 @@ it("asks to check each task whose request the backup may have", async () => {
   expect(await reconcile()).toMatch(/first:sys.*earlier-/s);
   const { tasks } = await site.read<{ tasks: Record<"path" | "remedy", string>[] }>("sys/storage/raft/hold");
   const certain = tasks.filter(({ remedy }) => !remedy.includes("check first"));
-  expect(certain.map(({ path }) => path)).toEqual(["node-1", "secret/data/late"]);
+  expect(certain.map(({ path }) => path)).toEqual(["since-restore", "node-1", "secret/data/late"]);
 });
 
 it("asks to check the writes that an earlier restore has lost", async () => {
@@ -324,29 +324,4 @@ it("sends the operator to the new path of a value that a leaver knows", async ()
   expect(shown).toMatch(
     /password: secret.data.shop.db .*\n.*If secret.move.shop has moved it, do that at its new path/,
   );
-});
-
-it("asks for the logins that a deleted user has made until the deletion was repeated", async () => {
-  const { site, shown, tasks } = await afterLosing("delete auth/userpass/users/hal");
-  expect(await tasks()).toEqual(["withdrawn auth/userpass/users/hal", "access logins"]);
-  await site.person("hal");
-  const search = /Run: strongroom (audit search .*)/.exec(shown)?.[1]?.replaceAll("'", "") ?? "";
-  expect((await site.run(search)).out).toContain("auth/userpass/login/hal");
-});
-
-it("warns of a task that further records add, and asks for the logins again", async () => {
-  const old = await Site.open();
-  for (const name of ["hal", "ivy"]) await old.person(name);
-  const { site, reconcile, tasks } = await restored(old, async () => {
-    for (const name of ["hal", "ivy"]) await old.data("delete", `auth/userpass/users/${name}`);
-  });
-  await reconcile((line) => (line.includes("users/hal") ? "" : line));
-  await site.run(`${HOLD} done logins`);
-  for (const isNew of [true, false]) {
-    const shown = await reconcile();
-    expect(shown).toMatch(/users.hal .*\n.*skip it if/);
-    expect(shown).not.toMatch(/users.ivy .*\n.*skip it if/);
-    expect((await tasks()).includes("access logins")).toBe(isNew);
-    await site.run(`${HOLD} done logins`);
-  }
 });

@@ -6,6 +6,7 @@ import { encodeHold, HOLD_KEY, runTransaction } from "@strongroom/storage";
 import type { Site } from "./site.ts";
 
 const MINUTE_MS = 60_000;
+const REVIEW = "access since-restore";
 export const HOLD = "operator raft hold";
 
 export type Change = (line: string) => string;
@@ -15,7 +16,9 @@ interface Restored {
   readonly site: Site;
   readonly records: (change?: Change) => string;
   readonly reconcile: (change?: Change, flags?: string, token?: string) => Promise<string>;
+  /** The kinds and paths of the open tasks, without the review that follows nearly every restore. */
   readonly tasks: () => Promise<string[]>;
+  readonly isReviewOpen: () => Promise<boolean>;
 }
 
 /** Makes a backup with the current audit heads at 00:10, runs `later` at 00:20, and restores the backup at 00:30. */
@@ -48,11 +51,12 @@ export async function restored(
   };
   const reconcile = async (change = asWritten, flags = "", token = site.node.rootToken) =>
     site.shown(await site.run({ line: `${HOLD} reconcile ${flags}${records(change)}`, token }));
-  const tasks = async () =>
+  const all = async () =>
     (await site.read<{ tasks: Record<string, string>[] }>("sys/storage/raft/hold")).tasks.map(
       ({ kind, path }) => `${kind} ${path}`,
     );
-  return { site, records, reconcile, tasks };
+  const tasks = async () => (await all()).filter((task) => task !== REVIEW);
+  return { site, records, reconcile, tasks, isReviewOpen: async () => (await all()).includes(REVIEW) };
 }
 
 export const works = (request: Promise<unknown>): Promise<boolean> =>

@@ -204,3 +204,8 @@ it.each([
   expect(await list(end)).toContain(`token ${child.accessor}`);
   expect(await list(`${Number.parseInt(end, 10) - 1}h`)).not.toContain(`token ${child.accessor}`);
 });
+
+it("lists a token from a TTL of seven days on", async () => {
+  const [, week] = [await token({ ttl: "604799s" }), await token({ ttl: "168h" })];
+  expect(await list("200h")).toEqual([`token ${week.accessor}`]);
+});

@@ -253,7 +253,7 @@ it("lists what is still to be done, withdrawn access first", async () => {
     // That token is newer than the backup.
     "withdrawn team/sys/offboard/",
     "withdrawn sys/policies/acl/old",
-    "access logins",
+    "access since-restore",
     "password team/kv/data/bank",
     "password database/rotate-role/by-hand",
     "password database/rotate-role/due",
@@ -284,7 +284,7 @@ it("reconciles after the release, and applies no revocation twice", async () => 
   await write(`team/identity/entity/id/${miaEntity}`, { disabled: false });
   const fresh = [await logIn("team/auth/userpass/login/mia"), await logIn("auth/userpass/login/ci")];
   await command("policy delete old");
-  await command("operator raft hold done logins");
+  await command("operator raft hold done since-restore");
   expect(await reconcile(join(home, "audit"))).toMatchObject({ code: 0, kinds: [] });
   expect(await Promise.all(fresh.map(isValid))).toEqual([true, true]);
   expect(await command("operator raft hold status -field=access_reconciled")).toBe("true");

@@ -13,13 +13,14 @@ import { writeTasks } from "./write-tasks.ts";
 
 /** The server keeps the first thousand that are not done. */
 const TASKS_SENT_MAX = 5000;
+const ACCESS_KINDS = ["withdrawn", "access"];
 const JOIN_TOKEN = "sys/storage/raft/join-token";
 const MAY_BE_BRIDGED =
   "It was not compared with the old server, so passwords and secret IDs that have ended since the backup, there or here, may work again: set or destroy each here";
 const MAY_BE_ASKED =
   "What the old server has deleted has ended. A secret ID that was destroyed only here may work again, as may a former password while that server is down: destroy or set each here";
-const MAY_HAVE_LOGGED_IN =
-  "A token outlives the password, role or secret ID of its login. After the tasks above, list the logins since the restore, and offboard each token that a withdrawn credential has got. Run: strongroom audit search -path='*auth/*' -operation=update -since=";
+const MAY_BE_USED =
+  "Withdrawn access has worked again, and a login, an orphan token or a share can outlive it. After the tasks above, review the requests since the restore. Offboard each token that should not exist, and undo each write that should have been refused. Run: strongroom audit search -since=";
 const FOUND_LATE =
   ". An earlier list may have had this task, or a later change that replaces it: skip it if you have done either";
 const UNORDERED =
@@ -94,12 +95,10 @@ export async function reconcile(
   const lost = hold["reconcile_time"] ? withLateNotes(found, listed) : found;
   if (hold["snapshot_had_join_token"] && !lost.some(({ path }) => path === JOIN_TOKEN))
     lost.push({ kind: "access", path: JOIN_TOKEN, time: backupTime, remedy: MAY_HAVE_JOINED });
-  // The cluster reopens a finished task if its time differs, so each change of a login adds a millisecond.
-  const loginsTime = isoOf(
-    Date.parse(restoreTime) + [...history.writes, ...history.revocations].filter(concernsLogin).length,
-  );
-  if ([...lost, ...bridged, ...history.revocations].some(concernsLogin))
-    lost.push({ kind: "access", path: "logins", time: loginsTime, remedy: MAY_HAVE_LOGGED_IN + restoreTime });
+  // The cluster reopens a finished task if its time differs, so each lost request adds a millisecond.
+  const reviewTime = isoOf(Date.parse(restoreTime) + history.writes.length + history.revocations.length);
+  if (history.revocations.length > 0 || [...lost, ...bridged].some(({ kind }) => ACCESS_KINDS.includes(kind)))
+    lost.push({ kind: "access", path: "since-restore", time: reviewTime, remedy: MAY_BE_USED + restoreTime });
   if (!history.isOrdered) lost.push({ kind: "withdrawn", path: "order", time: backupTime, remedy: UNORDERED });
   const followUps = repeater.followUps.map((task) => withMoveNote(history.moves, task));
   const writes = withKnownValues(lost, [...followUps, ...listed]);
@@ -127,10 +126,6 @@ function withKnownValues(lost: readonly Task[], others: readonly Task[]): readon
   const known = new Set(others.filter(({ remedy }) => remedy.includes(MAY_KNOW)).map(({ path }) => path));
   const isKnown = ({ path }: Task): boolean => known.has(path.replace(/^earlier-\d+:/, ""));
   return lost.map((task) => (isKnown(task) ? { ...task, remedy: `${task.remedy}. ${MAY_KNOW}` } : task));
-}
-
-function concernsLogin({ kind, path }: Task | Revocation): boolean {
-  return ["withdrawn", "access", "secret_id"].includes(kind) && /(?:^|\/)auth\//.test(path);
 }
 
 /** Selects the earlier tasks that this run has looked into again. Those that it has not listed anew are settled. */

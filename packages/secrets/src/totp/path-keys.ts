@@ -72,6 +72,7 @@ export const pathKeys: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Create a key, in place of the one with the same name.",
+      effect: { revealsKey: () => true },
       handler: async (context, _request, fields) => {
         const name = addressNameOf(fields);
         const generates = fields.get("generate");

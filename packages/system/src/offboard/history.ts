@@ -16,6 +16,7 @@ export class History extends Trail {
   /** True if one of those is a batch token. */
   tracedBatch = false;
   readonly reads: ClientRead[] = [];
+  #writes: Promise<readonly FoundRequest[]> | undefined;
 
   constructor(services: Trail["services"], within: Namespace, client: Client, since: string) {
     super(services, within, since);
@@ -66,10 +67,11 @@ export class History extends Trail {
     this.addGaps(gaps);
   }
 
-  /** Returns the client's last write of each path. */
+  /** Returns the client's last write of each path, as of the first call. */
   writes(): Promise<readonly FoundRequest[]> {
     const { name: client, names } = this.client;
-    return this.lastWrites({ client, names }, "the client has written more paths");
+    this.#writes ??= this.lastWrites({ client, names }, "the client has written more paths");
+    return this.#writes;
   }
 
   /** Returns the first request of the client that each member has, at `path` or anywhere. */

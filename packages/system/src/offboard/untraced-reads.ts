@@ -1,7 +1,8 @@
 /** Each read that the audit trail cannot follow is a doubt until the operator accepts it. */
+import type { FoundRequest } from "@strongroom/audit";
 import { isOpen } from "@strongroom/core/common";
 import { targetOf } from "@strongroom/core/endpoint";
-import { effectOf } from "@strongroom/logical";
+import { effectOf, type Operation } from "@strongroom/logical";
 import type { Review } from "../policies/review.ts";
 import type { History } from "./history.ts";
 import type { Offboarding } from "./offboarding.ts";
@@ -18,16 +19,17 @@ const DOUBTS = {
   unmount: (names: string) =>
     `secrets may have been moved, copied or referenced from or to the disabled ${names}: replace what the client knows of them, and repeat with -accept=PATH`,
   key: (names: string) =>
-    `the client has read the keys at ${names}: rotate or replace each, and repeat with -accept=PATH`,
+    `the client has seen the keys at ${names}: rotate or replace each, and repeat with -accept=PATH`,
   import: () =>
     "secrets were imported, and the reads at their source are unknown: replace what the client could read there, and repeat with -accept=imports",
 };
 
 export async function reportUntraced(run: Offboarding, history: History, wish: SetUpWish): Promise<void> {
   const recorded = await searchTransfers(history);
+  const writes = await history.writes();
   const found = await run.review(async (review) => [
     ...(await untracedReads(review, run.within, recorded, history.reads)),
-    ...(await keysRead(review, history, wish)).map((name) => ({ kind: "key", name }) as const),
+    ...(await keysSeen(review, history, writes, wish)).map((name) => ({ kind: "key", name }) as const),
   ]);
   for (const { kind, name } of found)
     run.report.grant({ kind: "reads", name, state: accepts(wish, name) ? "accepted" : "untraced", detail: kind });
@@ -36,17 +38,23 @@ export async function reportUntraced(run: Offboarding, history: History, wish: S
     run.report.doubts.add(DOUBTS[kind](someOf([...new Set(some.map(({ name }) => name))])));
 }
 
-/** Returns the recorded paths of the reads that have returned keys, such as exports. */
-async function keysRead({ services, tx, pacer }: Review, history: History, wish: SetUpWish): Promise<string[]> {
+/** Returns the recorded paths of the requests that have revealed keys, such as exports. */
+async function keysSeen(
+  { services, tx, pacer }: Review,
+  { reads, within }: History,
+  writes: readonly FoundRequest[],
+  { systems }: SetUpWish,
+): Promise<string[]> {
   const found = new Set<string>();
-  for (const read of history.reads) {
+  for (const seen of [...reads.map(({ path }) => ({ path, operation: "read" })), ...writes]) {
     await pacer.step();
-    const { namespace, path } = services.namespaces.tree(tx, "read").resolve(history.within, read.path);
+    const { namespace, path } = services.namespaces.tree(tx, "read").resolve(within, seen.path);
     if (!isOpen(namespace)) continue;
+    const operation = seen.operation as Operation;
     const table = services.mounts.all(tx, "read").of(namespace.id);
     for (const each of pathsToday(table, path)) {
-      const match = targetOf(wish.systems, table, each)?.match;
-      if (match && effectOf(match.route, "read").revealsKey?.(match.captures)) found.add(read.path);
+      const match = targetOf(systems, table, each)?.match;
+      if (match && effectOf(match.route, operation).revealsKey?.(match.captures, operation)) found.add(seen.path);
     }
   }
   return [...found];

@@ -29,6 +29,8 @@ export const KEY_SOURCE_FIELD = {
   default: "existing",
 } as const;
 
+export const revealsKey = (captures: ReadonlyMap<string, string>): boolean => captures.get("exported") === "exported";
+
 export const CA_KEY_CONDITIONS = [
   { when: "exported", is: ["internal", "exported"], fields: ["key_type", "key_bits", "key_name"] },
   { when: "exported", is: ["existing"], fields: ["key_ref"] },

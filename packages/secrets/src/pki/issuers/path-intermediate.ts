@@ -2,7 +2,7 @@
 import { definePath, NEEDS_PREPARE, type PathDefinition } from "@strongroom/logical";
 import { algorithmFor, caConstraints, keyUsage, usageMask, writeCsr } from "@strongroom/x509";
 import { documentData, outputOf } from "../issuance/output.ts";
-import { CA_KEY_CONDITIONS, CA_KEY_FIELDS, caKey, KEY_SOURCE_FIELD, prepareCaKey } from "./ca-key.ts";
+import { CA_KEY_CONDITIONS, CA_KEY_FIELDS, caKey, KEY_SOURCE_FIELD, prepareCaKey, revealsKey } from "./ca-key.ts";
 import { CA_FIELDS, caNames, caRequestOf } from "./ca-template.ts";
 
 const CROSS_SIGN = "intermediate/cross-sign";
@@ -19,6 +19,7 @@ export const intermediatePaths: readonly PathDefinition[] = [
       sameAs: "intermediate/generate/:exported",
       sharesRows: "one row lists all keys",
       names: () => [pattern === CROSS_SIGN ? { exported: "existing" } : {}],
+      revealsKey,
     },
     returnsSecrets: ["private_key"],
     form: {

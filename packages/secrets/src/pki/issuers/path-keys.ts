@@ -82,7 +82,12 @@ const pathKey = definePath({
 const generatePaths = ["internal", "exported", "kms"].map((type) =>
   definePath({
     pattern: `keys/generate/${type}`,
-    effect: { class: "key", sameAs: "keys/generate/internal", sharesRows: "one row lists all keys" },
+    effect: {
+      class: "key",
+      sameAs: "keys/generate/internal",
+      sharesRows: "one row lists all keys",
+      revealsKey: () => type === "exported",
+    },
     returnsSecrets: ["private_key"],
     emptyIsAbsent: true,
     fields: { ...CA_KEY_FIELDS, ...FORMAT_FIELDS },

@@ -26,7 +26,7 @@ import { documentData, encoded, outputOf } from "../issuance/output.ts";
 import { validityOf } from "../issuance/validity.ts";
 import { DEFAULT_ROLE } from "../roles/role-row.ts";
 import { unixSeconds } from "../times.ts";
-import { CA_KEY_CONDITIONS, CA_KEY_FIELDS, caKey, KEY_SOURCE_FIELD, prepareCaKey } from "./ca-key.ts";
+import { CA_KEY_CONDITIONS, CA_KEY_FIELDS, caKey, KEY_SOURCE_FIELD, prepareCaKey, revealsKey } from "./ca-key.ts";
 import { CA_FIELDS, caExtensions, caNames, caRequestOf } from "./ca-template.ts";
 import { ISSUERS, KEYS } from "./directory.ts";
 import { followLatest, importIssuer } from "./import.ts";
@@ -38,7 +38,7 @@ export const rootPaths: readonly PathDefinition[] = [
   ...["root/generate", "issuers/generate/root", "root/rotate"].map((prefix) =>
     definePath({
       pattern: `${prefix}/:exported`,
-      effect: { class: "key", sameAs: "root/generate/:exported", sharesRows: "one row lists all issuers" },
+      effect: { class: "key", sameAs: "root/generate/:exported", sharesRows: "one row lists all issuers", revealsKey },
       returnsSecrets: ["private_key"],
       form: {
         required: ["common_name"],

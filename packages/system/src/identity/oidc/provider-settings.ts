@@ -195,7 +195,7 @@ function clientPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/client/:name",
       object: { noun: "OIDC application", list: "oidc/client" },
-      effect: { ...SETTINGS_EFFECT, revealsKey: () => true },
+      effect: { ...SETTINGS_EFFECT, revealsKey: (_captures, operation) => operation === "read" },
       returnsSecrets: ["client_secret"],
       access: "policy",
       fields: {
