@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from "node:crypto";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { type Body, has, MemoryServer, rule } from "./memory-server.ts";
 
 let from: MemoryServer;
@@ -140,5 +140,22 @@ describe("an import from Vault", () => {
     expect((await imported("-only=pki/"))["withheld"]).toEqual({});
     expect(await to.keys("pki/certs/revoked")).toEqual([serial]);
     expect(await to.read("pki/issuer/root")).toMatchObject({ usage: has("crl-signing") });
+  });
+});
+
+it("lists the paths that change because an alias is stored in lower case", async () => {
+  const [old, fresh] = [await MemoryServer.start(), await MemoryServer.start()];
+  onTestFinished(() => Promise.all([old.close(), fresh.close()]).then());
+  old.poseAsVault();
+  await old.write("sys/auth/userpass", { type: "userpass" });
+  const mount_accessor = await old.accessor("userpass");
+  const policy = rule(`home/{{identity.entity.aliases.${mount_accessor}.name}}/*`);
+  await old.write("sys/policies/acl/home", { policy });
+  const { id: canonical_id } = await old.write("identity/entity", { name: "ann", policies: ["home"] });
+  const { id } = await old.write("identity/entity-alias", { name: "Ann", canonical_id, mount_accessor });
+  old.amend(`read identity/entity-alias/id/${String(id)}`, (data) => ({ ...data, name: "Ann" }));
+  expect(await fresh.report(["import"], { other: old })).toMatchObject({
+    code: 3,
+    access: { gains: [{ path: "home/ann/*" }], losses: [{ path: "home/Ann/*" }] },
   });
 });

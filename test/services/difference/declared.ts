@@ -5,37 +5,25 @@
 import { isDeepStrictEqual } from "node:util";
 import { matchesGlob } from "@strongroom/logical";
 import { matchesPattern, type ParameterValue, type PathRule, widestPattern } from "@strongroom/policy";
-import type { OtherEffect } from "@strongroom/transfer";
+import { OF_PKI } from "./declared-pki.ts";
 import { type Evidence, tokenOf } from "./evidence.ts";
+import {
+  type Declared,
+  given,
+  isAt,
+  isLifetime,
+  onlyVaultAdmits,
+  onlyWeAdmit,
+  texts,
+  vaultSays,
+  weSay,
+} from "./explanation.ts";
 import type { Body } from "./step.ts";
-
-export interface Declared {
-  readonly name: string;
-  /** The page below `docs/guides`, and some words of its sentence. */
-  readonly manual: readonly [page: string, words: string];
-  /**
-   * - `stricter`: Strongroom never admits or grants more.
-   * - `lenient`: Strongroom takes a request that Vault refuses, but lifts no restriction of a policy or a role.
-   * - Otherwise a client may gain access.
-   */
-  readonly effect: "lenient" | "stricter" | OtherEffect;
-  readonly explains: (evidence: Evidence) => boolean;
-}
 
 const POLICIES = "access/policies.md";
 const TOKENS = "access/tokens.md";
 const IDENTITY = "access/identity.md";
 const LOGINS = "logins/README.md";
-const PKI = "engines/pki.md";
-
-const isAt = ({ step }: Evidence, path: RegExp): boolean => path.test(step.path);
-const given = ({ step }: Evidence, name: string): unknown => step.body?.[name];
-const onlyWeAdmit = ({ gap }: Evidence): boolean => gap.about === "answer" && gap.vault === "refused";
-const onlyVaultAdmits = ({ gap }: Evidence): boolean => gap.about === "answer" && gap.ours === "refused";
-const vaultSays = ({ vault }: Evidence, text: RegExp): boolean => text.test(vault.error);
-const weSay = ({ ours }: Evidence, text: RegExp): boolean => text.test(ours.error);
-const isLifetime = ({ gap }: Evidence): boolean => gap.about === "ttlSeconds";
-const texts = (value: unknown): readonly string[] => [value ?? []].flat().map(String);
 
 /** True if the policies have decided: one server has denied the request, or the capabilities differ. */
 const isOfPolicies = (evidence: Evidence): boolean =>
@@ -134,6 +122,34 @@ const OF_POLICIES: readonly Declared[] = [
       /[A-Z]/.test(pathOf(it) + String(it.entity["name"])),
   },
   {
+    name: "a write to another spelling of an entity's name",
+    manual: [IDENTITY, "A write to `entity/name/ann` keeps the name `Ann`"],
+    effect: "lenient",
+    explains: (it) => {
+      const name = String(it.entity["name"]).toLowerCase();
+      const writes = it.history.filter(
+        ({ step }) => step.method === "POST" && step.path.toLowerCase() === `identity/entity/name/${name}`,
+      );
+      const spellings = new Set(writes.map(({ step }) => step.path));
+      return isOfPolicies(it) && hasTemplate(it.rules, /^identity\.entity\.name$/) && spellings.size > 1;
+    },
+  },
+  {
+    name: "the capitals of an alias in a template",
+    manual: [IDENTITY, "are stored in lower case, as their logins report them"],
+    effect: "compared",
+    explains: (it) =>
+      isOfPolicies(it) &&
+      hasTemplate(it.rules, /^identity\.entity\.aliases\.auth_token_\w+\.name$/) &&
+      ((it.entity["aliases"] ?? []) as readonly Body[]).some(({ name }) => /[A-Z]/.test(String(name))),
+  },
+  {
+    name: "contradictory wrapping limits in a rule that denies",
+    manual: [POLICIES, "is refused in each rule. Vault ignores both in a rule that denies"],
+    effect: "stricter",
+    explains: (it) => onlyVaultAdmits(it) && weSay(it, /max_wrapping_ttl cannot be less/),
+  },
+  {
     name: "another spelling of an allowed value",
     manual: [POLICIES, "the evaluator converts the request's value and the rule's values as the endpoint would"],
     effect: "lenient",
@@ -145,6 +161,16 @@ const OF_POLICIES: readonly Declared[] = [
     manual: [POLICIES, "the evaluator converts the request's value and the rule's values as the endpoint would"],
     effect: "stricter",
     explains: (it) => !isAt(it, /^old\//) && isOfPolicies(it) && lists(it, "deniedParameters", isRespelled),
+  },
+  {
+    name: "the old name of a denied parameter",
+    manual: [POLICIES, "`token_policies` also matches its old name `policies`"],
+    effect: "stricter",
+    explains: (it) =>
+      isOfPolicies(it) &&
+      Object.keys(it.step.body ?? {}).some(
+        (name) => name.startsWith("token_") && it.rules.some((rule) => rule.deniedParameters?.has(name.slice(6))),
+      ),
   },
   {
     name: "a path with a slash needs the rule without it",
@@ -429,61 +455,6 @@ const OF_KV: readonly Declared[] = [
       const lacksVersion = it.gap.about === "versions" || (it.gap.vault === "admitted" && it.gap.ours === "absent");
       return isAt(it, /^kv\//) && lacksVersion && limits(/^kv\/config/) && limits(/^kv\/metadata/);
     },
-  },
-];
-
-const OF_PKI: readonly Declared[] = [
-  {
-    name: "the case of a name",
-    manual: [PKI, "The comparison ignores case"],
-    effect: "lenient",
-    explains: (it) => {
-      const name = /(?:name|address) (\S+) not allowed by this role/.exec(it.vault.error)?.[1];
-      return name !== undefined && /[A-Z]/.test(name + texts(it.role["allowed_domains"]).join());
-    },
-  },
-  {
-    name: "a common name that is no host name",
-    manual: [PKI, "a common name that is no host name is signed without an alternative name"],
-    effect: "lenient",
-    explains: (it) =>
-      vaultSays(it, /^idna: /) &&
-      (!it.role["enforce_hostnames"] || texts(it.role["cn_validations"]).includes("disabled")),
-  },
-  {
-    name: "an empty label",
-    manual: [PKI, "A name with an empty first label is below no domain"],
-    effect: "stricter",
-    explains: (it) => weSay(it, / \.shop\.test not allowed/),
-  },
-  {
-    name: "an invalid alternative name",
-    manual: [PKI, "An invalid host name in `alt_names` is refused, not dropped"],
-    effect: "stricter",
-    explains: (it) => {
-      const name = /alternate name (\S+) not allowed/.exec(it.ours.error)?.[1] ?? "";
-      return (
-        String(given(it, "alt_names")).includes(name) && !JSON.stringify(it.vault.facts).includes(name.toLowerCase())
-      );
-    },
-  },
-  {
-    name: "a wildcard without a domain",
-    manual: [PKI, "`alt_names` cannot have `*` alone"],
-    effect: "stricter",
-    explains: (it) => weSay(it, /alt_names cannot have \* alone/),
-  },
-  {
-    name: "a wildcard for localhost",
-    manual: [PKI, "`*.localhost` needs `allow_subdomains`"],
-    effect: "stricter",
-    explains: (it) => weSay(it, / \*\.localhost not allowed/),
-  },
-  {
-    name: "the role's maximum limits not_after",
-    manual: [PKI, "`max_ttl` also limits a request's `not_after`"],
-    effect: "stricter",
-    explains: (it) => isLifetime(it) && given(it, "not_after") !== undefined && Boolean(it.role["max_ttl"]),
   },
 ];
 

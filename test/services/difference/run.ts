@@ -1,8 +1,9 @@
 /** Sends the steps of one seed after another to Vault and to Strongroom, and sorts the differences. */
 import { eventually } from "@strongroom/runtime/testing";
 import { Choices } from "../../quick/simulation/choices.ts";
-import { type Declared, declaredFor } from "./declared.ts";
+import { declaredFor } from "./declared.ts";
 import { type Evidence, objectsOf } from "./evidence.ts";
+import type { Declared } from "./explanation.ts";
 import type { Finding } from "./finding.ts";
 import { gapsBetween } from "./gap.ts";
 import { KV_STEPS } from "./kv-steps.ts";
@@ -141,7 +142,8 @@ export class Comparison {
   /** True if the difference needs no mention, or if the plan of an import names the role or a policy of the step. */
   async #isKnownToImport(declared: Declared, { step, rules }: Finding): Promise<boolean> {
     const { effect } = declared;
-    if (effect === "lenient" || effect === "stricter" || (this.declared.get(declared) ?? 0) >= PLANS) return true;
+    if (["compared", "lenient", "stricter"].includes(effect) || (this.declared.get(declared) ?? 0) >= PLANS)
+      return true;
     const named = await namedByImport(this.#servers);
     const involved = [step.role, ...rules.map(({ policy }) => `sys/policies/acl/${policy}`)];
     return named.some((one) => one.effect === effect && involved.includes(one.path));

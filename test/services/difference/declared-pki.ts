@@ -1,0 +1,75 @@
+/** The declared differences of the PKI engine. */
+import { type Declared, given, isLifetime, texts, vaultSays, weSay } from "./explanation.ts";
+
+const PKI = "engines/pki.md";
+
+export const OF_PKI: readonly Declared[] = [
+  {
+    name: "the case of a name",
+    manual: [PKI, "The comparison ignores case"],
+    effect: "lenient",
+    explains: (it) => {
+      const name = /(?:name|address) (\S+) not allowed by this role/.exec(it.vault.error)?.[1];
+      return name !== undefined && /[A-Z]/.test(name + texts(it.role["allowed_domains"]).join());
+    },
+  },
+  {
+    name: "a common name that is no host name",
+    manual: [PKI, "a common name that is no host name is signed without an alternative name"],
+    effect: "lenient",
+    explains: (it) =>
+      vaultSays(it, /^idna: /) &&
+      (!it.role["enforce_hostnames"] || texts(it.role["cn_validations"]).includes("disabled")),
+  },
+  {
+    name: "a common name with a wildcard inside a label",
+    manual: [PKI, "also becomes an alternative name; Vault 1.21 leaves it out"],
+    effect: "lenient",
+    explains: ({ gap, vault }) => {
+      const added = texts(gap.ours).filter((name) => !texts(gap.vault).includes(name));
+      const isOwn = (name: string): boolean => texts(vault.facts["subject"]).includes(name.replace("dns:", "CN="));
+      return gap.about === "names" && added.length > 0 && added.every((name) => /\w\*|\*\w/.test(name) && isOwn(name));
+    },
+  },
+  {
+    name: "an empty label",
+    manual: [PKI, "A name with an empty first label is below no domain"],
+    effect: "stricter",
+    explains: (it) => weSay(it, / \.shop\.test not allowed/),
+  },
+  {
+    name: "an invalid alternative name",
+    manual: [PKI, "An invalid host name in `alt_names` is refused, not dropped"],
+    effect: "stricter",
+    explains: (it) => {
+      const name = /alternate name (\S+) not allowed/.exec(it.ours.error)?.[1] ?? "";
+      return (
+        String(given(it, "alt_names")).includes(name) && !JSON.stringify(it.vault.facts).includes(name.toLowerCase())
+      );
+    },
+  },
+  {
+    name: "an invalid alternative name of a role that does not enforce host names",
+    manual: [PKI, "unless `enforce_hostnames` is false"],
+    effect: "lenient",
+    explains: (it) => !it.role["enforce_hostnames"] && vaultSays(it, /is not a valid DNS name/),
+  },
+  {
+    name: "a wildcard without a domain",
+    manual: [PKI, "`alt_names` cannot have `*` alone"],
+    effect: "stricter",
+    explains: (it) => weSay(it, /alt_names cannot have \* alone/),
+  },
+  {
+    name: "a wildcard for localhost",
+    manual: [PKI, "`*.localhost` needs `allow_subdomains`"],
+    effect: "stricter",
+    explains: (it) => weSay(it, / \*\.localhost not allowed/),
+  },
+  {
+    name: "the role's maximum limits not_after",
+    manual: [PKI, "`max_ttl` also limits a request's `not_after`"],
+    effect: "stricter",
+    explains: (it) => isLifetime(it) && given(it, "not_after") !== undefined && Boolean(it.role["max_ttl"]),
+  },
+];
