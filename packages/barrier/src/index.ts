@@ -5,9 +5,7 @@
 export type { BarrierOptions, InitializedBarrier, ViewOptions } from "./barrier.ts";
 export { Barrier } from "./barrier.ts";
 export type { BarrierView, ListOptions, ViewCaches, WalkedRow } from "./barrier-view.ts";
-export type { ClusterRecord } from "./cluster-record.ts";
 export { decodeClusterRecord, encodeClusterRecord } from "./cluster-record.ts";
-export type { MacPurpose, MacVerdict, SignedMac } from "./command-authenticator.ts";
 export { SharedCommandAuthenticator } from "./command-authenticator.ts";
 export type { DecodedRow, DecodedRows } from "./decoded-rows.ts";
 export {
@@ -22,7 +20,6 @@ export {
 export { MAC_BYTES } from "./hmac.ts";
 export type { KeyWrap, WrappedKey } from "./key-wrap.ts";
 export { createKeyWrap, KEY_CHECK_BYTES } from "./key-wrap.ts";
-export type { ClusterCa } from "./keyring.ts";
 export type { Scope } from "./names.ts";
 export { MOUNT_ID_BYTES, NAMESPACE_ID_BYTES, SEGMENT_BYTES, scopeKey } from "./names.ts";
 export type { NamespaceKey } from "./namespace-key.ts";

@@ -81,7 +81,6 @@ export { readStoppedNode } from "./offline/stopped-node.ts";
 export { type Channel, localChannelPair, type PortLike, portChannel, type Transferable } from "./port/channel.ts";
 export type { ClusterClientParts, ServedCaller, ServedMethod } from "./port/cluster-client.ts";
 export { ClusterClient, ClusterRequestError } from "./port/cluster-client.ts";
-export type { ClusterMember, ClusterStatus } from "./port/cluster-status.ts";
 export type { CallOutcome, CallTarget, ReplicaToWorker, WorkerToReplica } from "./port/messages.ts";
 export { READ_LEASE_MS, SharedReadLease } from "./port/shared-read-lease.ts";
 export { type ReplicaChannel, type WorkerChannel, WorkerPort } from "./port/worker-port.ts";
@@ -148,14 +147,7 @@ export { SEQUENCE_WINDOW } from "./state/proposer-table.ts";
 export { REGISTRATION_SEQUENCE, registrationMutation } from "./state/registration.ts";
 export { decodeAppliedIndex, decodeReplicaState, encodeReplicaState } from "./state/replica-state.ts";
 export { StateMachine, type StateMachineOptions } from "./state/state-machine.ts";
-export type {
-  AppliedMembership,
-  AppliedVerdict,
-  ApplyContext,
-  ApplyResult,
-  Milestone,
-  RowReader,
-} from "./state/types.ts";
+export type { RowReader } from "./state/types.ts";
 export { AddressError, formatHostPort, type HostPort, isWildcardHost, parseHostPort } from "./transport/address.ts";
 export { decodeMessage, encodeMessage } from "./transport/codec.ts";
 export { MemoryNetwork } from "./transport/memory-peer-transport.ts";

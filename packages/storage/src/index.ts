@@ -13,7 +13,6 @@ export {
   SUPPORTED_VERSION,
 } from "./cluster-version-row.ts";
 export type { Command, CommandDraft, Guard, Mutation, ProposerId, Verdict } from "./command.ts";
-export type { MalformedCommand } from "./command-codec.ts";
 export {
   attachMac,
   COMMAND_VERSION,
@@ -27,9 +26,7 @@ export {
 export { crc32c } from "./crc32c.ts";
 export type { DiskLevel, DiskUse } from "./disk-budget.ts";
 export { diskLevel, lowBytesOf, mebibytes, roomOf, sharesDisk, spareBytes, startBytesOf } from "./disk-budget.ts";
-export type { EntryBody, MalformedEntry } from "./entry-codec.ts";
 export { decodeEntryBody, ENTRY_OVERHEAD, ENTRY_VERSION, encodeEntryBody } from "./entry-codec.ts";
-export type { TableFailure } from "./errors.ts";
 export {
   CommandRejectedError,
   CorruptRowError,

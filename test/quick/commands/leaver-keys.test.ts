@@ -78,3 +78,35 @@ it("doubts a TOTP key that the leaver has created, and none whose settings she h
   await site.write("totp/keys/bank", key, { token });
   expect(await offboard()).toMatchObject(doubtOf("totp/keys/bank"));
 });
+
+it.each([
+  ["disabled", ["secrets disable -namespace=team a/old"]],
+  ["moved and disabled", ["secrets move -namespace=team a/old new", "secrets disable -namespace=team new"]],
+  ["replaced", ["secrets disable -namespace=team a/old", "secrets enable -namespace=team -path=a/old kv"]],
+  ["deleted with its namespace", ["namespace delete team"]],
+])("doubts a key whose engine was %s", async (_title, lines) => {
+  for (const type of ["pki", "transit"]) {
+    const { site, token, offboard } = await open();
+    await site.write("sys/namespaces/team", {});
+    await site.write("team/sys/mounts/a/old", { type });
+    const path = `team/a/old/${type === "pki" ? "root/generate/exported" : "export/signing-key/k"}`;
+    if (type === "transit") await site.write("team/a/old/keys/k", { type: "ed25519", exportable: true });
+    await (type === "pki"
+      ? site.write(path, { common_name: "ca", key_type: "ec" }, { token })
+      : site.read(path, { token }));
+    for (const line of lines) expect(await site.run(line)).toMatchObject({ code: 0 });
+    expect(await offboard()).toMatchObject(doubtOf(path));
+    expect(await offboard({ accept: path })).toMatchObject({ answer: "yes" });
+  }
+});
+
+it("doubts no key for the secrets of a disabled KV engine that are named like exports", async () => {
+  const { site, token, offboard } = await open();
+  await site.write("sys/mounts/old", { type: "kv" });
+  for (const path of ["old/backup/db", "old/keys/api", "old/root/generate/exported"]) {
+    await site.write(path, { a: 1 }, { token });
+    await site.read(path, { token });
+  }
+  await site.data("delete", "sys/mounts/old");
+  expect(await offboard()).toMatchObject({ answer: "yes" });
+});

@@ -28,6 +28,17 @@ it.each<[string, (token: string, accessor: string) => readonly [string, Record<s
   expect(await site.read("sys/storage/raft/hold")).toMatchObject({ access_reconciled: true });
 });
 
+it("names the tokens that it has revoked again in a form that narrows the search", async () => {
+  const old = await Site.open();
+  const { token } = await old.logIn("auth/token/create-orphan", {});
+  const { site, reconcile } = await restored(old, () => old.write("auth/token/revoke", { token }));
+  await site.logIn("auth/token/create-orphan", {}, { token });
+  const [, name = ""] = /"name": ?"([^"]+)"/.exec(await reconcile(undefined, "-format=json ")) ?? [];
+  const { out, err } = await site.run(`audit search -client=${name}`);
+  expect(out, name + err).toContain("auth/token/create-orphan");
+  expect(out).not.toContain("sys/storage/raft/hold");
+});
+
 it("leads to the login of a deleted user, also after the reconciliation", async () => {
   const old = await Site.open();
   await old.person("hal");

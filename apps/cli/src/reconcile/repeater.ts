@@ -23,9 +23,9 @@ const LOST_LOGIN =
 export const MAY_KNOW =
   "An offboarded client may know its value: replace it with a new one, not with that of a lost write. Do so wherever it still exists, also in copies";
 const MAY_KNOW_MOVED =
-  "Secrets were moved or copied, so the client may know restored values from other paths. Leave out no lost write of a secret";
+  "Secrets may have been moved or copied, so the client may know restored values from other paths. Leave out no lost write of a secret";
 const UNFINISHED =
-  "The records show no clean end of it, and this cluster cannot see what the client did before the restore. List that with `strongroom audit search -client=ID FILES`, and replace the secrets that it has read and the logins that it has set up";
+  "The records show no clean end of it, and this cluster cannot see what the client did before the restore. List that with `strongroom audit search -client=ID FILES`, and replace the secrets and keys that it has seen and the logins that it has set up";
 const MAY_BE_MERGED =
   "Its entity is not found here, or a merge was lost. For each entity that was part of a merge, run: strongroom token revoke -mode=batch ID";
 

@@ -159,9 +159,11 @@ export class Collector {
   #add(line: Buffer): void {
     const record = summaryOf(line) as SearchedRecord | undefined;
     const found = record && this.#selection.take(record);
-    if (found === undefined) return;
+    if (record === undefined || found === undefined) return;
     if (this.#keepsLastReads) {
-      this.#addRead(found);
+      const { mount_type: type = "", mount_point: point = "", path = "" } = record.request ?? {};
+      const mount = { type, end: found.path.length - path.length + point.length };
+      this.#addRead(this.#query.only === "reads" ? { ...found, mount } : found);
       return;
     }
     const position = positionOf(found);

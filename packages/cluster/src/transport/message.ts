@@ -24,21 +24,21 @@ export type DropReason =
 /**
  * Encoded commands for the leader to pack and append. `batch` identifies this sending; each repetition has a new one.
  */
-export interface ProposeMessage {
+interface ProposeMessage {
   readonly type: "propose";
   readonly batch: number;
   readonly commands: readonly Uint8Array[];
 }
 
 /** One membership change for the leader: an encoded `ConfChangeV2` whose context is exactly one encoded command. */
-export interface ProposeMembershipMessage {
+interface ProposeMembershipMessage {
   readonly type: "propose-membership";
   readonly batch: number;
   readonly change: Uint8Array;
 }
 
 /** Answers the sending `batch`; commands that are not listed were or will be appended. */
-export interface ProposalDroppedMessage {
+interface ProposalDroppedMessage {
   readonly type: "proposal-dropped";
   readonly batch: number;
   readonly reason: DropReason;

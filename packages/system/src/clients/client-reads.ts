@@ -13,6 +13,7 @@ export interface ClientRead {
   /** The time of the last read. */
   readonly time: string;
   readonly isWebhook: boolean;
+  readonly mount?: { readonly type: string; readonly end: number } | undefined;
 }
 
 interface ClientReads {
@@ -40,8 +41,8 @@ export async function readsOf(
   const pages = await searchMembers(services, { ...query, operations: ["read"], only: "reads", limit: READS_MAX });
   const found = pages.flatMap(({ requests }) => requests).filter(mayHaveValue);
   const reads = new Map<string, ClientRead>();
-  for (const { path, version, time, client: reader } of found.sort((a, b) => (a.time < b.time ? -1 : 1)))
-    reads.set(`${version} ${path}`, { path, version, time, isWebhook: reader === "webhook" });
+  for (const { path, version, time, mount, client: reader } of found.sort((a, b) => (a.time < b.time ? -1 : 1)))
+    reads.set(`${version} ${path}`, { path, version, time, mount, isWebhook: reader === "webhook" });
   const cut: SearchGap[] = pages.some(({ more }) => more)
     ? [{ node: "", kind: "failed", message: "the client has read more paths than one search can list" }]
     : [];
