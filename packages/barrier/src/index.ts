@@ -18,12 +18,10 @@ export {
   UnknownFormatError,
 } from "./errors.ts";
 export { MAC_BYTES } from "./hmac.ts";
-export type { KeyWrap, WrappedKey } from "./key-wrap.ts";
 export { createKeyWrap, KEY_CHECK_BYTES } from "./key-wrap.ts";
 export type { Scope } from "./names.ts";
 export { MOUNT_ID_BYTES, NAMESPACE_ID_BYTES, SEGMENT_BYTES, scopeKey } from "./names.ts";
 export type { NamespaceKey } from "./namespace-key.ts";
 export { MAX_PATH_BYTES, MAX_SEGMENTS } from "./path.ts";
-export type { SealedRows } from "./sealed-rows.ts";
 export { accessorRowKey, tokenRowKey } from "./sealed-rows.ts";
 export { SharedKeys } from "./shared-keys.ts";

@@ -9,7 +9,7 @@ import { NONCE_BYTES, open, SEALED_OVERHEAD, sealInto } from "./aead.ts";
 
 export const KEY_CHECK_BYTES = 32;
 
-export interface WrappedKey {
+interface WrappedKey {
   /** HMAC over the associated data under a separate key, derived from the wrapping key. Commits to both. */
   readonly check: Uint8Array;
   /** nonce ‖ ciphertext ‖ tag. */

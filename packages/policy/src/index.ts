@@ -8,15 +8,7 @@ export { BUILT_IN_POLICIES, DEFAULT_POLICY, isImmutablePolicy } from "./built-in
 export { commonPath, Patterns, widestPattern } from "./common-paths.ts";
 export { conditionsOf } from "./conditions.ts";
 export { deadRuleWarnings, isDeadRule } from "./dead-rules.ts";
-export type {
-  Acl,
-  AclOperation,
-  AclQuery,
-  Decision,
-  DecisionReason,
-  EffectPath,
-  RequestParameters,
-} from "./decision.ts";
+export type { Acl, AclOperation, AclQuery, Decision, EffectPath } from "./decision.ts";
 export { MixedRootPolicyError, PolicyParseError } from "./errors.ts";
 export type { Explanation } from "./explain.ts";
 export { explain, explainOpen } from "./explain.ts";
@@ -38,7 +30,6 @@ export type {
   ParameterValues,
   PathRule,
   Policy,
-  RuleOrigin,
   ShareHolder,
 } from "./policy.ts";
 export { CAPABILITIES } from "./policy.ts";

@@ -70,8 +70,6 @@ export {
   type MessageType,
   type MsgApp,
   type MsgAppResp,
-  type MsgBeat,
-  type MsgCheckQuorum,
   type MsgForgetLeader,
   type MsgHeartbeat,
   type MsgHeartbeatResp,
@@ -82,14 +80,10 @@ export {
   type MsgReadIndex,
   type MsgReadIndexResp,
   type MsgSnap,
-  type MsgSnapStatus,
   type MsgStorageAppend,
-  type MsgStorageAppendResp,
   type MsgStorageApply,
-  type MsgStorageApplyResp,
   type MsgTimeoutNow,
   type MsgTransferLeader,
-  type MsgUnreachable,
   type MsgVote,
   type MsgVoteResp,
 } from "./message.ts";
@@ -97,4 +91,3 @@ export type { ProposalRefusal, ProposeResult, StepRefusal } from "./proposal.ts"
 export { RawNode } from "./raw-node.ts";
 export type { ReadState, Ready, SoftState, StateType } from "./ready.ts";
 export type { BasicStatus, Status } from "./status.ts";
-export type { ProgressState, ProgressStatus } from "./tracker/progress.ts";

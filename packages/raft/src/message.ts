@@ -16,9 +16,9 @@ interface Envelope<Type extends string> {
 /** Starts an election. Local. */
 export interface MsgHup extends Envelope<"MsgHup"> {}
 /** Makes a leader send its heartbeats. Local. */
-export interface MsgBeat extends Envelope<"MsgBeat"> {}
+interface MsgBeat extends Envelope<"MsgBeat"> {}
 /** Makes a leader step down unless it heard from a quorum within an election timeout. Local. */
-export interface MsgCheckQuorum extends Envelope<"MsgCheckQuorum"> {}
+interface MsgCheckQuorum extends Envelope<"MsgCheckQuorum"> {}
 /** `from` could not be reached: recent messages to it may be lost. Local. */
 export interface MsgUnreachable extends Envelope<"MsgUnreachable"> {}
 /** The outcome of sending a snapshot to `from`. Local. */

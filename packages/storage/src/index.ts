@@ -82,7 +82,6 @@ export type { Revision } from "./revision.ts";
 export { ABSENT_REVISION, compareRevisions, equalRevisions } from "./revision.ts";
 export type { Row } from "./row.ts";
 export { decodeRow, encodeRow, ROW_FORMAT, ROW_HEADER_BYTES } from "./row.ts";
-export type { TransactionOptions, TransactionResult } from "./run-transaction.ts";
 export { readSnapshot, runTransaction } from "./run-transaction.ts";
 export { SharedDraft } from "./shared-draft.ts";
 export { openSnapshotReader } from "./snapshot-reader.ts";

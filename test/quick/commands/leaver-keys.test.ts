@@ -1,6 +1,7 @@
 /** Keys that a leaver has seen. No mark follows them, so each is a doubt until the operator accepts it. */
+import type { FoundRequest, SearchQuery } from "@strongroom/audit";
 import type { Verdict } from "@strongroom/runtime";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { Site } from "./site.ts";
 
 async function open() {
@@ -100,13 +101,73 @@ it.each([
   }
 });
 
-it("doubts no key for the secrets of a disabled KV engine that are named like exports", async () => {
+it.each(["", "team/"])("doubts no key for other objects in '%s' that are named like keys", async (namespace) => {
   const { site, token, offboard } = await open();
-  await site.write("sys/mounts/old", { type: "kv" });
-  for (const path of ["old/backup/db", "old/keys/api", "old/root/generate/exported"]) {
-    await site.write(path, { a: 1 }, { token });
-    await site.read(path, { token });
+  await site.write("sys/namespaces/team", {});
+  await site.write(`${namespace}sys/mounts/old`, { type: "kv" });
+  const policy = 'path "a" { capabilities = ["read"] }';
+  const secrets = ["old/backup/db", "old/keys/api", "old/root/generate/exported"];
+  for (const path of [...secrets, "sys/policies/acl/keys/api", "sys/policies/acl/backup/db"]) {
+    await site.write(namespace + path, { policy }, { token });
+    await site.read(namespace + path, { token });
   }
-  await site.data("delete", "sys/mounts/old");
-  expect(await offboard()).toMatchObject({ answer: "yes" });
+  await site.write(`${namespace}identity/entity/name/backup`, {}, { token });
+  await site.write(`${namespace}sys/remount`, { from: "old", to: "new" });
+  expect(JSON.stringify(await offboard())).not.toContain("the keys at");
+});
+
+it("doubts a key from a node that had not yet seen its engine", async () => {
+  const { site, token, offboard } = await open();
+  const outdated = site.node.store.localSnapshot();
+  await site.write("sys/mounts/pki", { type: "pki" });
+  vi.spyOn(site.node.store, "localSnapshot").mockReturnValueOnce(outdated);
+  const path = "pki/root/generate/exported";
+  await site.write(path, { common_name: "ca", key_type: "ec" }, { token });
+  await site.session("secrets disable pki", "secrets enable -path=pki kv");
+  expect(await offboard()).toMatchObject(doubtOf(path));
+  const lines = [...site.node.auditDisk.files.values()].join("").split("\n");
+  const records = lines.filter((line) => line.includes(`"path":"${path}"`)).map((line) => JSON.parse(line));
+  expect(records.map(({ request, status }) => [request.mount_type, status])).toEqual([
+    [undefined, undefined],
+    [undefined, "conflict"],
+    ["pki", undefined],
+    ["pki", "ok"],
+  ]);
+});
+
+it.each([
+  ["a member of release 0.5.0 names no mounts", undefined],
+  ["a node that was behind has recorded no mount", ""],
+  ["a node that was behind has recorded the former mount", "kv_0badc0de"],
+])("doubts the key of a disabled engine if %s", async (_title, mount) => {
+  const { site, token, offboard } = await open();
+  await site.write("sys/mounts/a/old", { type: "transit" });
+  await site.write("a/old/keys/k", { exportable: true });
+  const path = "a/old/export/encryption-key/k";
+  await site.read(path, { token });
+  await site.write("secret/data/keys/api", { data: { a: 1 } }, { token });
+  await site.session("secrets disable a/old");
+  if (mount !== undefined) await site.write("sys/mounts/a/old", { type: "kv" });
+  const members = (await site.node.dependencies.auditMembers()).map((member) => ({
+    ...member,
+    search: async (query: SearchQuery) => {
+      const page = await member.search(query);
+      const isChanged = (found: FoundRequest) => found.path === path || mount === undefined;
+      return {
+        ...page,
+        requests: page.requests.map((found) => Object.assign(found, isChanged(found) ? { mount } : {})),
+      };
+    },
+  }));
+  vi.spyOn(site.node.dependencies, "auditMembers").mockResolvedValue(members);
+  expect(await offboard()).toMatchObject(doubtOf(path));
+});
+
+it("doubts the second factor that the leaver has generated for another person", async () => {
+  const { site, token, offboard } = await open();
+  const { id: entity_id } = await site.person("ann");
+  const { method_id } = await site.write<{ method_id: string }>("identity/mfa/method/totp", { issuer: "shop" });
+  const path = "identity/mfa/method/totp/admin-generate";
+  await site.write(path, { method_id, entity_id }, { token });
+  expect(await offboard()).toMatchObject(doubtOf(path));
 });

@@ -360,3 +360,19 @@ it.each(["", "eu/"])("warns of another entity with the leaver's login name in %j
   expect(await site.session(`offboard -yes ${id}`)).toContain("also logs in");
   expect(await site.session(`offboard -yes ${String(other["canonical_id"])}`)).not.toContain("also logs in");
 });
+
+it.each(["deleted", "renamed", "kept"])("examines a login from before -since whose alias was %s", async (fate) => {
+  const site = await Site.open();
+  await site.put("db");
+  await site.policy("staff", { "secret/data/db": "read" });
+  const { id, token } = await site.person("mia", ["staff"]);
+  site.time.jumpWall(10 * 60_000);
+  await site.read("secret/data/db", { token });
+  const { aliases } = await site.read<{ aliases: { id: string }[] }>(`identity/entity/id/${id}`);
+  const alias = `identity/entity-alias/id/${aliases[0]?.id}`;
+  if (fate === "deleted") await site.data("delete", alias);
+  if (fate === "renamed") await site.write(alias, { name: "other" });
+  const { verdict } = await site.write<{ verdict: object }>(`sys/offboard/${id}`, { since: "2030-01-01T00:05:00Z" });
+  const doubt = { answer: "unknown", reasons: [expect.stringContaining("auth/userpass/users/mia")] };
+  expect(verdict).toMatchObject(fate === "kept" ? { answer: "yes" } : doubt);
+});

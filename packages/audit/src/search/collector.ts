@@ -161,9 +161,8 @@ export class Collector {
     const found = record && this.#selection.take(record);
     if (record === undefined || found === undefined) return;
     if (this.#keepsLastReads) {
-      const { mount_type: type = "", mount_point: point = "", path = "" } = record.request ?? {};
-      const mount = { type, end: found.path.length - path.length + point.length };
-      this.#addRead(this.#query.only === "reads" ? { ...found, mount } : found);
+      const mount = record.request?.mount_accessor ?? (found.via === "" ? "" : undefined);
+      this.#addRead(this.#query.only === "reads" && mount !== undefined ? { ...found, mount } : found);
       return;
     }
     const position = positionOf(found);

@@ -38,7 +38,7 @@ export interface SearchedRecord extends RecordSummary {
     readonly consumer?: string;
     readonly remote_address?: string;
     readonly mount_type?: string;
-    readonly mount_point?: string;
+    readonly mount_accessor?: string;
     readonly client_token?: string;
   };
   readonly response?: {

@@ -66,8 +66,8 @@ export interface FoundRequest {
   readonly path: string;
   /** The name of the secret at `path`, if that differs. Only the endpoint knows it. */
   readonly name?: string;
-  /** The type of its mount at that time, and where that ends in `path`. Set for `only: "reads"`, from 0.6.0 on. */
-  readonly mount?: { readonly type: string; readonly end: number };
+  /** For `only: "reads"`, from 0.6.0 on: the accessor of the recorded mount, or empty. A read of another mount has none. */
+  readonly mount?: string;
   /** The path of the request that this read was a part of, such as a copy. */
   readonly via: string;
   /** The name that a consumer has sent with a read. */

@@ -51,6 +51,7 @@ export class AuditTrail {
   #recorded: RecordedRequest | undefined;
   #written: Promise<void> | undefined;
   #isHeld = false;
+  #mountUuid: string | undefined;
   /** The other paths whose values the request takes, each with its namespace. */
   #reads: Map<string, RecordedRequest> | undefined;
   #readsWritten: Promise<void> | undefined;
@@ -79,15 +80,21 @@ export class AuditTrail {
   /** If an attempt finds other gates than the one before, the request is recorded anew. Throws `AuditUnavailableError`. */
   setHeld(isHeld: boolean): void {
     if (isHeld === this.#isHeld) return;
-    const reason = "the gates of the request have changed, so it starts again";
+    this.#startAgain("the gates of the request have changed, so it starts again");
+    this.#isHeld = isHeld;
+  }
+
+  #startAgain(reason: string): void {
     if (this.#recorded !== undefined) this.#log.response(this.#recorded, undefined, reason, { status: "conflict" });
     this.#recorded = undefined;
-    this.#isHeld = isHeld;
   }
 
   /** Records the request before it is executed. Nothing may take effect before `written`. Throws `AuditUnavailableError`. */
   request(settings: AuditSettings): void {
+    // An earlier attempt on an outdated state may have found another mount, or none.
+    if (this.mount?.uuid !== this.#mountUuid) this.#startAgain("the request's mount has changed, so it starts again");
     if (this.#recorded !== undefined) return;
+    this.#mountUuid = this.mount?.uuid;
     this.#log.clearAccessors = settings.clearAccessors;
     this.#recorded = this.#log.request(this.#request(settings), this.#who(true));
     this.#written = this.#log.recorded();

@@ -13,7 +13,8 @@ export interface ClientRead {
   /** The time of the last read. */
   readonly time: string;
   readonly isWebhook: boolean;
-  readonly mount?: { readonly type: string; readonly end: number } | undefined;
+  readonly role?: string;
+  readonly mount?: string | undefined;
 }
 
 interface ClientReads {
@@ -41,8 +42,8 @@ export async function readsOf(
   const pages = await searchMembers(services, { ...query, operations: ["read"], only: "reads", limit: READS_MAX });
   const found = pages.flatMap(({ requests }) => requests).filter(mayHaveValue);
   const reads = new Map<string, ClientRead>();
-  for (const { path, version, time, mount, client: reader } of found.sort((a, b) => (a.time < b.time ? -1 : 1)))
-    reads.set(`${version} ${path}`, { path, version, time, mount, isWebhook: reader === "webhook" });
+  for (const { path, version, time, role, mount, client: by } of found.sort((a, b) => (a.time < b.time ? -1 : 1)))
+    reads.set(`${version} ${path}`, { path, version, time, role, mount, isWebhook: by === "webhook" });
   const cut: SearchGap[] = pages.some(({ more }) => more)
     ? [{ node: "", kind: "failed", message: "the client has read more paths than one search can list" }]
     : [];

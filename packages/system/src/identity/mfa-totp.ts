@@ -116,7 +116,7 @@ function secretPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "mfa/method/totp/admin-generate",
-      effect: { class: "access", also: "mfa/method/totp/generate" },
+      effect: { class: "access", also: "mfa/method/totp/generate", revealsKey: () => true },
       returnsSecrets: ["barcode", "url"],
       access: "policy",
       fields: { method_id: METHOD_ID, entity_id: entity },

@@ -15,25 +15,29 @@ export async function keysSeen(
   requests: readonly Recorded[],
   { systems }: SetUpWish,
 ): Promise<string[]> {
-  const types = new Set(requests.map(({ mount }) => mount?.type));
-  const used = services.dependencies.backends.filter(({ category, type }) => category === "secret" && types.has(type));
-  const engines = new Map(used.map((each) => [each.type, each.create({ type: each.type, options: new Map() })]));
+  const factories = services.dependencies.backends.filter(({ category }) => category === "secret");
+  const engines = factories.map((each) => each.create({ type: each.type, options: new Map() }));
   const found = new Set<string>();
   for (const request of requests) {
     await pacer.step();
     const { namespace, path } = services.namespaces.tree(tx, "read").resolve(within, request.path);
     const table = isOpen(namespace) ? services.mounts.all(tx, "read").of(namespace.id) : undefined;
-    const today = table ? [...pathsToday(table, path)].map((each) => targetOf(systems, table, each)?.match) : [];
+    const today = table ? [...pathsToday(table, path)].flatMap((each) => targetOf(systems, table, each) ?? []) : [];
+    const matches = today.map(({ match }) => match);
+    // A recorded mount that is gone proves nothing: up to 0.5.0, a node that was behind recorded the former one, or none.
+    if (!today.some(({ mount }) => mount.accessor === (request.mount ?? mount.accessor)))
+      for (const { index } of path.matchAll(/\//g))
+        matches.push(...engines.map((each) => routeAt(each, path, index + 1)));
     const operation = (request.operation ?? "read") as Operation;
-    for (const match of [recordedRoute(engines, request), ...today])
+    for (const match of matches)
       if (match && effectOf(match.route, operation).revealsKey?.(match.captures, operation)) found.add(request.path);
   }
   return [...found];
 }
 
-function recordedRoute(engines: ReadonlyMap<string, Backend>, { path, mount }: Recorded) {
+function routeAt(engine: Backend, path: string, start: number) {
   try {
-    return mount && engines.get(mount.type)?.route(path.slice(mount.end));
+    return engine.route(path.slice(start));
   } catch (error) {
     if (error instanceof LogicalError) return undefined;
     throw error;

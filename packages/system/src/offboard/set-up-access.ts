@@ -29,7 +29,9 @@ const NAMED_MAX = 10;
 
 /** Lists the lasting writes of the client. Returns false if it may get in through one of them. */
 export async function reportSetUp(run: Offboarding, history: History, wish: SetUpWish): Promise<boolean> {
-  const writes = await history.writes();
+  const written = await history.writes();
+  const logins = [...history.reads, ...written].flatMap(loginsOf);
+  const writes = new Map([...logins, ...written].map((write) => [write.path, write])).values();
   const open = new Set<string>();
   await run.review(async (review) => {
     await reportShares(run, review, history.client);
@@ -50,6 +52,12 @@ export async function reportSetUp(run: Offboarding, history: History, wish: SetU
     `the client may get in through what it has written at ${someOf([...open])}: delete each, or replace its credentials and repeat with -accept=PATH`,
   );
   return false;
+}
+
+/** A login from before the period shows only in the role of later requests, such as `auth/ldap/users/mia`. */
+function loginsOf({ role = "", time }: { readonly role?: string; readonly time: string }) {
+  const [, mount, name] = /^(.*auth\/.+)\/[^/]+\/([^/]+)$/.exec(role) ?? [];
+  return mount ? [`${mount}/login`, `${mount}/login/${name}`].map((path) => ({ path, operation: "update", time })) : [];
 }
 
 export function accepts({ accepted }: SetUpWish, name: string): boolean {
@@ -94,7 +102,7 @@ async function* objectsOf(
   run: Offboarding,
   { tx, nowMs }: Review,
   { systems, client }: SetUpWish & { readonly client: Client },
-  write: FoundRequest,
+  write: Pick<FoundRequest, "operation" | "path">,
 ) {
   const { services } = run;
   const { bearer, request } = run.context;
