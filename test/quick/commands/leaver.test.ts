@@ -376,3 +376,19 @@ it.each(["deleted", "renamed", "kept"])("examines a login from before -since who
   const doubt = { answer: "unknown", reasons: [expect.stringContaining("auth/userpass/users/mia")] };
   expect(verdict).toMatchObject(fate === "kept" ? { answer: "yes" } : doubt);
 });
+
+it("doubts the entity that a login without the alias has made, also after the user is deleted", async () => {
+  const site = await Site.open();
+  const { id } = await site.person("mia");
+  const { aliases } = await site.read<{ aliases: { id: string }[] }>(`identity/entity/id/${id}`);
+  await site.data("delete", `identity/entity-alias/id/${aliases[0]?.id}`);
+  await site.write("auth/userpass/users/mia/password", { password: "a second password" });
+  const { token } = await site.logIn("auth/userpass/login/mia", { password: "a second password" });
+  const second = (await site.read<{ entity_id: string }>("auth/token/lookup-self", { token })).entity_id;
+  await site.data("delete", "auth/userpass/users/mia");
+  const offboard = async (name: string) => (await site.write<{ verdict: object }>(`sys/offboard/${name}`, {})).verdict;
+  const reasons = [expect.stringContaining(`identity/entity/id/${second}`)];
+  expect(await offboard(id)).toMatchObject({ answer: "unknown", reasons });
+  await offboard(second);
+  expect(await offboard(id)).toMatchObject({ answer: "yes" });
+});

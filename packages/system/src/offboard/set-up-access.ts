@@ -65,9 +65,8 @@ export function accepts({ accepted }: SetUpWish, name: string): boolean {
 }
 
 export function someOf(names: readonly string[]): string {
-  return (
-    names.slice(0, NAMED_MAX).join(", ") + (names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "")
-  );
+  const rest = names.length - NAMED_MAX;
+  return names.slice(0, NAMED_MAX).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
 }
 
 /** Lists the client's join tokens that have not expired. Returns true if one of them has not ended. */
@@ -143,14 +142,15 @@ function detachedLogin(
   target: Target,
 ): string | undefined {
   if (client.kind !== "entity" || target.kind !== "engine" || target.match?.route.access !== "login") return undefined;
-  const { accessor, path } = target.engine.entry;
+  const { accessor: mountAccessor, path } = target.engine.entry;
+  const name = target.match.captures.get("username")?.toLowerCase() ?? "";
+  const other = name && services.identities.entities.byAliasName(tx, { mountAccessor, name, aliasCase: "ignored" });
+  // A login without the alias has made another entity, whose tokens outlive the user.
+  if (other && !other.disabled && other.id !== client.entity.id) return `identity/entity/id/${other.id}`;
   const login = passwordLoginOf(services, tx, target.engine);
-  if (login === undefined)
-    return path.startsWith("auth/") && !client.entity.aliases.some(({ mountAccessor }) => mountAccessor === accessor)
-      ? target.path
-      : undefined;
-  const user = target.match.captures.get("username")?.toLowerCase() ?? "";
-  return login.hooks.stateOf(login.storage, user) === "taken" ? `${path}users/${user}` : undefined;
+  if (login) return login.hooks.stateOf(login.storage, name) === "taken" ? `${path}users/${name}` : undefined;
+  const hasAlias = client.entity.aliases.some((alias) => alias.mountAccessor === mountAccessor);
+  return path.startsWith("auth/") && !hasAlias ? target.path : undefined;
 }
 
 /** Undefined for a write that leaves no access, and for a credential that is found by its origin. */
