@@ -392,3 +392,16 @@ it("doubts the entity that a login without the alias has made, also after the us
   await offboard(second);
   expect(await offboard(id)).toMatchObject({ answer: "yes" });
 });
+
+it.each([true, false])("doubts a login without a password only if its alias is gone: %s", async (isGone) => {
+  const site = await Site.open();
+  await site.write("sys/auth/approle", { type: "approle" });
+  await site.write("auth/approle/role/shop", { role_id: "shop" });
+  const { secret_id } = await site.write<{ secret_id: string }>("auth/approle/role/shop/secret-id", {});
+  const { token } = await site.logIn("auth/approle/login", { role_id: "shop", secret_id });
+  const { entity_id: id } = await site.read<{ entity_id: string }>("auth/token/lookup-self", { token });
+  const { aliases } = await site.read<{ aliases: { id: string }[] }>(`identity/entity/id/${id}`);
+  if (isGone) await site.data("delete", `identity/entity-alias/id/${aliases[0]?.id}`);
+  const { verdict } = await site.write<{ verdict: object }>(`sys/offboard/${id}`, {});
+  expect(JSON.stringify(verdict).includes("auth/approle/login")).toBe(isGone);
+});
