@@ -8,7 +8,6 @@ export {
   LEAVE_JOINT,
 } from "./confchange/codec.ts";
 export {
-  type ConfChange,
   type ConfChangeSingle,
   type ConfChangeTransition,
   type ConfChangeType,
@@ -17,7 +16,6 @@ export {
 } from "./confchange/conf-change.ts";
 export { type RaftConfig, RaftConfigError, type RaftLogger, type RaftRandom, type ReadOnlyOption } from "./config.ts";
 export {
-  type DataFormatter,
   describeEntries,
   describeEntry,
   describeHardState,

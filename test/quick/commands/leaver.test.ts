@@ -361,20 +361,45 @@ it.each(["", "eu/"])("warns of another entity with the leaver's login name in %j
   expect(await site.session(`offboard -yes ${String(other["canonical_id"])}`)).not.toContain("also logs in");
 });
 
-it.each(["deleted", "renamed", "kept"])("examines a login from before -since whose alias was %s", async (fate) => {
+it.each([
+  ["deleted", "read"],
+  ["deleted", "list"],
+  ["deleted", "nothing"],
+  ["renamed", "nothing"],
+  ["kept", "read"],
+] as const)("examines a login from before -since whose alias was %s, and that did %s since", async (fate, deed) => {
   const site = await Site.open();
   await site.put("db");
-  await site.policy("staff", { "secret/data/db": "read" });
+  await site.policy("staff", { "secret/data/db": "read", "secret/metadata/": "list" });
   const { id, token } = await site.person("mia", ["staff"]);
   site.time.jumpWall(10 * 60_000);
-  await site.read("secret/data/db", { token });
+  if (deed === "read") await site.read("secret/data/db", { token });
+  if (deed === "list") await site.data("list", "secret/metadata/", { token });
   const { aliases } = await site.read<{ aliases: { id: string }[] }>(`identity/entity/id/${id}`);
   const alias = `identity/entity-alias/id/${aliases[0]?.id}`;
   if (fate === "deleted") await site.data("delete", alias);
   if (fate === "renamed") await site.write(alias, { name: "other" });
-  const { verdict } = await site.write<{ verdict: object }>(`sys/offboard/${id}`, { since: "2030-01-01T00:05:00Z" });
   const doubt = { answer: "unknown", reasons: [expect.stringContaining("auth/userpass/users/mia")] };
-  expect(verdict).toMatchObject(fate === "kept" ? { answer: "yes" } : doubt);
+  // The second run finds no tokens of hers.
+  for (let run = 0; run < 2; run++) {
+    const { verdict } = await site.write<{ verdict: object }>(`sys/offboard/${id}`, { since: "2030-01-01T00:05:00Z" });
+    expect(verdict).toMatchObject(fate === "kept" ? { answer: "yes" } : doubt);
+  }
+});
+
+it("doubts a person of whom neither an alias nor a record shows the login, and rotates nothing", async () => {
+  const site = await Site.open();
+  const { id } = await site.write<{ id: string }>("identity/entity", { name: "mia" });
+  const offboard = (body: object) => site.write(`sys/offboard/${id}`, { rotate: true, ...body });
+  expect(await offboard({ since: "1h" })).toMatchObject({
+    problems: [expect.stringContaining("nothing was rotated"), expect.stringContaining("-accept=no-alias")],
+  });
+  expect(await offboard({ since: "1h", accept: "no-alias" })).toMatchObject({ clean: true });
+  expect(await offboard({})).toMatchObject({ clean: true });
+  await site.write("sys/auth/other", { type: "userpass" });
+  const { accessor: mount_accessor } = await site.read("sys/auth/other");
+  await site.write("identity/entity-alias", { name: "mia", canonical_id: id, mount_accessor });
+  expect(await offboard({ since: "1h" })).toMatchObject({ clean: true });
 });
 
 it("doubts the entity that a login without the alias has made, also after the user is deleted", async () => {
@@ -385,8 +410,11 @@ it("doubts the entity that a login without the alias has made, also after the us
   await site.write("auth/userpass/users/mia/password", { password: "a second password" });
   const { token } = await site.logIn("auth/userpass/login/mia", { password: "a second password" });
   const second = (await site.read<{ entity_id: string }>("auth/token/lookup-self", { token })).entity_id;
+  const offboard = async (name: string, body = {}) =>
+    (await site.write<{ verdict: object }>(`sys/offboard/${name}`, body)).verdict;
+  const user = { reasons: [expect.stringContaining("through auth/userpass/users/mia:")] };
+  expect(await offboard(id, { accept: "identity/" })).toMatchObject(user);
   await site.data("delete", "auth/userpass/users/mia");
-  const offboard = async (name: string) => (await site.write<{ verdict: object }>(`sys/offboard/${name}`, {})).verdict;
   const reasons = [expect.stringContaining(`identity/entity/id/${second}`)];
   expect(await offboard(id)).toMatchObject({ answer: "unknown", reasons });
   await offboard(second);

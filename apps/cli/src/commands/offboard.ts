@@ -32,7 +32,7 @@ Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could 
     accept: {
       kind: "list",
       value: "PATH",
-      help: "Accept a login that the client has written and cannot use, a moved or copied secret, a former follower, a key that it has seen, all in a folder such as auth/ or unowned-tokens/, or the word imports.",
+      help: "Accept a login that the client has written and cannot use, a moved or copied secret, a former follower, a key that it has seen, all in a folder such as auth/ or unowned-tokens/, or one of the words imports and no-alias.",
     },
     since: { kind: "string", value: "TIME", help: "Search for reads only since then, such as 720h or 2026-01-02." },
     self: { kind: "switch", help: "Go on although the token in use is the client's." },

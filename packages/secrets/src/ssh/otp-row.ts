@@ -1,6 +1,6 @@
-/** One-time passwords, `otp/HASH`. The password itself is not stored. */
-import { createHash } from "node:crypto";
+/** One-time passwords, `otp/HASH`. A password has 122 random bits, so its hash needs no salt. */
 import { JsonRow, type LogicalStorage, type MovedLeaseHooks } from "@strongroom/logical";
+import { sha256Hex } from "@strongroom/runtime/node";
 
 export interface Otp {
   readonly ip: string;
@@ -18,11 +18,6 @@ export type LeasedOtp = {
 
 const ROW = new JsonRow<Otp>("a one-time password", { format: 1 });
 
-/** A password has 122 random bits, so its hash needs no salt. */
-export function hashOf(password: string): string {
-  return createHash("sha256").update(password).digest("hex");
-}
-
 export function readOtp(storage: Pick<LogicalStorage, "get">, hash: string): Otp | undefined {
   return ROW.read(storage, `otp/${hash}`);
 }
@@ -38,7 +33,7 @@ export function deleteOtp(storage: LogicalStorage, hash: string): void {
 /** The import adds the `ip`, `username` and `role_name` of Vault's row to the data of the lease. */
 export const MOVED_OTPS: MovedLeaseHooks = {
   add({ storage }, { data, move }): LeasedOtp {
-    const otp = hashOf(data.required("otp"));
+    const otp = sha256Hex(data.required("otp"));
     const row = {
       ip: data.required("ip"),
       username: data.required("username"),

@@ -1,9 +1,10 @@
 /** `creds/:role`: a one-time password for a host. */
 import { commaSeparated, definePath, type PathDefinition, refused } from "@strongroom/logical";
 import { randomUuid } from "@strongroom/runtime";
+import { sha256Hex } from "@strongroom/runtime/node";
 import { ROLE } from "./certificate-request.ts";
 import { checkAddress, servesAddress } from "./host-address.ts";
-import { hashOf, type LeasedOtp, writeOtp } from "./otp-row.ts";
+import { type LeasedOtp, writeOtp } from "./otp-row.ts";
 import { type OtpRole, portOf, requireRole } from "./role-row.ts";
 
 export const pathCreds: PathDefinition = definePath({
@@ -26,7 +27,7 @@ export const pathCreds: PathDefinition = definePath({
         const username = userOf(role, given.get("username"));
         if (!servesAddress(storage, name, role, ip)) throw refused("Error validating IP: IP does not belong to role");
         const key = randomUuid(entropy);
-        const hash = hashOf(key);
+        const hash = sha256Hex(key);
         writeOtp(storage, hash, { ip, username, role_name: name });
         return {
           kind: "data",

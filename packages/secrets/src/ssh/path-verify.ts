@@ -1,6 +1,7 @@
 /** `verify`: a host redeems a one-time password. The password itself is the proof, so no token is needed. */
 import { definePath, type PathDefinition, refused, requireCutOver } from "@strongroom/logical";
-import { deleteOtp, hashOf, readOtp } from "./otp-row.ts";
+import { sha256Hex } from "@strongroom/runtime/node";
+import { deleteOtp, readOtp } from "./otp-row.ts";
 
 /** With these a host's helper tests its configuration. */
 const ECHO = { request: "verify-echo-request", response: "verify-echo-response" } as const;
@@ -17,7 +18,7 @@ export const pathVerify: PathDefinition = definePath({
         const { storage } = context;
         const password = given.get("otp");
         if (password === ECHO.request) return { kind: "data", data: { message: ECHO.response } };
-        const hash = hashOf(password);
+        const hash = sha256Hex(password);
         const otp = readOtp(storage, hash);
         if (otp === undefined) throw refused("OTP not found");
         requireCutOver(context, otp.move, "redeems this password");

@@ -43,7 +43,7 @@ function offboardPath(services: Services, systems: () => readonly SystemBackend[
         type: "comma-string-slice",
         size: "medium",
         description:
-          "Logins that the client has written and cannot use, moved or copied secrets that it has read, their former followers, and keys that it has seen: their paths, or folders that end in a slash. The word imports accepts its reads at another server, and unowned-tokens/ the tokens without a known creator.",
+          "Logins that the client has written and cannot use, moved or copied secrets that it has read, their former followers, and keys that it has seen: their paths, or folders that end in a slash. The word imports accepts its reads at another server, no-alias a login that no record shows, and unowned-tokens/ the tokens without a known creator.",
       },
       destroy_secret_ids: {
         type: "bool",

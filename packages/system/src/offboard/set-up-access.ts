@@ -18,6 +18,7 @@ import { reportShares, SHARES_PATH } from "./given-shares.ts";
 import type { History } from "./history.ts";
 import { acceptedUsers } from "./invitations.ts";
 import type { Offboarding } from "./offboarding.ts";
+import { Trail } from "./trail.ts";
 
 export interface SetUpWish {
   readonly systems: readonly SystemBackend[];
@@ -26,19 +27,26 @@ export interface SetUpWish {
 }
 
 const NAMED_MAX = 10;
+const NO_ALIAS = "no alias or record shows how the client logs in: end its accounts, and repeat with -accept=no-alias";
 
 /** Lists the lasting writes of the client. Returns false if it may get in through one of them. */
 export async function reportSetUp(run: Offboarding, history: History, wish: SetUpWish): Promise<boolean> {
+  const { client, since } = history;
   const written = await history.writes();
-  const logins = [...history.reads, ...written].flatMap(loginsOf);
+  // A login from before the period counts too. The gaps of that search do not, because `since` has accepted them.
+  const anyRequest = { client: client.name, names: client.names, operations: [] };
+  const earlier = since === "" ? [] : await new Trail(run.services, run.within, "").lastWrites(anyRequest, "");
+  const logins = [...earlier, ...history.reads, ...written].flatMap(loginsOf);
+  const isUntraced = since !== "" && logins.length === 0 && client.kind === "entity" && !client.entity.aliases[0];
+  if (isUntraced && !accepts(wish, "no-alias")) run.report.doubts.add(NO_ALIAS);
   const writes = new Map([...logins, ...written].map((write) => [write.path, write])).values();
   const open = new Set<string>();
   await run.review(async (review) => {
-    await reportShares(run, review, history.client);
-    const own = ownUsers(run, review, history.client);
+    await reportShares(run, review, client);
+    const own = ownUsers(run, review, client);
     for (const write of writes) {
       await review.pacer.step();
-      for await (const { name, admits } of objectsOf(run, review, { ...wish, client: history.client }, write)) {
+      for await (const { name, admits } of objectsOf(run, review, { ...wish, client }, write)) {
         if (own.includes(name)) continue;
         const isAccepted = accepts(wish, name);
         if (admits && !isAccepted) open.add(name);
@@ -47,9 +55,9 @@ export async function reportSetUp(run: Offboarding, history: History, wish: SetU
       }
     }
   });
-  if (open.size === 0) return true;
+  if (open.size === 0) return !run.report.doubts.has(NO_ALIAS);
   run.report.doubts.add(
-    `the client may get in through what it has written at ${someOf([...open])}: delete each, or replace its credentials and repeat with -accept=PATH`,
+    `the client may still get in through ${someOf([...open])}: delete each, or replace its credentials and repeat with -accept=PATH`,
   );
   return false;
 }
@@ -111,8 +119,8 @@ async function* objectsOf(
   const table = services.mounts.all(tx, "read").of(namespace.id);
   for (const each of pathsToday(table, path)) {
     const target = targetOf(systems, table, each);
-    const login = target && inNamespace(tx, namespace, () => detachedLogin({ services, tx }, client, target));
-    if (login !== undefined) yield { name: run.report.pathOf(namespace, login), admits: true };
+    const logins = target && inNamespace(tx, namespace, () => [...detachedLogin({ services, tx }, client, target)]);
+    for (const login of logins ?? []) yield { name: run.report.pathOf(namespace, login), admits: true };
     const reach = target && reachOf(target, operation);
     if (target === undefined || reach === undefined) continue;
     yield* await inNamespaceAsync(tx, namespace, async () => {
@@ -135,22 +143,18 @@ export function pathsToday(table: MountTable, path: string): ReadonlySet<string>
   return new Set([path, ...moved]);
 }
 
-/** Returns the path of a login that a person has used, unless it is known to lead to their entity. Its alias may be gone. */
-function detachedLogin(
-  { services, tx }: Pick<Review, "services" | "tx">,
-  client: Client,
-  target: Target,
-): string | undefined {
-  if (client.kind !== "entity" || target.kind !== "engine" || target.match?.route.access !== "login") return undefined;
+/** Yields the paths of a login that a person has used, unless it is known to lead to their entity. Its alias may be gone. */
+function* detachedLogin({ services, tx }: Pick<Review, "services" | "tx">, client: Client, target: Target) {
+  if (client.kind !== "entity" || target.kind !== "engine" || target.match?.route.access !== "login") return;
   const { accessor: mountAccessor, path } = target.engine.entry;
   const name = target.match.captures.get("username")?.toLowerCase() ?? "";
   const other = name && services.identities.entities.byAliasName(tx, { mountAccessor, name, aliasCase: "ignored" });
   // A login without the alias has made another entity, whose tokens outlive the user.
-  if (other && !other.disabled && other.id !== client.entity.id) return `identity/entity/id/${other.id}`;
+  if (other && !other.disabled && other.id !== client.entity.id) yield `identity/entity/id/${other.id}`;
   const login = passwordLoginOf(services, tx, target.engine);
-  if (login) return login.hooks.stateOf(login.storage, name) === "taken" ? `${path}users/${name}` : undefined;
+  if (login?.hooks.stateOf(login.storage, name) === "taken") yield `${path}users/${name}`;
   const hasAlias = client.entity.aliases.some((alias) => alias.mountAccessor === mountAccessor);
-  return path.startsWith("auth/") && !hasAlias ? target.path : undefined;
+  if (!login && path.startsWith("auth/") && !hasAlias) yield target.path;
 }
 
 /** Undefined for a write that leaves no access, and for a credential that is found by its origin. */
