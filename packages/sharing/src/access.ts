@@ -27,7 +27,7 @@ export interface ListedShare extends Recipient {
   readonly end: string;
 }
 
-/** A holder of access that no share explains. */
+/** A holder of access that no share of the folder explains. */
 export interface OtherAccess {
   readonly kind: string;
   readonly name: string;
@@ -81,8 +81,10 @@ export async function accessTo(api: Api, folder: Folder): Promise<Access> {
   const approvers = related
     .filter(({ role }) => role === "approver")
     .map((each) => ({ ...each.to, folder: each.folder }));
+  const covered = new Set(shares.filter((each) => folder.path.startsWith(each.folder)).map(({ id }) => id));
   const others = found.flatMap((holder) => {
-    const rules = holder.rules.filter(({ share }) => share === undefined);
+    // The share of a follower's folder is not among those of this one.
+    const rules = holder.rules.filter(({ share }) => share === undefined || (holder.via && !covered.has(share.id)));
     return rules.length > 0 || holder.rules.length === 0 ? { ...holder, rules } : [];
   });
   const ungated = others.filter((each) => each.writes && (each.partly_gated ?? !each.conditions.includes("approval")));
@@ -161,7 +163,7 @@ async function remainingShares(api: Api, folder: Folder, recipient: Recipient): 
 
 /** Says where the access of a holder comes from. A root token has no rules, and neither has a link, a webhook or a reference. */
 export function sourceText({ kind, policies }: OtherAccess): string {
-  if (policies.length > 0) return `policy ${policies.join(", ")}`;
+  if (policies.length > 0) return `policy ${policies.join(", ")}`.replace(/^policy (?=share of )/, "");
   return kind === "token" ? "policy root" : "the rights of its owner";
 }
 
@@ -187,10 +189,11 @@ function absenceOf({ folder, role, to, state }: StoredShare): readonly string[] 
   return [`The ${to.kind} ${to.label ?? to.name} is ${state}, and ${effect}.`];
 }
 
-/** Returns the names of the logins that a token or a user belongs to, in lower case. */
-function loginsOf({ kind, id, name, logins }: Found): readonly string[] {
+/** Returns the names of the logins that a holder belongs to or was made by, in lower case. */
+function loginsOf({ kind, id, name, logins, created_by, owner }: Found): readonly string[] {
   const [, mount, user = ""] = (kind === "role" && USER.exec(id)) || [];
-  return (logins ?? [mount === undefined ? name : loginName(mount, user)]).map((each) => each.toLowerCase());
+  const own = logins ?? [mount === undefined ? name : loginName(mount, user)];
+  return [...own, created_by, owner?.name, owner?.login].flatMap((each) => each?.toLowerCase() ?? []);
 }
 
 /** Returns the paths at which the auth method of a role can be mounted. */

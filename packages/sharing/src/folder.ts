@@ -20,15 +20,14 @@ export function folderOf({ mount, hasVersions }: Store, name: string): Folder {
   return { mount, hasVersions, path: (mount + name).replace(/\/?$/, "/") };
 }
 
-/** Returns the requests that write or remove values by themselves, and not by asking the policies about another route. */
+/** Returns the requests that change secrets by themselves, and not by asking the policies about another route. */
 export function changesOf(folder: Folder): readonly (readonly [path: string, operation: string])[] {
-  return routesOf(folder).routes.flatMap(({ pattern, operations, effects, asksPolicies }) =>
+  const writes = routesOf(folder).routes.flatMap(({ pattern, operations, effects, asksPolicies }) =>
     operations
-      .filter(
-        (each) => pattern.endsWith(REST) && !asksPolicies && /^(?:secret|deletion)$/.test(effects?.[each]?.class ?? ""),
-      )
+      .filter((each) => pattern.endsWith(REST) && !asksPolicies && effects?.[each] !== undefined)
       .map((operation) => [pathAt(folder, pattern), operation] as const),
   );
+  return [...writes, [valuesPath(folder), "recover"]];
 }
 
 /** Returns the path below which the values of the folder's secrets are read. */

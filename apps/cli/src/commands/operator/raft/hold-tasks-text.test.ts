@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { tasksText } from "./hold-tasks-text.ts";
 
 describe("tasksText", () => {
-  it("lists a hundred tasks, and counts the others with those that the server has left out", () => {
+  it("lists all tasks, and counts those that the server has left out", () => {
     const tasks = Array.from({ length: 101 }, (_, n) => ({
       kind: "write",
       path: `kv/${n}`,
@@ -10,9 +10,9 @@ describe("tasksText", () => {
       remedy: "Redo",
     }));
     expect(tasksText(tasks, 150).split("\n").slice(-4)).toEqual([
-      "  write: kv/99 (T)",
+      "  write: kv/100 (T)",
       "      Redo",
-      "  and 50 more (see -format=json)",
+      "  and 49 more",
       "",
     ]);
   });

@@ -1,0 +1,81 @@
+/** The lists of access name those who reach a folder in a less usual way. */
+import { accessTo, requireApproval, share, sourceText, unshare } from "@strongroom/sharing";
+import { expect, it } from "vitest";
+import { ALL, folder, GATE, Office, rule } from "./office.ts";
+import { DB, editor, SHOP, viewer, withAnn } from "./shop.ts";
+
+async function protectedOffice(at = SHOP): Promise<Office> {
+  const office = await withAnn();
+  await requireApproval(office.api, { folder: at, approvers: ["ann"] });
+  return office;
+}
+
+async function ungatedPolicies(office: Office, at = SHOP): Promise<readonly string[] | undefined> {
+  return (await accessTo(office.api, at)).ungated?.flatMap(({ policies }) => policies);
+}
+
+it.each([
+  ["secret", "secret/metadata/shop/*", "create"],
+  ["secret", "secret/metadata/shop/*", "update"],
+  ["secret", "secret/metadata/shop/*", "patch"],
+  ["secret", "secret/data/shop/*", "recover"],
+  ["old", "old/shop/*", "recover"],
+])("in %s, a policy with %s and only %s writes without approval, unless it has a gate", async (mount, path, right) => {
+  const at = folder(`${mount}/shop`);
+  const office = await protectedOffice(at);
+  await office.policy("narrow", rule(path, [right]));
+  await office.person("tom", "narrow");
+  expect(await ungatedPolicies(office, at)).toContain("narrow");
+  await office.policy("narrow", rule(path, [right], GATE));
+  expect(await ungatedPolicies(office, at)).not.toContain("narrow");
+});
+
+it.each([
+  ["update", "rotation/shop/db", { period: "1h", key: "password" }],
+  ["delete", "rotation/shop/db", undefined],
+  ["update", "rotate/shop/db", {}],
+  ["update", "references/shop/db", { keys: { other: "secret/payroll#password" } }],
+  ["update", "move/shop/db", { destination: "secret/shop/new" }],
+  ["update", "copy/payroll", { destination: "secret/shop/new" }],
+] as const)("a client that may only %s %s need not be listed, because it is refused", async (operation, path, body) => {
+  const office = await Office.open();
+  await office.write("secret/rotation/shop/db", { period: "1h", key: "password" });
+  await office.policy("narrow", rule(`secret/${path}`, [operation, "sudo"]));
+  await office.person("tom", "narrow");
+  expect(await office.tries("tom", operation, `secret/${path}`, body)).toBe("denied");
+});
+
+it("lists those who read a follower through a share, and nobody twice", async () => {
+  const office = await withAnn();
+  await office.person("sam");
+  await office.write("secret/references/ops/db", { keys: { password: "secret/shop/db#password" } });
+  await share(office.api, viewer("sam", folder("secret/ops")));
+  await share(office.api, viewer("sam", folder("secret/shop/prod")));
+  await share(office.api, viewer("ann", folder("secret")));
+  const people = (await accessTo(office.api, SHOP)).others.filter(({ kind }) => kind === "person");
+  expect(people).toMatchObject([{ name: "userpass-sam", reads: true, writes: false }]);
+  expect(people.map(sourceText)).toEqual([expect.stringMatching(/^share of secret\/ops\/ with \S+$/)]);
+});
+
+it.each(["ann", "bob"])("the end of Ann's share names an orphan only if it is hers: %s has made it", async (maker) => {
+  const office = await Office.open();
+  await office.policy("own", rule(DB, ["read"]), rule("auth/token/create-orphan", ["update"]));
+  for (const name of ["ann", "bob"]) await office.person(name, "own");
+  await office.as(maker).send({ operation: "update", path: "auth/token/create-orphan", body: { policies: ["own"] } });
+  await office.write("auth/userpass/users/ann", { token_policies: [] });
+  await office.write("auth/token/revoke", { token: office.tokenOf("ann") });
+  await share(office.api, editor("ann"));
+  const way = { answer: "no", reasons: ["the token token can still read through the policy own"] };
+  expect((await unshare(office.api, editor("ann"))).verdict).toMatchObject(maker === "ann" ? way : { answer: "yes" });
+});
+
+it.each(["ann", "bob"])("the end of Ann's share names a reference only if it is hers: %s owns it", async (owner) => {
+  const office = await Office.open();
+  await office.policy("own", rule("secret/*", ALL));
+  for (const name of ["ann", "bob"]) await office.person(name, "own");
+  const body = { keys: { password: "secret/shop/db#password" } };
+  await office.as(owner).send({ operation: "update", path: "secret/references/ops/db", body });
+  await share(office.api, editor("ann"));
+  const { verdict } = await unshare(office.api, editor("ann"));
+  expect(JSON.stringify(verdict).includes("the reference ")).toBe(owner === "ann");
+});
