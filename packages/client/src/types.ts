@@ -297,13 +297,10 @@ export interface NodeStatus {
 }
 
 /** The seal of one node, and the progress of its unsealing. */
-export interface SealState {
+export interface SealState
+  extends Pick<NodeStatus, "initialized" | "sealed" | "version" | "clusterName" | "clusterId"> {
   /** `shamir`, or the type of the key service. */
   readonly type: string;
-  /** True if the node belongs to a cluster. */
-  readonly initialized: boolean;
-  /** True while the node cannot decrypt its data. */
-  readonly sealed: boolean;
   /** The number of key shares that are needed. */
   readonly threshold: number;
   /** The number of key shares that exist. */
@@ -312,12 +309,6 @@ export interface SealState {
   readonly progress: number;
   /** Identifies the running attempt to unseal. */
   readonly nonce: string;
-  /** The version that the server reports. */
-  readonly version: string;
-  /** The name that the cluster got when it was initialized. */
-  readonly clusterName: string;
-  /** The cluster's id, which a restore changes. */
-  readonly clusterId: string;
 }
 
 /** Fields that the role's credential type does not use are empty. */

@@ -3,13 +3,12 @@
  * adds warnings about ignored parameters. The core calls the two halves with its policy check in between.
  */
 
-import { LogicalError } from "@strongroom/runtime";
+import { LogicalError, ownMember } from "@strongroom/runtime";
 import { JsonNode } from "@strongroom/runtime/json";
 import type { Backend, OperationDefinition, PathDefinition } from "./backend.ts";
 import { type FieldInput, valueOfNull } from "./coerce.ts";
 import { refused } from "./errors.ts";
 import { type FieldSchema, Fields, type FieldType, type FieldTypes } from "./field.ts";
-import { schemaOf } from "./field-meaning.ts";
 import { checkTexts } from "./field-size.ts";
 import { IgnoredInput, nameList } from "./ignored-input.ts";
 import { type NamedMatch, normalizerOf } from "./names.ts";
@@ -147,7 +146,7 @@ function collectFields(
   let newest: NewField | undefined;
   for (const [name, input] of inputs(request)) {
     if (name === "scan" && isScan(request)) continue;
-    const schema = schemaOf(route.fields, name);
+    const schema = ownMember(route.fields, name);
     const captured = captures.get(name);
     if (captured !== undefined) {
       // Many clients repeat the name in the body.

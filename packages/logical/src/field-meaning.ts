@@ -3,7 +3,7 @@
  * `"1"` is `true`, `"60m"` is `"1h"`, and `"a, Admin"` contains `admin`.
  */
 import { isIP, SocketAddress } from "node:net";
-import { canonicalJson, fromUtf8, LogicalError, parseDuration, trimAround, utf8 } from "@strongroom/runtime";
+import { canonicalJson, fromUtf8, LogicalError, ownMember, parseDuration, trimAround, utf8 } from "@strongroom/runtime";
 import { DEFAULT_JSON_LIMITS, JsonNode, parseJson } from "@strongroom/runtime/json";
 import { coerceField, type FieldInput, valueOfNull } from "./coerce.ts";
 import type { FieldElement, FieldSchema, FieldSchemas, FieldType, FieldTypes, Meaning } from "./field.ts";
@@ -45,11 +45,6 @@ export function isCollection(type: FieldType): boolean {
   return type.endsWith("-slice") || type === "kv-pairs" || type === "object";
 }
 
-/** The names come from the client: `constructor` must not match an inherited property. */
-export function schemaOf(schemas: FieldSchemas, name: string): FieldSchema | undefined {
-  return Object.hasOwn(schemas, name) ? schemas[name] : undefined;
-}
-
 /** All names of the setting that the field `name` sets, in alphabetical order. */
 export function namesOfSetting(schemas: FieldSchemas, name: string): readonly string[] {
   const groups = Object.entries(schemas).flatMap(([own, { aliases }]) => (aliases ? [[own, ...aliases]] : []));
@@ -89,7 +84,7 @@ function converted(schema: FieldSchema, input: FieldInput): FieldTypes[FieldType
 /** A declared member gives an entry for each of its elements, under one of its names. */
 function entriesOf(members: FieldSchemas, object: JsonNode): readonly string[] {
   return object.members().flatMap(({ key, value }) => {
-    const schema = schemaOf(members, key);
+    const schema = ownMember(members, key);
     const name = JSON.stringify(schema === undefined ? key : namesOfSetting(members, key)[0]);
     const elements = schema && elementsOf(schema, value);
     if (elements === undefined) return `${name}:${textOf(value)}`;

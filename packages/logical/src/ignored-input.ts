@@ -1,8 +1,8 @@
 /** The input of a request that its handler does not use, at any depth, and the warnings about it. */
+import { ownMember } from "@strongroom/runtime";
 import { JsonNode } from "@strongroom/runtime/json";
 import type { FieldInput } from "./coerce.ts";
 import type { FieldSchema, FieldSchemas, FieldType, FieldTypes } from "./field.ts";
-import { schemaOf } from "./field-meaning.ts";
 import { decidedValue, isEmptyInput, isVaultDefault } from "./lacking-field.ts";
 
 const MAX_NAMES = 32;
@@ -33,7 +33,7 @@ export class IgnoredInput {
   members(schemas: FieldSchemas, name: string, node: JsonNode): void {
     for (const object of node.kind === "array" ? node.elements() : [node]) {
       for (const { key, value } of object.isObject() ? object.members() : []) {
-        const schema = schemaOf(schemas, key);
+        const schema = ownMember(schemas, key);
         if (schema?.members !== undefined) this.members(schema.members, `${name}.${key}`, value);
         else if (schema === undefined || schema.lacking !== undefined) this.member(schema, `${name}.${key}`, value);
       }

@@ -85,7 +85,6 @@ export {
   elementsOf,
   isCollection,
   namesOfSetting,
-  schemaOf,
 } from "./field-meaning.ts";
 export {
   HIDDEN_VALUE,

@@ -1,9 +1,9 @@
 /** Converts the declared fields of an object inside a body, such as the `config` of a mount. */
 
+import { ownMember } from "@strongroom/runtime";
 import type { JsonNode } from "@strongroom/runtime/json";
 import { valueOfNull } from "./coerce.ts";
 import { type FieldSchemas, Fields, type FieldType, type FieldTypes } from "./field.ts";
-import { schemaOf } from "./field-meaning.ts";
 import { decidedValue } from "./lacking-field.ts";
 
 /** `unknown` lists undeclared members, about which dispatch warns if the field declares its `members`. Throws `LogicalError` invalid_field. */
@@ -15,7 +15,7 @@ export function objectFields<const S extends FieldSchemas>(
   const nulls = new Set<string>();
   const unknown: string[] = [];
   for (const { key, value } of object?.members() ?? []) {
-    const schema = schemaOf(schemas, key);
+    const schema = ownMember(schemas, key);
     if (schema === undefined) unknown.push(key);
     else if (value.isNull()) {
       nulls.add(key);

@@ -3,7 +3,9 @@
  * They are the members of a body, or the query of a read. Names are compared in ASCII lower case, as in Vault. A line for
  * one name of a setting also applies to its other names.
  */
-import { countsAsAbsent, isCollection, JsonNode, namesOfSetting, schemaOf } from "@strongroom/logical";
+
+import { countsAsAbsent, isCollection, JsonNode, namesOfSetting } from "@strongroom/logical";
+import { ownMember } from "@strongroom/runtime";
 import { asciiLowerCase } from "./ascii.ts";
 import type { DecisionReason, DeclaredFields, RequestParameters } from "./decision.ts";
 import { ANY, ComparedValue, type Given } from "./parameter-values.ts";
@@ -36,7 +38,7 @@ export function refuseParameters(
   }
   // Some endpoints take a parameter in the path too, such as the id of a lease. The other values in a path are names.
   for (const [name, value] of captures) {
-    const [parameter] = schemaOf(route.fields, name)?.aliases ?? [];
+    const [parameter] = ownMember(route.fields, name)?.aliases ?? [];
     if (parameter === undefined || !check.hasLine(parameter)) continue;
     const type = check.refuse(parameter, value, given);
     if (type !== undefined) return { type, parameter };
@@ -80,7 +82,7 @@ class ParameterCheck {
   refuse(parameter: string, given: Given, all: Parameters): Refusal | undefined {
     const { allowed, denied } = this.#rules;
     const own = asciiLowerCase(parameter);
-    const schema = this.#isIgnored(parameter, given, all) ? undefined : schemaOf(this.#route.fields, parameter);
+    const schema = this.#isIgnored(parameter, given, all) ? undefined : ownMember(this.#route.fields, parameter);
     const names = schema === undefined ? [own] : this.#namesOf(parameter);
     const linesOf = (values: ParameterValues | undefined, of: readonly string[]) =>
       of.map((name) => values?.get(name)).filter((line) => line !== undefined);
@@ -108,7 +110,7 @@ class ParameterCheck {
 
   /** The items of a batch have the route's own fields, so the lines for those fields apply to each item. */
   refuseItems(parameter: string, batch: Given): Refusal | undefined {
-    if (schemaOf(this.#route.fields, parameter)?.isBatch !== true) return undefined;
+    if (ownMember(this.#route.fields, parameter)?.isBatch !== true) return undefined;
     if (!(batch instanceof JsonNode) || batch.kind !== "array") return undefined;
     const { allowed, denied } = this.#rules;
     for (const item of batch.elements().filter((element) => element.isObject())) {
@@ -124,7 +126,7 @@ class ParameterCheck {
 
   /** Clients send `null` for the name of a setting that they do not use. Alone, it empties a list or a map. */
   #isIgnored(name: string, value: Given, all: Parameters): boolean {
-    const schema = schemaOf(this.#route.fields, name);
+    const schema = ownMember(this.#route.fields, name);
     if (schema === undefined) return false;
     if (!isNull(value)) return countsAsAbsent(this.#route, schema, value);
     return !isCollection(schema.type) || this.#namesOf(name).some((other) => all.has(other) && !isNull(all.get(other)));

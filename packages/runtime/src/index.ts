@@ -58,6 +58,7 @@ export { type MetricsSummary, metricsSummary } from "./metrics-summary.ts";
 export { NEAR_END_MAX_MS, nearEndMs } from "./near-end.ts";
 export { nearest } from "./nearest.ts";
 export { Networks } from "./networks.ts";
+export { ownMember } from "./own-member.ts";
 export { PeriodicDuty, type PeriodicDutyOptions } from "./periodic-duty.ts";
 export { endpointOf, ProxyError, proxyFor, withoutBrackets } from "./proxy-choice.ts";
 export type { Random } from "./random.ts";

@@ -144,7 +144,10 @@ export async function remainingWays(
     const verbs = [...(reads ? ["read"] : []), ...(writes ? ["write"] : [])].join(" and ");
     return `the ${kind} ${name} can still ${verbs}${policies.length === 0 ? "" : ` through ${policies.map(wayOf).join(" and ")}`}`;
   };
-  const theirs = found.filter(isTheirs);
+  const theirs = found.filter(isTheirs).map((holder) => {
+    const maker = holder.credential_owners?.find((name) => logins.includes(name.toLowerCase()));
+    return maker === undefined ? holder : { ...holder, name: `${holder.name}, with a secret ID of ${maker},` };
+  });
   const own = summarized(theirs);
   // A token can have a share that its person's other policies deny.
   const against = (own.length > 0 ? own : summarized(theirs, "all")).map(sentence);
@@ -190,10 +193,12 @@ function absenceOf({ folder, role, to, state }: StoredShare): readonly string[] 
 }
 
 /** Returns the names of the logins that a holder belongs to or was made by, in lower case. */
-function loginsOf({ kind, id, name, logins, created_by, owner }: Found): readonly string[] {
+function loginsOf({ kind, id, name, logins, created_by, credential_owners = [], owner }: Found): readonly string[] {
   const [, mount, user = ""] = (kind === "role" && USER.exec(id)) || [];
   const own = logins ?? [mount === undefined ? name : loginName(mount, user)];
-  return [...own, created_by, owner?.name, owner?.login].flatMap((each) => each?.toLowerCase() ?? []);
+  return [...own, ...credential_owners, created_by, owner?.name, owner?.login].flatMap(
+    (each) => each?.toLowerCase() ?? [],
+  );
 }
 
 /** Returns the paths at which the auth method of a role can be mounted. */

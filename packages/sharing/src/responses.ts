@@ -76,6 +76,8 @@ export interface NamedHolder {
   readonly token?: string;
   readonly role?: string;
   readonly created_by?: string;
+  /** The logins that have made the secret IDs of a role, or that of a token's login. */
+  readonly credential_owners?: readonly string[];
   /** The path that has issued these batch tokens. */
   readonly login_path?: string;
   readonly expire_time?: string;

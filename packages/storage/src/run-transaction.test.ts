@@ -13,6 +13,7 @@ import {
 import { EPOCH_KEY } from "./keys.ts";
 import { LIMITS } from "./limits.ts";
 import { runTransaction } from "./run-transaction.ts";
+import { guardEpoch } from "./testing/guard-epoch.ts";
 import { MemoryStore } from "./testing/memory-store.ts";
 import type { Transaction } from "./transaction.ts";
 
@@ -186,7 +187,7 @@ describe("runTransaction, writing", () => {
   it("runs again after a change of the epoch, without waiting in the queue", async () => {
     let runs = 0;
     const { result } = await write(async (transaction) => {
-      transaction.guardEpoch();
+      guardEpoch(transaction);
       if (runs++ === 0) await put(EPOCH_KEY);
       return increment(transaction, A);
     });
@@ -282,7 +283,7 @@ describe("concurrent transactions", () => {
   it("change the epoch in turn, so that a slow one is not overtaken for ever", async () => {
     const change = (yields: number) =>
       write(async (transaction) => {
-        transaction.guardEpoch();
+        guardEpoch(transaction);
         for (let i = 0; i < yields; i++) await Promise.resolve();
         transaction.put(EPOCH_KEY, 0, one);
       });

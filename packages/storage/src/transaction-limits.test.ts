@@ -10,6 +10,7 @@ import { ABSENT_REVISION } from "./revision.ts";
 import { decodeRow, encodeRow } from "./row.ts";
 import { readSnapshot } from "./run-transaction.ts";
 import { SharedDraft } from "./shared-draft.ts";
+import { guardEpoch } from "./testing/guard-epoch.ts";
 import { MemoryStore } from "./testing/memory-store.ts";
 import { Transaction } from "./transaction.ts";
 
@@ -42,7 +43,7 @@ describe("a transaction", () => {
   it("fills a command to its last byte, with each kind of guard and write", () => {
     const tx = begin(1);
     for (const n of [0, 1]) tx.get(key(n));
-    tx.guardEpoch();
+    guardEpoch(tx);
     tx.guardRaftTerm(1);
     tx.delete(new Uint8Array(LIMITS.keyBytes).fill(0x20));
     expect(() => tx.delete(new Uint8Array(LIMITS.keyBytes + 1).fill(0x20))).toThrow("greatest length");
@@ -114,7 +115,7 @@ describe("a transaction", () => {
   it.each<(tx: Transaction) => unknown>([
     (tx) => tx.peek(key(0)),
     (tx) => tx.guard(key(0), ABSENT_REVISION),
-    (tx) => tx.guardEpoch(),
+    (tx) => guardEpoch(tx),
     (tx) => tx.guardRaftTerm(1),
     (tx) => tx.discardWrites(),
     (tx) => tx.iterate(ALL),

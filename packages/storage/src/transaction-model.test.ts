@@ -12,6 +12,7 @@ import { DiskFullError } from "./errors.ts";
 import { EPOCH_KEY, KEY_KIND } from "./keys.ts";
 import { runTransaction } from "./run-transaction.ts";
 import { DistantStore } from "./testing/distant-store.ts";
+import { guardEpoch } from "./testing/guard-epoch.ts";
 import { MemoryStore } from "./testing/memory-store.ts";
 import type { Transaction } from "./transaction.ts";
 
@@ -91,7 +92,7 @@ async function race(random: SeededRandom) {
       last.isRunning = true;
       if (tx.earlier && random.chance(5)) await sleep(random.below(1000));
       if (random.chance(20)) await sleep(random.below(10));
-      tx.guardEpoch();
+      guardEpoch(tx);
       const { answer, writes } = effectOf(plan, (row) => numberIn(tx.get(keyOf(row))), settings[tx.appliedIndex] ?? -1);
       Object.assign(last, { answer, clock: numberIn(tx.peek(keyOf(CLOCK))), isRunning: false });
       if (writes !== undefined) write(tx, plan, writes);

@@ -4,6 +4,7 @@ import { TooLargeError } from "./errors.ts";
 import { EPOCH_KEY, mapKey } from "./keys.ts";
 import { LIMITS } from "./limits.ts";
 import type { KeyedRow } from "./store.ts";
+import { guardEpoch } from "./testing/guard-epoch.ts";
 import { MemoryStore } from "./testing/memory-store.ts";
 import { Transaction } from "./transaction.ts";
 
@@ -100,8 +101,8 @@ describe("Transaction", () => {
     store.install([{ key: EPOCH_KEY, term: 0, value: value(0) }]);
     const transaction = new Transaction(store.localSnapshot());
     transaction.get(key(1));
-    transaction.guardEpoch();
-    transaction.guardEpoch();
+    guardEpoch(transaction);
+    guardEpoch(transaction);
     transaction.guardRaftTerm(3);
     transaction.guardRaftTerm(3);
     expect(() => transaction.guardRaftTerm(4)).toThrow("one Raft term");
@@ -118,9 +119,9 @@ describe("Transaction", () => {
     transaction.get(key(2));
     transaction.put(key(3), 1, value(9));
     for (const name of [1, 2, 3]) transaction.guard(key(name), known);
-    transaction.guardEpoch(known);
+    guardEpoch(transaction);
     expect(transaction.draft().guards).toEqual([
-      { kind: "epoch", revision: known },
+      { kind: "epoch", revision: transaction.epochRevision() },
       { kind: "point", key: key(1), revision: known },
       { kind: "point", key: key(2), revision: known },
     ]);

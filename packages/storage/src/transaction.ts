@@ -210,14 +210,6 @@ export class Transaction {
     this.#writes.clear();
   }
 
-  /**
-   * Makes the command fail if the cluster's epoch was raised since the snapshot. `revision`: the epoch row's in the
-   * snapshot, if the caller knows it.
-   */
-  guardEpoch(revision?: Revision): void {
-    this.addGuard(mapKey(EPOCH_KEY), { kind: "epoch", revision: revision ?? this.epochRevision() });
-  }
-
   /** The revision of the snapshot's epoch row, without a guard. */
   epochRevision(): Revision {
     return this.#snapshot.get(EPOCH_KEY)?.revision ?? ABSENT_REVISION;

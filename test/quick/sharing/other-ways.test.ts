@@ -79,3 +79,25 @@ it.each(["ann", "bob"])("the end of Ann's share names a reference only if it is 
   const { verdict } = await unshare(office.api, editor("ann"));
   expect(JSON.stringify(verdict).includes("the reference ")).toBe(owner === "ann");
 });
+
+it.each([
+  ["ann", "secret ID"],
+  ["ann", "login"],
+  ["bob", "secret ID"],
+])("the end of Ann's share names an AppRole only if it is her way: %s has a %s", async (maker, kept) => {
+  const office = await Office.open();
+  await office.write("sys/auth/approle", { type: "approle" });
+  await office.policy("app", rule(DB, ["read"]));
+  await office.policy("own", rule("auth/approle/*", ["update"]));
+  for (const name of ["ann", "bob"]) await office.person(name, "own");
+  for (const name of ["first", "web"])
+    await office.write(`auth/approle/role/${name}`, { role_id: name, token_policies: ["app"], secret_id_num_uses: 1 });
+  const made = await office.as(maker).send({ operation: "update", path: "auth/approle/role/web/secret-id", body: {} });
+  const { secret_id } = (made?.data ?? {}) as { secret_id?: string };
+  if (kept === "login") await office.write("auth/approle/login", { role_id: "web", secret_id });
+  await share(office.api, editor("ann"));
+  const holder = kept === "login" ? "token approle" : "role auth/approle/role/web";
+  const reason = `the ${holder}, with a secret ID of userpass-ann, can still read through the policy app`;
+  const way = { answer: "no", reasons: [reason] };
+  expect((await unshare(office.api, editor("ann"))).verdict).toMatchObject(maker === "ann" ? way : { answer: "yes" });
+});

@@ -2,11 +2,13 @@
  * Compares the declarations of the routes with the OpenAPI document of a running Vault. The document is only read, because
  * Vault's licence does not allow a copy of it here.
  */
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Backend, missingOperation, type Operation, type PathDefinition, schemaOf } from "@strongroom/logical";
+import { type Backend, missingOperation, type Operation, type PathDefinition } from "@strongroom/logical";
 import { SERVICE_START_MS } from "@strongroom/network/testing";
+import { ownMember } from "@strongroom/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
   type DescribedOperation,
@@ -52,7 +54,7 @@ function undecided(backend: Backend, below: string, { operation, fields }: Descr
     return missingOperation(backend, operation as Operation, path) ? [] : ["the operation"];
   const elsewhere = [...OF_THE_PIPELINE, ...(/(?:^|\/)acme\//.test(path) ? OF_A_JWS : [])];
   return Object.entries(fields).flatMap(([name, field]) => {
-    const ours = schemaOf(route.fields, name);
+    const ours = ownMember(route.fields, name);
     if (ours === undefined) return elsewhere.includes(name) ? [] : [name];
     const passes = ["false", String(ours.default)].includes(String(field.default || false));
     return ours.lacking === "refused" && !passes ? [`the default of ${name}`] : [];

@@ -24,7 +24,7 @@ export const SHARE_MUTANTS: readonly Mutant[] = [
     [
       "share-exceeds-giver",
       "a client shares more than it has",
-      "lackingFor(identity, context.sudo)",
+      "lackingFor(identity, context.sudo, 0)",
       "lackingFor(identity, true)",
     ],
   ]),

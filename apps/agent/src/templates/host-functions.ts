@@ -1,7 +1,7 @@
 /** The functions that use the agent's environment and files. */
 import { constants, lstat, open, realpath } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
-import { concatBytes } from "@strongroom/runtime";
+import { concatBytes, ownMember } from "@strongroom/runtime";
 import { bytesOf, type Call, FunctionError, type Functions, fn, textOf, variadic } from "@strongroom/template";
 import type { OutputFile } from "../host/output-file.ts";
 import { stampOf } from "./input-watch.ts";
@@ -10,23 +10,23 @@ import type { Rendering } from "./types.ts";
 const MAX_FILE_BYTES = 16 * 1024 * 1024;
 const FILE_STEPS = 100;
 
-const ENV = fn(["string"], ({ context }: Call<Rendering>, name) => variableOf(context, name) ?? "");
+const ENV = fn(["string"], ({ context }: Call<Rendering>, name) => ownMember(context.env, name) ?? "");
 
 export const HOST_FUNCTIONS: Functions<Rendering> = {
   env: ENV,
   sprig_env: ENV,
   envOrDefault: fn(
     ["string", "string"],
-    ({ context }: Call<Rendering>, name, fallback) => variableOf(context, name) ?? fallback,
+    ({ context }: Call<Rendering>, name, fallback) => ownMember(context.env, name) ?? fallback,
   ),
   mustEnv: fn(["string"], ({ context }: Call<Rendering>, name) => {
-    const value = variableOf(context, name);
+    const value = ownMember(context.env, name);
     if (!value) throw new FunctionError(`the environment variable ${named(name, context)} is empty`);
     return value;
   }),
   sprig_expandenv: fn(["string"], ({ budget, context }: Call<Rendering>, text) =>
     text.replace(/\$(?:(\w+)|\{(\w+)\})/g, (_all, bare?: string, braced?: string) => {
-      const value = variableOf(context, bare ?? braced ?? "") ?? "";
+      const value = ownMember(context.env, bare ?? braced ?? "") ?? "";
       budget.spend(1, value.length);
       return value;
     }),
@@ -76,10 +76,6 @@ export const HOST_FUNCTIONS: Functions<Rendering> = {
 /** Returns an argument for an error message only if the template spells it out. A computed one may hold a secret. */
 export function named(argument: string, { settings }: Rendering): string {
   return settings.source.includes(argument) ? argument : "the computed name";
-}
-
-function variableOf({ env }: Rendering, name: string): string | undefined {
-  return Object.hasOwn(env, name) ? env[name] : undefined;
 }
 
 /** Returns the whole content of each file. Text that already ends a file is not appended again. */

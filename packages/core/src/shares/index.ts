@@ -1,6 +1,6 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
-export { lastingAcl, lastingIdentity } from "./lasting-access.ts";
+export { lastingAcl, lastingIdentity, policyEndMs } from "./lasting-access.ts";
 export { escapedPolicies, judgeMove, lackingRight } from "./moved-shares.ts";
 export { SHARES, type Share } from "./share-rows.ts";
 export { factorsOf, rulesOfRole } from "./share-rules.ts";

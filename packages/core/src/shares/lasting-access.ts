@@ -6,7 +6,7 @@ import { enclosingOwner, inNamespace, type Namespace, namespaceOf } from "../com
 import { type Identities, identityOf } from "../identity/identities.ts";
 import type { Identity } from "../identity/identity.ts";
 import { allPolicies } from "../identity/token-identity.ts";
-import type { PolicyHolder } from "../policies/policy-store.ts";
+import type { PolicyHolder, PolicyStore } from "../policies/policy-store.ts";
 import type { MoveServices } from "./moved-shares.ts";
 
 interface Bearer {
@@ -28,7 +28,12 @@ export function lastingIdentity(
   return identityOf(entity, [...direct, ...inherited]);
 }
 
-/** Returns the ACL of a token without the memberships and shares that have an end. */
+/** Returns the expiry of a policy of `home`, which is infinite if it has none. */
+export function policyEndMs(policies: PolicyStore, tx: Transaction, home: Namespace, name: string): number {
+  return inNamespace(tx, home, () => policies.withExpiry(tx, name).expiresMs) ?? Infinity;
+}
+
+/** Returns the ACL of a token without the memberships, policies and shares that have an end. */
 export function lastingAcl(
   { identities, policies, shares }: MoveServices & { readonly identities: Identities },
   tx: Transaction,
@@ -37,7 +42,8 @@ export function lastingAcl(
   const home = enclosingOwner(namespaceOf(tx), entry);
   if (home === undefined || entry.origin?.bounds !== undefined) return new CompiledAcl([]);
   const identity = lastingIdentity(identities, tx, home, current);
-  const names = allPolicies(entry.policies, identity);
+  const lasts = (name: string): boolean => policyEndMs(policies, tx, home, name) === Infinity;
+  const names = allPolicies(entry.policies, identity).filter(lasts);
   const rules = shares.heldBy(tx, { home, policies: names, identity, onlyLasting: true }).rulesOf();
   return policies
     .acl(tx, names, identity.templates, "write", home)

@@ -1,4 +1,5 @@
 /** One request for many items, or for one: the items, and the response with a result for each. */
+
 import {
   type FieldSchemas,
   type Fields,
@@ -11,9 +12,9 @@ import {
   type LogicalResponse,
   type Pacer,
   parseInteger,
-  schemaOf,
   withWarnings,
 } from "@strongroom/logical";
+import { ownMember } from "@strongroom/runtime";
 
 /** The strings that an item may have. Each operation uses some of them. */
 const TEXTS = [
@@ -69,7 +70,7 @@ export function itemsOf<S extends FieldSchemas>(fields: Fields<S>, names: readon
   if (batch.kind !== "array") throw invalid("batch_input must be a list of objects");
   const ignored = new IgnoredInput();
   const ignore = (key: string, value: JsonNode) =>
-    ignored.member(schemaOf(fields.schemas, key), `batch_input.${key}`, value);
+    ignored.member(ownMember(fields.schemas, key), `batch_input.${key}`, value);
   const texts = new Set(["reference", ...names.filter((name) => TEXT_NAMES.has(name))]);
   const items = batch.elements().map((node, index) => itemOf(node, index, texts, ignore));
   if (items.length === 0) throw invalid("missing batch input to process");

@@ -54,7 +54,9 @@ export class HolderList {
     const { services, tx, nowMs } = this.#review;
     await visitHolders(this.#review, home, async (holder) => {
       const members = this.#selects(holder, home) ? await describe(holder) : undefined;
-      if (members !== undefined) this.#add(Object.assign(this.#namesOf(holder, home), members));
+      const owners = members && holder.credentialOwners && (await holder.credentialOwners());
+      const more = owners && { credential_owners: [...owners] };
+      if (members !== undefined) this.#add(Object.assign(this.#namesOf(holder, home), members, more));
     });
     const untilMs = inNamespace(tx, home, () => services.tokens.batchLogins.unrecordedUntilMs(tx, nowMs));
     if (untilMs === 0) return;
@@ -192,13 +194,14 @@ export class HolderList {
     if (kind === "group" || kind === "role") return names;
     const logins = entity === undefined ? [] : loginNamesOf(this.#mountsOf(home), entity);
     if (entry === undefined) return Object.assign(names, { logins });
-    const { role = "", creator } = entry.origin ?? {};
+    const { role = "", creator, credentialOwner } = entry.origin ?? {};
     const roles = [role, ...(creator?.roles ?? [])].filter((each) => each !== "" && each.startsWith(this.#within.path));
     return {
       ...names,
       logins,
       role: roles[0]?.slice(this.#within.path.length) ?? "",
       created_by: creator?.displayName ?? "",
+      credential_owners: credentialOwner && [credentialOwner.displayName],
       ...(kind === "batch"
         ? { login_path: this.#loginPathOf(entry, home), expire_time: formatTimestamp(entry.expireTimeMs) }
         : { token: auditIdOf(this.#review.services, id) }),

@@ -16,6 +16,7 @@ import {
   DEFAULT_POLICY,
   liveTokens,
   matcher,
+  ownerOfCredential,
   restricts,
   type TokenEntry,
   WRAPPING_POLICY,
@@ -39,6 +40,8 @@ export interface Holder {
   /** True if its tokens belong to many entities, so that `templates` lacks values that they have. */
   readonly isShared: boolean;
   readonly computesPolicies?: true | undefined;
+  /** Returns the logins that have made the valid secret IDs of a role. */
+  credentialOwners?(): Promise<Iterable<string> | undefined>;
   /** Returns where it has a policy from, such as `group admins`; empty if the policy is its own. */
   sourceOf(policy: string): string;
 }
@@ -186,19 +189,28 @@ async function* within<T>(tx: Review["tx"], home: Namespace, values: AsyncGenera
 }
 
 async function* loginRoles(review: Review, home: Namespace): AsyncGenerator<Holder> {
-  const { services, tx } = review;
+  const { services, tx, nowMs } = review;
   const table = services.mounts.all(tx, "read").of(home.id);
   for (const uuid of table.uuids) {
     const mount = table.byUuid.get(uuid);
     if (mount?.backend.loginRoles === undefined) continue;
     const storage = inNamespace(tx, home, () => services.mounts.storage(tx, mount));
+    const [issued, owners] = [mount.backend.credentials?.list(storage, nowMs), new Map<string, Set<string>>()];
     for (const role of await mount.backend.loginRoles(storage)) {
       const identity = inNamespace(tx, home, () => identityOfRole(review, mount, role));
       const own = assignable(role.policies, !role.noDefaultPolicy);
       // No login gets a root token, or a token of a disabled entity.
       if (identity === undefined || own.includes(ROOT_POLICY)) continue;
       const path = mount.entry.path + role.path;
-      const holder = withIdentity(review, home, own, identity);
+      // The first call walks the credentials of all roles, and so exhausts their generator.
+      const credentialOwners = async () => {
+        for await (const { rolePath, origin } of issued ?? []) {
+          const owner = ownerOfCredential(origin)?.displayName;
+          if (owner !== undefined) owners.set(rolePath, (owners.get(rolePath) ?? new Set<string>()).add(owner));
+        }
+        return owners.get(role.path);
+      };
+      const holder = { ...withIdentity(review, home, own, identity), credentialOwners };
       const { alias, computesPolicies } = role;
       yield { kind: "role", id: path, name: path, ...holder, isShared: alias === undefined, computesPolicies };
     }

@@ -4,10 +4,10 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { addLeaseTask } from "@strongroom/core/lease";
 import { createLeaseCount, deleteLeaseCount, leaseCount, type QuotaScope } from "@strongroom/core/quotas";
 import { refused } from "@strongroom/logical";
-import { toHex } from "@strongroom/runtime";
+import { ownMember, toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { nameListPath } from "../name-list.ts";
-import { quotaNamed, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
+import { SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
 
 export function leaseQuotasPath({ leaseQuotas }: Pick<CoreServices, "leaseQuotas">): SystemPath {
   return nameListPath({
@@ -40,7 +40,7 @@ export function leaseQuotaPath(
         summary: "Show a lease-count quota, with the current number of its leases.",
         handler: ({ transaction }, fields) => {
           const name = fields.get("name");
-          const quota = quotaNamed(leaseQuotas.all(transaction), name);
+          const quota = ownMember(leaseQuotas.all(transaction), name);
           if (quota === undefined) return { kind: "not-found" };
           const { id, inheritable, maxLeases, path, role } = quota;
           const counter = leaseCount(transaction, id);
@@ -55,7 +55,7 @@ export function leaseQuotaPath(
         handler: async ({ transaction }, fields) => {
           const name = fields.get("name");
           const quotas = leaseQuotas.all(transaction);
-          const before = quotaNamed(quotas, name);
+          const before = ownMember(quotas, name);
           const scope = await scopeIn(services, transaction, fields, quotas);
           const maxLeases = fields.get("max_leases") ?? before?.maxLeases ?? 0;
           if (maxLeases < 1) throw refused("'max_leases' is invalid");
@@ -71,7 +71,7 @@ export function leaseQuotaPath(
         summary: "Delete a lease-count quota.",
         handler: ({ transaction }, fields) => {
           const quotas = leaseQuotas.all(transaction);
-          const quota = quotaNamed(quotas, fields.get("name"));
+          const quota = ownMember(quotas, fields.get("name"));
           if (quota === undefined) return { kind: "empty" };
           const { [fields.get("name")]: _deleted, ...others } = quotas;
           leaseQuotas.save(transaction, others);

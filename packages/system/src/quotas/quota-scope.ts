@@ -6,6 +6,7 @@ import { findMount } from "@strongroom/core/mounts";
 import { QUOTAS } from "@strongroom/core/node";
 import type { QuotaScope } from "@strongroom/core/quotas";
 import { type Fields, refused } from "@strongroom/logical";
+import { ownMember } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 
 export const SCOPE_FIELDS = {
@@ -41,7 +42,7 @@ export async function scopeIn(
   if (clusterVersion < QUOTAS) {
     throw refused("a member of the cluster runs an older version without quotas: upgrade all members first");
   }
-  const before = quotaNamed(quotas, fields.get("name"));
+  const before = ownMember(quotas, fields.get("name"));
   const role = fields.get("role") ?? before?.role ?? "";
   const { path, kind } = placeOf(services, tx, { path: fields.get("path") ?? before?.path ?? "", role });
   const same = Object.entries(quotas).find(([, each]) => each !== before && each.path === path && each.role === role);
@@ -49,10 +50,6 @@ export async function scopeIn(
     throw refused(`quota rule with similar properties exists under the name ${JSON.stringify(same[0])}`);
   }
   return { path, kind, role, inheritable: fields.get("inheritable") ?? before?.inheritable ?? kind === "global" };
-}
-
-export function quotaNamed<Q>(quotas: Readonly<Record<string, Q>>, name: string): Q | undefined {
-  return Object.hasOwn(quotas, name) ? quotas[name] : undefined;
 }
 
 /** Throws `LogicalError` if no namespace or mount has the path, or if the mount's logins have no roles. */

@@ -3,8 +3,9 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { RateLimit } from "@strongroom/core/quotas";
 import { type JsonNode, type LogicalResponse, readBack, refused, unsupported } from "@strongroom/logical";
+import { ownMember } from "@strongroom/runtime";
 import { nameListPath } from "../name-list.ts";
-import { quotaNamed, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
+import { SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
 
 const BY_ADDRESS = "A limit counts the requests of each client address.";
 
@@ -104,7 +105,7 @@ export function rateLimitPath(
         summary: "Show a rate limit.",
         handler: ({ transaction }, fields) => {
           const name = fields.get("name");
-          const limit = quotaNamed(quotas.settings(transaction).rateLimits, name);
+          const limit = ownMember(quotas.settings(transaction).rateLimits, name);
           if (limit === undefined) return { kind: "not-found" };
           return {
             kind: "data",
@@ -126,7 +127,7 @@ export function rateLimitPath(
         handler: async ({ transaction }, fields): Promise<LogicalResponse> => {
           const name = fields.get("name");
           const settings = quotas.settings(transaction);
-          const before = quotaNamed(settings.rateLimits, name);
+          const before = ownMember(settings.rateLimits, name);
           const limit: RateLimit = {
             ...(await scopeIn(services, transaction, fields, settings.rateLimits)),
             rate: rateOf(fields.get("rate")) ?? before?.rate ?? 0,

@@ -7,6 +7,7 @@ import {
   lackingRight,
   lastingIdentity,
   pathOfFolder,
+  policyEndMs,
   ROLE_SEGMENT,
   rulesOfRole,
   type Share,
@@ -19,28 +20,32 @@ import { type CurrentHolder, holdersNamed, type Scope } from "./share-holders.ts
 
 /**
  * Returns the origin of a share if the client's policies have all rights of a role; its own shares do not count. `sudo` stands in
- * for a missing capability, but not for a deny or a limit. Throws `LogicalError` permission_denied.
+ * for a missing capability, but not for a deny or a limit. A policy that it may need ends at `untilMs`. Throws `LogicalError`.
  */
 export async function requireGiver(
   { identities, policies }: Scope["services"],
   context: SystemContext,
   given: SharedFolder & Pick<Share, "role">,
-): Promise<Origin> {
+): Promise<Origin & { readonly untilMs?: number }> {
   const { transaction: tx, namespace } = context;
   const { entry, identity } = context.bearer;
   const home = present(enclosingOwner(namespace, entry), "a token works in its namespace and below");
-  const lackingFor = (assumed: Identity, sudo: boolean) => {
-    const acl = policies.acl(tx, allPolicies(entry.policies, assumed), assumed.templates, "write", home);
+  const endOf = (name: string) => policyEndMs(policies, tx, home, name);
+  const lackingFor = (assumed: Identity, sudo: boolean, minEndMs = Infinity) => {
+    const names = allPolicies(entry.policies, assumed).filter((name) => endOf(name) >= minEndMs);
+    const acl = policies.acl(tx, names, assumed.templates, "write", home);
     return lackingRight(tx, sudo ? acl.withShares(rulesOfRole(given, given.role, acl.prefix)) : acl, given);
   };
-  const lacking = await lackingFor(identity, context.sudo);
+  const lacking = await lackingFor(identity, context.sudo, 0);
   if (lacking !== undefined) {
     const right = `${lacking.operation} on ${JSON.stringify(lacking.path)}`;
     throw denied(`a share gives only what the policies of this token allow without limits, and that is not ${right}`);
   }
   const lasting = lastingIdentity(identities, tx, home, identity);
-  if (lasting === identity || (await lackingFor(lasting, false)) === undefined) return context.origin();
-  return context.origin(context.sudo && (await lackingFor(lasting, true)) === undefined ? "sudo" : "memberships");
+  const untilMs = Math.min(...allPolicies(entry.policies, identity).map(endOf));
+  if ((lasting === identity && untilMs === Infinity) || !(await lackingFor(lasting, false))) return context.origin();
+  const needs = context.sudo && !(await lackingFor(lasting, true)) ? "sudo" : "memberships";
+  return { ...context.origin(lasting === identity ? undefined : needs), untilMs };
 }
 
 /** A deny or a gate that names a holder holds for all its names. Throws `LogicalError` permission_denied. */

@@ -51,6 +51,8 @@ const FIELDS = {
   name: { type: "string", description: "With destination: only this secret of the folder moves.", default: "" },
 } as const;
 
+type End = Pick<Share, "endMs" | "bounds">;
+
 /** The share that a path names. */
 interface Named extends SharedFolder, Pick<Share, "role"> {
   readonly name: string;
@@ -150,14 +152,14 @@ async function putShare(
   const refusal = whyUnshareable(named);
   if (refusal !== undefined) throw invalid(`the folder cannot be shared: ${refusal}`);
   const askedMs = expiryOf(fields, nowMs, "share")?.atMs;
-  const { bounds, ...origin } = await requireGiver(services, context, named);
+  const { bounds, untilMs = Infinity, ...origin } = await requireGiver(services, context, named);
   const { holder, stored } = lookUp({ services, tx }, named);
   if (holder === undefined || holder.state === "deleted") throw refused(noHolder(named));
   await requireOtherNames(services, context, named, { holder, operation: "update" });
   const { kind, id, name } = holder;
   if (role === "approver" && (askedMs !== undefined || kind === "policy"))
     throw invalid("an approver is a person or a group, and has no end");
-  const end = role === "approver" ? {} : endOf(askedMs, bounds, stored.at(-1));
+  const end = role === "approver" ? {} : endOf(askedMs, { bounds, endMs: untilMs }, stored.at(-1));
   const share = { mountUuid: mount.entry.uuid, folder, role, holder: { kind, id, name }, origin };
   for (const each of stored) services.shares.delete(tx, each);
   services.shares.put(tx, { ...share, ...end, endText: fields.get("expiration")?.asString() });
@@ -167,9 +169,9 @@ async function putShare(
 }
 
 /** A share ends with the timed access of its giver, unless the holder has had it for at least as long. */
-function endOf(askedMs: number | undefined, bounds: Share["bounds"], stored?: Share): Pick<Share, "endMs" | "bounds"> {
-  if (bounds === undefined) return { endMs: askedMs };
-  const ownMs = Math.min(askedMs ?? Infinity, ...bounds.map(({ endMs }) => endMs));
+function endOf(askedMs: number | undefined, { bounds, endMs = Infinity }: End, stored?: Share): End {
+  if (bounds === undefined && endMs === Infinity) return { endMs: askedMs };
+  const ownMs = Math.min(askedMs ?? Infinity, endMs, ...(bounds ?? []).map((bound) => bound.endMs));
   if (stored === undefined || (stored.endMs ?? Infinity) < ownMs) return { endMs: ownMs, bounds };
   return { endMs: (stored.endMs ?? Infinity) < (askedMs ?? Infinity) ? stored.endMs : askedMs, bounds: stored.bounds };
 }

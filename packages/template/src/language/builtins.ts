@@ -1,8 +1,9 @@
 /** The functions that every Go template has. */
+import { ownMember } from "@strongroom/runtime";
 import { FunctionError } from "../errors.ts";
 import { print, sprint, sprintf } from "../format/print.ts";
 import { escapeHtml, escapeJs, escapeQuery } from "../format/quote.ts";
-import { type Functions, fn, lookUp, type TemplateFunction, variadic } from "../values/function.ts";
+import { type Functions, fn, type TemplateFunction, variadic } from "../values/function.ts";
 import { byteLength, bytesOf, compareText, sliceBytes } from "../values/text.ts";
 import { isList, isTrue, plain, StringMap, Struct, typeName, type Value } from "../values/value.ts";
 
@@ -35,7 +36,7 @@ export const BUILTINS: Functions = {
 };
 
 export function isBuiltin(name: string): boolean {
-  return name === "and" || name === "or" || lookUp(BUILTINS, name) !== undefined;
+  return name === "and" || name === "or" || ownMember(BUILTINS, name) !== undefined;
 }
 
 function escaper(escapeText: (text: string) => string): TemplateFunction {

@@ -2,17 +2,10 @@
  * Runs a parsed template. The interpreter is a generator that yields the promises of its functions, so that one
  * implementation serves callers that must not wait and those whose functions read secrets.
  */
-import { assert, Budget, type BudgetLimits, unreachable } from "@strongroom/runtime";
+import { assert, Budget, type BudgetLimits, ownMember, unreachable } from "@strongroom/runtime";
 import { FunctionError, TemplateError } from "../errors.ts";
 import { print } from "../format/print.ts";
-import {
-  type Call,
-  checkArguments,
-  Inclusion,
-  lookUp,
-  StructWithMethods,
-  type TemplateFunction,
-} from "../values/function.ts";
+import { type Call, checkArguments, Inclusion, StructWithMethods, type TemplateFunction } from "../values/function.ts";
 import { isList, isTrue, JsonNumber, StringMap, Struct, sortedEntries, typeName, type Value } from "../values/value.ts";
 import { BUILTINS, NO_VALUE } from "./builtins.ts";
 import { MAX_DEPTH } from "./parser.ts";
@@ -197,7 +190,7 @@ class Interpreter<Context> {
       this.#at = at;
       this.#budget.spend(1);
       const site = i === fields.length - 1 ? { at, operands, piped, frame } : { at, operands: [], piped: [], frame };
-      const method = value instanceof StructWithMethods ? lookUp(value.methods(), name) : undefined;
+      const method = value instanceof StructWithMethods ? ownMember(value.methods(), name) : undefined;
       if (method !== undefined) value = yield* this.#invoke(name, method, site);
       else if (value !== undefined && site.operands.length + site.piped.length > 0) {
         throw this.#invalid(`.${name} is not a method and takes no arguments`);
@@ -228,7 +221,7 @@ class Interpreter<Context> {
   }
 
   *#function(name: string, site: CallSite): Work<Found> {
-    const definition = lookUp(this.#template.functions, name) ?? lookUp(BUILTINS, name);
+    const definition = ownMember(this.#template.functions, name) ?? ownMember(BUILTINS, name);
     if (definition !== undefined) return yield* this.#invoke(name, definition, site);
     if (name !== "and" && name !== "or") throw this.#invalid(`there is no function "${name}"`);
     if (site.operands.length + site.piped.length === 0) throw this.#invalid(`"${name}" needs an argument`);

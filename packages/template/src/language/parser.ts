@@ -1,6 +1,7 @@
 /** Parses Go's `text/template`. */
+import { ownMember } from "@strongroom/runtime";
 import { type Source, TemplateError } from "../errors.ts";
-import { type Functions, lookUp } from "../values/function.ts";
+import type { Functions } from "../values/function.ts";
 import { isBuiltin } from "./builtins.ts";
 import { Lexer, type Token } from "./lexer.ts";
 import type { Body, Branch, Command, Node, Operand, Pipeline, Template, Term, Variable } from "./tree.ts";
@@ -27,7 +28,7 @@ export function parseTemplate<Context>(text: string, options: ParseOptions<Conte
   const source = { name: options.name ?? "template", text };
   const lexer = new Lexer(source, { left: options.leftDelimiter || "{{", right: options.rightDelimiter || "}}" });
   const refusalOf = (name: string): string | undefined =>
-    lookUp(functions, name) !== undefined || isBuiltin(name) ? undefined : unknownFunction(name);
+    ownMember(functions, name) !== undefined || isBuiltin(name) ? undefined : unknownFunction(name);
   return { source, functions, ...new Parser(source, lexer, refusalOf).parse() };
 }
 

@@ -67,11 +67,6 @@ export abstract class StructWithMethods extends Struct {
   abstract methods(): Functions;
 }
 
-/** Returns the function of that name, and never a member of `Object.prototype`. */
-export function lookUp<Context>(functions: Functions<Context>, name: string): TemplateFunction<Context> | undefined {
-  return Object.hasOwn(functions, name) ? functions[name] : undefined;
-}
-
 /** Converts the arguments to the kinds that the function declares. Throws `FunctionError` if they do not fit. */
 export function checkArguments(
   name: string,

@@ -75,9 +75,9 @@ export const operatorInit: Command = defineApiCommand({
       recovery_pgp_keys: recoveryKeys,
       ...(tokenKey === undefined ? {} : { root_token_pgp_key: readPgpKey(tokenKey) }),
     });
-    const keys = listOf(answer[isAuto ? "recovery_keys_base64" : "keys_base64"]);
+    const keys = (answer[isAuto ? "recovery_keys_base64" : "keys_base64"] ?? []) as readonly string[];
     const unseal = {
-      unseal_keys_b64: listOf(answer["keys_base64"]),
+      unseal_keys_b64: (answer["keys_base64"] ?? []) as readonly string[],
       unseal_keys_hex: answer["keys"],
       unseal_shares: isAuto ? 1 : shares,
       unseal_threshold: isAuto ? 1 : threshold,
@@ -140,10 +140,6 @@ function recoveryNumbers(flags: NumberFlags): ShareNumbers {
   const threshold = flags["recovery-threshold"] ?? DEFAULT_THRESHOLD;
   const others = { secret_shares: flags["key-shares"] ?? flags.n, secret_threshold: flags["key-threshold"] ?? flags.t };
   return { request: { recovery_shares: shares, recovery_threshold: threshold, ...others }, shares, threshold };
-}
-
-function listOf(keys: unknown): readonly string[] {
-  return Array.isArray(keys) ? keys.map(String) : [];
 }
 
 function recoveryText(lines: readonly string[], rootToken: string, threshold: number): string {
