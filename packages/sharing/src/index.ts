@@ -11,4 +11,4 @@ export { markDue } from "./mark-due.ts";
 export { finishMove, type Move, type MovePlan, moveShares, planMove } from "./move.ts";
 export { type Reads, readsBy } from "./reads.ts";
 export { NAME_PREFIX, named, type Outcome, type Role } from "./share.ts";
-export { share, type Unshared, unshare } from "./share-folder.ts";
+export { share, UNCHECKED_WAYS, type Unshared, unshare } from "./share-folder.ts";

@@ -32,6 +32,8 @@ export interface Wish extends RunOptions {
   readonly ttlSeconds?: number | undefined;
 }
 
+export const UNCHECKED_WAYS = "Not checked: rights to make credentials or change policies, and credentials of others.";
+
 export interface Unshared extends Outcome {
   readonly from: Recipient;
   /** Answers whether the recipient has no other way to the folder. A plan has none. */

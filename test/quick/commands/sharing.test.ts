@@ -158,6 +158,7 @@ describe("kv unshare", () => {
       Remove ann as viewer of secret/shop/
       Success! Took back the share of secret/shop/ with ann.
       No other way to the folder remains.
+      Not checked: rights to make credentials or change policies, and credentials of others.
       Read by ann:
         secret/shop/db
         secret/shop/prod/db
@@ -167,6 +168,7 @@ describe("kv unshare", () => {
       ! Mark them as due, so that they get new values? [y/N]
       Nothing was changed.
       No other way to the folder remains.
+      Not checked: rights to make credentials or change policies, and credentials of others.
       Read by ann:
         secret/shop/db
         secret/shop/prod/db"
@@ -181,6 +183,7 @@ describe("kv unshare", () => {
       ! Mark them as due, so that they get new values? [y/N]
       Nothing was changed.
       No other way to the folder remains.
+      Not checked: rights to make credentials or change policies, and credentials of others.
       Read by ann:
         secret/shop/db
         secret/shop/prod/db
@@ -220,6 +223,7 @@ describe("kv unshare", () => {
       Remove the application web as viewer of secret/shop/
       Success! Took back the share of secret/shop/ with the application web.
       No other way to the folder remains.
+      Not checked: rights to make credentials or change policies, and credentials of others.
       Read by the application web:
         secret/shop/db
       To mark them as due, repeat the command with -mark-due and the name application:web."

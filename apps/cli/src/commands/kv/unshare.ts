@@ -1,5 +1,5 @@
 /** The command `kv unshare`. */
-import { markDue, named, type Reads, readsBy, type Unshared, unshare } from "@strongroom/sharing";
+import { markDue, named, type Reads, readsBy, UNCHECKED_WAYS, type Unshared, unshare } from "@strongroom/sharing";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
@@ -64,7 +64,7 @@ function resultOf({ from, steps }: Unshared, folder: string): string {
 
 function waysText({ verdict }: Unshared): string {
   if (verdict === undefined) return "";
-  if (verdict.answer === "yes") return "No other way to the folder remains.\n";
+  if (verdict.answer === "yes") return `No other way to the folder remains.\n${UNCHECKED_WAYS}\n`;
   const head = verdict.answer === "no" ? "Another way remains:" : "It is unknown whether another way remains:";
   return linesOf([head, ...verdict.reasons.map((reason) => `  ${reason}`)]);
 }

@@ -9,6 +9,7 @@ import {
   type Reads,
   readsBy,
   sourceText,
+  UNCHECKED_WAYS,
   type Unshared,
   unshare,
 } from "@strongroom/sharing";
@@ -111,7 +112,7 @@ function EndResult({ ended }: { readonly ended: Ended }): ReactNode {
     reads.verdict.answer === "yes" ? [] : [`Not all reads are known: ${reads.verdict.reasons.join("; ")}.`];
   return (
     <Result
-      text={`Ended the access of ${named(from)}.${ways.length === 0 ? " No other way to the folder remains." : ""}`}
+      text={`Ended the access of ${named(from)}.${ways.length === 0 ? ` No other way to the folder remains. ${UNCHECKED_WAYS}` : ""}`}
       notes={[...notes, ...ways.map((way) => `${lead}: ${way}.`), ...unknown]}
     >
       {reads.versions.size > 0 && (
