@@ -1,9 +1,10 @@
 /**
  * `npm run long -- chaos:saturation [--minutes M] [--loops N]`: three nodes under load while busy loops occupy all cores. No
- * leader may be lost: every election here would be a false one. Exit code 1 if there was any.
+ * leader may be lost: every election here would be a false one. Exit code 1 if there was any. The data is in memory, because a
+ * leader rightly hands over when one sync of a real disk takes an election timeout.
  */
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { cpus, loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -16,6 +17,7 @@ import { isSandboxed, raiseLoopback, runSandboxed } from "./sandbox.ts";
 const NODES = 3;
 const WRITERS = 4;
 const BASE_PORT = 24_600;
+const MEMORY = "/dev/shm";
 /** Time after the start, whose compilation is a load of its own. */
 const SETTLE_MS = 20_000;
 
@@ -84,7 +86,7 @@ async function main(args: readonly string[]): Promise<number> {
     const code = await runSandboxed(args);
     if (code !== undefined) return code;
   } else raiseLoopback();
-  const directory = mkdtempSync(join(tmpdir(), "strongroom-saturation-"));
+  const directory = mkdtempSync(join(existsSync(MEMORY) ? MEMORY : tmpdir(), "strongroom-saturation-"));
   const places: NodePlace[] = [];
   // No proxy between the nodes, which could be starved too.
   const network: Network = {
