@@ -45,7 +45,7 @@ it.each([
   expect(await office.tries("tom", operation, `secret/${path}`, body)).toBe("denied");
 });
 
-it("lists those who read a follower through a share, and nobody twice", async () => {
+it("the access list names each reader of a shared follower once", async () => {
   const office = await withAnn();
   await office.person("sam");
   await office.write("secret/references/ops/db", { keys: { password: "secret/shop/db#password" } });
