@@ -10,8 +10,7 @@ JSON
 # the kernel hands out, and stay the same when the folder is used again.
 if [ ! -f "$dir/ports" ]; then
   ports=()
-  while [ ${#ports[@]} -lt 7 ]; do
-    next=$((10000 + RANDOM % 10000))
+  for ((next = 10000 + RANDOM % 9900; ${#ports[@]} < 7; next++)); do
     if ! (: <"/dev/tcp/127.0.0.1/$next") 2>/dev/null; then ports+=("$next"); fi
   done
   echo "${ports[*]}" >"$dir/ports"
