@@ -10,7 +10,8 @@ import { Comparison } from "./run.ts";
 import { startServers } from "./servers.ts";
 import type { Outcome } from "./side.ts";
 
-const SEEDS = [1, 2, 3];
+/** In the first, a token has two policies that grant a list only here, and only together. */
+const SEEDS = [198_498_870, 1, 2, 3];
 
 describe("the same random steps at Vault and at Strongroom", () => {
   it("show only declared differences", { timeout: SERVICE_START_MS }, async () => {

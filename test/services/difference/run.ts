@@ -26,6 +26,7 @@ const OPENING = { steps: 40, deck: KINDS.filter(([name]) => name.startsWith("wri
 const RECENT = 6;
 /** The plan of an import takes hundreds of requests, so only the first cases of each difference are checked against one. */
 const PLANS = 4;
+const HOLDER = "identity/entity/name/holder";
 
 type Place = Pick<Finding, "index" | "kind" | "seed">;
 
@@ -140,11 +141,15 @@ export class Comparison {
   }
 
   /** True if the difference needs no mention, or if the plan of an import names the role or a policy of the step. */
-  async #isKnownToImport(declared: Declared, { step, rules }: Finding): Promise<boolean> {
+  async #isKnownToImport(declared: Declared, { step, rules, token }: Finding): Promise<boolean> {
     const { effect } = declared;
     if (["compared", "lenient", "stricter"].includes(effect) || (this.declared.get(declared) ?? 0) >= PLANS)
       return true;
+    // A token's creator chooses its policies, and no import can foresee that set. An entity holds the set during the plan.
+    const isChosen = String(token["path"]).startsWith("auth/token/create");
+    if (isChosen) await this.vault.require(post(HOLDER, { policies: rules.map(({ policy }) => policy) }));
     const named = await namedByImport(this.#servers);
+    if (isChosen) await this.vault.require({ method: "DELETE", path: HOLDER });
     const involved = [step.role, ...rules.map(({ policy }) => `sys/policies/acl/${policy}`)];
     return named.some((one) => one.effect === effect && involved.includes(one.path));
   }
