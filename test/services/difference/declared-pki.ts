@@ -1,7 +1,13 @@
 /** The declared differences of the PKI engine. */
+import type { Evidence } from "./evidence.ts";
 import { type Declared, given, isLifetime, texts, vaultSays, weSay } from "./explanation.ts";
 
 const PKI = "engines/pki.md";
+const HOST_NAME = /^dns:(?:\*\.)?[a-z\d](?:[a-z\d-]*[a-z\d])?(?:\.[a-z\d](?:[a-z\d-]*[a-z\d])?)*$/;
+
+/** Returns the names that only Strongroom's certificate has. */
+const addedNames = ({ gap }: Evidence): readonly string[] =>
+  gap.about === "names" ? texts(gap.ours).filter((name) => !texts(gap.vault).includes(name)) : [];
 
 export const OF_PKI: readonly Declared[] = [
   {
@@ -25,10 +31,10 @@ export const OF_PKI: readonly Declared[] = [
     name: "a common name with a wildcard inside a label",
     manual: [PKI, "also becomes an alternative name; Vault 1.21 leaves it out"],
     effect: "lenient",
-    explains: ({ gap, vault }) => {
-      const added = texts(gap.ours).filter((name) => !texts(gap.vault).includes(name));
-      const isOwn = (name: string): boolean => texts(vault.facts["subject"]).includes(name.replace("dns:", "CN="));
-      return gap.about === "names" && added.length > 0 && added.every((name) => /\w\*|\*\w/.test(name) && isOwn(name));
+    explains: (it) => {
+      const added = addedNames(it);
+      const isOwn = (name: string): boolean => texts(it.vault.facts["subject"]).includes(name.replace("dns:", "CN="));
+      return added.length > 0 && added.every((name) => /\w\*|\*\w/.test(name) && isOwn(name));
     },
   },
   {
@@ -50,9 +56,15 @@ export const OF_PKI: readonly Declared[] = [
   },
   {
     name: "an invalid alternative name of a role that does not enforce host names",
-    manual: [PKI, "unless `enforce_hostnames` is false"],
+    manual: [PKI, "If `enforce_hostnames` is false, such a name is signed"],
     effect: "lenient",
-    explains: (it) => !it.role["enforce_hostnames"] && vaultSays(it, /is not a valid DNS name/),
+    explains: (it) => {
+      const added = addedNames(it);
+      const asked = String(given(it, "alt_names")).toLowerCase().split(",");
+      const isDropped = (name: string): boolean => !HOST_NAME.test(name) && asked.some((one) => name === `dns:${one}`);
+      const isSignedOnlyHere = vaultSays(it, /is not a valid DNS name/) || (added.length > 0 && added.every(isDropped));
+      return !it.role["enforce_hostnames"] && isSignedOnlyHere;
+    },
   },
   {
     name: "a wildcard without a domain",
