@@ -1,9 +1,9 @@
 /** The declared differences of the PKI engine. */
+import { isHostname } from "@strongroom/x509";
 import type { Evidence } from "./evidence.ts";
 import { type Declared, given, isLifetime, texts, vaultSays, weSay } from "./explanation.ts";
 
 const PKI = "engines/pki.md";
-const HOST_NAME = /^dns:(?:\*\.)?[a-z\d](?:[a-z\d-]*[a-z\d])?(?:\.[a-z\d](?:[a-z\d-]*[a-z\d])?)*$/;
 
 /** Returns the names that only Strongroom's certificate has. */
 const addedNames = ({ gap }: Evidence): readonly string[] =>
@@ -61,7 +61,7 @@ export const OF_PKI: readonly Declared[] = [
     explains: (it) => {
       const added = addedNames(it);
       const asked = String(given(it, "alt_names")).toLowerCase().split(",");
-      const isDropped = (name: string): boolean => !HOST_NAME.test(name) && asked.some((one) => name === `dns:${one}`);
+      const isDropped = (name: string): boolean => asked.some((one) => name === `dns:${one}` && !isHostname(one));
       const isSignedOnlyHere = vaultSays(it, /is not a valid DNS name/) || (added.length > 0 && added.every(isDropped));
       return !it.role["enforce_hostnames"] && isSignedOnlyHere;
     },

@@ -146,7 +146,7 @@ export class Comparison {
     if (["compared", "lenient", "stricter"].includes(effect) || (this.declared.get(declared) ?? 0) >= PLANS)
       return true;
     // A token's creator chooses its policies, and no import can foresee that set. An entity holds the set during the plan.
-    const isChosen = String(token["path"]).startsWith("auth/token/create");
+    const isChosen = effect === "list-of-folder" && String(token["path"]).startsWith("auth/token/create");
     if (isChosen) await this.vault.require(post(HOLDER, { policies: rules.map(({ policy }) => policy) }));
     const named = await namedByImport(this.#servers);
     if (isChosen) await this.vault.require({ method: "DELETE", path: HOLDER });
