@@ -6,7 +6,7 @@ import type { Transaction } from "./transaction.ts";
 export const CLUSTER_VERSION_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(2));
 
 /** The newest version that this software supports. */
-export const SUPPORTED_VERSION = 11;
+export const SUPPORTED_VERSION = 12;
 
 const FIRST_VERSION = 1;
 const FORMAT = 1;

@@ -16,6 +16,7 @@ import { type Api, apiOf } from "./api.ts";
 import { storeBridgeData } from "./bridge-data.ts";
 import { storeCloudData } from "./cloud-data.ts";
 import { storeDeliveryData } from "./delivery-data.ts";
+import { storeOperationData } from "./operation-data.ts";
 import { storeOriginData } from "./origin-data.ts";
 import { installRelease, type Release } from "./release.ts";
 import { storeRotationData } from "./rotation-data.ts";
@@ -41,6 +42,7 @@ const DATA: readonly (readonly [number, (api: Api, cluster: LocalCluster) => Pro
   [10, storeOriginData],
   [10, storeSharingData],
   [10, storeSettingsData],
+  [11, storeOperationData],
 ];
 
 /** Prints each step, and throws at the first that fails. */

@@ -28,10 +28,13 @@ import { IS_FULL, POLICY, together, World } from "./world.ts";
 
 /** The cluster version of the first release with batch writes. */
 const BATCH_VERSION = 9;
-/** The libraries are tested with the newest release. The full run adds those before and after batch writes came. */
+/** The cluster version of the last release that locks a role out for a generated secret ID. */
+const LOCKOUT_VERSION = 10;
+/** The libraries are tested with the newest release. The full run adds those that they treat differently. */
 const OLD_SERVERS = RELEASES.filter(
   (release) =>
-    (IS_FULL && [BATCH_VERSION - 1, BATCH_VERSION].includes(release.clusterVersion)) || release === RELEASES.at(-1),
+    (IS_FULL && [BATCH_VERSION - 1, BATCH_VERSION, LOCKOUT_VERSION].includes(release.clusterVersion)) ||
+    release === RELEASES.at(-1),
 );
 
 const world = new World();
@@ -383,7 +386,7 @@ describe.each(OLD_SERVERS)("the libraries and release $name", { timeout: SERVICE
       if (release.clusterVersion < BATCH_VERSION) expect(await codeOf(batch)).toMatch(/^(refused|bad_batch)$/);
       else expect(await batch).toEqual([1]);
     });
-    if (release === RELEASES.at(-1)) await endOneSecretId(world, old);
+    if (release.clusterVersion >= LOCKOUT_VERSION) await endOneSecretId(world, old);
   });
 });
 
