@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- backup`: a scheduled backup to a folder, and its restore, for each number of secrets. One node
  * serves both the backup and all writes, so no other node hides what the backup costs. The secrets are copies of the
- * rows of one real secret, stored by thousands in a command.
+ * rows of one real secret, stored by thousands in a command. `backup-archive.ts` then measures the archived log.
  */
 import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -12,6 +12,8 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { LocalCluster } from "@strongroom/cli";
 import { present } from "@strongroom/runtime";
+import { archiveText, measureArchive } from "./backup-archive.ts";
+import { AUTO, call, STRONGROOM, statusWith } from "./backup-schedule.ts";
 import { fill, startFillable } from "./filled-server.ts";
 import { machine } from "./machine.ts";
 import { benchOptions } from "./options.ts";
@@ -30,37 +32,51 @@ interface Figures {
   readonly writesPerSecondDuringBackup: number;
 }
 
-const AUTO = "sys/storage/raft/snapshot-auto";
-const STRONGROOM = fileURLToPath(new URL("../../bin/strongroom", import.meta.url));
 const CLIENTS = 32;
 const VALUE_BYTES = 100;
 const LOOK_MS = 50;
 
 export async function backupBench(args: readonly string[]): Promise<void> {
   const values = benchOptions(args, {
-    secrets: ["100000", "the sizes to measure, such as 100000,1000000"],
+    secrets: ["10000", "the sizes to measure, such as 100000,1000000"],
     seconds: [5, "of each measurement of writes"],
-    "base-port": [18_860, "first of the node's ports"],
+    turns: [4, "of writes with and without the archived log"],
+    "base-port": [18_860, "first of the nodes' ports"],
     json: ["bench/results/backup.json", "where the figures are written"],
   });
   requireWrk();
   const results: Figures[] = [];
+  const { seconds, turns, "base-port": basePort } = values;
   for (const secrets of values.secrets.split(",").map(Number)) {
-    const directory = mkdtempSync(join(tmpdir(), "strongroom-bench-"));
-    const cluster = await LocalCluster.create({ directory, nodes: 1, workers: 1, basePort: values["base-port"] });
-    try {
+    const figures = await withCluster({ nodes: 1, basePort }, async (cluster, directory) => {
       await upFilled(cluster, directory, secrets);
-      const figures = await measure(cluster, { directory, secrets, seconds: values.seconds });
-      results.push(figures);
-      print(figures);
-    } finally {
-      await cluster.close();
-      rmSync(directory, { recursive: true, force: true });
-    }
+      return measure(cluster, { directory, secrets, seconds });
+    });
+    results.push(figures);
+    print(figures);
   }
+  const archive = await withCluster({ nodes: 3, basePort }, async (cluster, directory) => {
+    await cluster.up();
+    return measureArchive(cluster, { directory, seconds, turns });
+  });
+  process.stdout.write(archiveText(archive));
   mkdirSync(dirname(values.json), { recursive: true });
-  writeFileSync(values.json, `${JSON.stringify({ machine, results }, undefined, 2)}\n`);
+  writeFileSync(values.json, `${JSON.stringify({ machine, results, archive }, undefined, 2)}\n`);
   process.stdout.write(`\nWritten to ${values.json}\n`);
+}
+
+async function withCluster<T>(
+  options: { readonly nodes: number; readonly basePort: number },
+  use: (cluster: LocalCluster, directory: string) => Promise<T>,
+): Promise<T> {
+  const directory = mkdtempSync(join(tmpdir(), "strongroom-bench-"));
+  const cluster = await LocalCluster.create({ ...options, directory, workers: 1 });
+  try {
+    return await use(cluster, directory);
+  } finally {
+    await cluster.close();
+    rmSync(directory, { recursive: true, force: true });
+  }
 }
 
 async function upFilled(cluster: LocalCluster, directory: string, count: number): Promise<void> {
@@ -127,24 +143,6 @@ async function measure(
     writesPerSecond: before,
     writesPerSecondDuringBackup: during,
   };
-}
-
-/** Waits until the status of a schedule has a value for `field`. */
-async function statusWith(cluster: LocalCluster, name: string, field: string): Promise<Record<string, unknown>> {
-  for (;;) {
-    const status = await call(cluster, `${AUTO}/status/${name}`);
-    if (status["last_snapshot_error"]) throw new Error(`the backup failed: ${JSON.stringify(status)}`);
-    if (status[field]) return status;
-    await sleep(4 * LOOK_MS);
-  }
-}
-
-async function call(cluster: LocalCluster, path: string, body?: object): Promise<Record<string, unknown>> {
-  const request =
-    body === undefined ? { method: "GET" as const } : { method: "PUT" as const, body: JSON.stringify(body) };
-  const { status, text, json } = await cluster.request(0, { ...request, path });
-  if (status >= 300) throw new Error(`${path}: ${status} ${text}`);
-  return json?.data ?? {};
 }
 
 function print(figures: Figures): void {

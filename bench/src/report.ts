@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
+import type { ArchiveFigures } from "./backup-archive.ts";
 import { chartOf } from "./chart.ts";
 import type { Row } from "./contest.ts";
 import { cpuTable } from "./cpu-table.ts";
@@ -146,6 +147,20 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
         each.addedMib,
         `${(each.writesPerSecondDuringBackup / each.writesPerSecond).toFixed(2)} ×`,
       ]),
+    );
+  },
+  archive() {
+    const { archive } = result<{ archive: ArchiveFigures }>("backup");
+    return table(
+      ["rate of writes with the archive", "replayed writes/s", "replay against writing", "peak MiB of a restore"],
+      [
+        [
+          `${archive.keptRate.toFixed(2)} ×`,
+          archive.replayedPerSecond,
+          `${archive.replaySpeed.toFixed(1)} ×`,
+          archive.memory.map(({ segments, peakMib }) => `${peakMib.toFixed(0)} for ${segments} segments`).join(", "),
+        ],
+      ],
     );
   },
   agent() {

@@ -223,6 +223,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Backups of {{ $labels.schedule }} fail: sys/storage/raft/snapshot-auto/status/{{ $labels.schedule }} has the reason"
+      - alert: StrongroomArchiveBehind
+        expr: min by (job, schedule) (strongroom_backup_archive_lag_seconds) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The archived log of {{ $labels.schedule }} lacks the writes of the last {{ $value | humanizeDuration }}"
       - alert: StrongroomJobsOverdue
         expr: strongroom_jobs_overdue > 0
         for: 10m

@@ -35,7 +35,11 @@ const SYSTEM_TOPICS: readonly (readonly [file: string, title: string, paths: Reg
   ],
   ["backups", "Backups and restores", /^storage\/raft\/(?:snapshot|hold)/],
   ["members", "Members", /^(?:storage|leader|members|plan|ha-status|step-down|replication|version-history)/],
-  ["delivery", "Batches, watches and rollouts", /^(?:batch|watch|events|websocket|consumer|unreported|rollout|turn)/],
+  [
+    "delivery",
+    "Batches, watches and rollouts",
+    /^(?:batch|change$|watch|events|websocket|consumer|unreported|rollout|turn)/,
+  ],
   ["move", "Imports and bridges", /^(?:import|bridge|move)/],
   ["node", "Health, settings and tools", /^/],
 ];

@@ -140,6 +140,12 @@ export const RUNS: Readonly<Record<string, Run>> = {
     takes: "1 min",
     command: `test/programs/programs.sh && ${program("long/screenshot")}`,
   },
+  "chaos:archive": {
+    summary: "a restore from the archived log has the cluster's digest while leaders die and the store fails",
+    needs: "services",
+    takes: "6 min",
+    command: program("long/chaos/archive"),
+  },
   "chaos:leases": {
     summary: "no read by lease is stale under faults and delay",
     needs: "unshare, gcc",

@@ -24,6 +24,8 @@ describe("the search", () => {
     ["The disk is full and the node won't start", "guides/operate/repair.html"],
     ["How do I get notified when a secret changes?", "guides/clients/watch.html"],
     ["how do I rotate without downtme", "guides/clients/rotation.html"],
+    ["How do I promote a secret to production?", "guides/engines/promote.html"],
+    ["copy a value from staging to prod", "guides/engines/promote.html"],
     ["What is a lease?", "start/concepts.html"],
     ["Fetch database credentials in Go", "guides/clients/go.html"],
     ["How do I back up?", "guides/operate/backups.html"],

@@ -255,6 +255,9 @@ export const ERROR_MEANINGS: Readonly<Record<string, readonly [meaning: string, 
 
 /** Maps each error code to the meanings of its subcodes. */
 export const SUBCODE_MEANINGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  check_and_set_mismatch: {
+    change_conflict: "A key of a change no longer has the value that its author saw. Read the secrets again.",
+  },
   external_error: {
     old_server_failed: "The old server behind a bridge did not answer as needed.",
     provider_busy: "A provider throttles or is unavailable. The status is 503, and `Retry-After` names its pause.",

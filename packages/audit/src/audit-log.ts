@@ -44,12 +44,14 @@ import type { AuditSalt, SaltSource } from "./salt.ts";
 import { headSigner } from "./signing/signature.ts";
 import type { ControlEvent, StreamEnd } from "./stream/control-record.ts";
 import type { AuditDisk } from "./stream/disk.ts";
+import { segmentsOf } from "./stream/names.ts";
 import { REFUSED_OWNER } from "./stream/owners.ts";
 import type { StreamWriter } from "./stream/stream-writer.ts";
 import { type Placement, WorkerStreams } from "./stream/worker-streams.ts";
 
 export interface AuditLogOptions {
   readonly node: string;
+  readonly nodeId?: string;
   readonly worker: string;
   readonly segmentBytes?: number;
   readonly segmentAgeMs?: number;
@@ -132,6 +134,7 @@ export class AuditLog {
     this.#streams = new WorkerStreams(
       {
         node: options.node,
+        nodeId: options.nodeId,
         worker: options.worker,
         segmentBytes: options.segmentBytes ?? 64 * MIB,
         segmentAgeMs: options.segmentAgeMs ?? 24 * HOUR_MS,
@@ -182,6 +185,20 @@ export class AuditLog {
     } catch (error) {
       // Another thread can seal the node at any moment.
       if (!this.#keys.sealed) this.#logger.warn("the audit stream could not be signed", { error: asError(error) });
+    }
+  }
+
+  /**
+   * Begins a signed stream if the node has none. The directory of a stopped node then shows that it has served no request,
+   * and cannot be taken for one whose records are lost. A sealed node cannot sign, and writes nothing.
+   */
+  recordIdleness(): void {
+    try {
+      if (this.#keys === undefined || this.#writer.pending > 0 || segmentsOf(this.#disk.list()).length > 0) return;
+      const signer = headSigner(this.#keys);
+      if (signer !== undefined) this.#writer.add(signer);
+    } catch (error) {
+      this.#logger.warn("the audit stream could not be begun", { error: asError(error) });
     }
   }
 

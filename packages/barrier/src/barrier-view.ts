@@ -78,8 +78,8 @@ export class BarrierView {
     return this.#parts.tx.pacer;
   }
 
-  get isTentative(): boolean {
-    return this.#parts.tx.earlier !== undefined;
+  get seesUncommitted(): boolean {
+    return this.#parts.tx.seesUncommitted;
   }
 
   /** The value, which must not be changed, or `undefined`. Guards the row or its absence. */
@@ -117,8 +117,7 @@ export class BarrierView {
     const { tx, decodedRows, names, scope, sealer } = this.#parts;
     sealer.assertOpen();
     const { key: storageKey, id } = names.leaf(scope, path);
-    // This transaction's own writes are not cached.
-    if (decodedRows === undefined || tx.hasWritten(id)) {
+    if (decodedRows === undefined || tx.seesUncommittedAt(id)) {
       const value = this.get(path);
       return value === undefined ? undefined : decode(value);
     }
@@ -130,7 +129,7 @@ export class BarrierView {
     const opened = this.#get(path, undefined);
     const value = opened === undefined ? undefined : decode(opened);
     const row = tx.peek(storageKey);
-    if ((row?.value.length ?? 0) <= MAX_DECODED_BYTES) decodedRows.fill(id, tx, { row, value });
+    if ((row?.value.length ?? 0) <= MAX_DECODED_BYTES) decodedRows.fill(id, tx.committed(), { row, value });
     return value;
   }
 
@@ -169,8 +168,7 @@ export class BarrierView {
     beforeList(tx, options.fence);
     const key = names.directoryKey(scope, segments);
     const directory = new Directory({ tx, sealer, key, segments, maxEntries: maxListEntries });
-    // Uncommitted writes are not cached.
-    const useCache = listings !== undefined && !tx.dirty && tx.earlier === undefined;
+    const useCache = listings !== undefined && !tx.seesUncommitted;
     const children = useCache ? await listings.names(key, directory) : await readNames(directory);
     await tx.pacer.step(Math.min(children.length, options.limit ?? children.length));
     sealer.assertOpen();

@@ -67,6 +67,7 @@ export {
 export { isCaughtUp, MembershipError, MembershipManager, type MembershipParts } from "./membership/manager.ts";
 export { beginSwap, completeSwap, hasUnfinishedSwap, SWAP_WORK } from "./offline/directory-swap.ts";
 export { inspectSnapshot, peekSnapshot } from "./offline/inspect.ts";
+export { type Replay, ReplayError, type ReplayedSegment, replayArchive, replayedSnapshot } from "./offline/replay.ts";
 export { type RestoreOptions, restoreSnapshot } from "./offline/restore.ts";
 export {
   abandonRestore,
@@ -75,7 +76,9 @@ export {
   endRestore,
   holdsData,
   holdsEntries,
+  REPLAY_WORK,
   refuseUnfinishedRestore,
+  requireRestorable,
 } from "./offline/restore-directory.ts";
 export { readStoppedNode } from "./offline/stopped-node.ts";
 export { type Channel, localChannelPair, type PortLike, portChannel, type Transferable } from "./port/channel.ts";
@@ -138,6 +141,7 @@ export { type GenerationBuild, type GenerationStore, INITIAL_GENERATION } from "
 export { Generations } from "./state/generations.ts";
 export { MEMBERSHIP_KEY, PROPOSER_INDEX_KEY, proposerKey, REPLICA_STATE_KEY } from "./state/keys.ts";
 export type { Instant } from "./state/log-clock.ts";
+export { positionAfter } from "./state/log-position.ts";
 export { membershipMutation } from "./state/membership-change.ts";
 export { MemoryGenerations, type MemoryGenerationsOptions } from "./state/memory-generations.ts";
 export { DirectoryInUseError, whileNodeStands } from "./state/node-lock.ts";

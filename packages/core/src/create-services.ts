@@ -22,6 +22,7 @@ import { timedChangeSource } from "./expiring/timed-change-source.ts";
 import { tokenSource } from "./expiring/token-source.ts";
 import { ChangeFeed } from "./feed/change-feed.ts";
 import { feedSweeper } from "./feed/feed-sweeper.ts";
+import { moveSweepJob } from "./history/move-sweep.ts";
 import { Idempotency } from "./idempotency/idempotency.ts";
 import { IdempotencySweeper } from "./idempotency/idempotency-sweeper.ts";
 import { aliasIndexJob } from "./identity/alias-indexer.ts";
@@ -96,6 +97,7 @@ export function createServices(
     cutoffJobs(identities.rows, (leader) => standing.stopEnded(leader)),
     BATCH_LOGIN_JOBS,
     TIMED_CHANGE_JOBS,
+    moveSweepJob(identityRows, () => dependencies.auditMembers()),
     SHARE_JOBS,
     ...endpoints.identityJobs(() => services),
   ];
@@ -104,7 +106,7 @@ export function createServices(
     rows: identityRows,
     mounts,
     bounds,
-    hasPolicy: (tx, name) => policies.exists(tx, name),
+    policyLife: (tx, name) => policies.lifeOf(tx, name),
     nowMs: () => store.logTimeMs(),
   });
   const policies: PolicyStore = new PolicyStore(keys, identities, () => store.logTimeMs(), shares);

@@ -4,6 +4,7 @@
  */
 
 import { assert } from "@strongroom/runtime";
+import type { AffectedSecret, SecretAction } from "./affected-secret.ts";
 import type { BridgeHooks } from "./bridge-hooks.ts";
 import type { SecretVersion, Watchable } from "./change.ts";
 import type { EngineTransactions, RevokeContext } from "./effect.ts";
@@ -81,6 +82,14 @@ interface WriteComparison<S extends FieldSchemas> {
    * For a rotation the default is the settings of the object at `also`.
    */
   source?(context: Pick<RequestContext, "storage" | "mount">, fields: Fields<S>): unknown;
+  /** Names an operation on secrets, if "Create", "Change" or "Delete" and the captured path would not say what it does. */
+  action?(fields: Fields<S>, operation: Operation): SecretAction | undefined;
+  /** Lists the secrets of a write that has no `contents`. By default it changes the secret at the captured path. */
+  secrets?(
+    context: Pick<RequestContext, "storage" | "mount" | "others" | "nowMs">,
+    fields: Fields<S>,
+    operation: Operation,
+  ): readonly AffectedSecret[] | Promise<readonly AffectedSecret[]>;
 }
 
 export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends NamedPath {
@@ -286,6 +295,8 @@ export interface Backend {
   whyRetired?(scope: StandingScope, name: string, version: SecretVersion): Promise<string | undefined>;
   /** Set by an engine whose secrets stay the same from one read to the next. */
   readonly exposures?: ExposureHooks;
+  /** Says which sessions of the engine's credentials outlast a revocation or a rotation. An offboarding lists that for review. */
+  readonly lastingSessions?: string;
   /** Work that is due at a time that follows from a row. */
   readonly jobs?: readonly JobKind[];
   /**

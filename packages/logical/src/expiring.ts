@@ -19,6 +19,8 @@ export interface JobSubject extends Reported {
   readonly detail?: string;
   /** The job replaces the credential with which the mount itself logs in, so a restored one may be dead. */
   readonly rotatesRoot?: true;
+  /** The job replaces a password that clients get, and a write to this path does the same. A restored one may be dead. */
+  readonly rotatedAt?: string | undefined;
 }
 
 /** The certificate of a CA. */

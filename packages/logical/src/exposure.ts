@@ -1,4 +1,5 @@
 /** An engine's part of offboarding: which of the values that a client has read are still in use. */
+import type { AgeSurvey } from "./expiring.ts";
 import type { MountWith, RequestContext } from "./request.ts";
 
 /** A read that the audit trail has recorded. */
@@ -18,6 +19,15 @@ export interface PastRead {
     /** The time at which it stopped following; infinite if it still does. */
     readonly untilMs: number;
   };
+  /** Set if all of the above is about another secret, which shares values with this one by a copy or a reference. */
+  readonly at?:
+    | {
+        readonly mountUuid: string;
+        readonly path: string;
+        /** Set if this secret has followed it, and so may have its values inside a text. Without `keys`, any key may. */
+        readonly following?: { readonly keys: readonly string[] | undefined };
+      }
+    | undefined;
 }
 
 /** A secret of which a client knows a current value. */
@@ -32,6 +42,8 @@ export interface Exposure {
   readonly isDue: boolean;
   /** The path below the mount of a request that replaces one of the values; undefined if there is none. */
   readonly rotatePath: string | undefined;
+  /** The fields with which that request also ends what the old value has opened. */
+  readonly rotateFields?: Readonly<Record<string, string>> | undefined;
 }
 
 type Context = Pick<RequestContext, "storage" | "mount" | "nowMs" | "clusterVersion"> & {
@@ -44,10 +56,8 @@ export interface ExposureHooks {
   assess(context: Context, path: string, reads: readonly PastRead[]): Promise<Exposure | undefined>;
   /** Makes the secret due until the values of these reads are replaced. Requires cluster version 9. */
   markDue(context: Context, path: string, reads: readonly PastRead[]): Promise<void>;
-  /** True if the secret was copied from another one, which may have the same values. Undefined if that is no longer known. */
-  isCopy?(context: Context, path: string): boolean | undefined;
-  /** True unless one of the reads has returned all that the secret has taken from others before `untilMs`. */
-  hasTakenSince(context: Context, path: string, reads: readonly PastRead[], untilMs: number): boolean;
+  /** Yields the paths that read the secrets of the mount. */
+  paths(storage: AgeSurvey["storage"]): AsyncIterable<string>;
   /** Withdraws `markDue`. Returns false if the secret is not marked. */
   dismiss(context: Context, path: string): boolean;
 }

@@ -33,6 +33,11 @@ export interface TokenGrant {
    * last login. Absent: none.
    */
   readonly aliasMetadata?: ReadonlyMap<string, string>;
+  /**
+   * The name by which colleagues know the user, or empty if the source has not told it. The entity gets it while its own is
+   * a generated one. It identifies nobody. Absent: the method names no entities.
+   */
+  readonly entityName?: string;
   /** The custom metadata of the alias, if the login creates it. Afterwards it is the operators'. */
   readonly aliasCustomMetadata?: Readonly<Record<string, string>>;
   /**

@@ -31,6 +31,7 @@ export {
   UNAUTHENTICATED_JSON_LIMITS,
 } from "@strongroom/runtime/json";
 export type { Pacer } from "@strongroom/storage";
+export type { AffectedSecret, SecretAction } from "./affected-secret.ts";
 export type {
   AliasCase,
   Backend,
@@ -155,9 +156,11 @@ export type {
   Mounted,
   MountInfo,
   MountWith,
+  MoveEnd,
   MoveState,
   OtherPaths,
   RequestContext,
+  SecretMove,
   UserLockout,
 } from "./request.ts";
 export type {

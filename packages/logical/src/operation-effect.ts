@@ -60,9 +60,6 @@ export interface ObjectKind {
 /** What is done to an object. A patch is an update. */
 type Action = Exclude<Operation, "patch">;
 
-/** The things that can get another name while they exist. */
-type Renamable = "mount" | "folder" | "identity";
-
 /** The part of an effect that no request changes. Routes are named by their patterns. */
 export interface StaticEffect {
   /** By default `access` for an object that grants logins, `setting` for another, and `session` on a login path. */
@@ -75,15 +72,6 @@ export interface StaticEffect {
   readonly also?: string;
   /** The action, if the operation does not show it, as with a POST that deletes. That of `also` is otherwise an update. */
   readonly as?: Action;
-  /** An update may give such a thing another name. */
-  readonly renames?: Renamable;
-  /** The path of a deletion has the names of such things, apart from that of the route's own mount. */
-  readonly namedBy?: readonly Renamable[];
-  /**
-   * What a restore loses with the write, if the class does not say it: nothing, a lock, a due secret's mark, a credential's end,
-   * a node, what an import has ended, a person's new password, or the owner of standing access.
-   */
-  readonly loss?: "none" | "lock" | "mark" | "end" | "node" | "import" | "password" | "owner";
 }
 
 /** One name of an object: values for the captures of its routes. A capture without a value stands for all names. */
@@ -168,7 +156,7 @@ export function effectOf(route: EffectfulPath, operation: Operation): OperationE
 
 /** Returns what help and the catalogue publish of an operation's effect. */
 export function staticEffectOf(route: EffectfulPath, operation: Operation): StaticEffect & { class: EffectClass } {
-  const { class: kind = "none", sameAs, partOf, also, as, renames, namedBy, loss } = effectOf(route, operation);
+  const { class: kind = "none", sameAs, partOf, also, as } = effectOf(route, operation);
   const twin = sameAs !== undefined && sameAs !== route.pattern;
   return {
     class: kind,
@@ -176,9 +164,6 @@ export function staticEffectOf(route: EffectfulPath, operation: Operation): Stat
     ...(partOf && { partOf }),
     ...(also && { also }),
     ...(as && { as }),
-    ...(renames && operation === "update" && { renames }),
-    ...(namedBy && operation === "delete" && { namedBy }),
-    ...(loss && isWrite(operation) && { loss }),
   };
 }
 

@@ -60,8 +60,27 @@ export interface OtherPaths {
   readonly mountWith: MountWith;
   /** Audits that the request takes the value of another path, which includes the mount's, as a read of that path. */
   recordRead(path: string): void;
+  /** Stores where secrets have gone, so that their readers and consumers are still found. */
+  recordMove?(move: SecretMove, nowMs: number): void;
   /** Call it before the first write of a move. The result moves the folder's shares if that is safe, and returns warnings. */
   planShareMove?(move: FolderMove): Promise<() => Promise<readonly string[]>>;
+}
+
+export interface MoveEnd {
+  /** The path that the mount has at the time of the move. */
+  readonly mountPath: string;
+  readonly mountUuid: string;
+  /** The start of the paths that read the secrets, below the mount: `data/shop/db`, `data/shop/`, or empty. */
+  readonly path: string;
+}
+
+/** A move or a copy of a secret, a folder or a mount. */
+export interface SecretMove {
+  readonly kind: "move" | "copy";
+  readonly from: MoveEnd;
+  readonly to: MoveEnd;
+  /** The rest of the path of each secret, which is empty for a single one. Absent if a whole mount moves. */
+  readonly names?: readonly string[];
 }
 
 /** The two folders have a slash at the end, or are empty for a whole mount. For a single secret, they are its names. */

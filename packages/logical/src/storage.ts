@@ -11,8 +11,8 @@ export interface LogicalStorage {
    * `pacer.step()`; tests fail if it reads too much without that. `list` pauses by itself.
    */
   readonly pacer: Pacer;
-  /** True if reads include writes of other requests that may never commit (ADR 111). No cache may keep their results. */
-  readonly isTentative?: boolean;
+  /** True if reads can return writes that may never commit (ADR 111). No cache may keep their results. */
+  readonly seesUncommitted?: boolean;
   /** The value at `path`, which the caller must not change. Includes the transaction's own writes. */
   get(path: string): Uint8Array | undefined;
   /**

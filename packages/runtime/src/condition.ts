@@ -9,7 +9,7 @@ export interface ConditionKind {
   readonly name: string;
   /** A critical condition makes requests fail or puts data at risk now. A warning can wait for working hours. */
   readonly severity: "critical" | "warning";
-  /** A node keeps its own conditions in memory. Those of the cluster follow from rows. */
+  /** A node keeps its own conditions in memory. Those of the cluster follow from rows, or from what all members find. */
   readonly scope: "node" | "cluster";
   /** One sentence that says what is wrong, and names no subject. */
   readonly summary: string;

@@ -10,9 +10,11 @@ export { envLines, shellLines } from "./env-lines.ts";
 export {
   checkVariableName,
   folderVariables,
+  keyVariables,
   type NamedValues,
   VariableError,
   type VariableNames,
+  valueVariables,
   variablesOf,
   variableText,
 } from "./variables.ts";

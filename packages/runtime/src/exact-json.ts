@@ -13,7 +13,8 @@ interface JsonWithSource {
     reviver: (key: string, value: unknown, context: { readonly source?: string }) => unknown,
   ): unknown;
   rawJSON(text: string): RawJson;
-  isRawJSON(value: unknown): value is RawJson;
+  /** Older browsers lack it. */
+  isRawJSON?(value: unknown): boolean;
 }
 
 const json = JSON as unknown as JsonWithSource;
@@ -32,14 +33,18 @@ export function parseExactly(text: string): unknown {
 
 /** Returns the source text of a number that `parseExactly` kept, else undefined. */
 export function exactSource(value: unknown): string | undefined {
-  return json.isRawJSON(value) ? value.rawJSON : undefined;
+  return isRaw(value) ? value.rawJSON : undefined;
 }
 
 /** JSON whose members are sorted, so that equal values have the same text. */
 export function canonicalJson(value: unknown): string {
   return JSON.stringify(value, (_key, member: unknown) =>
-    typeof member === "object" && member !== null && !Array.isArray(member) && !json.isRawJSON(member)
+    typeof member === "object" && member !== null && !Array.isArray(member) && !isRaw(member)
       ? Object.fromEntries(Object.entries(member).sort(([a], [b]) => (a < b ? -1 : 1)))
       : member,
   );
+}
+
+function isRaw(value: unknown): value is RawJson {
+  return json.isRawJSON?.(value) === true;
 }

@@ -60,6 +60,7 @@ export { nearest } from "./nearest.ts";
 export { Networks } from "./networks.ts";
 export { ownMember } from "./own-member.ts";
 export { PeriodicDuty, type PeriodicDutyOptions } from "./periodic-duty.ts";
+export { parseTimeMs, TIME_FORMS } from "./point-in-time.ts";
 export { endpointOf, ProxyError, proxyFor, withoutBrackets } from "./proxy-choice.ts";
 export type { Random } from "./random.ts";
 export { randomBelow } from "./random-below.ts";

@@ -1,5 +1,6 @@
 /** Environment variables for the keys of a secret. */
 
+import { loadsCode } from "./code-variables.ts";
 import { StrongroomError } from "./errors.ts";
 
 /** A key cannot become a variable. The message never quotes a value. */
@@ -45,23 +46,41 @@ export function variablesOf(
   return variables;
 }
 
-/**
- * Returns the variables of a folder's secrets. A secret whose only key is `value` gives the variable its own name. Throws
- * `VariableError` if two secrets set one variable.
- */
+/** Returns the variables of a folder's secrets. Throws `VariableError` if two secrets set one variable. */
 export function folderVariables(secrets: readonly NamedValues[], names?: VariableNames): Map<string, string> {
+  return new Map([...valueVariables(secrets, names), ...keyVariables(secrets, names)]);
+}
+
+/**
+ * Returns a variable for each secret with the key `value`, named after the secret, whatever other keys it has. These are
+ * defaults: a key with the same name takes precedence, and a variable that loads code is left out.
+ */
+export function valueVariables(secrets: readonly NamedValues[], names?: VariableNames): Map<string, string> {
+  const variables = secrets
+    .filter(({ data }) => Object.hasOwn(data, "value"))
+    .flatMap((secret) => [...variablesOf(namedValue(secret), names)]);
+  return new Map(variables.filter(([name, value]) => !loadsCode(name, value)));
+}
+
+/**
+ * Returns a variable for each key of a folder's secrets. A lone key `value` stands for the name of its secret. Throws
+ * `VariableError`, which ends with `remedy`, if two secrets set one variable.
+ */
+export function keyVariables(
+  secrets: readonly NamedValues[],
+  names?: VariableNames,
+  remedy = "Rename one key, or name the secrets instead of their folder.",
+): Map<string, string> {
+  // Any number of secrets may have the key `value`, because each of them also has a variable of its own.
+  const [shared] = variablesOf({ value: "" }, names).keys();
   const origins = new Map<string, string>();
   const variables = new Map<string, string>();
-  for (const { path, data } of secrets) {
-    const keys =
-      Object.keys(data).join() === "value" ? { [path.slice(path.lastIndexOf("/") + 1)]: data["value"] } : data;
-    for (const [name, value] of variablesOf(keys, names)) {
+  for (const secret of secrets) {
+    const { path, data } = secret;
+    for (const [name, value] of variablesOf(Object.keys(data).join() === "value" ? namedValue(secret) : data, names)) {
       const other = origins.get(name) ?? path;
-      if (other !== path) {
-        throw new VariableError(
-          `${other} and ${path} both set ${name}. Rename one key, or name the secrets instead of their folder.`,
-        );
-      }
+      if (other !== path && name !== shared)
+        throw new VariableError(`${other} and ${path} both set ${name}. ${remedy}`);
       origins.set(name, path);
       variables.set(name, value);
     }
@@ -80,4 +99,8 @@ export function variableText(name: string, value: unknown): string {
   const text = value === null ? "" : typeof value === "string" ? value : JSON.stringify(value);
   if (!text.includes("\0")) return text;
   throw new VariableError(`The value for ${name} contains a NUL character, which a variable cannot contain.`);
+}
+
+function namedValue({ path, data }: NamedValues): NamedValues["data"] {
+  return { [path.slice(path.lastIndexOf("/") + 1)]: data["value"] };
 }

@@ -1,20 +1,24 @@
-/** Gives an application a credential with exactly one folder: a token, or a role of an auth method. */
-import { shellQuoted } from "@strongroom/runtime/shell-quote";
+/** Gives an application a credential for a folder: a token, or a role of an auth method. */
 import { type Api, list, orDenied, read, remove, SharingError, write } from "./api.ts";
+import { chooseRole, type RoleChoice } from "./application-roles.ts";
 import { holdersOf, policyPath, roleAmong } from "./credentials.ts";
 import { type Folder, listPath } from "./folder.ts";
+import { folderNotes } from "./folder-check.ts";
 import { loginMounts } from "./recipients.ts";
 import {
+  listShareable,
   listShares,
+  merges,
   NAME_PREFIX,
   type Outcome,
   run,
   type Share,
+  type Step,
   type StoredShare,
-  sharesAround,
   writing,
 } from "./share.ts";
-import { emptiness, sharesWith, type Wish } from "./share-folder.ts";
+import { sharesWith, type Wish } from "./share-folder.ts";
+import { shellWord } from "./shell-word.ts";
 
 export type Method = "token" | "approle" | "kubernetes" | "github" | "gitlab";
 
@@ -101,64 +105,92 @@ path "auth/token/renew-self" { capabilities = ["update"] }
 path "auth/token/revoke-self" { capabilities = ["update"] }
 `;
 
-/** A repeated call issues a further credential, and the earlier ones stay valid. Throws `SharingError`. */
+/**
+ * A repeated call issues a further credential or admits a further subject, and leaves the earlier ones alone. The share has no end
+ * of its own: a token has its own, and the roles of an application end with its policy. Throws `SharingError`.
+ */
 export async function shareWithApplication(api: Api, wish: ApplicationWish): Promise<Application> {
   const { folder, name, method } = wish;
-  const shares = await sharesAround(api, folder.path);
+  const listing = await listShareable(api, folder.path);
   if (!NAME.test(name))
     throw new SharingError("The name of an application has small letters, digits and hyphens, such as shop-web.");
   const settings = settingsOf(wish);
+  const folderWarnings = await folderNotes(api, folder);
   const mount = `auth/${(wish.mount ?? method).replace(/^auth\/|\/$/g, "")}/`;
-  const rolePath = settings && `${mount}role/${name}`;
-  const share = await shareOf(api, wish, shares, rolePath);
+  const { share, otherShares } = await shareOf(api, wish, listing.shares, settings && mount);
   const policy = share.to.id;
-  const isEnabled = rolePath === undefined || (await hasMount(api, method, mount));
-  const isStray = rolePath !== undefined && isEnabled && (await isStrayRole(api, rolePath, policy));
-  const store = (ttl: number): Promise<Outcome> => {
-    const writePolicy = async (): Promise<void> => {
-      const stored = await read<{ policy: string }>(api, policyPath(policy));
-      await write(api, policyPath(policy), { policy: stored?.policy ?? POLICY, ttl });
-    };
-    return run([{ text: `Write a policy for ${name}`, run: writePolicy }, writing(api, share, { ttl })], wish);
-  };
-  const asked = wish.ttlSeconds ?? 0;
-  const stored = await store(asked);
+  const isEnabled = settings === undefined || (await hasMount(api, method, mount));
+  const role = settings && (await chooseRole(api, { mount, name, policy, settings }));
+  const rolePath = `${mount}role/${role?.name}`;
+  const given = writing(api, share, merges(listing) ? { merge: true } : {});
+  const stored = await run([await policyWrite(api, wish, policy, role), given], wish);
   const steps = [
     ...stored.steps,
     ...(isEnabled ? [] : [`Enable ${mount}`]),
-    rolePath === undefined ? `Create the token ${tokenName(name)}` : `Write the role ${rolePath}`,
+    role === undefined
+      ? `Create the token ${tokenName(name)}`
+      : `${role.state === "own" ? "Keep" : "Write"} the role ${rolePath}`,
   ];
-  const notes = [...stored.notes, ...(await emptiness(api, folder))];
-  const gated = wish.role === "editor" ? shares.find(({ role }) => role === "approver") : undefined;
+  const notes = [...stored.notes, ...folderWarnings];
+  if (otherShares > 0) notes.push(`${name} has further shares, which this credential gets too.`);
+  const gated = wish.role === "editor" ? listing.shares.find((each) => each.role === "approver") : undefined;
   if (gated) notes.push(`An application cannot ask for approval, so it cannot write in ${gated.folder}.`);
   if (wish.plans) return { steps, notes, credential: {}, command: "", ttlSeconds: wish.ttlSeconds };
   const more = await subfolderNotes(api, folder);
   const result = (credential: Application["credential"], ttlSeconds: number | undefined): Application => {
-    const command = commandOf({ ...wish, mount: mount.slice("auth/".length, -1) }, credential);
-    return { steps, notes: [...notes, ...more], credential, command, ttlSeconds };
+    const login = { name: role?.name ?? name, mount: mount.slice("auth/".length, -1) };
+    return {
+      steps,
+      notes: [...notes, ...more],
+      credential,
+      command: commandOf({ ...wish, ...login }, credential),
+      ttlSeconds,
+    };
   };
-  if (rolePath === undefined) {
+  const asked = wish.ttlSeconds ?? 0;
+  if (role === undefined) {
     const body = {
       policies: [policy],
       no_default_policy: true,
       display_name: name,
       ttl: asked || TOKEN_TTL_SECONDS,
-      // A later credential extends the policy, so its end alone would not stop a token that renews itself.
+      // The policy lasts, so only this stops a token that renews itself.
       explicit_max_ttl: asked,
     };
     const { auth } = await write(api, "auth/token/create-orphan", body);
     if (!auth) throw new SharingError("The server has created no token.");
-    // The folder's list and `expiring` then show when the token ends.
-    await store(auth.lease_duration);
     return result({ token: auth.client_token }, auth.lease_duration);
   }
   if (!isEnabled) await write(api, `sys/${mount.slice(0, -1)}`, { type: METHODS[method].type });
-  if (isStray) await remove(api, rolePath);
-  await write(api, rolePath, { ...settings, token_policies: [policy], token_no_default_policy: true });
+  if (role.state === "stray") await remove(api, rolePath);
+  if (role.state !== "own")
+    await write(api, rolePath, { ...settings, token_policies: [policy], token_no_default_policy: true });
   if (method !== "approle") return result({}, wish.ttlSeconds);
   const ids = await read<{ role_id: string }>(api, `${rolePath}/role-id`);
   const { data } = await write<{ secret_id: string }>(api, `${rolePath}/secret-id`, { ttl: asked });
   return result({ role_id: ids?.role_id ?? "", secret_id: data?.secret_id ?? "" }, wish.ttlSeconds);
+}
+
+/** Returns the step that writes the application's policy. Throws `SharingError` if its new end would change an earlier login. */
+async function policyWrite(
+  api: Api,
+  { name, ttlSeconds = 0 }: ApplicationWish,
+  policy: string,
+  role: RoleChoice | undefined,
+): Promise<Step> {
+  const stored = await read<{ policy: string; expiration?: string }>(api, policyPath(policy));
+  const ttl = role === undefined ? 0 : ttlSeconds;
+  const endMs = Date.parse(stored?.expiration ?? "") || Infinity;
+  if (stored && ttl > 0 && endMs > api.nowMs() + 1000 * ttl + CLOCK_SKEW_MS)
+    throw new SharingError(`That time would also end the earlier credentials of ${name}. Choose another name.`);
+  if (role?.hasOthers && role.state !== "own" && endMs < Infinity)
+    throw new SharingError(
+      `The access of ${name} has an end, which a further subject would change. Choose another name.`,
+    );
+  // The margin for the clocks must not take a minute from the earlier credentials.
+  const end = stored && ttl > 0 && endMs > api.nowMs() + 1000 * ttl ? { expiration: stored.expiration } : { ttl };
+  const body = { policy: stored?.policy ?? POLICY, ...end };
+  return { text: `Write a policy for ${name}`, run: async () => void (await write(api, policyPath(policy), body)) };
 }
 
 /** Returns the display name of an application's tokens. */
@@ -181,31 +213,34 @@ function settingsOf({ method, subject = "", mount }: ApplicationWish): object | 
   return role?.(first, second);
 }
 
+/** `mount` is undefined for a token. `otherShares` counts those that the application has beside this one. */
 async function shareOf(
   api: Api,
-  { folder, name, role, ttlSeconds }: ApplicationWish,
+  { folder, name, role }: ApplicationWish,
   shares: readonly StoredShare[],
-  rolePath: string | undefined,
-): Promise<Share> {
-  const own = sharesWith(shares, folder, { kind: "application", id: "", name });
-  const known = own.find(({ state }) => state !== "deleted");
+  mount: string | undefined,
+): Promise<{ readonly share: Share; readonly otherShares: number }> {
+  const own = sharesWith(shares, folder, { kind: "application", id: "", name }).filter(
+    ({ state }) => state !== "deleted",
+  );
+  const known = own.find((each) => each.role === role) ?? own[0];
   if (known === undefined) {
     // The name is random, so that no later share revives the credentials of an earlier one.
     const id = `${NAME_PREFIX}${name}-${role}-${api.randomId().slice(-8).toLowerCase()}`;
-    return { folder: folder.path, role, to: { kind: "application", id, name } };
+    return { share: { folder: folder.path, role, to: { kind: "application", id, name } }, otherShares: 0 };
   }
+  if (known.role !== role)
+    throw new SharingError(
+      `The application ${name} is ${known.role} of ${folder.path}. To change that for all its credentials: ` +
+        `strongroom kv share ${shellWord(folder.path)} application:${name} ${role}`,
+    );
   const holders = await holdersOf(api, known.to.id);
-  if (known.role !== role || (holders.length > 0 && roleAmong(holders) !== rolePath))
+  if (holders.length > 0 && roleAmong(holders)?.replace(/role\/[^/]+$/, "") !== mount)
     throw new SharingError(
-      `The application ${name} has another role or login for ${folder.path}. End that access first, or choose another name.`,
+      `The application ${name} has another login for ${folder.path}. End that access first, or choose another name.`,
     );
-  if (ttlSeconds && (Date.parse(known.expiration) || Infinity) > api.nowMs() + 1000 * ttlSeconds + CLOCK_SKEW_MS)
-    throw new SharingError(`That time would also end the earlier credentials of ${name}. Choose another name.`);
-  if ((await listShares(api, folder.path, { find: `policy:${known.to.id}` })).found?.shares !== 1)
-    throw new SharingError(
-      `The application ${name} has further shares, which a new credential would get too. Choose another name.`,
-    );
-  return known;
+  const { found } = await listShares(api, folder.path, { find: `policy:${known.to.id}` });
+  return { share: known, otherShares: (found?.shares ?? 1) - 1 };
 }
 
 /** Only AppRole works without settings, so no other method is enabled here. */
@@ -216,17 +251,6 @@ async function hasMount(api: Api, method: Method, mount: string): Promise<boolea
   throw new SharingError(
     `No ${type} auth method is at ${mount}. Set up the login for ${title} first, or name its path.`,
   );
-}
-
-/** True for the role of a share that has expired. Its secret IDs must not come back. Throws for any other role of that name. */
-async function isStrayRole(api: Api, path: string, name: string): Promise<boolean> {
-  const { token_policies: policies } = (await read<{ token_policies: string[] }>(api, path)) ?? {};
-  if (policies === undefined) return false;
-  const [policy = ""] = policies;
-  if (policies.length === 1 && policy === name) return false;
-  if (policies.length === 1 && policy.startsWith(NAME_PREFIX) && (await read(api, policyPath(policy))) === undefined)
-    return true;
-  throw new SharingError(`The role ${path} exists, and gives other access. Choose another name for the application.`);
 }
 
 async function subfolderNotes(api: Api, folder: Folder): Promise<readonly string[]> {
@@ -246,18 +270,16 @@ function commandOf(wish: ApplicationWish, credential: Application["credential"])
   const login =
     secretId === undefined
       ? [`-login=role=${name}`]
-      : [`-login=role_id=${word(roleId ?? "")}`, `-login=secret_id=@${file}`];
+      : [`-login=role_id=${shellWord(roleId ?? "")}`, `-login=secret_id=@${file}`];
   return [
-    ...(secretId === undefined ? [] : [`(umask 077; echo ${word(secretId)} > ${file}) &&`]),
-    ...variables.map(([key, value]) => `${key}=${word(value)}`),
+    ...(secretId === undefined ? [] : [`(umask 077; echo ${shellWord(secretId)} > ${file}) &&`]),
+    ...variables.map(([key, value]) => `${key}=${shellWord(value)}`),
     "strongroom run",
-    ...(type === undefined ? [] : [`-method=${type}`, ...(mount === type ? [] : [`-path=${word(mount)}`]), ...login]),
+    ...(type === undefined
+      ? []
+      : [`-method=${type}`, ...(mount === type ? [] : [`-path=${shellWord(mount)}`]), ...login]),
     ...(jwtFile === undefined ? [] : [`-login=jwt=@${jwtFile}`, "-mask"]),
-    word(wish.folder.path),
+    shellWord(wish.folder.path),
     "-- PROGRAM",
   ].join(" ");
-}
-
-function word(text: string): string {
-  return /^[\w%+,./:@=-]+$/.test(text) ? text : shellQuoted(text);
 }

@@ -1,9 +1,14 @@
 /** The switch that makes the changes of a folder need approval. It is on while the folder has an approver. */
-import { type Api, read, SharingError } from "./api.ts";
+import { type Api, orDenied, read, SharingError } from "./api.ts";
+import { membersOf } from "./directory.ts";
 import type { Folder } from "./folder.ts";
+import { folderNotes } from "./folder-check.ts";
+import { formerApproverNotes } from "./listed-shares.ts";
 import { requireHolder } from "./recipients.ts";
 import {
+  givesAccess,
   listShares,
+  named,
   type Outcome,
   type Recipient,
   type RunOptions,
@@ -29,6 +34,7 @@ export async function requireApproval(
 ): Promise<Outcome> {
   const folder = wish.folder.path;
   const shares = await sharesAround(api, folder);
+  const folderWarnings = await folderNotes(api, wish.folder);
   const present = approversAt(shares, folder);
   const given: Recipient[] = [];
   for (const name of wish.approvers) given.push(recipientOf(await requireHolder(api, folder, name, wish)));
@@ -42,15 +48,26 @@ export async function requireApproval(
       .map((to) => writing(api, { folder, role: "approver", to })),
     ...present.filter(({ to }) => !approvers.some(({ id }) => to.id === id)).map((each) => removal(api, each)),
   ];
-  const outcome = await run(steps, wish, stuckEditors(shares, folder, approvers));
-  if (wish.plans || approversAt(await sharesAround(api, folder), folder).length > 0) return outcome;
+  const blind = await blindApprovers(api, shares, folder, approvers);
+  const outcome = await run(steps, wish, [...folderWarnings, ...stuckEditors(shares, folder, approvers), ...blind]);
+  if (wish.plans) return outcome;
+  const after = await listShares(api, folder);
+  if (approversAt(after.shares, folder).length > 0)
+    return { ...outcome, notes: [...outcome.notes, ...formerApproverNotes(after)] };
   throw new SharingError(`Another administrator has removed the approvers of ${folder} meanwhile. Repeat the command.`);
 }
 
 export async function endApproval(api: Api, wish: Wish): Promise<Outcome> {
   const { path } = wish.folder;
-  const steps = approversAt((await listShares(api, path)).shares, path).map((each) => removal(api, each));
-  return run(steps, wish);
+  const listing = await listShares(api, path);
+  const ending = approversAt(listing.shares, path);
+  const shares = listing.shares.filter((each) => !ending.includes(each));
+  const notes = [...(await folderNotes(api, wish.folder, ending)), ...formerApproverNotes({ ...listing, shares })];
+  return run(
+    ending.map((each) => removal(api, each)),
+    wish,
+    notes,
+  );
 }
 
 function approversAt(shares: readonly Share[], path: string): readonly Share[] {
@@ -62,6 +79,26 @@ async function caller(api: Api, folder: string): Promise<Recipient> {
   const { found } = await listShares(api, folder, { find: id });
   if (found !== undefined) return recipientOf(found);
   throw new SharingError("This token belongs to no person of the namespace, so it cannot approve. Name an approver.");
+}
+
+/** Names the approvers that no share lets read the folder, also through a group. */
+async function blindApprovers(
+  api: Api,
+  shares: readonly Share[],
+  path: string,
+  approvers: readonly Recipient[],
+): Promise<readonly string[]> {
+  const readers = new Set<string>();
+  for (const { to } of shares.filter((each) => givesAccess(each) && path.startsWith(each.folder))) {
+    const { people = [], groups = [] } = (await membersOf(api, to).catch(orDenied)) ?? {};
+    for (const id of [to.id, ...people, ...groups]) readers.add(id);
+  }
+  return approvers
+    .filter(({ id }) => !readers.has(id))
+    .map(
+      (to) =>
+        `Without a share or a policy for ${path}, ${named(to)} sees which keys change, but no values. To show them, add a share as viewer.`,
+    );
 }
 
 /** Names the editors whose changes nobody can approve. */

@@ -23,15 +23,15 @@ export function roleAmong(holders: readonly Pick<NamedHolder, "kind" | "id">[]):
 /** Returns the steps that end an application. A role with further policies is not its own. */
 export async function endOfCredentials(api: Api, name: string): Promise<readonly Step[]> {
   const holders = await holdersOf(api, name);
-  const role = roleAmong(holders);
-  const isOwn =
-    role !== undefined && (await read<{ token_policies: string[] }>(api, role))?.token_policies.join() === name;
+  const roles: string[] = [];
+  for (const role of holders.flatMap((each) => roleAmong([each]) ?? []))
+    if ((await read<{ token_policies: string[] }>(api, role))?.token_policies.join() === name) roles.push(role);
   const tokens = holders.filter(({ kind }) => kind === "token");
   const revoke = async (): Promise<void> => {
     for (const { id } of tokens) await write(api, "auth/token/revoke-accessor", { accessor: id });
   };
   return [
-    ...(isOwn ? [{ text: `Delete the role ${role}`, run: () => remove(api, role) }] : []),
+    ...roles.map((role) => ({ text: `Delete the role ${role}`, run: () => remove(api, role) })),
     ...(tokens.length > 0 ? [{ text: `Revoke the tokens with the policy ${name}`, run: revoke }] : []),
     { text: `Delete the policy ${name}`, run: () => remove(api, policyPath(name)) },
   ];

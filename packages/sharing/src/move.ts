@@ -69,6 +69,7 @@ export async function planMove(api: Api, move: Move): Promise<MovePlan> {
     if (!from.path.startsWith(folder) && (isAround || (isFolder && !folder.startsWith(from.path))))
       notes.push(`The share of ${folder} gives ${named(holder)} access to ${isAround ? to.path : folder}.`);
   }
+  notes.push(...awaitingApprovers(target?.shares ?? [], move));
   return { carried: moving.map(described), obstacles, notes };
 }
 
@@ -79,7 +80,15 @@ export async function finishMove(api: Api, move: Move, carried: readonly string[
   const steps = carried.map((share) =>
     left.has(share) ? `The share with ${share} stays behind.` : `Moved the share with ${share}.`,
   );
-  return { steps, notes };
+  const [from, to] = [move.from.path, move.to.path];
+  const hasLeft = (approver: StoredShare): boolean => {
+    const before = described({ ...approver, folder: from + approver.folder.slice(to.length) });
+    return carried.includes(before) && !left.has(before);
+  };
+  const arrived = move.isPartial ? [] : ((await listShares(api, to).catch(orDenied))?.shares ?? []);
+  const isFreed = arrived.some((each) => !givesAccess(each) && each.folder.startsWith(to) && hasLeft(each));
+  const protection = `The protection in ${from} has moved to ${to}. Later secrets in ${from} do not have it.`;
+  return { steps, notes: isFreed ? [...notes, protection] : notes };
 }
 
 /** Moves the shares that are still at the old path, and returns the server's warnings. No editor is ever without its gate. */
@@ -107,6 +116,17 @@ export async function moveShares(api: Api, { from, to, isPartial }: Move): Promi
     );
   await run(leaving.filter((each) => givesAccess(each) || !isPartial).map((each) => removal(api, each)));
   return notes;
+}
+
+/** Names the protections that only the destination is under. */
+function awaitingApprovers(shares: readonly StoredShare[], { from, to }: Move): readonly string[] {
+  const approvers = shares.filter(
+    (each) => !givesAccess(each) && to.path.startsWith(each.folder) && !from.path.startsWith(each.folder),
+  );
+  return [...Map.groupBy(approvers, (each) => each.folder)].map(
+    ([folder, all]) =>
+      `${folder} is protected, so ${all.map((each) => named(each.to)).join(" or ")} approves changes of ${to.path}.`,
+  );
 }
 
 function sharesWithin(shares: readonly StoredShare[], { path }: Folder): readonly StoredShare[] {

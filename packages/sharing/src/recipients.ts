@@ -2,7 +2,7 @@
 import { backendOf, CATALOGUE } from "@strongroom/catalogue";
 import { type Api, hasStatus, list, orDenied, read, SharingError, write } from "./api.ts";
 import { loginName } from "./directory.ts";
-import { type HolderBody, listShares, type RunOptions } from "./share.ts";
+import { type HolderBody, listShares, merges, type RunOptions } from "./share.ts";
 
 export interface LoginMount {
   /** Such as `auth/userpass/`. */
@@ -12,7 +12,7 @@ export interface LoginMount {
 }
 
 /**
- * Takes an ID, or the name of an entity, a login, a user or a group in any case. Except in a plan, a user who has never logged
+ * Takes an ID, or the name of an entity, a login, a user or a group in any case, or `application:NAME`. Except in a plan, a user who has never logged
  * in gets the entity that the first login would create. Throws `SharingError`.
  */
 export async function requireHolder(
@@ -29,8 +29,19 @@ export async function requireHolder(
   if (holder !== undefined && holder.state !== "deleted") return holder;
   if (given.startsWith("policy:"))
     throw new SharingError(`${JSON.stringify(given)} names no policy of this namespace. Write the policy first.`);
+  if (given.startsWith("application:")) {
+    throw new SharingError(
+      merges(await listShares(api, folder))
+        ? `${JSON.stringify(given)} names no application with a share. Create one with -app=METHOD.`
+        : "The server is too old to find an application by its name. Upgrade all members of the cluster first.",
+    );
+  }
+  const application = /^[a-z0-9-]+$/.test(given) && (await find(`application:${given}`));
   throw new SharingError(
-    `No person or group of this namespace is named ${JSON.stringify(given)}. Invite the person first, or give a login with its auth method, such as userpass-mia.`,
+    `No person or group of this namespace is named ${JSON.stringify(given)}. ` +
+      (application
+        ? `For the application, give application:${given}.`
+        : "Someone with single sign-on must log in once, with a role that has a name_claim. Invite only a person without a login."),
   );
 }
 

@@ -10,6 +10,12 @@ export interface HeldRequest<Value = unknown> {
   readonly request_data: Readonly<Record<string, Value>> | null;
   /** `keys` are those that a write gives, unless it has other parameters too. */
   readonly secret?: { readonly name: string; readonly title: string; readonly keys: readonly string[] | null };
+  /** For every request about secrets. A server before release 0.7.0 does not send it. */
+  readonly effect?: SecretsEffect<Value>;
+  /** The last approval applies this change, so its requester does not run it. */
+  readonly apply_on_approval?: boolean;
+  /** The versions that a change has written. */
+  readonly applied?: readonly AppliedSecret[];
   /** Stands for that of `change`, where there is none. */
   readonly outdated?: boolean;
   readonly obstacle?: string;
@@ -37,6 +43,35 @@ export interface Decision {
   readonly entity_name: string;
   readonly alias_names?: readonly string[];
   readonly time: string;
+}
+
+/** The secrets and keys that a held request adds, changes or removes. */
+export interface SecretsEffect<Value = unknown> {
+  readonly title: string;
+  /** Empty for a read, and once the request has ended. */
+  readonly secrets: readonly AffectedSecret<Value>[];
+  /** The number of secrets that a list leaves out. */
+  readonly more_secrets: number;
+  /** Sentences on the protection and the shares that leave with a move. */
+  readonly notes: readonly string[];
+  readonly has_values: boolean;
+}
+
+export interface AffectedSecret<Value = unknown> {
+  readonly name: string;
+  readonly kind: "added" | "changed" | "removed";
+  /** The secret whose values it gets. */
+  readonly from?: string;
+  /** Null if the request changes no single keys. */
+  readonly keys: readonly ChangeEntry<Value>[] | null;
+  readonly more_keys: number;
+}
+
+export interface AppliedSecret {
+  readonly path: string;
+  readonly name: string;
+  readonly version: number;
+  readonly warnings?: readonly string[];
 }
 
 /** What a held write would do to its object now. */
@@ -78,6 +113,12 @@ export interface NamedHolder {
   readonly created_by?: string;
   /** The logins that have made the secret IDs of a role, or that of a token's login. */
   readonly credential_owners?: readonly string[];
+  /** The present IDs of those makers' entities. Missing in the response of release 0.6.0, like the next two. */
+  readonly credential_owner_ids?: readonly string[];
+  /** The entities of a token, a role, a link or a webhook, and those of the tokens that have created it. */
+  readonly entity_ids?: readonly string[];
+  /** The auth method whose logins decide about the members of an external group. */
+  readonly auth_path?: string;
   /** The path that has issued these batch tokens. */
   readonly login_path?: string;
   readonly expire_time?: string;
@@ -138,7 +179,7 @@ type Items<T> = readonly Readonly<T & { state: string }>[];
 /** The response of `sys/offboard`. */
 export interface OffboardingReport {
   readonly client: { readonly name: string };
-  /** Missing in a plan. */
+  /** True if the access has ended. Missing in a plan. */
   readonly clean?: boolean;
   readonly logins: Items<{ kind: string; name: string }>;
   readonly tokens: Items<{
@@ -161,6 +202,11 @@ export interface OffboardingReport {
     detail: string;
     via?: string[];
   }>;
+  /** What the operator must judge. Missing in the response of release 0.6.0, like the next two. */
+  readonly review?: readonly Readonly<Record<"kind" | "name" | "detail", string>>[];
+  /** The number of secrets besides the listed ones that the client could read. */
+  readonly readable?: { readonly count: number; readonly complete: boolean };
+  readonly not_searched?: readonly string[];
   readonly needs_self?: boolean;
   /** Says what the verdict does not cover. */
   readonly unchecked?: string;

@@ -20,8 +20,10 @@ export interface Share {
 }
 
 export interface StoredShare extends Share {
-  /** A time in RFC 3339, or empty. */
+  /** Its own end: a time in RFC 3339, or empty. */
   readonly expiration: string;
+  /** The same, or the earlier end of its policy or of its giver's access. */
+  readonly end: string;
   readonly state: HolderBody["state"];
 }
 
@@ -33,7 +35,10 @@ export interface HolderBody {
   readonly state: "enabled" | "disabled" | "deleted";
 }
 
-type ShareBody = Pick<StoredShare, "folder" | "role" | "expiration"> & { readonly holder: HolderBody };
+type ShareBody = Pick<StoredShare, "folder" | "role" | "expiration"> & {
+  readonly holder: HolderBody;
+  readonly end_time?: string;
+};
 
 export interface Listing {
   /** Those of the folder, and of the folders above and below it. */
@@ -42,6 +47,12 @@ export interface Listing {
   readonly refusal: string;
   /** `shares` counts those of all folders. */
   readonly found?: HolderBody & { readonly shares: number };
+  /** The approvers in the gates of release 0.5.0. A server of release 0.6.0 sends no such list. */
+  readonly former_approvers?: readonly {
+    readonly folder: string;
+    readonly policy: string;
+    readonly holders: readonly HolderBody[];
+  }[];
   readonly obstacles?: readonly string[];
   /** The policies that restrict the source of a move, and not its destination. */
   readonly left_policies?: readonly string[];
@@ -89,10 +100,11 @@ export async function listShares(
     enclosing = [],
     ...rest
   } = data as Listing & { key_info?: Record<string, ShareBody>; enclosing?: ShareBody[] };
-  const shares = [...enclosing, ...Object.values(below)].map(({ folder: at, role, expiration, holder }) => ({
+  const shares = [...enclosing, ...Object.values(below)].map(({ folder: at, role, expiration, end_time, holder }) => ({
     folder: at,
     role,
     expiration,
+    end: end_time ?? expiration,
     to: recipientOf(holder),
     state: holder.state,
   }));
@@ -101,10 +113,20 @@ export async function listShares(
 }
 
 /** Works like `listShares`, and also throws if the folder cannot be shared. */
+export async function listShareable(api: Api, folder: string): Promise<Listing> {
+  const listing = await listShares(api, folder);
+  if (listing.refusal) throw new SharingError(`${JSON.stringify(folder)} cannot be shared: ${listing.refusal}.`);
+  return listing;
+}
+
+/** Returns the shares of `listShareable`. */
 export async function sharesAround(api: Api, folder: string): Promise<readonly StoredShare[]> {
-  const { shares, refusal } = await listShares(api, folder);
-  if (refusal) throw new SharingError(`${JSON.stringify(folder)} cannot be shared: ${refusal}.`);
-  return shares;
+  return (await listShareable(api, folder)).shares;
+}
+
+/** True if the server knows the field `merge` of a share, and `application:NAME`. Release 0.6.0 knows neither. */
+export function merges({ former_approvers: former }: Listing): boolean {
+  return former !== undefined;
 }
 
 export function recipientOf({ kind, id, name, label }: Omit<HolderBody, "state">): Recipient {
@@ -117,7 +139,7 @@ export function recipientOf({ kind, id, name, label }: Omit<HolderBody, "state">
 export function writing(
   api: Api,
   share: Share,
-  end: { readonly ttl?: number; readonly expiration?: string } = {},
+  end: { readonly ttl?: number; readonly expiration?: string; readonly merge?: true } = {},
 ): Step {
   return { text: `Add ${described(share)}`, run: async () => (await write(api, pathOf(share), end)).warnings };
 }

@@ -10,9 +10,11 @@ export const HOLD_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(3));
 export const HOLD_VERSION = 8;
 
 export interface Hold {
-  /** The log time of the snapshot. */
+  /** The restored moment: the log time of the snapshot, or of the last entry that was replayed after it. */
   readonly snapshotMs: number;
   readonly restoredMs: number;
+  /** True if the restore has replayed the archived log to its end. */
+  readonly reachedArchiveEnd?: boolean | undefined;
 }
 
 /** The row with the times of the restores that the cluster descends from, the last one last. It holds nothing back. */
@@ -22,16 +24,19 @@ export const OLD_MEMBERS_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.
 /** The id in that row that stands for the nodes which an unused join token could still admit. */
 export const UNKNOWN_MEMBER = 0;
 
-const FORMAT = 1;
+/** The first byte says where the restore has ended. Releases up to 0.6.0 write 1, and do not read it. */
+const ENDED = { earlier: 1, atArchiveEnd: 2 } as const;
 const HOLD_BYTES = 13;
 
-export function encodeHold({ snapshotMs, restoredMs }: Hold): Uint8Array {
-  return new ByteWriter(HOLD_BYTES).u8(FORMAT).u48(snapshotMs).u48(restoredMs).finish();
+export function encodeHold({ snapshotMs, restoredMs, reachedArchiveEnd }: Hold): Uint8Array {
+  const ended = reachedArchiveEnd === true ? ENDED.atArchiveEnd : ENDED.earlier;
+  return new ByteWriter(HOLD_BYTES).u8(ended).u48(snapshotMs).u48(restoredMs).finish();
 }
 
 export function decodeHold(value: Uint8Array): Hold {
   const reader = new ByteReader(value, 1);
-  return { snapshotMs: reader.u48(), restoredMs: reader.u48() };
+  const times = { snapshotMs: reader.u48(), restoredMs: reader.u48() };
+  return value[0] === ENDED.atArchiveEnd ? { ...times, reachedArchiveEnd: true } : times;
 }
 
 /** The value is one encoded hold for each restore. */

@@ -36,7 +36,7 @@ export interface TransactionOptions extends WaitOptions {
   readonly byReadSet?: boolean;
   /**
    * If true, a write to a busy row may share a command, and so its revision, with others. Its body must not wait for
-   * another transaction, and its caches must respect `Transaction.earlier`.
+   * another transaction, and its caches must respect `Transaction.seesUncommitted`.
    */
   readonly sharesCommit?: boolean;
   /** The pacer of the request or job. Each run of the body first gives way to other work. */

@@ -163,7 +163,7 @@ it("gives every history of racing transactions a serial order, and each request 
   const minutes = Number(process.env["MODEL_MINUTES"] ?? 0);
   const first = Number(process.env["STRONGROOM_SEED"] ?? (minutes > 0 ? randomInt(1e9) : 1));
   let [runs, passengers] = [0, 0];
-  for (; runs < 100 || process.cpuUsage().user < minutes * 60e6; runs++) {
+  for (; runs < 1000 || process.cpuUsage().user < minutes * 60e6; runs++) {
     passengers += await check(first + runs).catch((cause) => {
       throw new Error(`repeat it with STRONGROOM_SEED=${first + runs}`, { cause });
     });

@@ -96,6 +96,35 @@ describe("Transaction", () => {
     expect(transaction.draft()).toEqual({ guards: [{ kind: "absent", key: key(1) }], mutations: [] });
   });
 
+  it("deletes a row that only an earlier write of its shared commit has created", () => {
+    const earlier = new Map([[mapKey(key(1)), { kind: "put", key: key(1), term: 1, value: value(1) } as const]]);
+    const transaction = new Transaction(new MemoryStore().localSnapshot(), { earlier });
+    expect(transaction.get(key(1))?.value).toEqual(value(1));
+    transaction.delete(key(1));
+    expect(transaction.get(key(1))).toBeUndefined();
+    expect(transaction.draft()).toEqual({
+      guards: [{ kind: "absent", key: key(1) }],
+      mutations: [{ kind: "delete", key: key(1) }],
+    });
+  });
+
+  it("says if it sees its own or earlier writes, and can read past them", () => {
+    const [writer, row] = [begin(1), mapKey(key(1))];
+    expect([writer.seesUncommitted, writer.seesUncommittedAt(row)]).toEqual([false, false]);
+    writer.put(key(1), 1, value(9));
+    const earlier = new Map(writer.draft().mutations.map((mutation) => [mapKey(mutation.key), mutation]));
+    const passenger = new Transaction(new MemoryStore().localSnapshot(), { earlier });
+    for (const each of [writer, passenger]) {
+      expect([each.seesUncommitted, each.seesUncommittedAt(row), each.seesUncommittedAt("")]).toEqual([
+        true,
+        true,
+        false,
+      ]);
+      expect(each.committed().seesUncommitted).toBe(false);
+    }
+    expect([writer, passenger].map((each) => each.committed().get(key(1))?.value)).toEqual([value(1), undefined]);
+  });
+
   it("orders term and epoch before the rows, each once", () => {
     const store = new MemoryStore();
     store.install([{ key: EPOCH_KEY, term: 0, value: value(0) }]);

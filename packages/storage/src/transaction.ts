@@ -45,7 +45,7 @@ export class Transaction {
   readonly readSet: Pick<ReadSet, "row" | "all"> | undefined;
   /**
    * In a shared commit, the writes of the transactions before this one, by `mapKey`. They lie over the snapshot and may
-   * never commit, so no cache may keep what this transaction reads, or answer for these rows.
+   * never commit. A cache asks `seesUncommitted`.
    */
   readonly earlier: ReadonlyMap<string, Mutation> | undefined;
   /** True if this run must not follow the earlier writes, and is therefore discarded. */
@@ -86,9 +86,23 @@ export class Transaction {
     return this.#writes.size > 0;
   }
 
-  /** True if the transaction puts or deletes the row whose key has this `mapKey`. */
-  hasWritten(id: string): boolean {
-    return this.#writes.has(id);
+  /**
+   * True if reads can return writes that may never commit: the transaction's own, or the earlier ones of its shared commit.
+   * No cache may keep what such a transaction reads (ADR 111).
+   */
+  get seesUncommitted(): boolean {
+    return this.#writes.size > 0 || this.earlier !== undefined;
+  }
+
+  /** True if such a write covers the row whose key has this `mapKey`. No cache may answer for that row. */
+  seesUncommittedAt(id: string): boolean {
+    return this.#writes.has(id) || this.earlier?.has(id) === true;
+  }
+
+  /** Returns a transaction that reads only the snapshot, to fill a cache of rows that requests need after their first write. */
+  committed(): Transaction {
+    if (!this.seesUncommitted) return this;
+    return new Transaction(this.#snapshot, { readOnly: true, pacer: this.pacer, readSet: this.readSet });
   }
 
   /** Reads and guards the row. A row that this transaction itself wrote has `ABSENT_REVISION` and needs no guard. */

@@ -1,7 +1,7 @@
 /** The ways of values from secret to secret in one namespace, through chains and through references that have ended. */
 import type { Namespace } from "@strongroom/core/common";
 import type { MountTable } from "@strongroom/core/mounts";
-import { type Flow, type FlowEnd, flatMapPaced, type Pacer } from "@strongroom/logical";
+import type { Flow, FlowEnd, Pacer } from "@strongroom/logical";
 import type { Review } from "./policies/review.ts";
 
 type Side = "source" | "follower";
@@ -24,7 +24,7 @@ export class Flows {
   readonly #pacer: Pacer;
   readonly #table: MountTable;
   readonly #at: Readonly<Record<Side, Map<string, Flow[]>>> = { source: new Map(), follower: new Map() };
-  /** The followers in mounts that are disabled, by their paths below these. */
+  /** The sources and followers in mounts that are disabled, by their paths below these. */
   readonly #disabled = new Map<string, Map<string, FlowEnd>>();
 
   private constructor(pacer: Pacer, table: MountTable) {
@@ -46,6 +46,10 @@ export class Flows {
       await pacer.step();
     }
     return flows;
+  }
+
+  get isEmpty(): boolean {
+    return this.#at.source.size === 0;
   }
 
   /** Returns the secrets whose values this one takes or has taken. */
@@ -72,20 +76,13 @@ export class Flows {
     });
   }
 
-  /** Returns the sources and the followers of the secrets that `selects` accepts. */
-  async partnersOf(selects: (secret: FlowEnd) => boolean): Promise<readonly FlowEnd[]> {
-    return await flatMapPaced(this.#pacer, [...this.#at.source.values()].flat(), ({ source, follower }) =>
-      selects(source) ? follower : selects(follower) ? source : [],
-    );
-  }
-
   /** Returns the paths under which the audit trail may have a secret. `*` stands for the unknown path of a disabled mount. */
   pathsOf({ mountUuid, mountPath = "*/", path }: FlowEnd): readonly string[] {
     const entry = this.#table.uuids.has(mountUuid) ? this.#table.byUuid.get(mountUuid)?.entry : undefined;
     return (entry === undefined ? [mountPath] : [entry.path, ...entry.formerPaths]).map((mount) => mount + path);
   }
 
-  /** Returns the followers in disabled mounts that a recorded path may have read. */
+  /** Returns the secrets in disabled mounts that a recorded path may have read. */
   disabledAt(path: string): readonly FlowEnd[] {
     if (this.#disabled.size === 0) return [];
     return [...path.matchAll(/\//g)].flatMap(({ index }) => {
@@ -96,15 +93,11 @@ export class Flows {
 
   #add(flow: Flow): void {
     for (const side of ["source", "follower"] as const) {
-      const id = idOf(flow[side]);
-      if (this.#at[side].get(id)?.push(flow) === undefined) this.#at[side].set(id, [flow]);
+      const end = flow[side];
+      if (this.#at[side].get(idOf(end))?.push(flow) === undefined) this.#at[side].set(idOf(end), [flow]);
+      if (this.#table.uuids.has(end.mountUuid)) continue;
+      this.#disabled.set(end.path, (this.#disabled.get(end.path) ?? new Map()).set(end.mountUuid, end));
     }
-    const { follower } = flow;
-    if (this.#table.uuids.has(follower.mountUuid)) return;
-    this.#disabled.set(
-      follower.path,
-      (this.#disabled.get(follower.path) ?? new Map()).set(follower.mountUuid, follower),
-    );
   }
 
   /** Follows keys, so a secret is not reached through a key that it does not take. Only a walk with `takes` can reach its start. */

@@ -4,6 +4,7 @@ import type { CoreServices, SystemBackend, SystemPath } from "@strongroom/core/e
 import { IDENTITY_MOUNT, SYSTEM_MOUNT, TOKEN_MOUNT } from "@strongroom/core/mounts";
 import { defineBackend, type MissingOperations } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
+import { changePath } from "./approvals/change-path.ts";
 import { approvalPaths } from "./approvals/paths.ts";
 import { auditDevicePath, auditPath } from "./audit/audit.ts";
 import { auditHashPath } from "./audit/audit-hash.ts";
@@ -229,7 +230,6 @@ const NAMESPACE_PATHS = [
   counterPaths,
   mountPaths("auth"),
   batchReadPath,
-  batchWritePath,
   bridgeStatusPaths,
   hashPaths,
   importRecordPaths,
@@ -285,7 +285,9 @@ const NAMESPACE_PATHS = [
 /** Endpoints that know all paths, these included. */
 const PATHS_ABOUT_PATHS = [
   approvalPaths,
+  batchWritePath,
   capabilitiesPaths,
+  changePath,
   consumerReportsPath,
   consumersPath,
   expiringPath,

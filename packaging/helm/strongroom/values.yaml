@@ -63,7 +63,7 @@ server:
   # restore block. Give a bucket's credentials through extraSecretEnvironmentVars or the service account.
   restore: {}
   # restore: { storage_type: aws-s3, aws_s3_bucket: backups, aws_s3_region: eu-west-1, path_prefix: strongroom }
-  # restore: { storage_type: local, path_prefix: /var/backups/strongroom }
+  # restore: { storage_type: local, path_prefix: /var/backups/strongroom, until: "2026-01-02T14:02:30Z" }
 
   # How pods join and unseal themselves: a seal stanza as in Vault's configuration. Without it, new pods need join tokens, and
   # restarted pods wait for key shares.

@@ -67,6 +67,7 @@ const restore: Drill = {
     await site.shell(0, `strongroom operator raft snapshot save ${backup}`);
     await site.write("auth/token/revoke", { token });
     await cluster.request(0, { method: "DELETE", path: "sys/policies/acl/old" });
+    await site.write("sys/quotas/config", { enable_rate_limit_audit_logging: true });
     await cluster.kill(0);
     cpSync(join(site.dataPath(0), "audit"), records, { recursive: true });
     rmSync(site.dataPath(0), { recursive: true });
@@ -94,7 +95,6 @@ const restore: Drill = {
     assert.match(await unreconciled.run("operator raft hold status"), /withdrawn: sys\/policies\/acl\/old/);
     await cluster.request(0, { method: "DELETE", path: "sys/policies/acl/old" });
     await unreconciled.run("operator raft hold done", { values: { PATH: "sys/policies/acl/old" } });
-    await unreconciled.run("operator raft hold done", { values: { PATH: "since-restore" } });
     await unreconciled.cleared();
 
     const tasks = await onCall.paged("restore_tasks");
@@ -115,6 +115,7 @@ const unheld: Drill = {
     await headsReported(site.cluster, site.dataPath(0));
     await site.shell(0, `strongroom operator raft snapshot save ${backup}`);
     await site.write("auth/token/revoke", { token });
+    await site.cluster.request(0, { method: "DELETE", path: "sys/policies/acl/former" });
     await site.cluster.kill(0, "SIGTERM");
     cpSync(join(site.dataPath(0), "audit"), records, { recursive: true });
     rmSync(site.dataPath(0), { recursive: true });
@@ -123,8 +124,8 @@ const unheld: Drill = {
     const remedy = await onCall.paged("restore_unreconciled");
     await remedy.run("operator raft hold reconcile", { values: { AUDIT_FILES: records } });
     assert.equal((await site.cluster.request(0, { method: "GET", path: "auth/token/lookup-self", token })).status, 403);
-    assert.match(await remedy.run("operator raft hold status"), /access: since-restore/);
-    await remedy.run("operator raft hold done", { values: { PATH: "since-restore" } });
+    assert.match(await remedy.run("operator raft hold status"), /withdrawn: sys\/policies\/acl\/former/);
+    await remedy.run("operator raft hold done", { values: { PATH: "sys/policies/acl/former" } });
     await remedy.cleared();
   },
 };

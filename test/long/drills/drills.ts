@@ -1,3 +1,4 @@
+import { ARCHIVE_DRILLS } from "./archive-drills.ts";
 import { BACKUP_DRILLS } from "./backup-drills.ts";
 import { DISK_DRILLS } from "./disk-drills.ts";
 import { DISTANCE_DRILLS } from "./distance-drills.ts";
@@ -18,5 +19,6 @@ export const DRILLS: readonly Drill[] = [
   ...MOVE_DRILLS,
   ...SET_UP_DRILLS,
   ...BACKUP_DRILLS,
+  ...ARCHIVE_DRILLS,
   ...PLAN_DRILLS,
 ];

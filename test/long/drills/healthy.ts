@@ -50,7 +50,12 @@ async function setUp(site: Site): Promise<void> {
   const trail = join(site.directory, "trail");
   mkdirSync(trail);
   await site.write("sys/audit/trail", { type: "file", options: { file_path: join(trail, "audit.log") } });
-  const schedule = { interval: "1m", storage_type: "local", path_prefix: join(site.directory, "backups") };
+  const schedule = {
+    interval: "1m",
+    log_window: "3m",
+    storage_type: "local",
+    path_prefix: join(site.directory, "backups"),
+  };
   await site.write("sys/storage/raft/snapshot-auto/config/often", schedule);
   for (let key = 0; key < KEYS; key++) await site.write(`secret/data/${key}`, { data: { password: "first" } });
   await site.write("secret/rotation/0", { period: "20s", key: "password" });

@@ -67,9 +67,14 @@ const backups: Drill = {
     await site.write(SCHEDULE, { interval: "24h", storage_type: "local", path_prefix: first });
     await site.write("sys/plan", { shared_backups: true });
     await onCall.until("the first backup", async () => (await newest()).includes(first));
+    // A file in place of the folder keeps the leader from replacing the backup.
     rmSync(first, { recursive: true });
-    const gone = await onCall.paged("backup_unreadable", 1);
-    await gone.run("write", { values: { FOLDER: second } });
+    writeFileSync(first, "");
+    const gone = await onCall.paged("backup_unreadable");
+    gone.says("correct the schedule");
+    await site.write(SCHEDULE, { path_prefix: second });
+    rmSync(first);
+    assert.match(await gone.run("operator raft snapshot take"), /is verified/);
     await gone.cleared();
 
     renameSync(second, first);

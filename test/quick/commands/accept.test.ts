@@ -9,7 +9,8 @@ it("accepts a condition, which status and diagnose still show", async () => {
   for (const flags of ["-for=1d", "-withdraw -subject=a"])
     expect(await shown(`operator accept ${flags} backup_unscheduled`)).toContain("Give either");
   expect(await shown("operator accept -reason=Soon -for=30d backup_unscheduled")).toContain("until 2030-01-31");
-  const line = "The plan asks for backups, but none is scheduled. Accepted until 2030-01-31T00:00:00Z. Soon";
+  const line =
+    "Backups are getting too old: the plan asks for them, but none is scheduled. Accepted until 2030-01-31T00:00:00Z. Soon";
   expect(await shown("status")).toContain(`[accepted] backup_unscheduled: ${line}`);
   expect(await shown("operator diagnose")).toContain(`[skipped]  ${line}`);
   await site.run("operator accept -withdraw backup_unscheduled");

@@ -2,9 +2,7 @@
 import { createSecretKey } from "node:crypto";
 import { invalid } from "@strongroom/logical";
 import { jwkOf, jws, newKey } from "@strongroom/secrets/testing";
-import { OLD_MEMBERS_KEY, runTransaction } from "@strongroom/storage";
-import { describe, expect, it, vi } from "vitest";
-import { BridgeEnds } from "../logins/bridge-ends.ts";
+import { expect, it, vi } from "vitest";
 import { asWritten, type Change, HOLD, restored, works } from "./restored-site.ts";
 import { Site } from "./site.ts";
 
@@ -56,11 +54,8 @@ it("keeps expiring from an all-clear until the secrets that a leaver knew are de
   expect(await expiring()).toMatch(doubt);
   expect(site.shown(await site.run("expiring -within=1s -namespace=team"))).toMatch(doubt);
   await reconcile();
-  await site.run(`${HOLD} done since-restore`);
-  expect(await expiring()).toContain("due_secret | secret/db");
-  await site.put("db", { value: 2 });
   expect(await expiring()).toMatch(doubt);
-  await site.run(`${HOLD} done secret/data/db`);
+  await site.run(`${HOLD} done sys/offboard/mia`);
   expect(await expiring()).toBe("Nothing needs attention within 1s, among the objects that this token may read.");
 });
 
@@ -86,7 +81,7 @@ it.each(["run", "refuse", "withdraw"])("does not revive a request that `approval
     for (const each of [approved, pending]) await old.write(`sys/approvals/${step}`, each, { token });
   });
   await reconcile();
-  expect.soft(await tasks()).toEqual(["no records node-1"]);
+  expect.soft(await tasks()).not.toContainEqual(expect.stringMatching(/^(?:access|withdrawn)/));
   const ended = "has ended, because the cluster was restored";
   await expect(site.write("sys/approvals/run", approved, { token: ann.token })).rejects.toThrow(ended);
   await expect(site.write("sys/control-group/authorize", pending, { token: bob.token })).rejects.toThrow(ended);
@@ -96,43 +91,13 @@ it.each(["run", "refuse", "withdraw"])("does not revive a request that `approval
   expect(await works(site.write("sys/approvals/run", fresh, { token: ann.token }))).toBe(true);
 });
 
-it("names each client whose change of access has the same path as another's", async () => {
-  const old = await Site.open();
-  await old.policy("groups", { "identity/group": "update" });
-  const people = [await old.person("dan", ["groups"]), await old.person("ann", ["groups"])];
-  const { reconcile, records } = await restored(old, async () => {
-    for (const [i, { token }] of [...people, ...people].entries())
-      await old.write("identity/group", { name: `g${i}` }, { token });
-  });
-  const withCopy = await reconcile(asWritten, `${records()} `);
-  expect(withCopy.replace(/\s+/g, " ")).toContain("The records have 4 such requests, by userpass-dan, userpass-ann");
-});
-
-it("leaves a task about access if a node may have joined after the backup", async () => {
-  const old = await Site.open();
-  const { reconcile, tasks } = await restored(old, () => old.write("sys/storage/raft/join-token"));
-  await reconcile();
-  expect(await tasks()).toContain("access sys/storage/raft/join-token");
-});
-
-it.each([
-  ["1,0", true],
-  ["1", false],
-])("leaves that task for a join token that was unused at the backup (members %s)", async (members, isListed) => {
-  const old = await Site.open();
-  const { site, reconcile, tasks } = await restored(old, () => old.put("db"));
-  const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
-  await runTransaction(site.node.store, (tx) => tx.put(OLD_MEMBERS_KEY, 0, Buffer.from(members)), wait);
-  await reconcile();
-  expect((await tasks()).includes("access sys/storage/raft/join-token")).toBe(isListed);
-  expect(await site.read("sys/storage/raft/hold")).toMatchObject({ snapshot_members: ["1"] });
-});
-
 it("revokes a token of the backup whose creation a fast clock has dated after it", async () => {
   const old = await Site.open();
   let token = "";
   const create = async () => ({ token } = await old.logIn("auth/token/create", {}));
-  const { site, reconcile } = await restored(old, () => old.write("auth/token/revoke", { token }), create);
+  const { site, reconcile } = await restored(old, () => old.write("auth/token/revoke", { token }), {
+    afterHeads: create,
+  });
   await reconcile((line) => line.replace("T00:10:", "T00:15:"));
   expect(await works(site.read("auth/token/lookup-self", { token }))).toBe(false);
 });
@@ -143,9 +108,8 @@ it("keeps expiring from an all-clear while a mark is lost", async () => {
   const ann = await old.person("ann");
   const { site, reconcile, tasks } = await restored(old, () => old.write("sys/expiring/mark/secret/data/db"));
   await reconcile();
-  await site.run(`${HOLD} done since-restore`);
   expect(site.shown(await site.run({ line: "expiring -within=1s", token: ann.token }))).toContain("may be incomplete");
-  expect(await tasks()).toContain("access sys/expiring/mark/secret/data/db");
+  expect(await tasks()).toContain("write sys/expiring/mark/secret/data/db");
 });
 
 it("repeats a logout once, and keeps the token's children", async () => {
@@ -165,13 +129,6 @@ it("ends a token whose last use has no recorded response", async () => {
   const { site, reconcile } = await restored(old, () => old.read("sys/mounts", { token }));
   await reconcile(unanswered);
   expect(await works(site.read("sys/mounts", { token }))).toBe(false);
-});
-
-it("lists the deletion of an object that was then written anew", async () => {
-  const old = await Site.open();
-  await old.person("ann");
-  const { reconcile } = await restored(old, () => old.session("auth disable userpass", "auth enable userpass"));
-  expect(await reconcile()).toMatch(/withdrawn: sys.auth.userpass.*\n.*deleted and then written anew/);
 });
 
 it.each([
@@ -219,7 +176,7 @@ it("lists a one-time password that was used", async () => {
   const { key: otp } = await old.write("ssh/creds/web", { ip: "127.0.0.1" });
   const { site, reconcile, tasks } = await restored(old, () => old.write("ssh/verify", { otp }));
   await reconcile();
-  expect(await tasks()).toContain("withdrawn ssh/verify");
+  expect(await tasks()).toContain("withdrawn ssh/creds/web");
   await site.run("lease revoke -sync -prefix ssh/creds");
   expect(await works(site.write("ssh/verify", { otp }))).toBe(false);
 });
@@ -269,7 +226,6 @@ it("lists what ACME clients have ended, and not what they have read", async () =
   expect(await tasks()).toEqual([
     ...[dropped, closed.kid, rekeyed.kid].map((url) => url.replace(base, "withdrawn pki/acme/")),
     `withdrawn pki/eab/${binding.id}`,
-    "no records node-1",
   ]);
 });
 
@@ -322,7 +278,7 @@ it.each([
   });
   const slow: Change = (line) => line.replace(time, shownTime);
   const shown = await reconcile(slow);
-  expect(await tasks()).toEqual(["withdrawn sys/offboard/ann", "no records node-1", "write secret/data/db"]);
+  expect(await tasks()).toEqual(["write secret/data/db", "withdrawn sys/offboard/ann"]);
   expect(shown).toContain("The backup may have it");
   expect(await works(site.read("auth/token/lookup-self", { token }))).toBe(true);
   expect(await works(site.read("auth/token/lookup-self", { token: bob.token }))).toBe(false);
@@ -336,18 +292,7 @@ it("does not repeat an offboarding that a fast clock has dated after the backup"
   await old.write(`identity/entity/id/${id}`, { disabled: false });
   const { reconcile, tasks } = await restored(old, async () => {});
   expect(await reconcile((line) => line.replace("T00:00:", "T00:15:"))).toContain("nothing to revoke again");
-  expect(await tasks()).toEqual(["no records node-1"]);
-});
-
-it("lists a write that a slow clock has dated before another node's deletion", async () => {
-  const old = await Site.open();
-  const { reconcile, tasks } = await restored(old, async () => {
-    await old.data("delete", "sys/policies/acl/staff");
-    await old.policy("staff", { a: "read" });
-  });
-  const moved = (line: string) => line.replace("T00:20", "T00:15").replace(/"stream":"\d{6}/, '"stream":"000009');
-  await reconcile((line) => (/"operation":"(?:create|update)".*acl.staff/.test(line) ? moved(line) : line));
-  expect(await tasks()).toContain("write sys/policies/acl/staff");
+  expect(await tasks()).toEqual([]);
 });
 
 it("repeats an offboarding without a recorded response only if its path has the client's ID", async () => {
@@ -414,72 +359,9 @@ it("lists another gap, and a later change, under a path that was marked as done"
   });
   const without = (lost: RegExp) => reconcile((line) => (lost.test(line) ? "" : line));
   await without(/T00:20:01.*acl.staff/);
-  await site.run(`${HOLD} done gap-1 node-1 sys/ secret/`);
+  await site.run(`${HOLD} done gap-1 sys/ secret/`);
   await without(/T00:20:01.*acl.staff/);
   expect(await tasks()).toEqual([]);
   await without(/data.first/);
-  expect(await tasks()).toEqual([
-    "access first:sys/policies/acl/staff",
-    "access sys/policies/acl/staff",
-    "no records gap-1",
-  ]);
-});
-
-it.each(["before", "after", "never"])("lists the logins of a bridge that has opened: %s", async (opened) => {
-  const old = await Site.open();
-  const ends = await BridgeEnds.open(old);
-  if (opened === "before") await ends.openBridge();
-  const { reconcile, tasks } = await restored(old, async () => opened === "after" && (await ends.openBridge()));
-  await reconcile();
-  expect((await tasks()).filter((task) => task.startsWith("withdrawn "))).toEqual(
-    opened === "never" ? [] : ["withdrawn auth/approle/login", "withdrawn auth/userpass/login"],
-  );
-});
-
-describe("the credentials that a bridge has learned", () => {
-  const ROLE = "auth/approle/role/app";
-
-  /** After the backup, the old server loses `ada` and the secret ID `there`. `here` is destroyed only in the cluster. */
-  async function bridged(later: (ends: BridgeEnds) => unknown) {
-    const old = await Site.open();
-    const ends = await BridgeEnds.open(old);
-    await ends.openBridge();
-    for (const secret_id of ["there", "here", "kept"]) await ends.old.write(`${ROLE}/custom-secret-id`, { secret_id });
-    expect([await ends.user("pw"), await ends.app("there"), await ends.app("kept")]).toEqual(["ok", "ok", "ok"]);
-    const { site, reconcile } = await restored(old, async () => {
-      await ends.old.call("delete", "auth/userpass/users/ada");
-      await ends.old.write(`${ROLE}/secret-id/destroy`, { secret_id: "there" });
-      await old.write(`${ROLE}/secret-id/destroy`, { secret_id: "here" });
-      await later(ends);
-    });
-    const valid = async () => {
-      const names = (await works(site.write("auth/userpass/login/ada", { password: "pw" }))) ? ["ada"] : [];
-      for (const secret_id of ["there", "here", "kept"])
-        if (await works(site.write("auth/approle/login", { role_id: "app", secret_id }))) names.push(secret_id);
-      return names;
-    };
-    return { site, reconcile, valid };
-  }
-
-  it("end if the old server has deleted them, and the task's remedy ends the others", async () => {
-    const { site, reconcile, valid } = await bridged(() => {});
-    await reconcile(asWritten, "-plan ");
-    expect(await works(site.write("auth/approle/login", { role_id: "app", secret_id: "there" }))).toBe(true);
-    expect(await reconcile()).toContain("What the old server has deleted has ended");
-    expect(await valid()).toEqual(["here", "kept"]);
-    await site.write(`${ROLE}/secret-id/destroy`, { secret_id: "here" });
-    expect(await valid()).toEqual(["kept"]);
-  });
-
-  it.each<[string, (ends: BridgeEnds) => unknown]>([
-    ["the old server is down", (ends) => Object.assign(ends, { intercept: () => 503 })],
-    ["the bridge was closed since", (ends) => ends.ours.write("sys/bridge/close")],
-  ])("are left to the task's remedy if %s", async (_title, later) => {
-    const { site, reconcile, valid } = await bridged(later);
-    expect(await reconcile()).toContain("It was not compared with the old server");
-    expect(await valid()).toEqual(expect.arrayContaining(["ada", "there", "kept"]));
-    await site.write("auth/userpass/users/ada/password", { password: "new" });
-    for (const secret_id of ["there", "here"]) await site.write(`${ROLE}/secret-id/destroy`, { secret_id });
-    expect(await valid()).toEqual(["kept"]);
-  });
+  expect(await tasks()).toEqual(["no records gap-1", "access sys/policies/acl/staff"]);
 });

@@ -69,29 +69,30 @@ describe("a request at a gate", () => {
     expect(shown.replace(/(?<=Change ID: )\S+/, "<id>")).toMatchInlineSnapshot(`
       "$ approvals list
       ID | State | Requester | Request | Reason | Details
-      <accessor> | pending | ann | Change secret/db | leak | keys: password
+      <accessor> | pending | ann | Change secret/db | leak | writes password
       $ approvals watch -count=1
-      <accessor>  pending  ann  Change secret/db  leak  keys: password
+      <accessor>  pending  ann  Change secret/db  leak  writes password
       $ approvals run <accessor>
       ! POST sys/approvals/run: 400 * the request still needs 1 approval from the group "security"
       exit 2
       $ approvals approve <accessor>
+      Change secret/db
+
+      Secret | Key | Change
+      secret/db | password | written
+
+      written: gets a value, which is not compared with the old one, because you may not read the secret.
+
+      Change ID: <id>
+
       Key | Value
       ID | <accessor>
       State | approved
       Requester | ann
       Request | Change secret/db
       Reason | leak
-      Details | keys: password
       Approved by | bob
-      Expires | 2030-01-02T00:00:00Z
-
-      Name | Change
-      password | written
-
-      written: gets a value, which is not compared with the old one.
-
-      Change ID: <id>"
+      Expires | 2030-01-02T00:00:00Z"
     `);
     expect(await site.get("db")).toEqual({ password: "first" });
     expect(await site.run(ann(`approvals run -wait -field=version ${id}`))).toEqual({ code: 0, out: "2", err: "" });
@@ -217,5 +218,99 @@ describe("access request", () => {
       Success! You are a member of prod for 1h."
     `);
     expect(await may()).toBe("read\n");
+  });
+});
+
+describe("a held change", () => {
+  /** Ann asks to change two secrets of a folder that Bob approves. */
+  async function ask() {
+    const site = await Site.open();
+    await site.put("prod/db", { url: "old", user: "app" });
+    const [ann, bob] = [(await site.person("ann")).token, (await site.person("bob")).token];
+    for (const share of ["editor:ann", "viewer:bob", "prod/approver:bob"])
+      await site.write(`sys/shares/secret/${share}`);
+    const { metadata } = await site.read<{ metadata: { created_time: string } }>("secret/data/prod/db");
+    const secrets = [
+      {
+        path: "secret/data/prod/db",
+        version: 1,
+        created_time: metadata.created_time,
+        set: { url: "new" },
+        remove: ["user"],
+      },
+      { path: "secret/data/prod/mail", version: 0, set: { host: "smtp" } },
+    ];
+    await site.write("sys/change", { secrets, apply_on_approval: true }, { token: ann });
+    const { requests } = await site.read<{ requests: { id: string }[] }>("sys/approvals", { token: bob });
+    return { site, ann, bob, id: requests[0]?.id };
+  }
+
+  it("is shown by its keys before it is approved, and its author learns the versions", async () => {
+    const { site, ann, bob, id } = await ask();
+    const shown = await site.session(
+      { line: "approvals list", token: bob },
+      { line: `approvals show -values ${id}`, token: bob },
+      { line: `approvals approve ${id}`, token: bob },
+      { line: "approvals watch -mine -count=1", token: ann },
+    );
+    expect(shown.replaceAll(/(?<=Change ID: )\S+/g, "<id>")).toMatchInlineSnapshot(`
+      "$ approvals list
+      ID | State | Requester | Request | Reason | Details
+      <accessor> | pending | ann | Change 2 secrets in secret/prod/ | db: changes url and removes user; mail: adds host
+      $ approvals show -values <accessor>
+      Key | Value
+      ID | <accessor>
+      State | pending
+      Requester | ann
+      Request | Change 2 secrets in secret/prod/
+      Needs | 1 approval from "bob"
+      Waits for | "bob"
+      Applied by | the last approval
+      Expires | 2030-01-02T00:00:00Z
+
+      Secret | Key | Change | Before | After
+      secret/prod/db | url | changed | "old" | "new"
+      secret/prod/db | user | removed | "app"
+      secret/prod/mail (new) | host | added | "smtp"
+
+      Change ID: <id>
+      $ approvals approve <accessor>
+      Change 2 secrets in secret/prod/
+
+      Secret | Key | Change
+      secret/prod/db | url | changed
+      secret/prod/db | user | removed
+      secret/prod/mail (new) | host | added
+
+      approvals show -values prints the values, and is audited as a read.
+
+      Change ID: <id>
+
+      Key | Value
+      ID | <accessor>
+      State | applied
+      Requester | ann
+      Request | Change 2 secrets in secret/prod/
+      Details | secret/prod/db version 2; secret/prod/mail version 1
+      Approved by | bob
+      Ended by | bob
+      $ approvals watch -mine -count=1
+      <accessor>  applied  ann  Change 2 secrets in secret/prod/ | secret/prod/db version 2; secret/prod/mail version 1"
+    `);
+  });
+
+  it("is not approved at a terminal without a yes", async () => {
+    const { site, bob, id } = await ask();
+    expect((await site.run({ line: `approvals approve ${id}`, token: bob, answer: "no" })).code).toBe(1);
+    expect(await site.get("prod/mail")).toBeUndefined();
+  });
+
+  it("tells its approver and its author why it was not applied", async () => {
+    const { site, ann, bob, id } = await ask();
+    await site.call("delete", "sys/shares/secret/editor:ann");
+    const reason = "its author can no longer make it: permission denied (write 1: secret/data/prod/db)";
+    const approval = await site.run({ line: `approvals approve ${id}`, token: bob });
+    expect(approval).toMatchObject({ code: 2, err: expect.stringContaining(`not applied, because ${reason}`) });
+    expect((await site.run({ line: "approvals list -mine", token: ann })).out).toContain(reason);
   });
 });

@@ -1,5 +1,4 @@
 /** Random chains of copies and references, against a model of who knows which value. */
-import type { Verdict } from "@strongroom/runtime";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { works } from "./restored-site.ts";
@@ -44,10 +43,11 @@ const CHAINS = [
 const at = (section: string, name: string): string => name.replace("/", `/${section}/`);
 const folderOf = (name: string): string => name.slice(0, name.lastIndexOf("/"));
 
-/** Returns the value of each secret, and the values that each person has read. */
+/** Returns the value of each secret, the values that each person has read, and the people who have read each secret itself. */
 async function play(site: Site, steps: readonly Step[]) {
   const mounts = ["secret", "other"];
   const live = new Map<string, string>();
+  const readers = new Map<string, readonly string[]>();
   const people = [];
   await site.write("sys/mounts/other", { type: "kv-v2" });
   await site.policy("staff", { "+/data/*": "read" });
@@ -56,7 +56,9 @@ async function play(site: Site, steps: readonly Step[]) {
   const carry = (from: string, to: string | undefined, keeps = false) => {
     for (const [name, value] of below(from)) {
       if (to !== undefined) live.set(to + name.slice(from.length), value);
+      if (to !== undefined) readers.set(to + name.slice(from.length), readers.get(name) ?? []);
       if (!keeps) live.delete(name);
+      if (!keeps) readers.delete(name);
     }
   };
   const transfer = async (kind: string, from: string, destination: string, recursive = false) => {
@@ -72,9 +74,13 @@ async function play(site: Site, steps: readonly Step[]) {
     const from = [...live.keys()][first % live.size] ?? "";
     const [mount = ""] = from.split("/");
     const to = `${mounts[second >> 2]}/${["a/x", "a/y", "b/x", "b/y"][second % 4]}`;
-    const { token = "", knows } = people[second % people.length] ?? {};
+    const { id = "", token = "", knows } = people[second % people.length] ?? {};
     const actions = {
-      read: () => site.read(at("data", from), { token }).then(() => knows?.add(live.get(from))),
+      async read() {
+        await site.read(at("data", from), { token });
+        knows?.add(live.get(from));
+        readers.set(from, [...(readers.get(from) ?? []), id]);
+      },
       copy: () => transfer("copy", from, to),
       move: () => transfer("move", from, to),
       "copy folder": () => transfer("copy", folderOf(from), folderOf(to), true),
@@ -82,7 +88,7 @@ async function play(site: Site, steps: readonly Step[]) {
       write: () => create(to, "data", { data: { password: `v${i}` } }),
       follow: () => create(to, "references", { keys: { password: `${from}#password` } }),
       unfollow: () => site.data("delete", at("references", from)),
-      delete: () => site.data("delete", at("metadata", from)).then(() => live.delete(from)),
+      delete: () => site.data("delete", at("metadata", from)).then(() => carry(from, undefined)),
       async remount() {
         await site.write("sys/remount", { from: mount, to: `kv${i}` });
         mounts[mounts.indexOf(mount)] = `kv${i}`;
@@ -99,7 +105,7 @@ async function play(site: Site, steps: readonly Step[]) {
     for (const name of live.keys())
       live.set(name, (await site.read<{ data: { password: string } }>(at("data", name))).data.password);
   }
-  return { live, people };
+  return { live, people, readers };
 }
 
 async function followsWell(site: Site, name: string): Promise<boolean> {
@@ -107,38 +113,40 @@ async function followsWell(site: Site, name: string): Promise<boolean> {
   return reference?.keys[0]?.state === "current";
 }
 
-/** Each returns whether its list is complete, and the secrets that it names. */
-const COMMANDS = {
-  async offboard(site: Site, id: string) {
-    type Body = { data: { verdict: Verdict; secrets: { name: string }[] } };
-    const { data } = await site.json<Body>(`offboard -plan -format=json ${id}`);
-    return [data.verdict.answer, data.secrets.map(({ name }) => name)] as const;
-  },
-  async "kv unshare"(site: Site, id: string, folder: string) {
-    type Body = { data: { read_verdict: Verdict; read: string[] } };
-    const { data } = await site.json<Body>(`kv unshare -plan -format=json ${folder} ${id}`);
-    return [data.read_verdict.answer, data.read.map((path) => path.replace("/data/", "/"))] as const;
-  },
-};
+async function holdsAlways(law: (site: Site, played: Awaited<ReturnType<typeof play>>) => Promise<void>) {
+  const holds = async (steps: readonly Step[]) => {
+    const site = await Site.open();
+    await law(site, await play(site, steps));
+  };
+  const examples = CHAINS.map((chain): [Step[]] => [chain as unknown as Step[]]);
+  const steps = fc.array<Step>(STEP, { minLength: 4, maxLength: 10 });
+  await fc.assert(fc.asyncProperty(steps, holds), { seed: 1, numRuns: 25, examples, endOnFailure: true });
+}
 
-describe.each(Object.entries(COMMANDS))("%s", (_name, command) => {
-  it("names each secret with a known value, or has a doubt", { timeout: 60_000 }, async () => {
-    const answers = new Set<string>();
-    const holds = async (steps: readonly Step[]) => {
-      const site = await Site.open();
-      const { live, people } = await play(site, steps);
+describe("after moves, copies and references", { timeout: 60_000 }, () => {
+  it("offboard names each secret with a value that was read, and is certain of no other", async () => {
+    type Body = { data: { secrets: { name: string; certain: boolean }[] } };
+    await holdsAlways(async (site, { live, people }) => {
       for (const { id, knows } of people) {
-        for (const [name] of [...live].filter(([, value]) => knows.has(value))) {
-          const [answer, named] = await command(site, id, folderOf(name));
-          answers.add(answer);
+        const { secrets } = (await site.json<Body>(`offboard -plan -format=json ${id}`)).data;
+        for (const [name, value] of live) {
+          const listed = secrets.find((each) => each.name === name);
+          if (!knows.has(value)) expect(listed?.certain, name).not.toBe(true);
           // A follower gets a new value with its source.
-          if (answer === "yes" && !(await followsWell(site, name))) expect(named).toContain(name);
+          else if (!(await followsWell(site, name))) expect(listed, name).toBeDefined();
         }
       }
-    };
-    const examples = CHAINS.map((chain): [Step[]] => [chain as unknown as Step[]]);
-    const steps = fc.array<Step>(STEP, { minLength: 4, maxLength: 10 });
-    await fc.assert(fc.asyncProperty(steps, holds), { seed: 1, numRuns: 25, examples, endOnFailure: true });
-    expect(answers).toEqual(new Set(["yes", "unknown"]));
+    });
+  });
+
+  it("kv unshare names each secret that was read, under its present name", async () => {
+    await holdsAlways(async (site, { readers }) => {
+      for (const [name, ids] of readers) {
+        for (const id of new Set(ids)) {
+          const line = `kv unshare -plan -format=json ${folderOf(name)} ${id}`;
+          expect((await site.json<{ data: { read: string[] } }>(line)).data.read).toContain(at("data", name));
+        }
+      }
+    });
   });
 });

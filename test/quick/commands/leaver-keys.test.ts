@@ -1,6 +1,5 @@
-/** Keys that a leaver has seen. No mark follows them, so each is a doubt until the operator accepts it. */
+/** Keys that a leaver has seen. No mark follows them, so each is listed for review. */
 import type { FoundRequest, SearchQuery } from "@strongroom/audit";
-import type { Verdict } from "@strongroom/runtime";
 import { expect, it, vi } from "vitest";
 import { Site } from "./site.ts";
 
@@ -8,11 +7,12 @@ async function open() {
   const site = await Site.open();
   await site.policy("staff", { "*": "create read update" });
   const { token } = await site.person("lea", ["staff"]);
-  const offboard = async (body = {}) => (await site.write<{ verdict: Verdict }>("sys/offboard/lea", body)).verdict;
+  const offboard = async () => {
+    const { review } = await site.write<{ review: { kind: string; name: string }[] }>("sys/offboard/lea");
+    return review.flatMap(({ kind, name }) => (kind === "key" ? name : []));
+  };
   return { site, token, offboard };
 }
-
-const doubtOf = (path: string) => ({ answer: "unknown", reasons: [expect.stringContaining(`the keys at ${path}:`)] });
 
 it.each([
   ["export/signing-key/k", true],
@@ -21,7 +21,7 @@ it.each([
   ["byok-export/wrapper/k/1", true],
   ["export/public-key/k", false],
   ["keys/k", false],
-])("doubts the read of %s if it is private, also after its mount has moved", async (read, isPrivate) => {
+])("lists the read of %s if it is private, also after its mount has moved", async (read, isPrivate) => {
   const { site, token, offboard } = await open();
   await site.write("sys/namespaces/team", {});
   await site.write("team/sys/mounts/old", { type: "transit" });
@@ -29,19 +29,18 @@ it.each([
   if (read.startsWith("byok")) await site.write("team/old/keys/wrapper", { type: "rsa-2048" });
   const path = `team/old/${read}`;
   await site.read(path, { token });
-  const expected = isPrivate ? doubtOf(path) : { answer: "yes" };
-  expect(await offboard()).toMatchObject(expected);
+  const expected = isPrivate ? [path] : [];
+  expect(await offboard()).toEqual(expected);
   await site.write("team/sys/remount", { from: "old", to: "new" });
-  expect(await offboard()).toMatchObject(expected);
-  expect(await offboard({ accept: path })).toMatchObject({ answer: "yes" });
+  expect(await offboard()).toEqual(expected);
 });
 
-it("doubts the secret of an OIDC application once the leaver has read it", async () => {
+it("lists the secret of an OIDC application once the leaver has read it", async () => {
   const { site, token, offboard } = await open();
   await site.write("identity/oidc/client/wiki", {}, { token });
-  expect(JSON.stringify(await site.read("sys/offboard/lea"))).not.toContain("the keys at");
+  expect(JSON.stringify(await site.read("sys/offboard/lea"))).not.toContain("seen by the client");
   await site.read("identity/oidc/client/wiki", { token });
-  expect(await offboard()).toMatchObject(doubtOf("identity/oidc/client/wiki"));
+  expect(await offboard()).toEqual(["identity/oidc/client/wiki"]);
 });
 
 it.each([
@@ -54,30 +53,29 @@ it.each([
   "root/generate/internal",
   "intermediate/generate/internal",
   "keys/generate/internal",
-])("doubts the key of a CA from %s if it was returned", async (route) => {
+])("lists the key of a CA from %s if it was returned", async (route) => {
   const { site, token, offboard } = await open();
   await site.write("sys/mounts/pki", { type: "pki" });
   const path = `pki/${route}`;
   const made = await site.write<object>(path, { common_name: "ca", key_type: "ec" }, { token });
-  expect(await offboard()).toMatchObject("private_key" in made ? doubtOf(path) : { answer: "yes" });
-  expect(await offboard({ accept: path })).toMatchObject({ answer: "yes" });
+  expect(await offboard()).toEqual("private_key" in made ? [path] : []);
 });
 
-it("doubts no key of a request that was refused", async () => {
+it("lists no key of a request that was refused", async () => {
   const { site, token, offboard } = await open();
   await site.write("sys/mounts/pki", { type: "pki" });
   await expect(site.write("pki/keys/generate/exported", { key_type: "none" }, { token })).rejects.toThrow();
-  expect(await offboard()).toMatchObject({ answer: "yes" });
+  expect(await offboard()).toEqual([]);
 });
 
-it("doubts a TOTP key that the leaver has created, and none whose settings she has read", async () => {
+it("lists a TOTP key that the leaver has created, and none whose settings she has read", async () => {
   const { site, token, offboard } = await open();
   const key = { generate: true, issuer: "bank", account_name: "shop" };
   await site.write("sys/mounts/totp", { type: "totp" });
   await site.write("totp/keys/other", key);
   await site.read("totp/keys/other", { token });
   await site.write("totp/keys/bank", key, { token });
-  expect(await offboard()).toMatchObject(doubtOf("totp/keys/bank"));
+  expect(await offboard()).toEqual(["totp/keys/bank"]);
 });
 
 it.each([
@@ -85,7 +83,7 @@ it.each([
   ["moved and disabled", ["secrets move -namespace=team a/old new", "secrets disable -namespace=team new"]],
   ["replaced", ["secrets disable -namespace=team a/old", "secrets enable -namespace=team -path=a/old kv"]],
   ["deleted with its namespace", ["namespace delete team"]],
-])("doubts a key whose engine was %s", async (_title, lines) => {
+])("lists a key whose engine was %s", async (_title, lines) => {
   for (const type of ["pki", "transit"]) {
     const { site, token, offboard } = await open();
     await site.write("sys/namespaces/team", {});
@@ -96,12 +94,11 @@ it.each([
       ? site.write(path, { common_name: "ca", key_type: "ec" }, { token })
       : site.read(path, { token }));
     for (const line of lines) expect(await site.run(line)).toMatchObject({ code: 0 });
-    expect(await offboard()).toMatchObject(doubtOf(path));
-    expect(await offboard({ accept: path })).toMatchObject({ answer: "yes" });
+    expect(await offboard()).toEqual([path]);
   }
 });
 
-it.each(["", "team/"])("doubts no key for other objects in '%s' that are named like keys", async (namespace) => {
+it.each(["", "team/"])("lists no key for other objects in '%s' that are named like keys", async (namespace) => {
   const { site, token, offboard } = await open();
   await site.write("sys/namespaces/team", {});
   await site.write(`${namespace}sys/mounts/old`, { type: "kv" });
@@ -113,10 +110,10 @@ it.each(["", "team/"])("doubts no key for other objects in '%s' that are named l
   }
   await site.write(`${namespace}identity/entity/name/backup`, {}, { token });
   await site.write(`${namespace}sys/remount`, { from: "old", to: "new" });
-  expect(JSON.stringify(await offboard())).not.toContain("the keys at");
+  expect(await offboard()).toEqual([]);
 });
 
-it("doubts a key from a node that had not yet seen its engine", async () => {
+it("lists a key from a node that had not yet seen its engine", async () => {
   const { site, token, offboard } = await open();
   const outdated = site.node.store.localSnapshot();
   await site.write("sys/mounts/pki", { type: "pki" });
@@ -124,7 +121,7 @@ it("doubts a key from a node that had not yet seen its engine", async () => {
   const path = "pki/root/generate/exported";
   await site.write(path, { common_name: "ca", key_type: "ec" }, { token });
   await site.session("secrets disable pki", "secrets enable -path=pki kv");
-  expect(await offboard()).toMatchObject(doubtOf(path));
+  expect(await offboard()).toEqual([path]);
   const lines = [...site.node.auditDisk.files.values()].join("").split("\n");
   const records = lines.filter((line) => line.includes(`"path":"${path}"`)).map((line) => JSON.parse(line));
   expect(records.map(({ request, status }) => [request.mount_type, status])).toEqual([
@@ -139,7 +136,7 @@ it.each([
   ["a member of release 0.5.0 names no mounts", undefined],
   ["a node that was behind has recorded no mount", ""],
   ["a node that was behind has recorded the former mount", "kv_0badc0de"],
-])("doubts the key of a disabled engine if %s", async (_title, mount) => {
+])("lists the key of a disabled engine if %s", async (_title, mount) => {
   const { site, token, offboard } = await open();
   await site.write("sys/mounts/a/old", { type: "transit" });
   await site.write("a/old/keys/k", { exportable: true });
@@ -160,14 +157,14 @@ it.each([
     },
   }));
   vi.spyOn(site.node.dependencies, "auditMembers").mockResolvedValue(members);
-  expect(await offboard()).toMatchObject(doubtOf(path));
+  expect(await offboard()).toEqual([path]);
 });
 
-it("doubts the second factor that the leaver has generated for another person", async () => {
+it("lists the second factor that the leaver has generated for another person", async () => {
   const { site, token, offboard } = await open();
   const { id: entity_id } = await site.person("ann");
   const { method_id } = await site.write<{ method_id: string }>("identity/mfa/method/totp", { issuer: "shop" });
   const path = "identity/mfa/method/totp/admin-generate";
   await site.write(path, { method_id, entity_id }, { token });
-  expect(await offboard()).toMatchObject(doubtOf(path));
+  expect(await offboard()).toEqual([path]);
 });

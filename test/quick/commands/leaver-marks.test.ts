@@ -1,5 +1,4 @@
 /** Random references between keys, before and after an offboarding. Each secret whose text has a known value must be due. */
-import type { Verdict } from "@strongroom/runtime";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { Site } from "./site.ts";
@@ -9,7 +8,7 @@ const PLACE = fc.record({ name: fc.constantFrom(...NAMES), key: fc.constantFrom(
 const stepsOf = (...kinds: string[]) =>
   fc.array(fc.tuple(fc.constantFrom("follow", "compose", "write", "end", ...kinds), PLACE, PLACE), { minLength: 5 });
 
-it("a known value is due wherever references have put it, unless the offboarding was in doubt", async () => {
+it("a known value is due wherever references have put it", async () => {
   let checked = 0;
   const steps = fc.tuple(stepsOf("read", "read", "follow", "compose"), stepsOf("write", "end"));
   const property = fc.asyncProperty(steps, async ([before, after]) => {
@@ -30,8 +29,8 @@ it("a known value is due wherever references have put it, unless the offboarding
       await site.pass(5);
     };
     for (const step of before) await take(step);
-    const { verdict } = await site.write<{ verdict: Verdict }>("sys/offboard/lea");
-    for (const step of verdict.answer === "yes" ? after : []) {
+    await site.write("sys/offboard/lea");
+    for (const step of after) {
       await take(step);
       const due = JSON.stringify(await site.read("sys/expiring"));
       for (const name of NAMES) {
@@ -50,18 +49,15 @@ const COMPOSE = "kv reference set secret/app a={{secret/db#a}}!";
 const END = "kv reference delete secret/app a";
 const CHAIN = "kv reference set secret/web a=secret/app#a";
 it.each([
-  [[FOLLOW, "app", COMPOSE, END], "unknown"],
-  [[COMPOSE, "app", FOLLOW, END], "unknown"],
-  [[FOLLOW, CHAIN, "web", "kv reference delete secret/web a", COMPOSE, END], "unknown"],
-  [
-    [FOLLOW, "kv reference set secret/app b={{secret/db#a}}!", CHAIN, "web", "kv reference delete secret/app b"],
-    "unknown",
-  ],
-  [[FOLLOW, "app", COMPOSE, END, "app"], "yes"],
-  [[FOLLOW, "app", COMPOSE], "yes"],
-  [[FOLLOW, "app", COMPOSE, END, "kv put secret/db a=second"], "unknown"],
-  [[FOLLOW, "app", END, "kv put secret/app a=other"], "yes"],
-])("doubts a former follower unless the client has read all that it has taken, in %j", async (steps, answer) => {
+  [[FOLLOW, "app", COMPOSE, END], true],
+  [[COMPOSE, "app", FOLLOW, END], true],
+  [[FOLLOW, CHAIN, "web", "kv reference delete secret/web a", COMPOSE, END], true],
+  [[FOLLOW, "kv reference set secret/app b={{secret/db#a}}!", CHAIN, "web", "kv reference delete secret/app b"], true],
+  [[FOLLOW, "app", COMPOSE, END, "app"], true],
+  [[FOLLOW, "app", COMPOSE], false],
+  [[FOLLOW, "app", COMPOSE, END, "kv put secret/db a=second"], true],
+  [[FOLLOW, "app", END, "kv put secret/app a=other"], false],
+])("lists a former follower while it has a value that was read, in %j", async (steps, isListed) => {
   const site = await Site.open();
   await site.policy("staff", { "secret/*": "read" });
   const { token } = await site.person("lea", ["staff"]);
@@ -70,9 +66,8 @@ it.each([
     await (step.startsWith("kv ") ? site.session(step) : site.read(`secret/data/${step}`, { token }));
     await site.pass(5);
   }
-  const { verdict } = await site.write<{ verdict: Verdict }>("sys/offboard/lea");
-  expect(verdict.answer).toBe(answer);
-  expect(JSON.stringify(verdict).includes("has read in secret/app:")).toBe(answer === "unknown");
+  const { replace } = await site.write<{ replace: { name: string }[] }>("sys/offboard/lea");
+  expect(replace.some(({ name }) => name === "secret/app")).toBe(isListed);
 });
 
 const URL = "postgres://app:p%40ss@db1";

@@ -3,6 +3,11 @@ import { describe, expect, it } from "vitest";
 import { restored } from "./restored-site.ts";
 import { Site } from "./site.ts";
 
+interface Report {
+  readonly clean: boolean;
+  readonly replace: readonly { readonly name: string }[];
+}
+
 async function open() {
   const site = await Site.open();
   await site.write("sys/mounts/other", { type: "kv-v2" });
@@ -13,7 +18,12 @@ async function open() {
   await site.pass(5);
   const due = async () =>
     [...new Set(JSON.stringify(await site.read("sys/expiring")).match(/\w+\/data\/[\w/]+/g))].sort();
-  return { site, due, token };
+  const replace = async (client = "lea") => {
+    const { data } = await site.json<{ data: Report }>(`offboard -format=json ${client}`);
+    expect(data.clean).toBe(true);
+    return data.replace.map(({ name }) => name);
+  };
+  return { site, due, token, replace };
 }
 
 describe("a secret that a leaver knows", () => {
@@ -39,43 +49,48 @@ describe("a secret that a leaver knows", () => {
     expect(await due()).toEqual(["secret/data/shop/db"]);
   });
 
-  it.each(["secret/shop/ other/", "-one-by-one secret/shop/ other/", "secret/shop/db other/db", "secret/ other/"])(
-    "keeps the offboarding from being clean after kv move %s",
-    async (line) => {
-      const { site } = await open();
-      await site.run(`kv move ${line}`);
-      expect(await site.session("offboard lea")).toMatch(/may have read secret\/shop\/db before a move.*exit 3/s);
-      expect((await site.run("offboard -accept=secret/shop/ lea")).code).toBe(0);
-    },
-  );
-
   it.each([
-    ["kv reference delete secret/app/db a b", 3],
-    ["kv reference delete secret/app/db a", 3],
-    ["kv reference delete secret/app/db", 3],
-    ["kv move secret/app/ other/", 3],
-    ["kv metadata delete secret/shop/db", 3],
-    ["kv put secret/shop/db user=app", 3],
-    ["kv get secret/app/db", 0],
-  ])("may stay in a follower after %s (exit code %i)", async (line, code) => {
-    const { site } = await open();
-    await site.put("shop/db", { password: "shop/db", user: "app" });
-    await site.session("kv reference set secret/app/db a=secret/shop/db#password b=secret/shop/db#password", line);
-    const result = await site.run("offboard lea");
-    expect([result.code, /has read in .*secret.app.db/.test(site.shown(result))]).toEqual([code, code === 3]);
-    // Lea may have read the moved follower at its new path, so its source is in doubt too.
-    expect((await site.run("offboard -accept=secret/app/db lea")).code).toBe(line.includes("move") ? 3 : 0);
-    expect((await site.run("offboard -accept=secret/app/db -accept=secret/shop/db lea")).code).toBe(0);
+    ["secret/shop/ other/", "other/db"],
+    ["-one-by-one secret/shop/ other/", "other/db"],
+    ["secret/shop/db other/db", "other/db"],
+    ["secret/ other/", "other/shop/db"],
+  ])("is found and marked under its present name after kv move %s", async (line, name) => {
+    const { site, due, replace } = await open();
+    await site.run(`kv move ${line}`);
+    expect([await replace(), await due()]).toEqual([[name], [name.replace("/", "/data/")]]);
   });
 
-  it("may stay in a follower whose reference has ended during a hold", async () => {
+  it("is found after a move although the leaver has also read the secret that has its path now", async () => {
+    const { site, token, replace } = await open();
+    await site.session("kv move secret/shop/db other/db", "kv put secret/shop/db password=second");
+    await site.pass(5);
+    await site.read("secret/data/shop/db", { token });
+    expect(await replace()).toEqual(["other/db", "secret/shop/db"]);
+  });
+
+  it.each([
+    ["kv reference delete secret/app/db a b", ["secret/app/db", "secret/shop/db"]],
+    ["kv reference delete secret/app/db a", ["secret/app/db", "secret/shop/db"]],
+    ["kv reference delete secret/app/db", ["secret/app/db", "secret/shop/db"]],
+    ["kv move secret/app/ other/", ["other/db", "secret/shop/db"]],
+    ["kv metadata delete secret/shop/db", ["secret/app/db"]],
+    ["kv put secret/shop/db user=app", ["secret/app/db"]],
+    ["kv get secret/app/db", ["secret/shop/db"]],
+  ])("is listed in a follower that keeps it after %s", async (line, names) => {
+    const { site, replace } = await open();
+    await site.put("shop/db", { password: "shop/db", user: "app" });
+    await site.session("kv reference set secret/app/db a=secret/shop/db#password b=secret/shop/db#password", line);
+    expect(await replace()).toEqual(names);
+  });
+
+  it("is listed in a follower whose reference has ended during a hold", async () => {
     const { site: old } = await open();
     await old.session("kv reference set secret/app a=secret/shop/db#password");
     const { site } = await restored(old, () => old.pass(1));
     const { token } = await site.person("max", ["staff"]);
     await site.read("secret/data/shop/db", { token });
     await site.pass(5);
-    expect(await site.session("kv reference delete secret/app", "offboard max")).toContain("has read in secret/app");
+    expect(await site.session("kv reference delete secret/app", "offboard max")).toContain("secret/app | due");
   });
 
   it.each(["a", "b"])("stays due in a follower of two known secrets after %s is replaced", async (key) => {
@@ -94,22 +109,12 @@ describe("a secret that a leaver knows", () => {
     expect(await due()).toEqual(["secret/data/app", "secret/data/shop/db"]);
   });
 
-  it("may stay in a key that the secret had composed of it", async () => {
+  it("is listed in a key that the secret had composed of it", async () => {
     const { site } = await open();
     await site.write("secret/references/shop/db", { keys: { header: "Bearer {{secret/shop/db#password}}" } });
     await site.session("kv reference delete secret/shop/db", "kv patch secret/shop/db password=new");
     await site.pass(5);
-    expect(await site.session("offboard lea")).toMatch(/has read in secret.shop.db.*exit 3/s);
-  });
-
-  it("is listed as a source only with the follower through which it was read", async () => {
-    const { site, token } = await open();
-    await site.put("vendor", { key: "abc" });
-    await site.session("kv reference set secret/app a=secret/shop/unread#password b=secret/vendor#key");
-    await site.read("secret/data/app", { token });
-    const line = "read -format=json sys/audit-search readers=true untraced=true client=lea path=secret/data/shop/";
-    const { sources } = JSON.parse((await site.run(line)).out).data;
-    expect(sources).toEqual([{ path: "secret/data/shop/unread", via: "secret/data/app" }]);
+    expect(await site.session("offboard lea")).toContain("secret/shop/db | due | knows header");
   });
 
   it.each([
@@ -192,145 +197,79 @@ describe("a secret that a leaver knows", () => {
     expect(await due()).toEqual([]);
   });
 
-  it("is found without a doubt after a flood of refused requests", async () => {
+  it("is found without a gap after a flood of refused requests", async () => {
     const { site, token } = await open();
     await site.write("sys/batch-read", { paths: Array.from({ length: 200 }, (_, i) => `hidden/${i}`) }, { token });
     await site.pass(5);
-    expect(await site.session("offboard lea")).toMatch(/secret\/shop\/db.*Clean/s);
+    expect(await site.write("sys/offboard/lea")).toMatchObject({
+      replace: [{ name: "secret/shop/db" }],
+      not_searched: [],
+    });
   });
 
   it("is named if its mount has moved between the read and the move", async () => {
-    const { site } = await open();
+    const { site, replace } = await open();
     await site.session("secrets move secret kv", "kv move kv/shop/ other/");
-    expect(await site.session("offboard lea")).toContain("shop/db before a move");
+    expect(await replace()).toEqual(["other/db"]);
   });
 
-  it("is named by kv unshare after a move of all secrets of the mount", async () => {
-    const { site } = await open();
+  it("is marked by kv unshare after a move of all secrets of the mount", async () => {
+    const { site, due } = await open();
     await site.session("kv share secret/shop lea viewer", "kv move secret/ other/");
-    expect(await site.session("kv unshare other/shop lea")).toContain("read and may have been moved");
+    expect(await site.session("kv unshare -mark-due other/shop lea")).toContain("has read these:\n  other/shop/db\n");
+    expect(await due()).toEqual(["other/data/shop/db"]);
   });
 
   it.each([
     ["secrets move old kv", "kv"],
     ["kv enable-versioning old", "old"],
-  ])("is named by kv unshare after %s", async (line, mount) => {
-    const { site, token } = await open();
+  ])("is named by kv unshare and offboard after %s", async (line, mount) => {
+    const { site, token, replace } = await open();
     await site.policy("staff", { "old/*": "read" });
     await site.session("secrets enable -path=old kv", "kv put old/shop/db a=b");
     await site.read("old/shop/db", { token });
-    expect(await site.session(line, `kv unshare ${mount}/shop lea`)).toContain("new paths: old/shop/db.");
+    expect(await site.session(line, `kv unshare ${mount}/shop lea`)).toContain(`has read these:\n  ${mount}/shop/db\n`);
+    expect(await replace()).toContain(`${mount}/shop/db`);
   });
 
-  it("is a doubt if its mount was disabled after a move", async () => {
-    const { site } = await open();
+  it("is named if its mount was disabled after a move", async () => {
+    const { site, replace } = await open();
     await site.run("kv move secret/ other/");
     await site.data("delete", "sys/mounts/secret");
-    expect(await site.session("offboard lea")).toMatch(/the disabled secret\/:.*exit 3/s);
-    expect((await site.run("offboard -accept=secret/ lea")).code).toBe(0);
+    expect(await replace()).toEqual(["other/shop/db"]);
   });
 
   it("is not taken for moved after a refused move, or that of another secret", async () => {
-    const { site } = await open();
+    const { site, replace } = await open();
     await site.put("shop/d");
     await site.session("kv move secret/shop/db secret/shop/unread", "kv move secret/shop/d other/d");
-    expect((await site.run("offboard lea")).code).toBe(0);
+    expect(await replace()).toEqual(["secret/shop/db"]);
   });
 });
 
-describe("an offboarding that cannot see all reads of a value", () => {
-  it.each(["shop/db", "shop/", ""])("is not clean after a copy of secret/%s, also before the read", async (source) => {
-    const { site, token } = await open();
-    await site.run(`kv copy secret/${source} other/${source}`);
+describe("a copy", () => {
+  it("is listed while it has a value that was read at the original, also after the copy", async () => {
+    const { site, token, replace } = await open();
+    await site.session("kv copy secret/shop/unread other/a", "kv copy other/a other/b", "kv put other/a password=own");
     await site.pass(5);
-    await site.read("secret/data/shop/db", { token });
-    expect(await site.session("offboard lea")).toMatch(/has read secret\/shop\/db, which kv copy.*exit 3/s);
-    expect((await site.run("offboard -accept=secret/shop/db lea")).code).toBe(0);
+    await site.session("kv patch secret/shop/unread more=later");
+    await site.read("secret/data/shop/unread", { token });
+    expect(await replace()).toEqual(["other/b", "secret/shop/db", "secret/shop/unread"]);
   });
 
-  it("is not clean after a read of the copy, although that has a new value", async () => {
-    const { site, token } = await open();
+  it("that was read leads to its original, although the copy has a new value", async () => {
+    const { site, token, replace } = await open();
     await site.run("kv copy secret/shop/unread secret/twin");
-    expect((await site.run("offboard -plan lea")).code).toBe(0);
+    await site.pass(5);
     await site.read("secret/data/twin", { token });
     await site.put("twin", { password: "new" });
-    expect(await site.session("offboard lea")).toMatch(/has read secret\/twin, which kv copy.*exit 3/s);
-  });
-
-  it.each([
-    ["sys/import-record/part", { content: "a" }],
-    ["other/restore/db", { versions: { 1: { data: { password: "a" }, created_time: "2029-01-01T00:00:00Z" } } }],
-  ])("is not clean after an import has written %s", async (path, body) => {
-    const { site } = await open();
-    await site.put("restore/db");
-    await site.write("sys/import-record/gaps/list");
-    expect((await site.run("offboard -plan lea")).code).toBe(0);
-    await site.write(path, body);
-    await site.data("delete", "sys/import-record");
-    expect(await site.session("offboard lea")).toMatch(/Unknown.*-accept=imports.*exit 3/s);
-    expect((await site.run("offboard -accept=imports lea")).code).toBe(0);
-  });
-
-  it("is not clean after an import of an export", async () => {
-    const { site } = await open();
-    const environment = { STRONGROOM_PASSPHRASE: "a long passphrase of words" };
-    const shown = await site.session(
-      { line: "export ~/all.age", environment },
-      "kv metadata delete secret/shop/unread",
-      { line: "import ~/all.age", environment },
-    );
-    expect(shown).not.toContain("exit");
-    expect(await site.session("offboard lea")).toContain("-accept=imports");
-  });
-
-  it("says what a clean result leaves out", async () => {
-    const { site } = await open();
-    expect(await site.session("offboard -since=2029-12-01 lea")).toMatch(/^Clean.*\nNot checked: .*before 2029-12-01/m);
+    expect(await replace()).toEqual(["secret/shop/db", "secret/shop/unread"]);
   });
 });
 
-describe("kv unshare of a folder without a read", () => {
-  const NONE = "has no read by";
-  const unshared = (site: Site) => site.session("kv share other/team lea viewer", "kv unshare other/team lea");
-
-  it("has a doubt if the server ignores the question for untraced reads, as release 0.5.0 does", async () => {
-    const { site } = await open();
-    await site.session("kv put other/team/key a=b");
-    expect(await unshared(site)).toContain(NONE);
-    const { core } = site.node;
-    const handle = core.handle.bind(core);
-    core.handle = (request) =>
-      handle({ ...request, query: new Map([...request.query].filter(([name]) => name !== "untraced")) });
-    const shown = await unshared(site);
-    expect(shown).toContain("does not search for reads of moved");
-    expect(shown).not.toContain(NONE);
-  });
-
-  it.each([
-    ["secret/shop/ other/team/", "shop/db", "may be copies: secret/data/shop/db."],
-    ["other/team/key secret/twin", "twin", "may be copies: secret/data/twin."],
-    ["other/ secret/all/", "all/team/key", "may be copies: secret/data/all/team/key."],
-    ["secret/shop/unread other/team/db", "shop/db", NONE],
-  ])("judges kv copy %s and a later read of %s", async (copy, name, expected) => {
-    const { site, token } = await open();
-    await site.session("kv put other/team/key a=b", `kv copy ${copy}`);
-    await site.pass(5);
-    await site.read(`secret/data/${name}`, { token });
-    expect(await unshared(site)).toContain(expected);
-  });
-
-  it.each([
-    ["sys/import-record/part", { content: "a" }],
-    ["secret/restore/db", { versions: { 1: { data: { a: "b" }, created_time: "2029-01-01T00:00:00Z" } } }],
-    ["other/restore/team/db", { versions: { 1: { data: { a: "b" }, created_time: "2029-01-01T00:00:00Z" } } }],
-  ])("has a doubt after an import has written %s", async (path, body) => {
-    const { site } = await open();
-    await site.session("kv put other/team/key a=b", "kv put other/restore/db a=b");
-    await site.write("sys/import-record/gaps/list");
-    expect(await unshared(site)).toContain(NONE);
-    await site.write(path, body);
-    expect(await unshared(site)).toContain("secrets were imported");
-  });
+it("says which period an offboarding leaves out", async () => {
+  const { site } = await open();
+  expect(await site.session("offboard -since=2029-12-01 lea")).toMatch(/^Not checked: all before 2029-12-01/m);
 });
 
 it("does not admit a leaver whose entity is deleted by a share", async () => {
@@ -346,90 +285,4 @@ it("does not take a name for a client because a request has sent it as its token
   await expect(site.read("secret/data/db", { token: "null" })).rejects.toThrow();
   site.time.jumpWall(10_000);
   expect(await site.session("offboard -yes null")).toContain("no entity, login, role or live token");
-});
-
-it.each(["", "eu/"])("warns of another entity with the leaver's login name in %j", async (place) => {
-  const site = await Site.open();
-  const { id } = await site.person("joe");
-  await site.write("sys/namespaces/eu");
-  await site.write(`${place}sys/auth/other`, { type: "userpass" });
-  const { accessor: mount_accessor } = await site.read(`${place}sys/auth/other`);
-  const other = await site.write(`${place}identity/entity-alias`, { name: "joe", mount_accessor });
-  const plan = await site.session(`offboard -plan ${id}`);
-  expect(plan.match(/also logs in at \S+/g)).toEqual([`also logs in at ${place}auth/other/,`]);
-  expect(await site.session(`offboard -yes ${id}`)).toContain("also logs in");
-  expect(await site.session(`offboard -yes ${String(other["canonical_id"])}`)).not.toContain("also logs in");
-});
-
-it.each([
-  ["deleted", "read"],
-  ["deleted", "list"],
-  ["deleted", "nothing"],
-  ["renamed", "nothing"],
-  ["kept", "read"],
-] as const)("examines a login from before -since whose alias was %s, and that did %s since", async (fate, deed) => {
-  const site = await Site.open();
-  await site.put("db");
-  await site.policy("staff", { "secret/data/db": "read", "secret/metadata/": "list" });
-  const { id, token } = await site.person("mia", ["staff"]);
-  site.time.jumpWall(10 * 60_000);
-  if (deed === "read") await site.read("secret/data/db", { token });
-  if (deed === "list") await site.data("list", "secret/metadata/", { token });
-  const { aliases } = await site.read<{ aliases: { id: string }[] }>(`identity/entity/id/${id}`);
-  const alias = `identity/entity-alias/id/${aliases[0]?.id}`;
-  if (fate === "deleted") await site.data("delete", alias);
-  if (fate === "renamed") await site.write(alias, { name: "other" });
-  const doubt = { answer: "unknown", reasons: [expect.stringContaining("auth/userpass/users/mia")] };
-  // The second run finds no tokens of hers.
-  for (let run = 0; run < 2; run++) {
-    const { verdict } = await site.write<{ verdict: object }>(`sys/offboard/${id}`, { since: "2030-01-01T00:05:00Z" });
-    expect(verdict).toMatchObject(fate === "kept" ? { answer: "yes" } : doubt);
-  }
-});
-
-it("doubts a person of whom neither an alias nor a record shows the login, and rotates nothing", async () => {
-  const site = await Site.open();
-  const { id } = await site.write<{ id: string }>("identity/entity", { name: "mia" });
-  const offboard = (body: object) => site.write(`sys/offboard/${id}`, { rotate: true, ...body });
-  expect(await offboard({ since: "1h" })).toMatchObject({
-    problems: [expect.stringContaining("nothing was rotated"), expect.stringContaining("-accept=no-alias")],
-  });
-  expect(await offboard({ since: "1h", accept: "no-alias" })).toMatchObject({ clean: true });
-  expect(await offboard({})).toMatchObject({ clean: true });
-  await site.write("sys/auth/other", { type: "userpass" });
-  const { accessor: mount_accessor } = await site.read("sys/auth/other");
-  await site.write("identity/entity-alias", { name: "mia", canonical_id: id, mount_accessor });
-  expect(await offboard({ since: "1h" })).toMatchObject({ clean: true });
-});
-
-it("doubts the entity that a login without the alias has made, also after the user is deleted", async () => {
-  const site = await Site.open();
-  const { id } = await site.person("mia");
-  const { aliases } = await site.read<{ aliases: { id: string }[] }>(`identity/entity/id/${id}`);
-  await site.data("delete", `identity/entity-alias/id/${aliases[0]?.id}`);
-  await site.write("auth/userpass/users/mia/password", { password: "a second password" });
-  const { token } = await site.logIn("auth/userpass/login/mia", { password: "a second password" });
-  const second = (await site.read<{ entity_id: string }>("auth/token/lookup-self", { token })).entity_id;
-  const offboard = async (name: string, body = {}) =>
-    (await site.write<{ verdict: object }>(`sys/offboard/${name}`, body)).verdict;
-  const user = { reasons: [expect.stringContaining("through auth/userpass/users/mia:")] };
-  expect(await offboard(id, { accept: "identity/" })).toMatchObject(user);
-  await site.data("delete", "auth/userpass/users/mia");
-  const reasons = [expect.stringContaining(`identity/entity/id/${second}`)];
-  expect(await offboard(id)).toMatchObject({ answer: "unknown", reasons });
-  await offboard(second);
-  expect(await offboard(id)).toMatchObject({ answer: "yes" });
-});
-
-it.each([true, false])("doubts a login without a password only if its alias is gone: %s", async (isGone) => {
-  const site = await Site.open();
-  await site.write("sys/auth/approle", { type: "approle" });
-  await site.write("auth/approle/role/shop", { role_id: "shop" });
-  const { secret_id } = await site.write<{ secret_id: string }>("auth/approle/role/shop/secret-id", {});
-  const { token } = await site.logIn("auth/approle/login", { role_id: "shop", secret_id });
-  const { entity_id: id } = await site.read<{ entity_id: string }>("auth/token/lookup-self", { token });
-  const { aliases } = await site.read<{ aliases: { id: string }[] }>(`identity/entity/id/${id}`);
-  if (isGone) await site.data("delete", `identity/entity-alias/id/${aliases[0]?.id}`);
-  const { verdict } = await site.write<{ verdict: object }>(`sys/offboard/${id}`, {});
-  expect(JSON.stringify(verdict).includes("auth/approle/login")).toBe(isGone);
 });

@@ -83,7 +83,7 @@ describe("the advice of a message", () => {
     const approved = async (words: string) => {
       const held = await as("ann", `kv ${words} ${/-approval-reason=TEXT/.exec(err)?.[0]}`);
       expect((await as("bob", /use: strongroom (.*)/.exec(held.err)?.[1])).out).toMatch(
-        /Change secret\/shop\/db.*keys: port/s,
+        /Change secret\/shop\/db.*port +added/s,
       );
       return COMMAND.exec(held.err)?.[1];
     };
@@ -200,6 +200,7 @@ describe("a secret's name", () => {
       $ kv delete secret/shop/db
       ! Nothing was changed: version 1 of secret/shop/db was destroyed earlier.
       $ kv metadata delete secret/shop/db
+      ! WARNING! secret/shop/ is empty, but keeps its shares for later secrets: ann as editor. To end them: strongroom kv unshare secret/shop/ NAME
       Success! Destroyed secret/shop/db with all its versions"
     `);
   });

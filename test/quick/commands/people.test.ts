@@ -274,10 +274,19 @@ describe("offboard", () => {
       ! Kind | Name | State | Detail
       ! entity | mia | enabled
       ! token | <accessor> | live | userpass-mia, login
-      ! secret | secret/api | current | knows password; via secret/copy
-      ! secret | secret/copy | current | knows url
-      ! secret | secret/db | current | knows password; can rotate
       !
+      ! Replace:
+      ! Secret | State | Detail
+      ! secret/api | current | knows password; via secret/copy
+      ! secret/copy | current | knows url
+      ! secret/db | current | knows password; can rotate
+      !
+      ! Review:
+      ! Kind | Name | Detail
+      ! root token | <accessor> | created at 2029-11-29T00:00:00Z: revoke it if the client may have it
+      ! key shares | unseal or recovery key | can make a root token: rekey if the client is a custodian
+      !
+      ! Not checked: what the client has learned or was handed without a read, and what other systems still accept.
       ! This is the plan for mia. Nothing was changed.
       ! Offboard mia and rotate? Type "yes": Nothing was changed.
       exit 1
@@ -285,12 +294,21 @@ describe("offboard", () => {
       Kind | Name | State | Detail
       entity | mia | disabled
       token | <accessor> | revoked | userpass-mia, login
-      secret | secret/db | rotated
-      secret | secret/api | due | knows password; via secret/copy
-      secret | secret/copy | due | knows url
 
-      Clean: mia has no access left.
-      Not checked: values that the client knows without a read of their secret, and credentials without a lease.
+      Ended: mia cannot log in, and nothing with its origin works.
+
+      Replace:
+      Secret | State | Detail
+      secret/db | rotated
+      secret/api | due | knows password; via secret/copy
+      secret/copy | due | knows url
+
+      Review:
+      Kind | Name | Detail
+      root token | <accessor> | created at 2029-11-29T00:00:00Z: revoke it if the client may have it
+      key shares | unseal or recovery key | can make a root token: rekey if the client is a custodian
+
+      Not checked: what the client has learned or was handed without a read, and what other systems still accept.
       2 secrets need new values: see \`strongroom expiring\`."
     `);
     expect((await site.run({ line: "token lookup", token: mia.token })).code).toBe(2);

@@ -1,5 +1,6 @@
 /** A node starts with the rows of a backup and a hold, and is reconciled with the audit records of the old one. */
 import { wrapOf } from "@strongroom/system/testing";
+import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { asWritten, type Change, HOLD, restored, works } from "./restored-site.ts";
 import { Site } from "./site.ts";
@@ -59,11 +60,13 @@ describe("operator raft hold reconcile", () => {
       return names;
     };
     const counts = ["  tokens without their children: 1", "  tokens and wrapped responses: 5", "  secret IDs: 3"];
-    const head = async (flags = "") => (await reconcile(change, flags)).split("\n\nStill to do")[0]?.split("\n");
-    const from = "The backup is from 2030-01-01T00:10:00.000Z.";
-    expect(await head("-plan ")).toEqual([from, "", "Will revoke again:", ...counts]);
+    const head = async (flags = "") =>
+      (await reconcile(change, flags)).split(/\n\n(?:Still to do|Nothing is left)/)[0]?.split("\n");
+    const from = "The restored moment is 2030-01-01T00:10:00.000Z.";
+    const last = ["", "Last records:", "  node-1: 2030-01-01T00:20:00.000Z"];
+    expect(await head("-plan ")).toEqual([from, ...last, "", "Will revoke again:", ...counts]);
     expect(await valid()).toHaveLength(8);
-    expect(await head()).toEqual([from, "", "Revoked again:", ...counts]);
+    expect(await head()).toEqual([from, ...last, "", "Revoked again:", ...counts]);
     expect(await valid()).toEqual(["child", "kept"]);
     expect(await Promise.all(Object.values(ids).map((id) => works(logIn(site, id))))).toEqual([
       false,
@@ -71,7 +74,7 @@ describe("operator raft hold reconcile", () => {
       false,
       true,
     ]);
-    expect(await head()).toEqual([`${from} The records show nothing to revoke again.`]);
+    expect(await head()).toEqual([`${from} The records show nothing to revoke again.`, ...last]);
   });
 
   it("offboards again and revokes by prefix, but only once", async () => {
@@ -90,7 +93,10 @@ describe("operator raft hold reconcile", () => {
     const isValid = (token: string) => works(site.read("auth/token/lookup-self", { token }));
     const later = (line: string) => (line.slice(9, 33) > "2030-01-01T00:10" ? line : "");
     expect((await reconcile(later, "-plan ")).replace(/1 to \d+/, "1 to N")).toMatchInlineSnapshot(`
-      "The backup is from 2030-01-01T00:10:00.000Z.
+      "The restored moment is 2030-01-01T00:10:00.000Z.
+
+      Last records:
+        node-1: 2030-01-01T00:20:00.000Z
 
       Will revoke again:
         offboarded clients: 1
@@ -98,26 +104,23 @@ describe("operator raft hold reconcile", () => {
         batch tokens of entities: 1
 
       Still to do:
-        withdrawn: sys/offboard/new (2030-01-01T00:20:00.000Z)
-            This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first
-        withdrawn: userpass-new (2030-01-01T00:20:00.000Z)
-            An offboarded client has used this login, which its entity lacks here. If its alias has another name, create that and offboard it too. Run: strongroom offboard -since=2030-01-01T00:30:00.000Z 'userpass-new'
-        access: auth/userpass/users/new (2030-01-01T00:20:00.000Z)
-            The change may have withdrawn access: make it again. Last by root
-        access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
-            The change may have withdrawn access: make it again. Last by root
-        access: since-restore (2030-01-01T00:30:00.006Z)
-            Withdrawn access has worked again, and a login, an orphan token or a share can outlive it. After the tasks above, review the requests since the restore. Offboard each token that should not exist, and undo each write that should have been refused. Run: strongroom audit search -since=2030-01-01T00:30:00.000Z
-        password: sys/offboard/mia (2030-01-01T00:20:00.000Z)
-            The records do not name 1 of the secrets that the client knew: add earlier ones, or replace those in the report of the offboarding
         no records: gap-1 (2030-01-01T00:10:00.000Z)
             the files lack records 1 to N of the stream <stream>, before 2030-01-01T00:20:00.000Z. Find them, and reconcile again with all files. If they are gone, withdraw by hand what they may show, and run: strongroom operator raft hold done 'gap-1'
-        no records: node-1 (2030-01-01T00:20:00.000Z)
-            there are no records of node-1 from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files"
+        access: auth/userpass/users/new (2030-01-01T00:20:00.000Z)
+            Lost create by root. It may have withdrawn access: repeat it
+        access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
+            Lost update by root. It may have withdrawn access: repeat it
+        password: sys/offboard/mia (2030-01-01T00:20:00.000Z)
+            This cluster does not know what the client has read. Replace the secrets in the report of its first offboarding, or search the old records with \`strongroom audit search -client=ID FILES\`
+        withdrawn: sys/offboard/new (2030-01-01T00:20:00.000Z)
+            This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first"
     `);
     expect([await isValid(mia.token), await isValid(ci.token)]).toEqual([true, true]);
     expect(await reconcile()).toMatchInlineSnapshot(`
-      "The backup is from 2030-01-01T00:10:00.000Z.
+      "The restored moment is 2030-01-01T00:10:00.000Z.
+
+      Last records:
+        node-1: 2030-01-01T00:20:00.000Z
 
       Revoked again:
         offboarded clients: 1
@@ -125,20 +128,14 @@ describe("operator raft hold reconcile", () => {
         batch tokens of entities: 1
 
       Still to do:
-        withdrawn: sys/offboard/new (2030-01-01T00:20:00.000Z)
-            This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first
-        withdrawn: userpass-new (2030-01-01T00:20:00.000Z)
-            An offboarded client has used this login, which its entity lacks here. If its alias has another name, create that and offboard it too. Run: strongroom offboard -since=2030-01-01T00:30:00.000Z '<id>'
         access: auth/userpass/users/new (2030-01-01T00:20:00.000Z)
-            The change may have withdrawn access: make it again. Last by root
+            Lost create by root. It may have withdrawn access: repeat it
         access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
-            The change may have withdrawn access: make it again. Last by root
-        access: since-restore (2030-01-01T00:30:00.006Z)
-            Withdrawn access has worked again, and a login, an orphan token or a share can outlive it. After the tasks above, review the requests since the restore. Offboard each token that should not exist, and undo each write that should have been refused. Run: strongroom audit search -since=2030-01-01T00:30:00.000Z
-        password: secret/data/bank (2030-01-01T00:20:00.000Z)
-            An offboarded client may know its value: replace it with a new one, not with that of a lost write. Do so wherever it still exists, also in copies
-        no records: node-1 (2030-01-01T00:20:00.000Z)
-            there are no records of node-1 from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files"
+            Lost update by root. It may have withdrawn access: repeat it
+        password: sys/offboard/mia (2030-01-01T00:20:00.000Z)
+            This cluster does not know what the client has read. Replace the secrets in the report of its first offboarding, or search the old records with \`strongroom audit search -client=ID FILES\`
+        withdrawn: sys/offboard/new (2030-01-01T00:20:00.000Z)
+            This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first"
     `);
     expect([await isValid(mia.token), await isValid(ci.token)]).toEqual([false, false]);
     await site.write(`identity/entity/id/${mia.id}`, { disabled: false });
@@ -166,7 +163,10 @@ describe("operator raft hold reconcile", () => {
     await site.write("transit/keys/reused/rotate");
     const revoked = async () => (await site.data<{ keys: string[] }>("list", "pki/certs/revoked/"))?.keys ?? [];
     expect(await reconcile(ofOldRelease, "-plan ")).toMatchInlineSnapshot(`
-      "The backup is from 2030-01-01T00:10:00.000Z.
+      "The restored moment is 2030-01-01T00:10:00.000Z.
+
+      Last records:
+        node-1: 2030-01-01T00:20:00.000Z
 
       Will revoke again:
         certificates: 1
@@ -177,26 +177,27 @@ describe("operator raft hold reconcile", () => {
       Still to do:
         revocation: pki/revoke (2030-01-01T00:20:00.000Z)
             The certificate is not stored here: revoke it as a file
-        access: since-restore (2030-01-01T00:30:00.005Z)
-            Withdrawn access has worked again, and a login, an orphan token or a share can outlive it. After the tasks above, review the requests since the restore. Offboard each token that should not exist, and undo each write that should have been refused. Run: strongroom audit search -since=2030-01-01T00:30:00.000Z
+        credential: pki/issue/web (2030-01-01T00:20:00.000Z)
+            Lost update by root. Its certificate is not stored here: a revocation needs the file
+        write: transit/keys/cards/rotate (2030-01-01T00:20:00.000Z)
+            Lost update by root. Repeat it if you still need it
+        write: transit/keys/reused/rotate (2030-01-01T00:20:00.000Z)
+            Lost update by root. Repeat it if you still need it
+        write: transit/encrypt/later (2030-01-01T00:20:00.000Z)
+            Lost create by root. Repeat it if you still need it
         key: transit/keys/cards (2030-01-01T00:20:00.000Z)
             The versions after the backup, up to 2, are lost: encrypt or sign their data again, or restore a backup of the key
         key: transit/keys/reused (2030-01-01T00:20:00.000Z)
             The versions after the backup, up to 2, are lost: encrypt or sign their data again, or restore a backup of the key. These numbers were given again since: 2
         key: transit/keys/later (2030-01-01T00:20:00.000Z)
-            The versions after the backup, up to 1, are lost: encrypt or sign their data again, or restore a backup of the key
-        no records: node-1 (2030-01-01T00:20:00.000Z)
-            there are no records of node-1 from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files
-        credential: pki/issue/web (2030-01-01T00:20:00.000Z)
-            Its certificates are valid, but not stored here: a revocation needs their files. Last by root
-        write: transit/keys/cards/rotate (2030-01-01T00:20:00.000Z)
-            The write is lost: make it again. Last by root
-        write: transit/keys/reused/rotate (2030-01-01T00:20:00.000Z)
-            The write is lost: make it again. Last by root"
+            The versions after the backup, up to 1, are lost: encrypt or sign their data again, or restore a backup of the key"
     `);
     expect([await revoked(), await encrypt(site, "cards")]).toMatchObject([[], { key_version: 1 }]);
     expect(await reconcile()).toMatchInlineSnapshot(`
-      "The backup is from 2030-01-01T00:10:00.000Z.
+      "The restored moment is 2030-01-01T00:10:00.000Z.
+
+      Last records:
+        node-1: 2030-01-01T00:20:00.000Z
 
       Revoked again:
         certificates: 2
@@ -205,22 +206,20 @@ describe("operator raft hold reconcile", () => {
         pki/
 
       Still to do:
-        access: since-restore (2030-01-01T00:30:00.005Z)
-            Withdrawn access has worked again, and a login, an orphan token or a share can outlive it. After the tasks above, review the requests since the restore. Offboard each token that should not exist, and undo each write that should have been refused. Run: strongroom audit search -since=2030-01-01T00:30:00.000Z
+        credential: pki/issue/web (2030-01-01T00:20:00.000Z)
+            Lost update by root. Its certificate is not stored here: a revocation needs the file
+        write: transit/keys/cards/rotate (2030-01-01T00:20:00.000Z)
+            Lost update by root. Repeat it if you still need it
+        write: transit/keys/reused/rotate (2030-01-01T00:20:00.000Z)
+            Lost update by root. Repeat it if you still need it
+        write: transit/encrypt/later (2030-01-01T00:20:00.000Z)
+            Lost create by root. Repeat it if you still need it
         key: transit/keys/cards (2030-01-01T00:20:00.000Z)
             The versions after the backup, up to 2, are lost: encrypt or sign their data again, or restore a backup of the key
         key: transit/keys/reused (2030-01-01T00:20:00.000Z)
             The versions after the backup, up to 2, are lost: encrypt or sign their data again, or restore a backup of the key. These numbers were given again since: 2
         key: transit/keys/later (2030-01-01T00:20:00.000Z)
-            The versions after the backup, up to 1, are lost: encrypt or sign their data again, or restore a backup of the key
-        no records: node-1 (2030-01-01T00:20:00.000Z)
-            there are no records of node-1 from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files
-        credential: pki/issue/web (2030-01-01T00:20:00.000Z)
-            Its certificates are valid, but not stored here: a revocation needs their files. Last by root
-        write: transit/keys/cards/rotate (2030-01-01T00:20:00.000Z)
-            The write is lost: make it again. Last by root
-        write: transit/keys/reused/rotate (2030-01-01T00:20:00.000Z)
-            The write is lost: make it again. Last by root"
+            The versions after the backup, up to 1, are lost: encrypt or sign their data again, or restore a backup of the key"
     `);
     expect(await revoked()).toEqual(serials.toSorted());
     expect(await reconcile()).toContain("nothing to revoke again");
@@ -234,20 +233,19 @@ describe("operator raft hold reconcile", () => {
     const { token } = await old.logIn("auth/token/create");
     const { site, reconcile, tasks } = await restored(old, () => old.write("auth/token/revoke", { token }));
     expect(await reconcile(asWritten, "", token)).toMatchInlineSnapshot(`
-      "The backup is from 2030-01-01T00:10:00.000Z. The records show nothing to revoke again.
+      "The restored moment is 2030-01-01T00:10:00.000Z. The records show nothing to revoke again.
+
+      Last records:
+        node-1: 2030-01-01T00:20:00.000Z
 
       Still to do:
         revocation: auth/token/revoke (2030-01-01T00:20:00.000Z)
             It would end this command's token: reconcile again with another one
-        access: since-restore (2030-01-01T00:30:00.001Z)
-            Withdrawn access has worked again, and a login, an orphan token or a share can outlive it. After the tasks above, review the requests since the restore. Offboard each token that should not exist, and undo each write that should have been refused. Run: strongroom audit search -since=2030-01-01T00:30:00.000Z
-        no records: node-1 (2030-01-01T00:20:00.000Z)
-            there are no records of node-1 from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files
       exit 2"
     `);
     await reconcile();
     expect(await works(site.read("sys/mounts", { token }))).toBe(false);
-    expect(await tasks()).toEqual(["no records node-1"]);
+    expect(await tasks()).toEqual([]);
   });
 
   it("names missing records, and settles that task once they are found", async () => {
@@ -268,7 +266,7 @@ describe("operator raft hold reconcile", () => {
       ! Cannot read the audit records: ENOENT: no such file or directory, stat '~/missing'.
       exit 1
       $ operator raft hold reconcile
-      The backup is from 2030-01-01T00:10:00.000Z. The records show nothing to revoke again.
+      The restored moment is 2030-01-01T00:10:00.000Z.
 
       Still to do:
         no records: all nodes (2030-01-01T00:10:00.000Z)
@@ -279,7 +277,6 @@ describe("operator raft hold reconcile", () => {
     expect(await tasks()).toMatchInlineSnapshot(`
       [
         "no records gap-1",
-        "no records node-1",
         "write secret/data/a",
         "write secret/data/c",
       ]
@@ -287,7 +284,6 @@ describe("operator raft hold reconcile", () => {
     expect(await reconcile()).not.toContain("exit");
     expect(await tasks()).toMatchInlineSnapshot(`
       [
-        "no records node-1",
         "write secret/data/a",
         "write secret/data/b",
         "write secret/data/c",
@@ -307,9 +303,9 @@ describe("operator raft hold reconcile", () => {
     expect(shown.match(/^ {2}write: .*\n.*/gm)).toMatchInlineSnapshot(`
       [
         "  write: secret/data/answered (2030-01-01T00:20:00.000Z)
-            The write is lost: make it again. Last by root",
+            Lost create by root. Repeat it if you still need it",
         "  write: secret/data/open (2030-01-01T00:20:00.000Z)
-            The write is lost: make it again. Last by root (its outcome is unknown)",
+            Lost create by root (its outcome is unknown). Repeat it if you still need it",
       ]
     `);
     expect(await works(site.read("sys/mounts", { token }))).toBe(false);
@@ -317,26 +313,20 @@ describe("operator raft hold reconcile", () => {
 });
 
 describe("the tasks of a hold", () => {
-  it("begin with withdrawn access, end when they are done, and hold back a release at a terminal", async () => {
+  it("keep their order, end when they are done, and hold back a release at a terminal", async () => {
     const old = await Site.open();
-    for (const name of ["old", "older"]) await old.policy(name, { "secret/*": "read" });
+    await old.policy("old", { "secret/*": "read" });
     await old.put("before", { n: 1 });
     const { site, reconcile, tasks } = await restored(old, async () => {
       await old.put("app/a", { n: 1 });
-      await old.policy("brief", { a: "read" });
-      await old.write("sys/auth/brief", { type: "userpass" });
       old.time.jumpWall(1000);
-      await old.data("delete", "sys/auth/brief");
-      for (const name of ["brief", "old", "older"]) await old.data("delete", `sys/policies/acl/${name}`);
+      await old.data("delete", "sys/policies/acl/old");
     });
     await reconcile();
-    await site.data("delete", "sys/policies/acl/older");
-    await reconcile();
-    await site.run(`${HOLD} done since-restore`);
     const shown = await site.session(
       `${HOLD} status`,
       `${HOLD} done secret/data`,
-      `${HOLD} done secret/data/ node-1`,
+      `${HOLD} done secret/data/`,
       { line: `${HOLD} release`, answer: "y" },
       `${HOLD} status -field=held`,
       {
@@ -356,28 +346,27 @@ describe("the tasks of a hold", () => {
       held | true
       job_count | 0
       lease_count | 0
+      reached_archive_end | false
       reconcile_time | 2030-01-01T00:31:01Z
       restore_time | 2030-01-01T00:30:01Z
       snapshot_time | 2030-01-01T00:10:00Z
-      task_count | 3
+      task_count | 2
 
       Still to do:
-        withdrawn: sys/policies/acl/old (2030-01-01T00:20:01.000Z)
-            It is back: delete it again. Last by root. If it lets anyone new read a secret, first repeat the earlier writes of that secret below
-        no records: node-1 (2030-01-01T00:20:01.000Z)
-            there are no records of node-1 from 2030-01-01T00:20:01.000Z to 2030-01-01T00:30:01.000Z. If it served requests later, find those records, and reconcile again with all files
         write: secret/data/app/a (2030-01-01T00:20:00.000Z)
-            The write is lost: make it again. Last by root
+            Lost create by root. Repeat it if you still need it
+        withdrawn: sys/policies/acl/old (2030-01-01T00:20:01.000Z)
+            Lost delete by root. What it has ended may work again: end it again
       $ operator raft hold done secret/data
       ! No task has the path secret/data. "operator raft hold status" lists them.
       exit 1
-      $ operator raft hold done secret/data/ node-1
+      $ operator raft hold done secret/data/
       Success! Tasks left: 1.
       $ operator raft hold release
       !
       ! Still to do:
       !   withdrawn: sys/policies/acl/old (2030-01-01T00:20:01.000Z)
-      !       It is back: delete it again. Last by root. If it lets anyone new read a secret, first repeat the earlier writes of that secret below
+      !       Lost delete by root. What it has ended may work again: end it again
       !
       ! Warning: access that was withdrawn after the backup may work again. "operator raft hold reconcile" and "operator raft hold done" also work after the release.
       ! Release the hold? Type "yes": The cluster is still on hold.
@@ -392,7 +381,7 @@ describe("the tasks of a hold", () => {
       !
       ! Still to do:
       !   withdrawn: sys/policies/acl/old (2030-01-01T00:20:01.000Z)
-      !       It is back: delete it again. Last by root. If it lets anyone new read a secret, first repeat the earlier writes of that secret below
+      !       Lost delete by root. What it has ended may work again: end it again
       !
       ! Warning: access that was withdrawn after the backup may work again. "operator raft hold reconcile" and "operator raft hold done" also work after the release.
       Success! The cluster is not on hold.
@@ -407,61 +396,65 @@ describe("the tasks of a hold", () => {
   });
 });
 
-it("asks to repeat an unclean offboarding for the period whose records the restored cluster has", async () => {
-  const old = await Site.open();
-  await old.write("sys/auth/approle", { type: "approle" });
-  await old.write("auth/approle/role/web", { role_id: "web" });
-  await old.policy("issuer", { "auth/approle/*": "update" });
-  const { token } = await old.person("mia", ["issuer"]);
-  await old.write("auth/approle/role/web/secret-id", {}, { token });
-  const { reconcile } = await restored(old, () => old.write("sys/offboard/mia"));
-  expect(await reconcile()).toContain("offboard -since=2030-01-01T00:30:00.000Z 'mia' until it is clean");
-});
+describe("the lost writes", () => {
+  /** Commands that succeed in any order, each with its task. */
+  const WRITES: readonly (readonly [line: string, task: string])[] = [
+    ["write secret/metadata/a max_versions=3", "write secret/metadata/a"],
+    ["kv put secret/a n=1", "write secret/data/a"],
+    ["kv metadata delete secret/a", "deletion secret/metadata/a"],
+    ["write identity/group name=staff", "access identity/group"],
+    ["policy delete staff", "withdrawn sys/policies/acl/staff"],
+    ["write -f transit/keys/k/rotate", "write transit/keys/k/rotate"],
+  ];
 
-describe("a deletion of what has another name in the backup", () => {
-  it.each([
-    ["kv move secret/shop/ secret/store/", "sys/shares/secret/store/viewer:ann"],
-    ["secrets move secret kv", "sys/shares/kv/shop/viewer:ann"],
-    ["secrets move secret kv", "sys/mounts/kv"],
-    ["auth move userpass staff", "auth/staff/users/ann"],
-    ["write identity/entity/id/ID name=anna", "identity/entity/name/anna"],
-    ["write identity/entity/id/ID name=anna", "sys/shares/secret/shop/viewer:anna"],
-    // Release 0.5.0 ends a share in this way, and the restored cluster has converted it.
-    ["status", "sys/policies/acl/share/ann-viewer-1a2b3c4d"],
-  ])("stays a task after %s: %s", async (rename, path) => {
-    const old = await Site.open();
-    await old.put("shop/db");
-    const { id } = await old.person("ann");
-    await old.write("sys/shares/secret/shop/viewer:ann");
-    const { reconcile, tasks } = await restored(old, async () => {
-      await old.run(rename.replace("ID", id));
-      for (const each of [path, "sys/policies/acl/newer"]) await old.data("delete", each);
-    });
-    expect(await reconcile()).toContain("under another name");
-    expect((await tasks()).filter((task) => /^(?:withdrawn|deletion) /.test(task))).toEqual([
-      expect.stringContaining(path),
-    ]);
+  it("are each one task, in their order, however often and in whatever order the files are given", async () => {
+    const listsInOrder = async (writes: typeof WRITES): Promise<void> => {
+      const old = await Site.open();
+      await old.session("secrets enable transit", "write -f transit/keys/k");
+      const { records, reconcile, tasks } = await restored(old, async () => {
+        for (const [line] of writes) {
+          old.time.jumpWall(1000);
+          expect(await old.run(line)).toMatchObject({ code: 0 });
+          await old.write("transit/encrypt/k", { plaintext: "AAAA" });
+        }
+      });
+      const laterHalf = records((line) => (line.slice(9, 33) > "2030-01-01T00:20:04" ? line : ""));
+      await reconcile(asWritten, `${laterHalf} `);
+      await reconcile();
+      expect((await tasks()).filter((task) => !task.startsWith("key "))).toEqual(writes.map(([, task]) => task));
+    };
+    const weeks = fc.array(fc.constantFrom(...WRITES), { minLength: 4, maxLength: 12 });
+    await fc.assert(fc.asyncProperty(weeks, listsInOrder), { numRuns: 5, examples: [[[...WRITES]]] });
   });
 });
 
-it.each([
-  ["kv move secret/shop/ secret/store/", "delete sys/shares/secret/shop/viewer:ann"],
-  ["write identity/entity/id/ID name=anna", "delete identity/entity/name/ann"],
-  ["auth move userpass staff", "delete auth/userpass/users/ann"],
-  ["auth move approle apps", "write auth/approle/role/web/secret-id/destroy secret_id=known"],
-  ["write identity/entity/merge from_entity_ids=ID to_entity_id=TWIN", "token revoke -mode=batch ID"],
-  ["status", "write identity/entity/merge from_entity_ids=ID to_entity_id=TWIN; token revoke -mode=batch TWIN"],
-  ["kv unshare secret/shop ann", "delete sys/shares/secret/shop/viewer:ann", 0],
-])("notices %s after the restore, when it checks %s", async (change, lost, count = 1) => {
-  const old = await Site.open();
-  await old.put("shop/db");
-  const { id } = await old.person("ann");
-  await old.session("kv share secret/shop ann viewer", "auth enable approle", "write -f auth/approle/role/web");
-  await old.write("auth/approle/role/web/custom-secret-id", { secret_id: "known" });
-  const twin = await old.write("identity/entity", { name: "twin" });
-  const withIds = (line: string) => line.replaceAll("ID", id).replaceAll("TWIN", String(twin["id"]));
-  const { site, reconcile, tasks } = await restored(old, () => old.session(...withIds(lost).split("; ")));
-  await site.run(withIds(change));
-  await reconcile();
-  expect((await tasks()).filter((task) => task.startsWith("withdrawn"))).toHaveLength(count);
+describe("a restore to the end of the archived log", () => {
+  it("is closed by one command without records, which raises the numbers of CRLs", async () => {
+    const old = await Site.open();
+    await old.session("secrets enable pki", "write pki/root/generate/internal common_name=Root key_type=ec");
+    const { site, tasks } = await restored(old, async () => {}, { reachedArchiveEnd: true });
+    const conditions = async () => JSON.stringify(await site.read("sys/conditions"));
+    expect(await site.session(`${HOLD} status`)).toMatch(/end of the archived log .*hold reconcile$/);
+    expect(await conditions()).toContain("restore_unreconciled");
+    expect(await site.session(`${HOLD} reconcile`)).toMatchInlineSnapshot(`
+      "$ operator raft hold reconcile
+      The cluster has all writes up to 2030-01-01T00:10:00.000Z, the end of the archived log. Later ones are lost.
+
+      Published CRLs with higher numbers:
+        pki/
+
+      Nothing is left to do."
+    `);
+    expect(await tasks()).toEqual([]);
+    expect(await conditions()).not.toMatch(/restore_unreconciled|restore_tasks/);
+  });
+
+  it("still repeats a revocation of the last seconds if it gets the records", async () => {
+    const old = await Site.open();
+    const { token } = await old.logIn("auth/token/create");
+    const revoke = () => old.write("auth/token/revoke", { token });
+    const { site, reconcile } = await restored(old, revoke, { reachedArchiveEnd: true });
+    await reconcile();
+    expect(await works(site.read("sys/mounts", { token }))).toBe(false);
+  });
 });

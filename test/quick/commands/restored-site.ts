@@ -6,7 +6,6 @@ import { encodeHold, HOLD_KEY, runTransaction } from "@strongroom/storage";
 import type { Site } from "./site.ts";
 
 const MINUTE_MS = 60_000;
-const REVIEW = "access since-restore";
 export const HOLD = "operator raft hold";
 
 export type Change = (line: string) => string;
@@ -16,16 +15,15 @@ interface Restored {
   readonly site: Site;
   readonly records: (change?: Change) => string;
   readonly reconcile: (change?: Change, flags?: string, token?: string) => Promise<string>;
-  /** The kinds and paths of the open tasks, without the review that follows nearly every restore. */
+  /** The kinds and paths of the open tasks. */
   readonly tasks: () => Promise<string[]>;
-  readonly isReviewOpen: () => Promise<boolean>;
 }
 
 /** Makes a backup with the current audit heads at 00:10, runs `later` at 00:20, and restores the backup at 00:30. */
 export async function restored(
   old: Site,
   later: () => Promise<unknown>,
-  afterHeads?: () => Promise<unknown>,
+  { afterHeads, reachedArchiveEnd }: { afterHeads?: () => Promise<unknown>; reachedArchiveEnd?: true } = {},
 ): Promise<Restored> {
   old.time.jumpWall(10 * MINUTE_MS);
   const heads = old.node.dependencies.audit.heads.map((head) => ({ stream: head.stream, head }));
@@ -36,7 +34,7 @@ export async function restored(
   await later();
   old.time.jumpWall(10 * MINUTE_MS);
   const site = await restore();
-  const hold = encodeHold({ snapshotMs, restoredMs: site.time.wallMs() });
+  const hold = encodeHold({ snapshotMs, restoredMs: site.time.wallMs(), reachedArchiveEnd });
   const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
   await runTransaction(site.node.store, (tx) => tx.put(HOLD_KEY, 0, hold), wait);
   site.time.jumpWall(MINUTE_MS);
@@ -51,12 +49,11 @@ export async function restored(
   };
   const reconcile = async (change = asWritten, flags = "", token = site.node.rootToken) =>
     site.shown(await site.run({ line: `${HOLD} reconcile ${flags}${records(change)}`, token }));
-  const all = async () =>
+  const tasks = async () =>
     (await site.read<{ tasks: Record<string, string>[] }>("sys/storage/raft/hold")).tasks.map(
       ({ kind, path }) => `${kind} ${path}`,
     );
-  const tasks = async () => (await all()).filter((task) => task !== REVIEW);
-  return { site, records, reconcile, tasks, isReviewOpen: async () => (await all()).includes(REVIEW) };
+  return { site, records, reconcile, tasks };
 }
 
 export const works = (request: Promise<unknown>): Promise<boolean> =>

@@ -131,7 +131,7 @@ describe("kv share", () => {
       ! "policy:ci" names no policy of this namespace. Write the policy first.
       exit 1
       $ kv share secret/shop nobody viewer
-      ! No person or group of this namespace is named "nobody". Invite the person first, or give a login with its auth method, such as userpass-mia.
+      ! No person or group of this namespace is named "nobody". Someone with single sign-on must log in once, with a role that has a name_claim. Invite only a person without a login.
       exit 1"
     `);
   });
@@ -147,7 +147,7 @@ describe("kv unshare", () => {
       "$ kv unshare -plan secret/shop ann
       Remove ann as viewer of secret/shop/
       This is the plan. Nothing was changed.
-      Read by ann:
+      Replace, because ann has read these:
         secret/shop/db
         secret/shop/prod/db"
     `);
@@ -157,19 +157,19 @@ describe("kv unshare", () => {
       "$ kv unshare secret/shop ann
       Remove ann as viewer of secret/shop/
       Success! Took back the share of secret/shop/ with ann.
-      No other way to the folder remains.
+      Ended: the present shares, policies and credentials of ann do not reach secret/shop/.
       Not checked: rights to make credentials or change policies, and credentials of others.
-      Read by ann:
+      Replace, because ann has read these:
         secret/shop/db
         secret/shop/prod/db
       To mark them as due, repeat the command with -mark-due.
       $ kv unshare secret/shop ann
       ! WARNING! secret/shop/ itself was not shared with ann.
       ! Mark them as due, so that they get new values? [y/N]
-      Nothing was changed.
-      No other way to the folder remains.
+      No share was changed.
+      Ended: the present shares, policies and credentials of ann do not reach secret/shop/.
       Not checked: rights to make credentials or change policies, and credentials of others.
-      Read by ann:
+      Replace, because ann has read these:
         secret/shop/db
         secret/shop/prod/db"
     `);
@@ -181,10 +181,10 @@ describe("kv unshare", () => {
       "$ kv unshare secret/shop ann
       ! WARNING! secret/shop/ itself was not shared with ann.
       ! Mark them as due, so that they get new values? [y/N]
-      Nothing was changed.
-      No other way to the folder remains.
+      No share was changed.
+      Ended: the present shares, policies and credentials of ann do not reach secret/shop/.
       Not checked: rights to make credentials or change policies, and credentials of others.
-      Read by ann:
+      Replace, because ann has read these:
         secret/shop/db
         secret/shop/prod/db
       1 secret needs new values: see \`strongroom expiring\`."
@@ -197,7 +197,7 @@ describe("kv unshare", () => {
     const codeWith = async (flag: string) => (await site.run(`kv unshare ${flag}secret/shop ann`)).code;
     expect(await codeWith("-mark-due ")).toBe(0);
     await site.session("kv move secret/shop/db secret/shop/postgres");
-    expect([await codeWith(""), await codeWith("-mark-due ")]).toEqual([0, 3]);
+    expect([await codeWith(""), await codeWith("-mark-due ")]).toEqual([0, 0]);
   });
 
   it("says that another way remains, and ends the credential of an application", async () => {
@@ -212,19 +212,20 @@ describe("kv unshare", () => {
       "$ kv unshare secret/shop cy
       Remove cy as viewer of secret/shop/
       Success! Took back the share of secret/shop/ with cy.
-      Another way remains:
+      Not ended:
         the token userpass-cy can still read through the policy wide
         the role auth/userpass/users/cy can still read through the policy wide
-      The audit trail has no read by cy here.
+      Not checked: rights to make credentials or change policies, and credentials of others.
+      Replace: the records show no read by cy here.
       exit 3
       $ kv unshare secret/shop web
       Revoke the tokens with the policy share/web-viewer-<id>
       Delete the policy share/web-viewer-<id>
       Remove the application web as viewer of secret/shop/
       Success! Took back the share of secret/shop/ with the application web.
-      No other way to the folder remains.
+      Ended: the present shares, policies and credentials of the application web do not reach secret/shop/.
       Not checked: rights to make credentials or change policies, and credentials of others.
-      Read by the application web:
+      Replace, because the application web has read these:
         secret/shop/db
       To mark them as due, repeat the command with -mark-due and the name application:web."
     `);
@@ -243,12 +244,14 @@ describe("kv protect", () => {
     const put = async () => (await site.run({ line: "kv put secret/shop/prod/db a=b", token: ann.token })).code;
     expect(await site.session("kv protect -plan secret/shop/prod bob")).toMatchInlineSnapshot(`
       "$ kv protect -plan secret/shop/prod bob
+      ! WARNING! Without a share or a policy for secret/shop/prod/, bob sees which keys change, but no values. To show them, add a share as viewer.
       Add bob as approver of secret/shop/prod/
       This is the plan. Nothing was changed."
     `);
     expect(await put()).toBe(0);
     expect(await site.session("kv protect secret/shop/prod bob")).toMatchInlineSnapshot(`
       "$ kv protect secret/shop/prod bob
+      ! WARNING! Without a share or a policy for secret/shop/prod/, bob sees which keys change, but no values. To show them, add a share as viewer.
       Add bob as approver of secret/shop/prod/
       Success! secret/shop/prod/ requires approval for changes.
       Changes in secret/shop/prod/ need the approval of bob.

@@ -203,11 +203,11 @@ describe("a request that needs approval", () => {
     await press("Save");
     const page = await ask("a new key");
     await site.open(page, lee.token);
-    await sees("The secret does not exist yet.", "Reading the values is audited");
-    expect(rows("Changes")()).toEqual(["key | added"]);
+    await sees("secret/prod/api added", "Reading the values is audited");
+    expect(rows("Keys of secret/prod/api")()).toEqual(["key added"]);
     await press("Read the values");
     await press("Show the new key");
-    await shows(rows("Changes"), ["key | added | k-1"]);
+    await shows(rows("Keys of secret/prod/api"), ["key added After k-1"]);
     await press("Refuse");
     await fill({ Reason: "too short" });
     await confirm("Refuse");

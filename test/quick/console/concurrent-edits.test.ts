@@ -32,10 +32,10 @@ describe("the page of a secret", () => {
     await site.open(`secrets/${mount}/shared`);
     await press("Edit");
     await fill({ "Value of mine": "2" });
-    await write({ mine: "1", theirs: "2" });
+    await write({ mine: "x", theirs: "2" });
     await press("Review changes");
     await press("Save");
-    await sees("another client changed this secret during your edit (theirs)");
+    await sees("another client changed this secret during your edit (mine, theirs)");
     await confirm("Save anyway");
     expect(await read()).toEqual({ mine: "2", theirs: "2" });
 

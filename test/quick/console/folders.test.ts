@@ -79,18 +79,18 @@ describe("a comparison", () => {
     const db = "db | exists secret/shop/dev/db | exists secret/shop/prod/db";
     await shows(rows("Comparison"), [
       db,
-      "debug | value A, empty | missing",
-      "password | value A | value B",
+      "debug | value A, empty | missing Add",
+      "password | value A | value B Replace",
       "user | equal | equal",
       "mail | exists secret/shop/dev/mail | deleted",
-      "key | value A | deleted",
+      "key | value A | deleted Add",
       "new | exists secret/shop/dev/new | missing",
-      "key | value A | missing",
+      "key | value A | missing Add",
     ]);
     await sees("Keys: 3 missing somewhere, 1 different, 1 equal.", "Secret and key dev/ prod/");
     expect(notices()).toEqual([]);
     await press("Different");
-    await shows(rows("Comparison"), [db, "password | value A | value B"]);
+    await shows(rows("Comparison"), [db, "password | value A | value B Replace"]);
     await press("Equal");
     await shows(rows("Comparison"), [db, "user | equal | equal"]);
     await fill({ "Filter by secret or key": "mail" });
@@ -295,14 +295,14 @@ describe("an import", () => {
     await fill({ "Lines of the file": "SAME=1\nOLD=2\nNEW=3\nGONE=4" });
     await press("A secret per variable");
     await press("Review changes");
-    await sees("This writes 3 secrets, all or none. It leaves out 1 secret with the same value.", "GONE added");
+    await sees("This writes 3 secrets, all or none. It leaves out 1 secret with the same value.", "GONE value added");
     expect(notices()).toEqual([
       "This erases version 1 for good (OLD).",
       "The new version is deleted automatically after 1 hour (OLD).",
     ]);
     await put("many/NEW", { value: "theirs" });
     await press("Save");
-    await sees("Nothing was saved: another client has changed one of these secrets.", "NEW changed");
+    await sees("Nothing was saved: another client has changed one of these secrets.", "NEW value changed");
     expect(await valuesOf("many/OLD")).toEqual({ value: "1", note: "stays" });
     await confirm("Save anyway");
     await shows(notices, ["Saved 3 secrets."]);

@@ -115,12 +115,16 @@ describe("an incident", () => {
     await sees("Offboard mia? The person is disabled. All tokens");
     expect(labels()).toEqual(["Also rotate the secret that has a rotation"]);
     await confirm("Offboard");
-    await shows(notices, ["Clean: mia has no access left.", "1 secret needs new values. Open each one below."]);
+    await shows(notices, [
+      "Ended: mia cannot log in, and nothing with its origin works.",
+      "1 secret needs new values. Open each one below.",
+    ]);
     expect(rows("Access")()).toEqual([
       "mia | person | disabled",
       expect.stringMatching(/^userpass-mia .* \| token \| revoked$/),
     ]);
-    expect(actions()).toEqual(["Continue"]);
+    expect(rows("Review")().map((row) => row.split(" | ").at(-1))).toEqual(["root token", "key shares"]);
+    expect(actions()).toEqual(["Repeat", "Continue"]);
     await press("Continue");
     await sees("mia disabled");
     await press("Rotate now");
@@ -129,7 +133,7 @@ describe("an incident", () => {
     expect(await site.read(PATH)).toMatchObject({ metadata: { version: 2 } });
   });
 
-  it("accepts a secret that has moved since the leaver read it", async () => {
+  it("lists a secret that has moved since the leaver read it", async () => {
     await site.write("secret/data/shop/mail", { data: { key: "k" } });
     const { id, token } = await site.person("max", ["shop"]);
     await site.read("secret/data/shop/mail", { token });
@@ -137,19 +141,15 @@ describe("an incident", () => {
     await site.open(`people/${id}?view=offboard`);
     await press("Offboard now");
     await confirm("Offboard");
-    await sees("Unknown whether anything is left", "secret/shop/mail before a move");
-    await press("Repeat");
-    await fill({ "The values of the untraced reads are replaced": true });
-    await shows(commands, [`offboard -accept=secret/shop/mail ${id}`]);
-    await confirm("Offboard");
-    await sees("Clean: max has no access left.");
+    await sees("Ended: max cannot log in");
+    await shows(rows("Secrets"), ["secret/store/mail knows key; via secret/shop/mail | due"]);
   });
 
   it("asks before the user offboards the own login", async () => {
     await site.policy("admin", { "*": "read update sudo list" });
     const { id, token } = await site.person("ida", ["admin"]);
     await site.open(`people/${id}?view=offboard`, token);
-    await sees("The result would not be clean.", "The records that were searched show no read");
+    await sees("This would not end:", "The records that were searched show no read");
     await press("Offboard now");
     await fill({ "Go on, although this ends my own login": true });
     await shows(commands, [`offboard -self ${id}`]);
@@ -160,6 +160,25 @@ describe("an incident", () => {
     await site.open(`incident/${PATH}?offboard=hvs.abc`);
     await sees("Name a token by its accessor");
     expect(JSON.stringify(site.node.auditRecords())).not.toContain("sys/offboard/hvs");
+  });
+});
+
+describe("the readers of a moved secret", () => {
+  it("are found under its new name, also after a move by hand to an engine without versions", async () => {
+    await site.write("sys/mounts/flat", { type: "kv" });
+    await site.write("secret/data/old-name", { data: { a: "1" } });
+    const token = await site.tokenWith({ "secret/data/old-name": "read" }, { display_name: "eva" });
+    await site.node.call("read", "secret/data/old-name", { token });
+    await site.write("secret/move/old-name", { destination: "secret/new-name" });
+    await site.open("incident/secret/data/new-name");
+    await sees("token-eva", "version 1 · at secret/old-name", "It was moved from secret/old-name");
+    await site.open("secrets/secret/new-name");
+    await press("Copy or move");
+    await press("Move");
+    await fill({ "To engine": "flat/", "New name": "last-name" });
+    await confirm("Move secret");
+    await site.open("incident/flat/last-name");
+    await sees("token-eva", "It was copied from secret/new-name");
   });
 });
 

@@ -88,7 +88,7 @@ describe("a secret in a protected folder", () => {
   const approve = (page: string) =>
     site.callAs("bob", "update", "sys/control-group/authorize", { body: { accessor: page.split("/").at(-1) } });
   const open = (page: string) => site.open(page, site.tokenOf("ann"));
-  async function approvedEdit(key: string, value: string): Promise<string> {
+  async function askedEdit(key: string, value: string): Promise<string> {
     await open("secrets/secret/shop/db");
     await press(`Change ${key}`);
     await fill({ [`Value of ${key}`]: value });
@@ -96,31 +96,26 @@ describe("a secret in a protected folder", () => {
     await fill({ Reason: "moved" });
     await confirm("Ask");
     await sees('1 approval from "bob"');
-    await approve(address());
     return `approvals/${address().split("/").at(-1)}`;
   }
 
-  it("takes approved edits of different keys, and asks again for one of the same key", async () => {
+  it("takes approved edits of different keys, and no second one of the same key", async () => {
     await site.put("shop/db", { host: "a", port: "1" });
-    const pages = [await approvedEdit("host", "b"), await approvedEdit("port", "2")];
-    const last = await approvedEdit("port", "3");
+    const pages = [await askedEdit("host", "b"), await askedEdit("port", "2")];
+    const last = await askedEdit("port", "3");
     for (const [i, page] of pages.entries()) {
+      await open("secrets/secret/shop/db");
+      await expect
+        .poll(rows("Open requests"))
+        .toContain("Change secret/shop/db ann, TIME: moved db: changed port pending");
+      await approve(page);
       await open(page);
-      await press("Save the change");
-      await sees(`Saved as version ${i + 2}.`);
+      await sees(`secret/shop/db was saved as version ${i + 2}.`);
     }
+    await approve(last).catch(() => {});
+    await open(last);
+    await sees("Nothing was changed", 'the key "port" has changed');
     expect(await site.get("shop/db")).toEqual({ host: "b", port: "2" });
-    await press("Open secret/shop/db");
-    await shows(rows("Open requests"), ["Change secret/shop/db: port ann, TIME: moved pending"]);
-    await open(last);
-    await sees("needs new approvals");
-    expect(text()).not.toContain("is approved");
-    await site.open("", site.tokenOf("bob"));
-    await sees("Change secret/shop/db: port");
-    await approve(last);
-    await open(last);
-    await press("Save the change");
-    await sees("Saved as version 4.");
   });
 
   it("shows all values, gives them as a file, and takes a dropped one", async () => {

@@ -104,11 +104,11 @@ describe("the values of a secret", () => {
     await press("Change mine");
     await fill({ "Value of mine": "2" });
     await press("Remove spare");
-    await put("race", { mine: "1", theirs: "2", spare: "1" });
+    await put("race", { mine: "1", theirs: "2", spare: "2" });
     await press("Review changes");
     await press("Save");
     await shows(notices, [
-      "Nothing was saved: another client changed this secret during your edit (theirs). Below is what your edit changes in it; its other keys stay.",
+      "Nothing was saved: another client changed this secret during your edit (theirs, spare). Below is what your edit changes in it; its other keys stay.",
       "This erases version 1 for good, because the secret keeps only 2 versions.",
       "The new version is deleted automatically after 1 day.",
     ]);
@@ -359,7 +359,7 @@ describe("the sharing of a folder", () => {
     await press("End the access of mia");
     await shows(commands, ["kv unshare secret/crew/ person:mia"]);
     await confirm("End access");
-    await sees("Ended the access of mia. No other way to the folder remains.", "Read by mia: ");
+    await sees("credentials of mia do not reach secret/crew/.", "Replace, because mia has read these: ");
     await press("Mark as due");
     await sees("Due for new values: 1 secret.");
     await expect(site.read("secret/data/crew/db", { token })).rejects.toThrow("permission denied");

@@ -192,7 +192,14 @@ describe("the set-up", () => {
       "How often",
     ]);
     await fill({ Store: "A folder of the nodes", Folder: "/backups", "How often": "Every day" });
-    expect(labels()).toEqual(["Store", "Folder", "How often", "Backups to keep", "Name of the schedule"]);
+    expect(labels()).toEqual([
+      "Store",
+      "Folder",
+      "How often",
+      "Backups to keep",
+      "Restore to any moment of",
+      "Name of the schedule",
+    ]);
     expect(steps()[0]).toBe("Create the schedule main: every day, keeping the last 48");
     await press(RUN);
     await sees("This node writes no files");

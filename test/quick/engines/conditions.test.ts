@@ -252,6 +252,7 @@ describe("the conditions of the cluster", () => {
     await write("sys/namespaces/a");
     time.skip(7_800_000);
     expect((await report()).conditions).toMatchObject([
+      { kind: "backup_unreadable", subjects: [{ name: "hourly", detail: "it has no backup yet" }] },
       { kind: "backup_failing", subjects: [{ name: "hourly", detail: "the store is full" }] },
     ]);
     await commit((tx) => node.services.schedules.put(tx, "hourly", { ...schedule, errors: 0 }));
@@ -318,10 +319,12 @@ describe("the conditions of the cluster", () => {
     };
     expect(await report()).toMatchObject({
       conditions: [
+        { kind: "archive_behind" },
         { kind: "backup_failing", state: "unknown" },
         { kind: "backup_old" },
         { kind: "backup_outdated" },
         { kind: "backup_shares_disk" },
+        { kind: "backup_unreadable" },
         { kind: "backup_unscheduled" },
       ],
       verdict: { answer: "unknown" },

@@ -268,17 +268,12 @@ describe("the bridge", () => {
     expect(world.asked).toEqual(expect.arrayContaining(["auth/token/renew-self", `${ROLE}/secret-id`]));
   });
 
-  it("keeps an offboarding from a clean result and from rotations while it admits logins", async () => {
+  it("is listed for review by an offboarding while it admits logins", async () => {
     await world.ours.write("identity/entity", { name: "mia" });
-    const offboard = (accept = "") => world.ours.write("sys/offboard/mia", { rotate: true, accept });
-    expect(await offboard("imports,auth/userpass/login")).toMatchObject({
-      clean: false,
-      problems: [expect.stringContaining("nothing was rotated"), expect.stringContaining("at auth/approle/login:")],
-    });
-    expect(await offboard("auth/approle/login")).toMatchObject({ clean: false });
-    expect(await offboard("auth/")).toMatchObject({ clean: true });
+    const offboard = async () => JSON.stringify((await world.ours.write("sys/offboard/mia", {}))["review"]);
+    expect(await offboard()).toMatch(/auth\/approle\/login","detail":"an open bridge/);
     pass(3_600_000);
-    expect(await offboard()).toMatchObject({ clean: true });
+    expect(await offboard()).not.toContain("an open bridge");
   });
 
   it("is a condition while it cannot compare, also with every credential learned", async () => {

@@ -43,6 +43,44 @@ describe("keys in PEM", () => {
   });
 });
 
+describe("the name of a person", () => {
+  const nameOf = async (claims: object) => {
+    const { entityId } = await login(signed(claims));
+    return (await mount.world.read<Data>(`identity/entity/id/${entityId}`))["name"];
+  };
+
+  it("comes from a claim, also for an entity that exists, and serves shares and offboarding", async () => {
+    const { world } = mount;
+    const ada = { sub: "00u7f3k2", email: "ada@example.com" };
+    expect(await nameOf(ada)).toMatch(/^entity_/);
+    await expect(mount.write("role/ci", { name_claim: "email" })).rejects.toThrow("cluster version 12");
+    await world.setVersion();
+    await mount.write("role/ci", { name_claim: "email" });
+    expect([await nameOf(ada), await nameOf({ ...ada, email: "other@example.com" })]).toEqual([ada.email, ada.email]);
+    await world.fill({ "sys/mounts/kv": { type: "kv" }, [`sys/shares/kv/shop/viewer:${ada.email}`]: {} });
+    expect(await world.read("sys/shares/kv/shop/viewer:00u7f3k2")).toMatchObject({ holder: { name: ada.email } });
+    expect(await world.read(`sys/offboard/${ada.email}`)).toMatchObject({ client: { name: ada.email } });
+  });
+
+  it.each([
+    ["another entity has", "Ada@example.com"],
+    ["lacks the claim", undefined],
+    ["other characters", "group:admins"],
+    ["other characters", "auth/it/role/ci"],
+    ["too long", "a".repeat(129)],
+  ])("stays generated, with the warning '%s'", async (warning, email) => {
+    await mount.world.setVersion();
+    await mount.write("role/ci", { name_claim: "email" });
+    await nameOf({ email: "ada@example.com" });
+    const claims = { sub: "eve", email };
+    const result = await mount.send("update", "login", { body: { role: "ci", jwt: signed(claims) } });
+    expect([result, await nameOf(claims)]).toMatchObject([
+      { warnings: [expect.stringContaining(warning)] },
+      expect.stringMatching(/^entity_/),
+    ]);
+  });
+});
+
 describe("a provider", () => {
   it("may send null for the members of a key and of a token that it does not set", async () => {
     const key = { ...first.publicKey.export({ format: "jwk" }), d: null, alg: null, use: null, kid: null };

@@ -24,8 +24,11 @@ export async function startProvider(redirectUris: readonly string[] = []) {
     jwks: { keys: [key] },
     pkce: { required: () => true },
     features: { deviceFlow: { enabled: true } },
-    claims: { openid: ["sub"], groups: ["groups"] },
-    findAccount: (_context, sub) => ({ accountId: sub, claims: () => ({ sub, groups: ["admins"] }) }),
+    claims: { openid: ["sub"], email: ["email"], groups: ["groups"] },
+    findAccount: (_context, sub) => ({
+      accountId: sub,
+      claims: () => ({ sub, email: `${sub}@example.com`, groups: ["admins"] }),
+    }),
   }).callback();
   return { oidc_discovery_url: issuer, oidc_client_id: client.client_id, oidc_client_secret: client.client_secret };
 }

@@ -23,6 +23,7 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
     "sys/wrapping/wrap",
   ],
   "It is another spelling of a step of the model.": ["secret/links/:name/sync", "sys/namespaces/api-lock/unlock"],
+  "Its writes are those of a batch. `change-model.test.ts` is the model of the rest.": ["sys/change"],
   "It configures tokens for other systems.": [
     "identity/import/oidc-key/:name",
     "identity/oidc/assignment/:name",
@@ -104,5 +105,6 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
     "sys/storage/raft/hold/done",
     "sys/storage/raft/hold/tasks",
     "sys/storage/raft/snapshot-auto/snapshot-load/:name",
+    "sys/storage/raft/snapshot-auto/take/:name",
   ],
 };

@@ -26,6 +26,8 @@ const CONDITIONAL_TESTS = [
   "test/long/pods/life.test.ts: it.skipIf(isSynced)",
   // Not every database of the contract has TLS.
   "packages/secrets/src/database/testing/driver-contract.ts: it.runIf(suite.tls !== undefined)",
+  // MariaDB has no second password.
+  'packages/secrets/src/database/drivers/mysql/driver.test.ts: it.runIf(service === "mysql")',
   // Only root can configure PAM.
   "test/services/engines/ssh.test.ts: it.runIf(isRoot)",
   // A shallow clone lacks the previous release.
@@ -127,7 +129,7 @@ describe("the layers", () => {
         owner === "cli" &&
         specifier.startsWith("@strongroom/server") &&
         !(specifier === "@strongroom/server/configured-node" && file.includes("/setup/")) &&
-        !/commands\/(server|common\/setup-backup|operator\/(diagnose|raft\/(recover|snapshot-(drill|list|restore|source))|validate-config))\.ts$/.test(
+        !/commands\/(server|common\/setup-backup|operator\/(diagnose|raft\/(recover|restore-source|snapshot-(drill|list|restore|source))|validate-config))\.ts$/.test(
           file,
         ),
     );

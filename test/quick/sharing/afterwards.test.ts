@@ -182,16 +182,16 @@ describe("the token of an application", () => {
 });
 
 describe("the reads of a former recipient", () => {
-  it("include the current version after a look at an old one, and name what has moved since", async () => {
+  it("include the current version after a look at an old one, and follow a move", async () => {
     const office = await sharedWithAnn();
     await office.write(DB, { data: { password: "second value" } });
     for (const version of ["2", "1"]) await office.as("ann").send({ operation: "read", path: DB, query: { version } });
     const { from } = await unshare(office.api, ANN);
     expect(await markDue(office.api, await readsBy(office.api, SHOP, from))).toEqual([DB]);
     await office.write("secret/move/shop", { destination: "secret/store", recursive: true });
-    expect((await readsBy(office.api, folder("secret/store"), from)).verdict).toEqual({
-      answer: "unknown",
-      reasons: [`these secrets were read and may have been moved, and are not found at their new paths: ${DB}`],
+    expect(await readsBy(office.api, folder("secret/store"), from)).toMatchObject({
+      names: ["secret/store/db"],
+      verdict: { answer: "yes" },
     });
   });
 

@@ -1,12 +1,12 @@
 /** The conversion of shares. `former-shares.json` has the policies that release 0.5.0 has written for this office. */
 
 import { readFileSync } from "node:fs";
-import { share, unshare } from "@strongroom/sharing";
+import { accessTo, endApproval, requireApproval, share, unshare } from "@strongroom/sharing";
 import { CLUSTER_VERSION_KEY, encodeClusterVersion } from "@strongroom/storage";
 import { wrapOf } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 import { Office, rule } from "./office.ts";
-import { DB, HOUR_MS, PROD_DB, viewer } from "./shop.ts";
+import { DB, HOUR_MS, PROD, PROD_DB, viewer } from "./shop.ts";
 
 const POLICIES = JSON.parse(readFileSync(new URL("former-shares.json", import.meta.url), "utf8")) as Record<
   string,
@@ -126,6 +126,22 @@ describe("the shares of release 0.5.0", () => {
     expect(await office.tries("bob", "update", "sys/control-group/authorize", { accessor })).toBe("allowed");
     await office.cluster.write("sys/wrapping/unwrap", {}, { token });
     expect(await office.read(PROD_DB)).toMatchObject(body);
+  });
+
+  it("name a replaced approver whom an unconverted editor still needs, and do not bring him back", async () => {
+    const [office] = await formerOffice();
+    await office.policy("own", rule(DB, ["read"]));
+    await office.group("own", ["own"], "ann");
+    await upgrade(office);
+    const named = expect.stringMatching(/release 0\.5\.0 still need the approval of bob.*share\/bob-approver/);
+    expect((await accessTo(office.api, PROD)).notes).not.toContainEqual(named);
+    expect((await endApproval(office.api, { folder: PROD })).notes).toContainEqual(named);
+    expect((await requireApproval(office.api, { folder: PROD, approvers: ["carl"] })).notes).toContainEqual(named);
+    expect((await accessTo(office.api, PROD)).notes).toContainEqual(named);
+    for (const who of ["ann", "bob"]) await office.write(`sys/former-shares/${nameOf(who)}`, {});
+    const { approvers, notes } = await accessTo(office.api, PROD);
+    expect([approvers.map(({ label }) => label), notes]).toEqual([["carl"], expect.not.arrayContaining([named])]);
+    expect(await office.tries("ann", "update", PROD_DB)).toBe("gated");
   });
 
   it("keep a folder protected whose approver is deleted", async () => {

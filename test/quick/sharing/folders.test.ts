@@ -80,6 +80,15 @@ describe("requiring approval", () => {
     expect(await office.tries("ann", "update", "sys/control-group/authorize", { accessor })).toBe("denied");
   });
 
+  it("says of an approver that no share reaches, also through a group, that he sees no values", async () => {
+    const office = await withAnn();
+    await office.person("bob");
+    await office.group("support", [], "ann");
+    await share(office.api, editor("support"));
+    const { notes } = await requireApproval(office.api, { folder: PROD, approvers: ["ann", "bob"] });
+    expect(notes).toEqual([expect.stringContaining("bob sees which keys change, but no values")]);
+  });
+
   it("lets an approver without other rights approve a change", async () => {
     const office = await withAnn();
     await office.person("bob");

@@ -101,3 +101,60 @@ it.each([
   const way = { answer: "no", reasons: [reason] };
   expect((await unshare(office.api, editor("ann"))).verdict).toMatchObject(maker === "ann" ? way : { answer: "yes" });
 });
+
+it.each(["orphan", "secret ID"])(
+  "the end of Ann's share finds her %s after a rename, and not for her namesake",
+  async (kind) => {
+    const office = await Office.open();
+    await office.write("sys/auth/approle", { type: "approle" });
+    await office.policy("own", rule(DB, ["read"]), rule("auth/*", ["update"]));
+    await office.write("auth/approle/role/web", { token_policies: ["own"] });
+    await office.person("ann", "own");
+    const path = kind === "orphan" ? "auth/token/create-orphan" : "auth/approle/role/web/secret-id";
+    await office.as("ann").send({ operation: "update", path, body: {} });
+    await office.cluster.sweepDuring(office.write("auth/token/revoke", { token: office.tokenOf("ann") }));
+    const id = office.ids.get("ann") ?? "";
+    const { aliases = [] } = (await office.read<{ aliases: { id: string }[] }>(`identity/entity/id/${id}`)) ?? {};
+    await office.write(`identity/entity-alias/id/${aliases[0]?.id}`, { name: "anna" });
+    await office.write("auth/userpass/users/ann", { token_policies: [] });
+    await office.person("ann");
+    expect((await unshare(office.api, editor("userpass-anna"))).verdict).toMatchObject({ answer: "no" });
+    expect((await unshare(office.api, editor("userpass-ann"))).verdict).toEqual({ answer: "yes" });
+  },
+);
+
+it("the end of a disabled person's share names the share of her group", async () => {
+  const office = await withAnn();
+  await office.group("support", [], "ann");
+  for (const name of ["ann", "support"]) await share(office.api, viewer(name));
+  await office.write(`identity/entity/id/${office.ids.get("ann")}`, { disabled: true });
+  expect((await unshare(office.api, viewer("ann"))).verdict).toEqual({
+    answer: "no",
+    reasons: [
+      expect.stringMatching(/^the person userpass-ann can still read through the share of secret\/shop\/ with /),
+    ],
+  });
+});
+
+it("the end of Ann's share lists the roles and external groups of her auth methods, without a verdict", async () => {
+  const office = await withAnn();
+  await office.policy("reader", rule(DB, ["read"]));
+  for (const name of ["sso", "other"]) {
+    await office.write(`sys/auth/${name}`, { type: "jwt" });
+    const role = { role_type: "jwt", user_claim: "sub", bound_audiences: "a", token_policies: "reader" };
+    await office.write(`auth/${name}/role/staff`, role);
+    const mount_accessor = await office.cluster.accessor(name);
+    const { id } = await office.cluster.write("identity/group", { name: `support-${name}`, type: "external" });
+    await office.write("identity/group-alias", { name: "support", mount_accessor, canonical_id: id });
+    await share(office.api, viewer(`support-${name}`));
+    if (name === "sso")
+      await office.write("identity/entity-alias", { name: "ann", mount_accessor, canonical_id: office.ids.get("ann") });
+  }
+  expect(await unshare(office.api, viewer("ann"))).toMatchObject({
+    verdict: { answer: "yes" },
+    review: [
+      expect.stringMatching(/^the group support-sso can read through the share of secret\/shop\//),
+      "the role auth/sso/role/staff can read through the policy reader",
+    ],
+  });
+});

@@ -8,6 +8,7 @@ import {
   requireApproval,
   SharingError,
   share,
+  shareWithApplication,
   unshare,
 } from "@strongroom/sharing";
 import fc from "fast-check";
@@ -42,6 +43,61 @@ const MEMBERS: Record<string, readonly string[]> = {
   staff: ["ann", "bob"],
   admins: ["bob", "carl"],
 };
+
+/** `token` stands for a further token of the application `web`. No `hours` ask for a share without an end. */
+interface Gift {
+  readonly giver: string;
+  readonly to: string;
+  readonly role: "viewer" | "editor";
+  readonly hours: number;
+}
+
+const GIFT: fc.Arbitrary<Gift> = fc.record({
+  giver: fc.constantFrom("root", "max", "lea"),
+  to: fc.constantFrom("ann", "ann", "ann", "token", "application:web"),
+  role: fc.constantFrom("viewer", "editor"),
+  hours: fc.constantFrom(0, 0, 1, 3, 5),
+});
+/** Max is on call for two hours, and Lea has a policy for four. */
+const TIMED_ACCESS = { max: "identity/group/name/on-call", lea: "sys/policies/acl/incident" };
+
+/** Returns what Ann and the first token of `web` may do in each of the next hours, such as `ann read 2`. */
+async function futureOf(gifts: readonly Gift[], withdrawn: readonly string[]): Promise<readonly string[]> {
+  const rights: string[] = [];
+  await inOffice("", async (office) => {
+    await office.policy("admin", rule("*", ALL));
+    await office.write(TIMED_ACCESS.lea, { policy: rule("*", ALL), ttl: "4h" });
+    for (const name of ["ann", "max", "lea"]) await office.person(name, name === "lea" ? "incident" : "default");
+    await office.group("on-call", ["admin"]);
+    await office.write(`identity/membership/${office.ids.get("on-call")}/${office.ids.get("max")}`, { ttl: "2h" });
+    const web = { folder: folder("secret/a"), name: "web", role: "viewer", method: "token", environment: {} } as const;
+    const { token = "" } = (await shareWithApplication(office.api, web)).credential;
+    for (const { giver, to, role, hours } of gifts) {
+      const [api, wish] = [
+        giver === "root" ? office.api : office.as(giver),
+        { ...web, role, ttlSeconds: 3600 * hours },
+      ];
+      await refusalOf(to === "token" ? shareWithApplication(api, wish) : share(api, { ...wish, name: to }));
+    }
+    for (const [giver, path] of Object.entries(TIMED_ACCESS))
+      if (withdrawn.includes(giver)) await office.api.send({ operation: "delete", path });
+    rights.push(...(await hourlyRights(office, { ann: "ann", "application:web": token })));
+  });
+  expect(rights).toContain("application:web read 5");
+  return rights;
+}
+
+async function hourlyRights(office: Office, clients: Readonly<Record<string, string>>): Promise<readonly string[]> {
+  const rights: string[] = [];
+  for (let hour = 0; hour < 6; hour++) {
+    office.cluster.time.jumpWall(hour === 0 ? 1_800_000 : 3_600_000);
+    for (const [name, who] of Object.entries(clients))
+      for (const operation of ["read", "delete"] as const)
+        if ((await office.tries(who, operation, "secret/data/a/x")) === "allowed")
+          rights.push(`${name} ${operation} ${hour}`);
+  }
+  return rights;
+}
 
 async function inOffice(namespace: string, test: (office: Office) => Promise<void>): Promise<void> {
   const office = await Office.start(namespace);
@@ -152,6 +208,28 @@ describe("any share", () => {
     );
     await fc.assert(property, { numRuns: 25 * RUNS, endOnFailure: true });
     expect([...reached].sort()).toEqual(["denied", "gated", "open"]);
+  });
+
+  it("shortens no access that others have given, however its giver's own access ends", async () => {
+    const property = fc.asyncProperty(
+      fc.array(GIFT, { minLength: 1, maxLength: 3 }),
+      GIFT,
+      fc.subarray(Object.keys(TIMED_ACCESS)),
+      async (earlier, last, withdrawn) => {
+        const [before, after] = [await futureOf(earlier, withdrawn), await futureOf([...earlier, last], withdrawn)];
+        // To make an editor a viewer is to take the right to write, on purpose.
+        const isTaken = (right: string) =>
+          last.role === "viewer" && last.hours === 0 && right.startsWith(`${last.to} delete`);
+        expect(before.filter((right) => !after.includes(right) && !isTaken(right))).toEqual([]);
+      },
+    );
+    const gives = (giver: string, role: Gift["role"], hours: number, to = "ann"): Gift => ({ giver, to, role, hours });
+    const examples: [Gift[], Gift, string[]][] = [
+      [[gives("root", "viewer", 0)], gives("max", "editor", 0), []],
+      [[gives("root", "editor", 0)], gives("lea", "viewer", 0), ["lea"]],
+      [[gives("max", "viewer", 0)], gives("lea", "viewer", 0), ["lea"]],
+    ];
+    await fc.assert(property, { numRuns: 3 + 8 * RUNS, examples, endOnFailure: true });
   });
 
   it("takes the name of a folder as text, or refuses it", async () => {

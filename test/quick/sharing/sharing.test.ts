@@ -81,7 +81,7 @@ describe("a share", () => {
     for (const who of ["ann", "carl"]) expect(await office.tries(who, "read", DB)).toBe("allowed");
     await office.group("ann", []);
     await expect(share(office.api, viewer("ann"))).rejects.toThrow("has several meanings");
-    await expect(share(office.api, viewer("nobody"))).rejects.toThrow("Invite the person first");
+    await expect(share(office.api, viewer("nobody"))).rejects.toThrow("Invite only a person without a login");
   });
 
   it.each(["ann", "support"])("with %s ends after its time, and leaves a lasting role", async (name) => {
@@ -274,7 +274,7 @@ describe("the list of a folder", () => {
     expect(shares.map(({ name, role, folder: at, end }) => [name, role, at, end === "never"])).toEqual([
       ["userpass-ann", "viewer", "secret/", true],
       ["userpass-ann", "editor", "secret/shop/", false],
-      ["web", "viewer", "secret/shop/", false],
+      ["web", "viewer", "secret/shop/", true],
     ]);
     expect(others.map(({ kind, name, writes }) => [kind, name, writes])).toEqual([
       ["person", "userpass-bob", false],
@@ -304,7 +304,7 @@ describe("taking a share back", () => {
     expect(await office.tries("ann", "read", DB)).toBe("denied");
   });
 
-  it("judges the person who has the name now, and doubts a role that may admit her", async () => {
+  it("judges the person who has the name now, and lists a role that may admit her", async () => {
     const office = await withAnn();
     await share(office.api, editor("ann"));
     await office.api.send({ operation: "delete", path: `identity/entity/id/${office.ids.get("ann")}` });
@@ -328,9 +328,9 @@ describe("taking a share back", () => {
       mount_accessor: accessor,
       canonical_id: office.ids.get("ann"),
     });
-    expect(await verdict()).toEqual({
-      answer: "unknown",
-      reasons: [expect.stringContaining("auth/jwt/role/staff can still read")],
+    expect(await unshare(office.api, viewer("ann"))).toMatchObject({
+      verdict: { answer: "yes" },
+      review: [expect.stringContaining("auth/jwt/role/staff can read")],
     });
   });
 

@@ -165,7 +165,7 @@ describe("a complete import after an offboarding", () => {
   });
 });
 
-it("is unsure of a leaver while tokens from a complete move have no known creator", async () => {
+it("lists the tokens from a complete move that have no known creator", async () => {
   const [source, target] = [await MemoryServer.start(), await MemoryServer.start()];
   onTestFinished(async () => void (await Promise.all([source.close(), target.close()])));
   const old = new OldVault(source);
@@ -179,18 +179,13 @@ it("is unsure of a leaver while tokens from a complete move have no known creato
   old.putToken("app", { path: "auth/approle/login" });
   old.putToken("wrapping", { policies: ["response-wrapping"], path: "secret/data/app", num_uses: 1 });
   await target.report(["import", "-complete"], { other: source, typed: old.share });
-  const listed = (report: object) =>
-    JSON.stringify(report)
+  const listed = (report: Record<string, unknown>) =>
+    JSON.stringify(report["review"])
       .match(/(?<=unowned-tokens\/)\w+/g)
       ?.toSorted();
-  const offboard = (accept: string) => target.write("sys/offboard/lea", { accept, rotate: true });
   expect(listed(await target.read("sys/offboard/lea"))).toEqual(["app", "orphan", "wrapping"]);
-  expect((await offboard("imports,auth/,unowned-tokens/app"))["problems"]).toEqual([
-    expect.stringContaining("nothing was rotated"),
-    expect.stringContaining("-accept=unowned-tokens/"),
-  ]);
   await target.write("auth/token/revoke-accessor", { accessor: "orphan" });
-  const report = await offboard("imports,unowned-tokens/");
+  const report = await target.write("sys/offboard/lea");
   expect([listed(report), report["clean"]]).toEqual([["app", "wrapping"], true]);
 });
 
@@ -213,11 +208,8 @@ it.each([
   await target.write("auth/approle/role/web", {});
   await target.write(made, {}, { token: oldId("orphan") });
   await target.write("auth/token/revoke-accessor", { accessor: "orphan" });
-  const offboard = () => target.write("sys/offboard/lea", { accept: "imports,auth/" });
-  expect(await offboard()).toMatchObject({
-    clean: false,
-    grants: expect.arrayContaining([expect.objectContaining({ name: "unowned-tokens/orphan" })]),
-  });
+  const offboard = async () => JSON.stringify((await target.write("sys/offboard/lea"))["review"]);
+  expect(await offboard()).toContain("unowned-tokens/orphan");
   await target.write("sys/offboard/orphan", { destroy_secret_ids: true });
-  expect(await offboard()).toMatchObject({ clean: true });
+  expect(await offboard()).not.toContain("unowned-tokens/");
 });

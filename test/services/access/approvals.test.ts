@@ -129,7 +129,7 @@ describe("a gate", () => {
     const held = await ours("ann", "kv put -approval-reason=rotation secret/db password=second");
     const id = await nextRequest();
     expect(held).toMatchObject({ code: 2, err: expect.stringContaining(`approvals run ${id}`) });
-    expect((await ours("bob", "approvals list")).out).toContain("keys: password");
+    expect((await ours("bob", "approvals list")).out).toContain("writes password");
     const { out } = await ours("bob", `approvals show ${id}`);
     expect(out).toMatch(/password +written/);
     expect(out).not.toMatch(/first|second/);

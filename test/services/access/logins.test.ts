@@ -109,6 +109,8 @@ describe("the guide", { timeout: 120_000 }, () => {
     });
     const [output] = await Promise.all([printed, visit().then(({ url }) => fetch(url))]);
     expect(output).toMatch(/^policies .*staff/m);
+    const names = await runScript("strongroom list identity/entity/name", { environment: environmentAt(cluster, 1) });
+    expect(names).toMatch(/^\w+@example\.com$/m);
   });
 
   it("of certificates admits a machine", async () => {

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, w
 import { ServerApi } from "@strongroom/cli";
 import { holdsEntries } from "@strongroom/cluster";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { exampleOf } from "../docs/guide.ts";
 import { portBlock } from "../port-block.ts";
 import { clientOf, PASSWORD, setupSite, sharesIn } from "./setup-site.ts";
 
@@ -43,6 +44,7 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     ["-restore=-", "Standard input is for the shares"],
     [`-restore=${at("missing")}`, "Cannot read"],
     ["-accept-unsigned", "needs -restore"],
+    ["-until=1h", "needs -restore"],
   ])("refuses %s before it changes anything", async (flags, reason) => {
     const refused = await setUpHere("a", `${await address(0)} -yes ${flags}`, custodians());
     expect(refused).toMatchObject({ code: 1, err: expect.stringContaining(reason) });
@@ -131,7 +133,10 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     expect(printed).toMatch(/VAULT_ADDR=https:.*\[warning\] backup_shares_disk/s);
     expect(await admin("kv put secret/app user=alice")).toMatchObject({ code: 0 });
     await expect.poll(() => readFileSync(at("a/log/audit.log"), "utf8")).toContain("secret/data/app");
-    expect(readdirSync(at("a/backups"))).toEqual([expect.stringMatching(/\.snap$/)]);
+    expect(readdirSync(at("a/backups")).sort()).toEqual([
+      expect.stringMatching(/^log-/),
+      expect.stringMatching(/\.snap$/),
+    ]);
     const accessors = JSON.parse((await admin("list -format=json auth/token/accessors")).out);
     for (const accessor of accessors)
       expect((await admin(`token lookup -accessor ${accessor}`)).out).not.toContain("root");
@@ -229,6 +234,19 @@ describe("setup on a machine with a past", { timeout: 180_000 }, () => {
     expect((await admin("kv get -field=user secret/app")).out).toContain("alice");
     expect((await setUpHere("e", flags)).err).toContain("has the data of a node");
     expect(filesWith(shares)).toEqual([]);
+  });
+
+  it("restores the newest moment of a folder with the command of the guide", async () => {
+    onTestFinished(() => stop("f"));
+    const example = exampleOf("operate/disaster.md", { "/mnt/backups": at("a/backups") });
+    const restore = /-restore=\S+/.exec(example)?.[0];
+    const { code, out, err } = await setUpHere("f", `${await address(0)} ${restore}`, custodians());
+    const moment = /Replayed its log up to (\S+Z)/.exec(err)?.[1] ?? "the restored moment";
+    expect([code, out], err).toEqual([3, expect.stringContaining(moment)]);
+    expect((await admin("kv get -field=user secret/app")).out).toContain("alice");
+    for (const step of ["reconcile", "release"]) {
+      expect(await admin(`operator raft hold ${step}`)).toMatchObject({ code: 0 });
+    }
   });
 
   it("never touches data that it has not set up", async () => {

@@ -305,7 +305,7 @@ describe("an incident", () => {
     await read(ada.client_token);
     await button(page, "Offboard now").press("Enter");
     await confirm(page, "Offboard");
-    await sees(page, "Clean: userpass-ada has no access left.");
+    await sees(page, "Ended: userpass-ada cannot log in");
     await sees(page, "2 secrets need new values");
     await inspect(page, "offboard-result");
     await expect(read(ada.client_token)).rejects.toThrow("403");

@@ -268,7 +268,9 @@ describe("an administrator", () => {
     await answer(page, { Folder: folder });
     await button(page, "Try again").click();
     await sees(page, "The first backup is saved and verified.");
-    expect(await fact(page, "File")).toContain(join(folder, readdirSync(folder)[0] ?? "none"));
+    const file = readdirSync(folder).find((name) => name.endsWith(".snap"));
+    expect(await fact(page, "File")).toContain(join(folder, file ?? "none"));
+    expect(await fact(page, "Restorable")).toMatch(/^from .+ to .+/);
     await link(page, "The list of schedules").click();
     await sees(page, "every 1h, keeps 48");
     await sees(page, "working");

@@ -140,10 +140,28 @@ describe("sharing a folder", () => {
     await sees(page, "Changes in secret/store/ need the approval of ada.");
     await button(page, "End the access of web").click();
     await button(page, "End access").click();
-    await sees(page, "No other way to the folder remains.");
+    await sees(page, "do not reach secret/store/.");
     await button(page, "Mark as due").click();
     await sees(page, "Due for new values: 1 secret.");
     await expect(start()).rejects.toThrow("403");
+  });
+});
+
+describe("the name of a secret", () => {
+  it("is refused as a folder, and an empty folder tells of the shares that have stayed", async () => {
+    await nodes.api("POST", "secret/data/lab/key", { data: { value: "1" } });
+    await nodes.api("POST", "sys/shares/secret/lab/viewer:ada", {});
+    const page = await newPage();
+    await page.goto(nodes.url("secrets/secret/lab/key/"));
+    await logInAs(page, "ada", PASSWORD);
+    await button(page, "Share").click();
+    await sees(page, /secret\/lab\/key is a secret.*Give its folder, secret\/lab\//i);
+    expect(await field(page, "Require approval for changes").count()).toBe(0);
+    await commandAt(nodes.cluster, 0, "kv metadata delete secret/lab/key");
+    await page.goto(nodes.url("secrets/secret/lab/"));
+    await sees(page, "Empty, but still shared or protected");
+    await button(page, "Share").click();
+    await sees(page, "The folder secret/lab/ has no secrets yet.");
   });
 });
 
@@ -190,13 +208,12 @@ describe("a change in a protected folder", () => {
 
     await sees(his, "Your folders");
     await his.reload();
-    await step(tile(his, `Change ${folder}db: DB_PASSWORD`));
+    await step(tile(his, `Change ${folder}db`));
     await step(button(his, "Approve"));
     await step(button(his.getByRole("dialog"), "Approve"));
 
-    await step(button(hers, "Save the change"));
-    await sees(hers, "Saved as version 2.");
-    await step(link(hers, `Open ${folder}db`));
+    await sees(hers, "was saved as version 2.");
+    await step(link(hers, `${folder}db`));
     await step(button(hers, "Show all values"));
     await sees(hers, "fresh");
     const environment = environmentAt(nodes.cluster, 0);

@@ -197,10 +197,7 @@ describe("an approval", () => {
     await inspect(bob, "menu");
     await link(bob.getByRole("banner"), "Approvals").click();
     await row(bob, "Change secret/apps/shop/prod/db").click();
-    await bob
-      .getByRole("table", { name: "Changes" })
-      .getByRole("row", { name: /^host (changed|written)/ })
-      .waitFor();
+    await sees(bob.getByRole("list", { name: "Keys of secret/apps/shop/prod/db" }), /^host (changed|written)/);
     await inspect(bob, "approval-change");
     await button(bob, "Approve").click();
     await confirm(bob, "Approve");
@@ -210,8 +207,7 @@ describe("an approval", () => {
     await row(ann, "Change secret/apps/shop/prod/db").waitFor();
     await inspect(ann, "approvals");
     await row(ann, "Change secret/apps/shop/prod/db").click();
-    await button(ann, "Save the change").click();
-    await sees(ann, /^done$/);
+    await sees(ann, "The change was applied.");
     expect((await api("GET", "secret/data/apps/shop/prod/db")).data.data).toEqual({ host: "moved" });
     await link(ann, "Start").click();
     await row(ann, "secret/apps/shop/prod/db").click();

@@ -202,9 +202,11 @@ describe("a backup schedule", { timeout: 240_000 }, () => {
       VAULT_TOKEN: cluster.rootToken,
     };
     const { out } = await run(["operator", "diagnose"], { environment });
-    expect(out).toMatch(/\[warning\] +The last scheduled backup has failed. \(tight: .*local_max_space/);
+    expect(out).toMatch(
+      /\[warning\] +Backups are getting too old: the last scheduled one has failed. \(tight: .*local_max_space/,
+    );
     expect(out).not.toMatch(/has failed.*daily/);
-    expect(out).toMatch(/\[warning\] +Backups lie on the same disk as a node's data.*daily/);
+    expect(out).toMatch(/\[warning\] +Backups would not survive a machine.*daily/);
     await remove("tight");
     await expect.poll(() => metric(follower, 'strongroom_backup_age_seconds{schedule="tight"}'), WAIT).toBeNaN();
   });
@@ -253,7 +255,7 @@ describe("a backup schedule", { timeout: 240_000 }, () => {
 
   it("is created with the commands of the guide", async () => {
     const store = `aws_s3_endpoint=http://127.0.0.1:${seaweed.port} aws_s3_force_path_style=true`;
-    const script = exampleOf("operate/backups.md", { "aws_s3_bucket=backups": `aws_s3_bucket=backups ${store}` });
+    const script = exampleOf("operate/backups.md", { "aws_s3_bucket=backups": `aws_s3_bucket=backups ${store}` }, 1);
     await runScript(script, { environment: environmentAt(cluster, follower) });
     await expect
       .poll(() => status("hourly"), WAIT)

@@ -52,11 +52,15 @@ function configureRestore({ id, dataDir, configFile }: LocalCluster["nodes"][num
     `"https://${node.id}.example.com:8200"`,
     `"${node.apiAddress}", leader_ca_cert_file = "${cluster.caCertificateFile}"`,
   ]);
-  const storage = exampleOf("operate/disaster.md", {
-    '"/var/lib/strongroom"': `"${dataDir}", node_id = "${id}"`,
-    'aws_s3_bucket = "strongroom-backups"': keysOf(bucket),
-    ...Object.fromEntries(members),
-  });
+  const storage = exampleOf(
+    "operate/disaster.md",
+    {
+      '"/var/lib/strongroom"': `"${dataDir}", node_id = "${id}"`,
+      'aws_s3_bucket = "strongroom-backups"': keysOf(bucket),
+      ...Object.fromEntries(members),
+    },
+    1,
+  );
   writeFileSync(configFile, storage + keysOf(others));
 }
 

@@ -287,12 +287,12 @@ const ENDING_MUTANTS = [
   ...mutantsOf({ file: `${CORE}/request/request.ts`, test: `${SYSTEM}/offboard/remains.test.ts` }, [
     ["inner-request-held", "a gate holds a step of an offboarding", "mayWait: _mayWait, "],
   ]),
-  ...mutantsOf({ file: `${SYSTEM}/offboard/known-secrets.ts`, test: FOLLOWER_READS }, [
+  ...mutantsOf({ file: `${SYSTEM}/offboard/read-places.ts`, test: FOLLOWER_READS }, [
     [
       "sources-not-offboarded",
       "an offboarding leaves out the sources",
-      "await flows.sourcesOf(follower)",
-      "(await flows.sourcesOf(follower)).slice(0, 0)",
+      "await this.flows.sourcesOf(end)",
+      "(await this.flows.sourcesOf(end)).slice(0, 0)",
     ],
   ]),
   ...mutantsOf({ file: `${SYSTEM}/audit/audit-search.ts`, test: FOLLOWER_READS }, [

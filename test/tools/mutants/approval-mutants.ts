@@ -7,6 +7,8 @@ const ACCESS = "packages/system/src/approvals/access.test.ts";
 const SHARED = "packages/system/src/approvals/shared-gates.test.ts";
 const ORIGINS = "packages/system/src/approvals/origins.test.ts";
 const HELD_WRITE = "packages/system/src/approvals/held-write.test.ts";
+const CHANGE = "packages/system/src/approvals/change.test.ts";
+const EFFECT = "packages/system/src/approvals/secrets-effect.test.ts";
 const unit = (name: string, test = APPROVALS) => ({ file: `packages/system/src/approvals/${name}.ts`, test });
 
 export const APPROVAL_MUTANTS: readonly Mutant[] = [
@@ -113,14 +115,51 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
       "return false ?",
     ],
   ]),
-  ...mutantsOf(unit("shown-request", HELD_WRITE), [
+  ...mutantsOf(unit("change-plan", CHANGE), [
+    [
+      "change-undoes-write",
+      "a change replaces a value that its author has not seen",
+      "now[index] !== seen[index]",
+      "false",
+    ],
+    [
+      "change-of-another-secret",
+      "a change takes a recreated secret for the one that was read",
+      "base.createdTime === createdTime ?",
+      "true ?",
+    ],
+    [
+      "change-compared-for-writer",
+      "an author who may not read learns which keys have changed",
+      "&& !mayReadSecret(scope, place))",
+      "&& false)",
+    ],
+  ]),
+  ...mutantsOf(unit("held-change", CHANGE), [
+    ["change-applied-early", "the first approval applies a change", '|| requests.stateOf(request) !== "approved"'],
+    [
+      "change-passes-new-gate",
+      "old approvals apply a change that meets a further gate",
+      "missing.length > 0 ?",
+      "false ?",
+    ],
+  ]),
+  ...mutantsOf(unit("secrets-effect", EFFECT), [
     [
       "guess-confirmed",
       "an approver who may not read confirms a guess",
       "if (!isReader && before !== undefined",
       "if (false && before !== undefined",
     ],
-    ["values-shown-to-all", "any approver gets the values", "if (values && !isReader)", "if (false)"],
+    [
+      "copy-shows-source",
+      "the reader of a destination gets the values of the source",
+      "mayReadSecret(scope, source)",
+      "mayReadSecret(scope, place)",
+    ],
+  ]),
+  ...mutantsOf(unit("shown-request", HELD_WRITE), [
+    ["values-shown-to-all", "any approver gets the values", "if (values && !isReader &&", "if (false &&"],
     [
       "requester-learns-keys",
       "a requester who may not read learns the keys",

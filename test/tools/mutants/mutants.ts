@@ -8,6 +8,7 @@ import { CONTROLLER_MUTANTS } from "./controller-mutants.ts";
 import { CORE_MUTANTS } from "./core-mutants.ts";
 import { DELIVERY_MUTANTS } from "./delivery-mutants.ts";
 import { DRIVER_MUTANTS } from "./driver-mutants.ts";
+import { HISTORY_MUTANTS } from "./history-mutants.ts";
 import { INVITATION_MUTANTS } from "./invitation-mutants.ts";
 import { KEY_FILTER_MUTANTS } from "./key-filter-mutants.ts";
 import { LOGIN_MUTANTS } from "./login-mutants.ts";
@@ -18,6 +19,7 @@ import { READ_LEASE_MUTANTS } from "./read-lease-mutants.ts";
 import { READ_MUTANTS } from "./read-mutants.ts";
 import { READ_SET_MUTANTS } from "./read-set-mutants.ts";
 import { REFERENCE_MUTANTS } from "./reference-mutants.ts";
+import { REPLAY_MUTANTS } from "./replay-mutants.ts";
 import { ROLLOUT_MUTANTS } from "./rollout-mutants.ts";
 import { SETTINGS_MUTANTS } from "./settings-mutants.ts";
 import { SHARED_COMMIT_MUTANTS } from "./shared-commit-mutants.ts";
@@ -31,9 +33,11 @@ export const MUTANTS: readonly Mutant[] = [
   ...SHARED_COMMIT_MUTANTS,
   ...DRIVER_MUTANTS,
   ...KEY_FILTER_MUTANTS,
+  ...REPLAY_MUTANTS,
   ...SETTINGS_MUTANTS,
   ...ACCESS_MUTANTS,
   ...REFERENCE_MUTANTS,
+  ...HISTORY_MUTANTS,
   ...STANDING_MUTANTS,
   ...APPROVAL_MUTANTS,
   ...ORIGIN_MUTANTS,

@@ -68,7 +68,12 @@ export const ORIGIN_MUTANTS: readonly Mutant[] = [
     ["leaver-gets-notices", "the approvals webhook outlasts its owner", "isStopped ? undefined : stored", "stored"],
   ]),
   ...mutantsOf(inFile("auth", "approle/path-secret-id", CREDENTIALS), [
-    ["secret-id-unlisted", "an offboarding is clean although the leaver's secret ID works", "context.origin?.()", "{}"],
+    [
+      "secret-id-unlisted",
+      "an offboarding says Ended although the leaver's secret ID works",
+      "context.origin?.()",
+      "{}",
+    ],
   ]),
   {
     name: "held-deletion-is-clean",
@@ -80,8 +85,8 @@ export const ORIGIN_MUTANTS: readonly Mutant[] = [
     tests: ["offboard/remains"],
     simulation: "model",
   },
-  ...mutantsOf(inFile("system", "offboard/known-secrets", FOLLOWERS), [
-    ["source-not-due", "an offboarding overlooks the source of a follower", "await flows.sourcesOf(follower)", "[]"],
+  ...mutantsOf(inFile("system", "offboard/read-places", FOLLOWERS), [
+    ["source-not-due", "an offboarding overlooks the source of a follower", "await this.flows.sourcesOf(end)", "[]"],
   ]),
   ...mutantsOf(inFile("system", "audit/audit-search", FOLLOWERS), [
     [

@@ -12,7 +12,35 @@ export const SHARE_MUTANTS: readonly Mutant[] = [
     ["share-outlasts-end", "a cached share works after its end", " || !this.#isInForce(tx, held)"],
   ]),
   ...mutantsOf({ file: "packages/core/src/shares/share-store.ts", test: `${TESTS}/lead.test.ts` }, [
-    ["share-outlasts-giver", "a cached share works after its giver's timed access", "bounds.size === 0", "true"],
+    [
+      "share-outlasts-giver",
+      "a cached share works after its giver's timed access",
+      "distinct(all.flatMap((share) => share.bounds ?? []))",
+      "undefined",
+    ],
+  ]),
+  ...mutantsOf({ file: "packages/core/src/shares/share-store.ts", test: `${TESTS}/loose-ends.test.ts` }, [
+    [
+      "share-follows-name",
+      "a new policy gets the shares of an earlier one",
+      "life.incarnation !== incarnation",
+      "false",
+    ],
+    [
+      "share-outlasts-policy",
+      "a cached share works after its giver's policy is deleted",
+      "distinct(all.flatMap((share) => share.policies ?? []))",
+      "undefined",
+    ],
+  ]),
+  ...mutantsOf({ file: "packages/system/src/shares/put-share.ts", test: `${TESTS}/giving.test.ts` }, [
+    ["timed-editor-replaces-viewer", "a share with an end replaces a lasting one", " && lasts(terms)"],
+    [
+      "replacing-needs-no-delete",
+      "a write removes a share that its client may not delete",
+      "replaced.length > 0",
+      "false",
+    ],
   ]),
   ...mutantsOf({ file: "packages/core/src/shares/moved-shares.ts", test: MOVES }, [
     ["rename-sheds-deny", "a move frees a share of its destination from a deny", ", ...awaiting"],

@@ -19,7 +19,17 @@ export const SHARED_COMMIT_MUTANTS: readonly Mutant[] = [
     ["feed-rows-collide", "a watch misses all writes of a command but one", "this.#feedRows++", "0"],
   ]),
   ...mutantsOf({ file: "packages/core/src/common/state-cache.ts", test: REQUESTS }, [
-    ["passenger-fills-cache", "a cache keeps an uncommitted write", " || earlier !== undefined"],
-    ["passenger-reads-cache", "a cache hides an earlier write", "tx.earlier?.has(key) ? undefined : "],
+    ["passenger-fills-cache", "a cache keeps an uncommitted write", " || seesUncommitted"],
+    ["passenger-reads-cache", "a cache hides an earlier write", "tx.seesUncommittedAt?.(key) ? undefined : "],
+  ]),
+  ...mutantsOf({ file: "packages/core/src/shares/share-store.ts", test: REQUESTS }, [
+    ["passenger-ends-share", "a lost write ends a share on one worker", "!tx.seesUncommitted", "!tx.dirty"],
+  ]),
+  ...mutantsOf({ file: `${STORAGE}/transaction.ts`, test: `${STORAGE}/transaction.test.ts` }, [
+    [
+      "passenger-delete-lost",
+      "the delete of a row that an earlier passenger created is dropped",
+      " && !this.earlier?.has(id)",
+    ],
   ]),
 ];

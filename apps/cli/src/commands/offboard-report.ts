@@ -1,5 +1,6 @@
 /** The report of `offboard` as text. */
 import type { Verdict } from "@strongroom/runtime";
+import { coverageLines, offboardedText, ownAccess } from "@strongroom/sharing";
 import type { OffboardingReport } from "@strongroom/sharing/responses";
 import { RemoteError } from "../errors.ts";
 import type { ApiBody } from "../http/server-api.ts";
@@ -17,11 +18,14 @@ export function reportOf(body: ApiBody | undefined): Report {
 }
 
 export function reportText(report: Report): string {
-  const { client, clean, logins, tokens, leases, standing, grants = [], secrets, problems, verdict } = report;
-  const names = new Map(secrets.map(({ path, name }) => [path, name]));
-  const nameOf = (path: string): string => names.get(path) ?? path;
-  const against = verdict.answer === "no" ? verdict.reasons : [];
-  const doubts = problems.filter((problem) => !against.includes(problem));
+  const parts = [accessLines(report), replaceLines(report), reviewLines(report), closingLines(report)];
+  return parts.flatMap((lines) => (lines.length === 0 ? [] : `${lines.join("\n").trimEnd()}\n`)).join("\n");
+}
+
+/** Returns what the client holds, and the verdict. */
+function accessLines(report: Report): readonly string[] {
+  const { clean, logins, tokens, leases, problems, verdict } = report;
+  const { standing, grants } = ownAccess(report);
   const rows = [
     ...logins.map(({ kind, name, state }) => [kind, name, state, ""]),
     ...tokens.map(({ type, accessor, state, display_name: name, origin, path }) => [
@@ -38,25 +42,36 @@ export function reportText(report: Report): string {
       each.destination + (each.has_owner ? "" : ", no owner"),
     ]),
     ...grants.map(({ kind, name, state, detail }) => [kind, name, state, detail]),
-    ...secrets.map((each) => ["secret", nameOf(each.path), each.state, secretDetail(each, each.via?.map(nameOf))]),
   ];
-  const due = secrets.filter(({ state }) => state === "due").length;
-  const lines = [
-    ...(rows.length === 0 ? [] : [escapedTable(["Kind", "Name", "State", "Detail"], rows)]),
-    ...listed(clean === undefined ? "Problems:" : "Not clean:", against),
-    ...listed(`Unknown whether ${against.length > 0 ? "more" : "anything"} is left:`, doubts),
-  ];
-  if (clean === undefined) lines.push(`This is the plan for ${withoutControls(client.name)}. Nothing was changed.`);
-  else if (verdict.answer === "yes") lines.push(`Clean: ${withoutControls(client.name)} has no access left.`);
-  if (clean && report.unchecked) lines.push(`Not checked: ${withoutControls(report.unchecked)}.`);
-  if (clean !== undefined && due > 0) {
-    lines.push(`${due === 1 ? "1 secret needs" : `${due} secrets need`} new values: see \`strongroom expiring\`.`);
-  }
-  return `${lines.join("\n")}\n`;
+  const table = rows.length === 0 ? [] : [escapedTable(["Kind", "Name", "State", "Detail"], rows)];
+  if (verdict.answer === "yes") return clean ? [...table, withoutControls(offboardedText(report))] : table;
+  const reasons = problems.map((reason) => `  - ${withoutControls(reason)}`);
+  return [...table, clean === undefined ? "Would not end:" : "Not ended:", ...reasons];
 }
 
-function listed(heading: string, reasons: readonly string[]): string[] {
-  return reasons.length === 0 ? [] : [heading, ...reasons.map((reason) => `  - ${withoutControls(reason)}`)];
+function replaceLines(report: Report): readonly string[] {
+  const names = new Map(report.secrets.map(({ path, name }) => [path, name]));
+  const nameOf = (path: string): string => names.get(path) ?? path;
+  const rows = report.secrets.map((each) => [nameOf(each.path), each.state, secretDetail(each, each.via?.map(nameOf))]);
+  const list =
+    rows.length === 0
+      ? ["Replace: the records show no read of a current value."]
+      : ["Replace:", escapedTable(["Secret", "State", "Detail"], rows).trimEnd()];
+  return [...list, ...coverageLines(report).map(withoutControls)];
+}
+
+function reviewLines({ review = [] }: Report): readonly string[] {
+  const rows = review.map(({ kind, name, detail }) => [kind, name, detail]);
+  return rows.length === 0 ? [] : ["Review:", escapedTable(["Kind", "Name", "Detail"], rows)];
+}
+
+function closingLines({ client, clean, secrets, unchecked }: Report): readonly string[] {
+  const lines = unchecked ? [`Not checked: ${withoutControls(unchecked)}.`] : [];
+  const due = secrets.filter(({ state }) => state === "due").length;
+  if (clean === undefined) lines.push(`This is the plan for ${withoutControls(client.name)}. Nothing was changed.`);
+  else if (due > 0)
+    lines.push(`${due === 1 ? "1 secret needs" : `${due} secrets need`} new values: see \`strongroom expiring\`.`);
+  return lines;
 }
 
 function secretDetail(secret: Report["secrets"][number], via: readonly string[] = []): string {

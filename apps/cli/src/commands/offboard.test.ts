@@ -41,24 +41,27 @@ describe("offboard", () => {
     expect(sent().at(-1)).toContain('"destroy_secret_ids":true,"adopt_unowned_secret_ids":true}');
   });
 
-  it("exits with 3 and says why if it is not clean, in each format", async () => {
+  it("exits with 3 and says why if the access has not ended, in each format", async () => {
     expect(await harness.run(["offboard", "mia"])).toMatchObject({
       code: 3,
-      out: expect.stringContaining("Not clean:\n  - a node is away\n"),
+      out: expect.stringContaining("Not ended:\n  - a node is away\n"),
     });
     const { code, out } = await harness.run(["offboard", "-format=json", "mia"]);
     expect([code, JSON.parse(out).data.problems]).toEqual([3, ["a node is away"]]);
   });
 
   it.each([
-    [{ answer: "yes" }, [], 0, "Clean: mia has no access left.\n"],
-    [{ answer: "unknown", reasons: ["away"] }, ["away"], 3, "Unknown whether anything is left:\n  - away\n"],
-    [{ answer: "no", reasons: ["a"] }, ["a", "b"], 3, "Not clean:\n  - a\nUnknown whether more is left:\n  - b\n"],
+    [{ answer: "yes" }, [], 0, "Ended: mia cannot log in, and nothing with its origin works.\n"],
+    [{ answer: "unknown", reasons: ["away"] }, ["away"], 3, "Not ended:\n  - away\n"],
+    [{ answer: "no", reasons: ["a"] }, ["a", "b"], 3, "Not ended:\n  - a\n  - b\n"],
   ])("takes its text and its exit code from the verdict %j", async (verdict, problems, code, out) => {
     await harness.close();
     const data = { ...PLAN, tokens: [], clean: code === 0, problems, verdict };
     harness = await startHarness({ "PUT /v1/sys/offboard/mia": [200, { data }] });
-    expect(await harness.run(["offboard", "mia"])).toMatchObject({ code, out });
+    expect(await harness.run(["offboard", "mia"])).toMatchObject({
+      code,
+      out: `${out}\nReplace: the records show no read of a current value.\n`,
+    });
   });
 
   it("sends no token as a name", async () => {

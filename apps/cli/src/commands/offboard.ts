@@ -10,11 +10,13 @@ import { reportOf, reportText } from "./offboard-report.ts";
 
 export const offboard: Command = defineApiCommand({
   usage: "[options] CLIENT",
-  description: `Ends all access of a person, a role or a token. It disables the entity or deletes the role, revokes the tokens with their children, orphans, wrapped responses and leases, and stops links and webhooks. Secret IDs that the client has made stay until you destroy or adopt them. The access that it has set up for others stays, and is listed. The secrets whose current values the client has read, also through references, become due in \`strongroom expiring\`. The command can be repeated.
+  description: `Ends all access of a person, a role or a token. It disables the entity or deletes the role, revokes the tokens with their children, orphans, wrapped responses and leases, and stops links and webhooks. Secret IDs that the client has made stay until you destroy or adopt them. The command can be repeated.
+
+The report says "Ended" if the client cannot log in and nothing with its origin works. Two lists follow. "Replace" has the secrets whose current values the client has read, which become due in \`strongroom expiring\`. "Review" has what only you can judge, such as the logins that it has written.
 
 CLIENT is a name that \`audit search\` or \`policy who-can\` prints: that of an entity or a login, the path of a role, or the accessor of a token. The caller needs sudo on sys/offboard/*, and read and sudo on sys/audit-tail.
 
-Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could not be seen ("Unknown"), 1 and 2 for errors.
+Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors. The lists do not change the code.
 
   strongroom offboard -plan userpass-mia
   strongroom offboard -rotate userpass-mia
@@ -22,7 +24,7 @@ Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could 
   flags: {
     ...FORMAT_FLAG,
     plan: { kind: "switch", help: "List what the client holds and knows, and change nothing." },
-    rotate: { kind: "switch", help: "Rotate the secrets that the client knows, if they have a rotation." },
+    rotate: { kind: "switch", help: 'Rotate the secrets under "Replace" that have a rotation.' },
     "destroy-secret-ids": {
       kind: "switch",
       help: "Destroy the secret IDs that the client has made, and end their logins.",
@@ -32,9 +34,13 @@ Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could 
     accept: {
       kind: "list",
       value: "PATH",
-      help: "Accept a login that the client has written and cannot use, a moved or copied secret, a former follower, a key that it has seen, all in a folder such as auth/ or unowned-tokens/, or one of the words imports and no-alias.",
+      help: "Has no effect. Earlier releases took the doubts to dismiss.",
     },
-    since: { kind: "string", value: "TIME", help: "Search for reads only since then, such as 720h or 2026-01-02." },
+    since: {
+      kind: "string",
+      value: "TIME",
+      help: "Search the audit trail only since then, such as 720h or 2026-01-02.",
+    },
     self: { kind: "switch", help: "Go on although the token in use is the client's." },
     yes: { kind: "switch", help: "Do not ask at a terminal." },
   },
@@ -51,6 +57,7 @@ Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could 
       adopt_secret_ids: flags["adopt-secret-ids"] || undefined,
       adopt_unowned_secret_ids: flags["adopt-unowned-secret-ids"] || undefined,
     };
+    // A server of release 0.6.0 still needs it.
     const accept = flags.accept.length > 0 && { accept: flags.accept.join() };
     const path = `sys/offboard/${name}`;
     const plan = () => api.call({ method: "GET", path, query: { ...(since && { since }), ...accept } });

@@ -27,7 +27,7 @@ export const run: Command = defineCommand({
   usage: "[options] [PATH…] -- COMMAND [ARGUMENT…]",
   description: `Runs a command with secrets in its environment. Each key becomes a variable; characters that a name cannot contain become "_". If you name several secrets with the same key, the last one applies.
 
-A PATH that ends in / passes all secrets of that folder, without its subfolders. If a secret there has only the key "value", the variable is named after the secret: secret/shop/PORT sets PORT. If two of them would set the same variable, run fails and names both.
+A PATH that ends in / passes all secrets of that folder, without its subfolders. If two secrets in folders would set the same variable, run fails and names both. With -override the later folder applies instead, so an environment can inherit common values. The key "value" sets a variable with the name of its secret: secret/shop/PORT sets PORT.
 
 NAME=PATH#KEY passes a single key under another name. Use it for variables such as PATH or LD_PRELOAD, which are otherwise refused because they make programs run other code.
 
@@ -45,6 +45,7 @@ With -on-change the command is restarted or signalled when a value changes. To r
 
   strongroom run secret/app -- node server.js
   strongroom run secret/shop/ -- node server.js
+  strongroom run -override secret/shop/common/ secret/shop/prod/ -- ./server
   strongroom run -env-file=.env -mask -- npm test
   strongroom run -on-change=restart -cache=app.cache secret/app -- ./server
   strongroom run -on-change=restart -group=web \\

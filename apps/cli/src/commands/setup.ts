@@ -17,6 +17,7 @@ import { restoreMachine } from "../setup/restored-machine.ts";
 import { amendSetup } from "./common/setup-again.ts";
 import { readBackup } from "./common/setup-backup.ts";
 import { askSetupPlan, SETUP_FLAGS, setupPlanRows } from "./common/setup-flags.ts";
+import { UNTIL_FLAG } from "./operator/raft/restore-source.ts";
 import { BUCKET_FLAGS } from "./operator/raft/snapshot-source.ts";
 
 const NODES_MAX = 9;
@@ -36,7 +37,11 @@ const RESTORE_FLAGS = {
   restore: {
     kind: "string",
     value: "BACKUP",
-    help: "Make the cluster from a backup: a file, a folder for its newest, or either as s3://BUCKET/…. The default of -nodes is then that of its plan.",
+    help: "Make the cluster from a backup: a file, a folder for its newest moment, or either as s3://BUCKET/…. The default of -nodes is then that of its plan.",
+  },
+  until: {
+    ...UNTIL_FLAG.until,
+    help: "With -restore of a folder: leave out the writes after this time, such as 2026-01-02T14:02:30Z.",
   },
   "accept-unsigned": {
     kind: "switch",
@@ -50,7 +55,7 @@ const FOR_NEW_CLUSTER = [...Object.keys({ ...FOUNDING_FLAGS, ...SETUP_FLAGS }), 
 
 export const setup: Command = defineCommand({
   usage: "[-join | -restore=BACKUP] [options]",
-  description: `Sets up a cluster that is fit for production, with one command on each machine. On the first it writes the configuration, starts the server, initializes and unseals it, and shows the shares once. It enables audit, a KV engine and backups, creates an administrator, prints a join line for each other machine, and revokes the root token. With -join it prompts for such a line. With -restore the first machine restores a backup, and prompts for the key shares that were valid when it was made. That cluster starts on hold: it revokes, rotates and backs up nothing by itself.
+  description: `Sets up a cluster that is fit for production, with one command on each machine. On the first it writes the configuration, starts the server, initializes and unseals it, and shows the shares once. It enables audit, a KV engine and backups, creates an administrator, prints a join line for each other machine, and revokes the root token. With -join it prompts for such a line. With -restore the first machine restores a backup, and prompts for the key shares that were valid at the restored moment. That cluster starts on hold: it revokes, rotates and backs up nothing by itself.
 
 At a terminal it asks for the settings that you did not give as options. Without a terminal it reads the secrets that it needs from standard input, one on each line. It never overwrites data. If you have written a configuration, it uses that unchanged. After an interruption, run it again. The exit code is 3 if a critical condition is open, the first backup has failed, or the key service would not unseal a node that has joined.
 
@@ -109,10 +114,15 @@ At a terminal it asks for the settings that you did not give as options. Without
         (name) => name !== "nodes" && !(name in { ...JOIN_TTL_FLAG, ...BUCKET_FLAGS }),
       );
       refuseFlags(flags, names, "is for a new cluster, and cannot be given with -restore");
-      const restoring = { readBackup: () => readBackup(context, restore, flags), nodes: flags.nodes, joinTtl, token };
+      const restoring = {
+        readBackup: (dataDirectory: string) => readBackup(context, restore, flags, dataDirectory),
+        nodes: flags.nodes,
+        joinTtl,
+        token,
+      };
       return alone(layout, () => restoreMachine(machine, restoring));
     }
-    refuseFlags(flags, ["accept-unsigned"], "needs -restore");
+    refuseFlags(flags, ["accept-unsigned", "until"], "needs -restore");
     const joinFiles = (flags["join-files"] ?? fromEnvironment(environment, "JOIN_FILES"))?.split(",") ?? [];
     const founding: Founding = {
       nodes: joinFiles.length > 0 ? joinFiles.length + 1 : nodes,

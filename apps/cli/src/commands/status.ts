@@ -7,6 +7,7 @@ import { conditionsText, explained } from "../output/conditions.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../output/format.ts";
 import { unsealSummary } from "../output/member-state.ts";
 import { display, print, table } from "../output/output.ts";
+import { windowText } from "../output/restore-window.ts";
 import { type Command, defineApiCommand } from "./common/api-command.ts";
 
 export const status: Command = defineApiCommand({
@@ -57,6 +58,8 @@ export const status: Command = defineApiCommand({
     }
     const members = seal["sealed"] === true ? [] : await membersOf(api, connection);
     if (members.length > 1) rows.push(["Members", unsealSummary(members)]);
+    const backups = await restorableOf(api, connection, seal);
+    rows.push(...restorableRows(backups));
     const isWanted = flags.field === undefined || flags.field.startsWith("conditions");
     const report = isWanted ? await conditionsOf(connection) : undefined;
     const { conditions = [], accepted } = report ?? {};
@@ -65,7 +68,7 @@ export const status: Command = defineApiCommand({
       conditions_unseen: report.unseen,
       ...(accepted && { conditions_accepted: accepted }),
     };
-    const body = { ...seal, ...leader, ...(members.length > 1 ? { members } : {}), ...listed };
+    const body = { ...seal, ...leader, ...(members.length > 1 ? { members } : {}), ...backups, ...listed };
     // An operator who has given a token would take silence for health.
     const unseen = connection.token === undefined ? [] : (report?.unseen ?? []);
     const below =
@@ -105,6 +108,31 @@ async function membersOf(api: ServerApi, { token }: Connection): Promise<readonl
   if (token === undefined) return [];
   const response = await api.send({ method: "GET", path: "sys/ha-status" }).catch(() => undefined);
   return (response?.json?.data?.["nodes"] as readonly Member[] | undefined) ?? [];
+}
+
+interface Restorable {
+  readonly restorable?: readonly Readonly<Record<"schedule" | "from" | "to", string>>[];
+}
+
+/** The times to which each schedule with an archived log restores, if the token may read the schedules. */
+async function restorableOf(
+  api: ServerApi,
+  { token }: Connection,
+  seal: Readonly<Record<string, unknown>>,
+): Promise<Restorable> {
+  if (token === undefined || seal["sealed"] === true) return {};
+  const ask = async (method: "GET" | "LIST", path: string) =>
+    (await api.send({ method, path: `sys/storage/raft/snapshot-auto/${path}` }).catch(() => undefined))?.json?.data;
+  const windows = [];
+  for (const schedule of ((await ask("LIST", "config"))?.["keys"] ?? []) as readonly string[]) {
+    const { restorable_from: from, restorable_to: to } = (await ask("GET", `status/${schedule}`)) ?? {};
+    if (typeof from === "string" && from !== "") windows.push({ schedule, from, to: String(to) });
+  }
+  return windows.length === 0 ? {} : { restorable: windows };
+}
+
+function restorableRows({ restorable = [] }: Restorable): string[][] {
+  return restorable.map(({ schedule, from, to }) => [`Restorable (${display(schedule)})`, windowText(from, to)]);
 }
 
 /** Gives the reason for the exit code of an unsealed node that serves no requests. Its conditions have the remedy. */

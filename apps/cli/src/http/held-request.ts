@@ -1,6 +1,6 @@
 /** What a command does when a gate holds its request: it says who must approve, and waits if it was told to. */
 import type { Api, ApiResponse } from "@strongroom/client/commands";
-import type { Decision, HeldRequest } from "@strongroom/sharing/responses";
+import type { AppliedSecret, Decision, HeldRequest } from "@strongroom/sharing/responses";
 import { isTemporary, RemoteError } from "../errors.ts";
 import { pause } from "../wait.ts";
 
@@ -15,6 +15,19 @@ type Person = Omit<Decision, "time">;
 
 const FIRST_PAUSE_MS = 250;
 const PAUSE_MS_MAX = 5_000;
+
+/** A gate holds the request, and the command does not wait for it. */
+export class HeldError extends RemoteError {
+  readonly held: HeldRequest;
+
+  constructor(held: HeldRequest, status: number) {
+    const next = held.apply_on_approval
+      ? `The last approval applies it. See the result with: strongroom approvals show ${held.id}`
+      : `Then run it with: strongroom approvals run ${held.id}`;
+    super(`The request has not run. ${pendingText(held)}\n${next}`, status);
+    this.held = held;
+  }
+}
 
 /** The request that sends an ID to one of the endpoints for approvals. */
 export function about(path: string, id: string, more: object = {}): Parameters<Api["call"]>[0] {
@@ -33,19 +46,23 @@ export function heldRequestOf({ json }: ApiResponse): HeldRequest {
 
 /**
  * Returns the response of the approved request, or `response` if no gate holds it. `api` follows no gates itself. Throws
- * `RemoteError` if the request has not run.
+ * `HeldError` if the request still waits, and `RemoteError` if it has ended without running.
  */
 export async function followGate(api: Api, response: ApiResponse, settings: ApprovalSettings): Promise<ApiResponse> {
   const id = response.json?.wrap_info?.["accessor"];
   // A response that the client wanted wrapped has no warnings.
   if (typeof id !== "string" || (response.json?.warnings ?? []).length === 0) return response;
   const held = heldRequestOf(await api.call({ ...about("sys/control-group/request", id), preflight: true }));
-  if (!settings.waits && !held.ended) {
-    const text = `${pendingText(held)}\nThen run it with: strongroom approvals run ${id}`;
-    throw new RemoteError(`The request has not run. ${text}`, response.status);
-  }
-  await waitForDecision(api, held, settings.say);
-  return api.send({ ...about("sys/approvals/run", id), anyContent: true });
+  if (!settings.waits && !held.ended) throw new HeldError(held, response.status);
+  const { applied } = await waitForDecision(api, held, settings.say);
+  if (applied === undefined) return api.send({ ...about("sys/approvals/run", id), anyContent: true });
+  const json = appliedBody(applied);
+  return { ...response, json, text: JSON.stringify(json) };
+}
+
+/** Returns the response that a change would have had without a gate. */
+export function appliedBody(secrets: readonly AppliedSecret[]): NonNullable<ApiResponse["json"]> {
+  return { data: { secrets } };
 }
 
 export function pendingText({ id, needs, waits_for: people }: HeldRequest): string {
@@ -53,8 +70,8 @@ export function pendingText({ id, needs, waits_for: people }: HeldRequest): stri
   return `It needs ${needs}.${awaited}\nApprovers use: strongroom approvals approve ${id}`;
 }
 
-/** Resolves once the request is approved. It outlasts a failover. Throws `RemoteError` if it ends in another way. */
-export async function waitForDecision(api: Api, first: HeldRequest, say: (line: string) => void): Promise<void> {
+/** Returns the request once it is approved. It outlasts a failover. Throws `RemoteError` if it ends in another way. */
+export async function waitForDecision(api: Api, first: HeldRequest, say: (line: string) => void): Promise<HeldRequest> {
   if (first.state === "pending") say(`Waiting for approval. ${pendingText(first)}`);
   let held = first;
   for (let pauseMs = FIRST_PAUSE_MS; held.state === "pending"; pauseMs = Math.min(pauseMs * 1.2, PAUSE_MS_MAX)) {
@@ -65,7 +82,7 @@ export async function waitForDecision(api: Api, first: HeldRequest, say: (line: 
       if (!isTemporary(error)) throw error;
     }
   }
-  if (held.state !== "refused" && held.state !== "withdrawn") return;
+  if (held.state !== "refused" && held.state !== "withdrawn") return held;
   if (held.ended?.entity_id === "") throw new RemoteError(`The request has ended, because ${held.ended.reason}.`, 400);
   const reason = held.ended?.reason ? `: ${JSON.stringify(held.ended.reason)}` : ".";
   throw new RemoteError(

@@ -10,11 +10,13 @@ export interface Question {
   readonly asks: boolean;
 }
 
-/** Returns the flag's value. Without one it asks, if standard input is a terminal. */
+/** Returns the flag's value. Without one it asks, if standard input is a terminal. Throws `LocalError` on Ctrl-D. */
 export async function answerOf(terminal: Terminal, { given, question, fallback, asks }: Question): Promise<string> {
   if (given !== undefined) return given;
   if (!asks || terminal.ask === undefined) return fallback;
-  return (await terminal.ask(`${question} [${fallback || "none"}]: `)).trim() || fallback;
+  const answer = await terminal.ask(`${question} [${fallback || "none"}]: `);
+  if (answer === undefined) throw new LocalError("The input has ended without an answer.");
+  return answer.trim() || fallback;
 }
 
 /** Asks before a plan is carried out. Throws `LocalError` unless the answer is yes, which it is without a terminal. */
@@ -22,5 +24,6 @@ export async function confirm(
   terminal: Terminal,
   { question = "Go on?", refusal = "Nothing was changed." }: Partial<Record<"question" | "refusal", string>> = {},
 ): Promise<void> {
-  if (((await terminal.ask?.(`${question} Type "yes": `)) ?? "yes").trim() !== "yes") throw new LocalError(refusal);
+  if (terminal.ask === undefined) return;
+  if ((await terminal.ask(`${question} Type "yes": `))?.trim() !== "yes") throw new LocalError(refusal);
 }

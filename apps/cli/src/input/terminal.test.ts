@@ -74,5 +74,5 @@ it("answers each prompt with the next line of a pipe", async () => {
   const input = new PassThrough();
   input.write("first\r\n\nthi");
   input.end("rd\nlast");
-  for (const line of ["first", "", "third", "last", ""]) expect(await nextLine(input)).toBe(line);
+  for (const line of ["first", "", "third", "last", undefined]) expect(await nextLine(input)).toBe(line);
 });

@@ -24,8 +24,8 @@ export interface Terminal {
   readInput(): Promise<Buffer>;
   /** Prompts on standard error and reads one line without showing it. From a pipe it reads the next line. */
   promptHidden(question: string): Promise<string>;
-  /** Prompts on standard error and reads one visible line. Missing unless standard input is a terminal. */
-  readonly ask?: ((question: string) => Promise<string>) | undefined;
+  /** Prompts on standard error and reads one visible line, or undefined after Ctrl-D. Missing unless standard input is a terminal. */
+  readonly ask?: ((question: string) => Promise<string | undefined>) | undefined;
 }
 
 const INPUT_BYTES_MAX = 32 * 1024 * 1024;
@@ -61,7 +61,8 @@ export function processTerminal(): Terminal {
       }
       return Buffer.concat(chunks);
     },
-    promptHidden: (question) => (process.stdin.isTTY ? promptOn(process.stdin, question) : nextLine(process.stdin)),
+    promptHidden: async (question) =>
+      process.stdin.isTTY ? promptOn(process.stdin, question) : ((await nextLine(process.stdin)) ?? ""),
   };
 }
 
@@ -75,19 +76,21 @@ export function withoutPrompts(terminal: Terminal): Terminal {
   return { ...terminal, promptHidden: fail, ask: terminal.ask && fail };
 }
 
-function askVisibly(question: string): Promise<string> {
+async function askVisibly(question: string): Promise<string | undefined> {
   process.stderr.write(question);
-  return nextLine(process.stdin);
+  const line = await nextLine(process.stdin);
+  if (line === undefined) process.stderr.write("\n");
+  return line;
 }
 
-/** Reads one line, and leaves the rest of the input for the next prompt. */
-export function nextLine(input: Readable): Promise<string> {
-  if (input.readableEnded) return Promise.resolve("");
+/** Reads one line, and leaves the rest of the input for the next prompt. Returns undefined at the end of the input. */
+export function nextLine(input: Readable): Promise<string | undefined> {
+  if (input.readableEnded) return Promise.resolve(undefined);
   const chunks: Buffer[] = [];
   return new Promise((resolve, reject) => {
     const finish = (): void => {
       input.off("data", onData).off("end", finish).off("error", reject).pause();
-      resolve(Buffer.concat(chunks).toString().replace(/\r$/, ""));
+      resolve(chunks.length === 0 ? undefined : Buffer.concat(chunks).toString().replace(/\r$/, ""));
     };
     const onData = (chunk: Buffer): void => {
       const end = chunk.indexOf("\n");

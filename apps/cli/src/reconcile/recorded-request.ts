@@ -5,10 +5,7 @@ interface RecordedAuth {
   readonly client_token?: string;
   readonly accessor?: string;
   readonly display_name?: string;
-  readonly entity_id?: string;
-  readonly lineage?: Readonly<Record<string, string | readonly string[]>>;
   readonly num_uses?: number;
-  readonly token_ttl?: number;
   readonly metadata?: Readonly<Record<string, string>>;
 }
 
@@ -25,7 +22,6 @@ export interface RequestRecord {
     readonly path?: string;
     readonly mount_point?: string;
     readonly mount_type?: string;
-    readonly mount_accessor?: string;
     readonly client_token?: string;
     readonly namespace?: { readonly path?: string };
     readonly data?: Data;
@@ -86,12 +82,6 @@ export function wasHeld({ request, response: { wrap_info, warnings, data, auth }
 
 export function isWrite({ request }: RequestRecord): boolean {
   return ["create", "update", "patch", "delete", "recover"].includes(request?.operation ?? "");
-}
-
-/** True for a move or a copy of secrets, and for the move of a mount. */
-export function isTransfer(record: RequestRecord): boolean {
-  const { type, inMount } = placeOf(record);
-  return isWrite(record) && /^(?:kv\/move|kv\/copy|system\/remount)(?:\/|$)/.test(`${type}/${inMount}`);
 }
 
 export function hasSucceeded({ type, error }: RequestRecord): boolean {

@@ -1,39 +1,27 @@
 /** Repeats revocations at the restored cluster, through its API. The cluster remembers those that must be applied only once. */
-import { tokenIdOf } from "@strongroom/audit";
 import { scan } from "@strongroom/client/commands";
 import { shellQuoted } from "@strongroom/runtime";
 import { Failures, type PacedApi, put } from "@strongroom/transfer";
-import type { History } from "./history.ts";
-import { lockOut } from "./lost-logins.ts";
 import { type Data, HOLD, type Task } from "./recorded-request.ts";
-import { clientIdOf, idOf, isSweeping, OFFBOARD, type Revocation } from "./revocations.ts";
+import { clientIdOf, idOf, isSweeping, type Revocation } from "./revocations.ts";
 
 const NAMES_AT_ONCE = 5000;
 const HASHES_AT_ONCE = 1000;
 /** A token whose children were to stay comes first, since one of its ancestors may have been revoked later. */
 const TOKEN_KINDS = ["parent_token", "token", "logout"];
-const LOGIN_CHANGE = /(?:^|\/)identity\/(?:entity-alias|alias|persona|entity\/merge)/;
 const UNKNOWN_ISSUER = "The records name no ID of an issuer here: revoke the one that was meant, or its certificate";
 const NOT_FOUND =
   "This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first";
-const MAY_LACK_ALIAS =
-  "A change of aliases or a merge was lost. Give the entity each alias that it had at its offboarding";
-const LOST_LOGIN =
-  "An offboarded client has used this login, which its entity lacks here. If its alias has another name, create that and offboard it too. Run:";
-export const MAY_KNOW =
-  "An offboarded client may know its value: replace it with a new one, not with that of a lost write. Do so wherever it still exists, also in copies";
-const MAY_KNOW_MOVED =
-  "Secrets may have been moved or copied, so the client may know restored values from other paths. Leave out no lost write of a secret";
-const UNFINISHED =
-  "The records show no clean end of it, and this cluster cannot see what the client did before the restore. List that with `strongroom audit search -client=ID FILES`, and replace the secrets and keys that it has seen and the logins that it has set up";
-const MAY_BE_MERGED =
-  "Its entity is not found here, or a merge was lost. For each entity that was part of a merge, run: strongroom token revoke -mode=batch ID";
+const MAY_KNOW =
+  "This cluster does not know what the client has read. Replace the secrets in the report of its first offboarding, or search the old records with `strongroom audit search -client=ID FILES`";
+const NO_ENTITY =
+  "Its entity is not found here. If it was merged from others, run for each: strongroom token revoke -mode=batch ID";
 
-interface RepeaterOptions extends Pick<History, "hasUntracedReads" | "logins" | "readPaths" | "writes"> {
+interface RepeaterOptions {
   readonly isPlan: boolean;
   /** The IDs of the revocations that earlier reconciliations have applied. Undefined if the server keeps none. */
   readonly earlier: ReadonlySet<string> | undefined;
-  /** The start of an offboarding's search. Earlier records have left with the old nodes, so the files are read instead. */
+  /** The start of an offboarding's search. Earlier records have left with the old nodes. */
   readonly since: string;
 }
 
@@ -89,15 +77,11 @@ export class Repeater {
 
   /** Returns false if there is nothing to revoke, or if an earlier reconciliation has applied the revocation. */
   async #once(revocation: Revocation): Promise<boolean> {
-    const before = this.followUps.length;
-    await this.#knownSecrets(revocation);
     if (!isSweeping(revocation) || this.#options.earlier === undefined) return this.#other(revocation);
     const id = idOf(revocation);
     if (this.#options.earlier.has(id)) return false;
     const count = this.followUps.length;
     const hasRevoked = await this.#other(revocation);
-    if (revocation.kind === "offboarding") await this.#lostLogins(revocation);
-    await this.#markDue(this.followUps.slice(before));
     // No later run finds these tasks again, so they are stored together with the ID.
     await this.#write(`${HOLD}/tasks`, { repeated: [id], tasks: this.followUps.slice(count), finished: false });
     return hasRevoked;
@@ -132,95 +116,32 @@ export class Repeater {
     }
     if (kind === "batch") {
       const id = await this.#inClear(name, `${place}identity/entity/id`);
-      const isMerged = this.#options.writes.some((write) => write.path === `${place}identity/entity/merge`);
-      if (id === undefined || isMerged) this.followUps.push({ kind: "withdrawn", path, time, remedy: MAY_BE_MERGED });
+      if (id === undefined) this.followUps.push({ kind: "withdrawn", path, time, remedy: NO_ENTITY });
       return id !== undefined && this.#write(`${place}auth/token/revoke-batch`, { entity_id: id });
     }
     return this.#fail(revocation, "The records do not show what it ended: add earlier ones, or ask its client");
   }
 
   /** It rotates nothing, because the hold leaves other systems alone. */
-  async #offboarding({ path, place, time, name, subject, last }: Revocation): Promise<boolean> {
+  async #offboarding({ path, place, time, client = "", subject }: Revocation): Promise<boolean> {
     const { isPlan, since } = this.#options;
-    const remind = (remedy: string): void => void this.followUps.push({ kind: "withdrawn", path, time, remedy });
+    const leave = (remedy: string): false => {
+      this.followUps.push({ kind: "withdrawn", path, time, remedy });
+      return false;
+    };
     const plan = await this.#read(path, { query: { since } });
-    if (plan === undefined) {
-      remind(NOT_FOUND);
-      return false;
-    }
+    if (plan === undefined) return leave(NOT_FOUND);
     const id = clientIdOf(plan) ?? "";
-    if (subject === undefined && name !== OFFBOARD + id) {
-      remind("The records do not show whose name this was. Offboard the client that was meant");
-      return false;
+    if (subject === undefined && client !== id)
+      return leave("The records do not show whose name this was. Offboard the client that was meant");
+    if (subject !== undefined && subject !== id && !(await this.#byHmac([id])).has(subject))
+      return leave("This name has another ID here, as after a rename or a merge. Offboard the client that was meant");
+    if (!isPlan && (await put(this.#api, path, { since }))["clean"] !== true) {
+      const namespace = place === "" ? "" : `-namespace=${shellQuoted(place)} `;
+      leave(`Something of it still works. Run: strongroom offboard ${namespace}-since=${since} ${shellQuoted(client)}`);
     }
-    if (subject !== undefined && subject !== id && !(await this.#byHmac([id])).has(subject)) {
-      remind("This name has another ID here, as after a rename or a merge. Offboard the client that was meant");
-      return false;
-    }
-    const held = ["logins", "tokens", "leases", "standing"].flatMap((list) => plan[list] as readonly Data[]);
-    const { problems } = isPlan ? plan : await put(this.#api, path, { since });
-    const reasons = problems as readonly string[];
-    const command = this.#offboardCommand(place, name.slice(OFFBOARD.length));
-    const remedies = reasons.length > 0 ? [`Run ${command} until it is clean: ${reasons.join("; ")}`] : [];
-    if (!last?.wasClean) remedies.push(UNFINISHED);
-    if (this.#options.writes.some((write) => LOGIN_CHANGE.test(write.path))) remedies.push(MAY_LACK_ALIAS);
-    if (this.#options.hasUntracedReads) remedies.push(MAY_KNOW_MOVED);
-    if (remedies.length > 0) remind(remedies.join(". "));
-    await this.#restoredValues(place, id, time);
-    return held.some(({ state }) => state !== "disabled" && state !== "stopped");
-  }
-
-  #offboardCommand(place: string, name: string): string {
-    const namespace = place === "" ? "" : `-namespace=${shellQuoted(place)} `;
-    return `strongroom offboard ${namespace}-since=${this.#options.since} ${shellQuoted(name)}`;
-  }
-
-  async #lostLogins({ place, time, subject = "" }: Revocation): Promise<void> {
-    const within = [...this.#options.logins.values()].filter(({ namespace }) => namespace.startsWith(place));
-    const byClient = Map.groupBy(within, ({ namespace, entityId }) => namespace.slice(place.length) + entityId);
-    for (const login of byClient.get((await this.#byHmac([...byClient.keys()])).get(subject) ?? subject) ?? []) {
-      const entity = await this.#read(`${login.namespace}identity/entity/id/${login.entityId}`);
-      const aliases = (entity?.["aliases"] ?? []) as readonly Data[];
-      if (aliases.some((alias) => alias["mount_accessor"] === login.mountAccessor)) continue;
-      const name = (this.#options.isPlan ? undefined : await lockOut(this.#api, login)) ?? login.displayName;
-      const remedy = `${LOST_LOGIN} ${this.#offboardCommand(login.namespace, name)}`;
-      this.followUps.push({ kind: "withdrawn", path: login.namespace + login.displayName, time, remedy });
-    }
-  }
-
-  /** The restored cluster lacks the old trail, and an offboarding's record has only HMACs. The paths that were read resolve them. */
-  async #knownSecrets({ place, path, time, known = [] }: Revocation): Promise<void> {
-    if (known.length === 0) return;
-    const read = [...this.#options.readPaths.keys()].filter((one) => one.startsWith(place));
-    const names = await this.#byHmac(read.map((one) => one.slice(place.length)));
-    const found = known.flatMap((hmac) => names.get(hmac) ?? []);
-    for (const name of found) this.#mayKnow(place + name, time);
-    const unnamed = `The records do not name ${known.includes("") ? "all" : known.length - found.length} of the secrets that the client knew: add earlier ones, or replace those in the report of the offboarding`;
-    if (found.length < known.length) this.#mayKnow(path, time, unnamed);
-  }
-
-  /** The old report omits a secret that was replaced before the offboarding, and whose earlier value is back. */
-  async #restoredValues(place: string, client: string, time: string): Promise<void> {
-    // Records name a role by its whole path, and an entity or a token without its namespace.
-    const own = client.slice(client.lastIndexOf("/") + 1);
-    const [hmac = ""] = (await this.#byHmac([own])).keys();
-    const home = place + client.slice(0, -own.length);
-    const entity = /(?:^|\/)auth\//.test(home) ? undefined : await this.#read(`${home}identity/entity/id/${own}`);
-    const ids = [client, own, tokenIdOf(hmac) ?? own, entity?.["merged_entity_ids"] ?? []].flat();
-    for (const [path, readers] of this.#options.readPaths)
-      if (ids.some((id) => readers?.has(id))) this.#mayKnow(path, time);
-  }
-
-  /** A mark follows the copies and rollbacks that tasks repeat. If it is refused, the secret still has its task. */
-  async #markDue(tasks: readonly Task[]): Promise<void> {
-    for (const { path, remedy } of this.#options.isPlan ? [] : tasks)
-      if (remedy === MAY_KNOW)
-        await this.#api.call({ method: "PUT", path: `sys/expiring/mark/${path}`, body: "{}" }, [400, 403, 404]);
-  }
-
-  #mayKnow(path: string, time: string, remedy = MAY_KNOW): void {
-    if (!this.followUps.some((task) => task.path === path && task.remedy === remedy))
-      this.followUps.push({ kind: "password", path, time, remedy });
+    this.followUps.push({ kind: "password", path, time, remedy: MAY_KNOW });
+    return true;
   }
 
   async #certificate(revocation: Revocation): Promise<boolean> {

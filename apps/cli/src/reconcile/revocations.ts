@@ -1,8 +1,8 @@
 /** Recognizes the audit records of revocations. */
 import { hash } from "node:crypto";
-import { type Data, hasSucceeded, isWrite, placeOf, type RequestRecord } from "./recorded-request.ts";
+import { type Data, hasSucceeded, isWrite, type Place, placeOf, type RequestRecord } from "./recorded-request.ts";
+import type { RecordedRoute } from "./recorded-route.ts";
 
-export const OFFBOARD = "sys/offboard/";
 const ENDED_KINDS = ["token", "parent_token", "secret_id", "lease", "certificate"] as const;
 
 export interface Revocation {
@@ -20,24 +20,98 @@ export interface Revocation {
   readonly issuer?: string | undefined;
   /** The ID, usually as an HMAC, of the issuer or the client that the path meant. In the backup, its name may be another's. */
   readonly subject?: string | undefined;
-  /** The HMACs of the paths of the secrets that an offboarded client knew. "" stands for a report that was not recorded. */
-  readonly known?: readonly string[];
-  /** The last run of an offboarding. */
-  readonly last?: { readonly time: string; readonly wasClean: boolean };
+  /** The name that an offboarding was given. */
+  readonly client?: string | undefined;
   readonly time: string;
   /** The path of the request, with its namespace. */
   readonly path: string;
 }
 
 type Found = Omit<Revocation, "time" | "path">;
+type Reader = (record: RequestRecord, place: Place, captures: RecordedRoute["captures"]) => Found | undefined;
+
+const byPrefix: Reader = (_record, { namespace, path }) => ({ kind: "request", place: namespace, name: path });
+
+const unwrapped: Reader = (record) => {
+  const name = given(record, "token") || (record.request?.client_token ?? "");
+  return { kind: "token", place: "", name, byValue: true };
+};
+
+const certificate: Reader = (record, { mount }) => {
+  const serial = given(record, "serial_number");
+  return serial === ""
+    ? { kind: "unnamed", place: mount, name: record.time }
+    : { kind: "certificate", place: mount, name: serial };
+};
+
+/** The routes whose records never have `ended`. */
+const BY_ROUTE: Readonly<Record<string, Reader>> = {
+  "sys/:leases/revoke-prefix/*prefix": byPrefix,
+  "sys/:leases/revoke-force/*prefix": byPrefix,
+  "sys/:offboard/*client": ({ response }, { namespace, path }, { client }) => {
+    return { kind: "offboarding", place: namespace, name: path, client, subject: clientIdOf(response?.data ?? {}) };
+  },
+  "auth/token/:revoke-batch": (record, { namespace }) => {
+    return { kind: "batch", place: namespace, name: given(record, "entity_id") };
+  },
+  "auth/token/:logout": ({ auth }) => ({ kind: "logout", place: "", name: auth?.accessor ?? "" }),
+  "pki:issuer/:issuer_ref/revoke": ({ response }, { mount, path }, { issuer_ref: ref }) => {
+    return { kind: "request", place: mount, name: path, subject: (response?.data?.["issuer_id"] ?? ref) as string };
+  },
+};
+
+/** The others. Their requests are read if the outcome is unknown, and in the records of releases before 0.4.0. */
+const BY_REQUEST: Readonly<Record<string, Reader>> = {
+  "sys/:leases/revoke": (record, { namespace }, { url_lease_id: id }) => {
+    return { kind: "lease", place: namespace, name: id ?? given(record, "lease_id") };
+  },
+  "sys/:wrapping/unwrap": unwrapped,
+  "sys/:wrapping/rewrap": unwrapped,
+  "auth/token/:revoke-self": ({ auth }) => ({ kind: "token", place: "", name: auth?.accessor ?? "" }),
+  "auth/token/:revoke-accessor": (record, { namespace }) => {
+    return { kind: "token", place: namespace, name: given(record, "accessor") };
+  },
+  "auth/token/:revoke": (record, { namespace }) => {
+    return { kind: "token", place: namespace, name: given(record, "token"), byValue: true };
+  },
+  "auth/token/:revoke-orphan": (record, { namespace }) => {
+    return { kind: "parent_token", place: namespace, name: given(record, "token"), byValue: true };
+  },
+  "approle:role/:role_name/secret-id/destroy": (record, { mount }, { role_name: role }) => {
+    return { kind: "secret_id", place: `${mount}role/${role}`, name: given(record, "secret_id"), byValue: true };
+  },
+  "approle:role/:role_name/secret-id-accessor/destroy": (record, { mount }, { role_name: role }) => {
+    return { kind: "secret_id", place: `${mount}role/${role}`, name: given(record, "secret_id_accessor") };
+  },
+  "approle:login": (record, { mount }) => {
+    const role = record.response?.auth?.metadata?.["role_name"];
+    if (role === undefined) return undefined;
+    const name = given(record, "secret_id");
+    return { kind: "secret_id", place: `${mount}role/${role}`, name, byValue: true, isLogin: true };
+  },
+  "pki:revoke": certificate,
+  // Clients without the right to revoke can send this request, so only its success counts.
+  "pki:revoke-with-key": (record, ...rest) => (hasSucceeded(record) ? certificate(record, ...rest) : undefined),
+};
+
+/** Returns what a request has ended, or may have ended if its outcome is unknown. */
+export function revocationOf(record: RequestRecord, route: RecordedRoute | undefined): Revocation | undefined {
+  if (!isWrite(record) || route === undefined) return undefined;
+  const place = placeOf(record);
+  const hasOutcome = record.status === "ok" || record.committed;
+  const read = readerIn(BY_ROUTE, route) ?? (hasOutcome ? byOutcome : readerIn(BY_REQUEST, route));
+  const found = read?.(record, place, route.captures);
+  return found?.name ? { ...found, time: record.time, path: place.namespace + place.path } : undefined;
+}
+
+/** Says whether `revocationOf` knows the requests of a route. */
+export function isRepeatable(route: RecordedRoute): boolean {
+  return (readerIn(BY_ROUTE, route) ?? readerIn(BY_REQUEST, route)) !== undefined;
+}
 
 /** Says whether a revocation ends all that exists at its time. To apply it again would end what was issued since. */
 export function isSweeping({ kind, subject }: Revocation): boolean {
   return (kind === "request" && subject === undefined) || kind === "batch" || kind === "offboarding";
-}
-
-export function isWithinMount({ kind }: Revocation): boolean {
-  return kind === "secret_id" || kind === "lease" || kind === "certificate" || kind === "request";
 }
 
 /** Returns the ID under which the cluster remembers a revocation. Records of the same revocation at other times share it. */
@@ -45,14 +119,6 @@ export function idOf({ kind, place, name, subject }: Revocation): string {
   // An offboarding without a recorded client must not stand for the one that further records identify.
   const doubt = kind === "offboarding" && subject === undefined ? ["unidentified"] : [];
   return hash("sha256", JSON.stringify([kind, place, name, ...doubt]), "base64url").slice(0, 16);
-}
-
-/** Returns what a request has ended, or may have ended if its outcome is unknown. */
-export function revocationOf(record: RequestRecord): Revocation | undefined {
-  if (!isWrite(record) || record.shortened) return undefined;
-  const { namespace, path } = placeOf(record);
-  const found = byPath(record) ?? (record.status === "ok" || record.committed ? byOutcome(record) : byBody(record));
-  return found?.name ? { ...found, time: record.time, path: namespace + path } : undefined;
 }
 
 /** The token whose last use the request was, whatever its outcome. */
@@ -66,67 +132,20 @@ export function clientIdOf(report: Data): string | undefined {
   return (report["client"] as Readonly<Record<string, string>> | undefined)?.["id"];
 }
 
-function byPath(record: RequestRecord): Found | undefined {
-  const { namespace, path, mount, type, inMount } = placeOf(record);
-  const data = record.response?.data ?? {};
-  if (/^sys\/(?:leases\/)?revoke-(?:prefix|force)\/./.test(path))
-    return { kind: "request", place: namespace, name: path };
-  const issuer = type === "pki" ? /^issuer\/([^/]+)\/revoke$/.exec(inMount)?.[1] : undefined;
-  if (issuer) return { kind: "request", place: mount, name: path, subject: (data["issuer_id"] ?? issuer) as string };
-  if (path.startsWith(OFFBOARD)) {
-    const secrets = (data["secrets"] ?? [{ path: "" }]) as readonly { readonly path: string }[];
-    const [subject, last] = [clientIdOf(data), { time: record.time, wasClean: data["clean"] === true }];
-    return { kind: "offboarding", place: namespace, name: path, subject, last, known: secrets.map((one) => one.path) };
-  }
-  if (path === "auth/token/revoke-batch") return { kind: "batch", place: namespace, name: given(record, "entity_id") };
-  return path === "auth/token/logout" ? { kind: "logout", place: "", name: record.auth?.accessor ?? "" } : undefined;
+function readerIn(readers: Readonly<Record<string, Reader>>, { id, canonicalId }: RecordedRoute): Reader | undefined {
+  return readers[id] ?? readers[canonicalId];
 }
 
-function byOutcome(record: RequestRecord): Found | undefined {
-  const { namespace, mount, inMount } = placeOf(record);
-  const { name = "", of } = record.ended ?? {};
-  const kind = ENDED_KINDS.find((each) => each === record.ended?.kind);
-  if (kind === "secret_id") return { kind, place: `${mount}role/${of ?? inMount.split("/")[1]}`, name };
+function byOutcome(
+  { ended }: RequestRecord,
+  { namespace, mount }: Place,
+  captures: RecordedRoute["captures"],
+): Found | undefined {
+  const { name = "", of } = ended ?? {};
+  const kind = ENDED_KINDS.find((each) => each === ended?.kind);
+  if (kind === "secret_id") return { kind, place: `${mount}role/${of ?? captures["role_name"]}`, name };
   if (kind === "certificate") return { kind, place: mount, name, issuer: of };
   return kind && { kind, place: kind === "lease" ? namespace : "", name };
-}
-
-/** Reads a record of a release before 0.4.0, or one of a request without a clear outcome. */
-function byBody(record: RequestRecord): Found | undefined {
-  const { namespace: place, path, mount, type, inMount } = placeOf(record);
-  const ofLease = /^sys\/(?:leases\/)?revoke(?:\/(.+))?$/.exec(path);
-  if (ofLease) return { kind: "lease", place, name: ofLease[1] ?? given(record, "lease_id") };
-  const token = given(record, "token");
-  switch (path) {
-    case "auth/token/revoke-self":
-      return { kind: "token", place: "", name: record.auth?.accessor ?? "" };
-    case "auth/token/revoke-accessor":
-      return { kind: "token", place, name: given(record, "accessor") };
-    case "auth/token/revoke":
-    case "auth/token/revoke-orphan":
-      return { kind: path.endsWith("orphan") ? "parent_token" : "token", place, name: token, byValue: true };
-    case "sys/wrapping/unwrap":
-    case "sys/wrapping/rewrap":
-      return { kind: "token", place: "", name: token || (record.request?.client_token ?? ""), byValue: true };
-  }
-  if (type === "approle") return ofAppRole(record);
-  // Clients without the right to revoke can send the other requests, so only their success counts.
-  const revokes = inMount === "revoke" || (hasSucceeded(record) && /^revoke-with-key$|\/revoke-cert$/.test(inMount));
-  if (type !== "pki" || !revokes) return undefined;
-  const serial = given(record, "serial_number");
-  return serial === ""
-    ? { kind: "unnamed", place: mount, name: record.time }
-    : { kind: "certificate", place: mount, name: serial };
-}
-
-function ofAppRole(record: RequestRecord): Found | undefined {
-  const { mount, inMount } = placeOf(record);
-  const [, role, accessor] = /^role\/(.+)\/secret-id(-accessor)?\/destroy$/.exec(inMount) ?? [];
-  const loggedIn = inMount === "login" ? record.response?.auth?.metadata?.["role_name"] : undefined;
-  if (role === undefined && loggedIn === undefined) return undefined;
-  const found = { kind: "secret_id", place: `${mount}role/${role ?? loggedIn}` } as const;
-  if (accessor !== undefined) return { ...found, name: given(record, "secret_id_accessor") };
-  return { ...found, name: given(record, "secret_id"), byValue: true, ...(role === undefined && { isLogin: true }) };
 }
 
 function given({ request }: RequestRecord, field: string): string {

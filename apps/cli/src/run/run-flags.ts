@@ -19,6 +19,7 @@ export const RUN_FLAGS = {
     help: "File of variables, whose values can be references such as strongroom://PATH#KEY. Can be repeated.",
   },
   mask: { kind: "switch", help: "Replace the secrets in the command's output with ***." },
+  override: { kind: "switch", help: "Let a later PATH replace the variables of an earlier one, also between folders." },
   prefix: { kind: "string", value: "TEXT", help: "Text before the names of variables." },
   upper: { kind: "switch", help: "Convert the names of variables to upper case." },
   files: { kind: "switch", help: "Pass the values in files." },
@@ -146,8 +147,9 @@ export function cacheFrom(flags: RunFlags, connection: Connection, sources: read
   }
   const key = keyFile === undefined ? connection.token : readKey(keyFile);
   if (key === undefined) throw new LocalError("-cache needs a token or -cache-key-file.");
+  const texts = [...(flags.override ? ["-override"] : []), ...sources.map(({ text }) => text)];
   const scopes = addressesOf(connection).map(({ origin }) =>
-    JSON.stringify([origin, connection.namespace ?? "", prefix, upper, sources.map(({ text }) => text)]),
+    JSON.stringify([origin, connection.namespace ?? "", prefix, upper, texts]),
   );
   const maxAgeMs = maxAge === undefined ? Number.POSITIVE_INFINITY : durationMs("cache-max-age", maxAge);
   return new CacheFile({ path, key, scopes, maxAgeMs }, { clock: nodeClock, entropy: nodeEntropy });

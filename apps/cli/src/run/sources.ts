@@ -2,10 +2,11 @@
 import { asError, present } from "@strongroom/runtime";
 import {
   checkVariableName,
-  folderVariables,
+  keyVariables,
   loadsCode,
   type NamedValues,
   type VariableNames,
+  valueVariables,
   variablesOf,
   variableText,
 } from "@strongroom/runtime/env-file";
@@ -15,6 +16,7 @@ import { fullPath } from "../http/kv-path.ts";
 export type Variables = ReadonlyMap<string, string>;
 
 const SINGLE_KEY = /^([^/=#]+)=(.+)#([^#]+)$/s;
+const CLASH_OF_FOLDERS = "Rename one key, or give -override to let the later folder apply.";
 
 export interface Source {
   /** The source as it was written. A cache is bound to these texts. */
@@ -31,6 +33,8 @@ export interface Source {
 export interface SourceOptions extends VariableNames {
   /** The program gets NAME_FILE instead of NAME. */
   readonly files?: boolean | undefined;
+  /** A later folder replaces the variables of an earlier one. */
+  readonly override?: boolean | undefined;
 }
 
 /** Returns the secret of a source, or all secrets of a folder. */
@@ -57,26 +61,29 @@ export async function variablesFrom(
   options: SourceOptions,
 ): Promise<Variables> {
   const inFolders: (readonly NamedValues[])[] = [];
+  const defaults: Variables[] = [];
   const reads = sources.map(async (source, i) => {
     const secrets = await read(source);
+    defaults[i] = valueVariables(source.single === undefined ? secrets : [], options);
     if (!isFolder(source)) return variablesIn(present(secrets[0], "a missing secret is an error"), source, options);
     inFolders[i] = secrets;
-    return folderVariables(secrets, options);
+    return keyVariables(secrets, options);
   });
   const found = await Promise.all(reads).catch(async (first: unknown) => {
     throw (await unresolved(sources, reads)) ?? first;
   });
-  // A secret that is added to one folder must not replace a variable of another.
-  folderVariables(inFolders.flat(), options);
+  // A secret that is added to one folder must not replace a variable of another, unless the user has asked for that.
+  if (options.override !== true) keyVariables(inFolders.flat(), options, CLASH_OF_FOLDERS);
   const named = namedIn(sources);
   const vetted = sources.flatMap((source, i) => {
-    const variables = [...(found[i] ?? [])];
+    const variables = [...(options.override === true ? (defaults[i] ?? []) : []), ...(found[i] ?? [])];
     if (source.single !== undefined) return variables;
     refuseCode(new Map(variables), source.text, sources, options);
     // Only the key that was named may set such a variable, whatever the order of the sources.
     return variables.filter(([name, value]) => !(named.has(name) && isCode(name, value, options)));
   });
-  return new Map(vetted);
+  const fallbacks = defaults.flatMap((each) => [...each]).filter(([name, value]) => !isCode(name, value, options));
+  return new Map([...fallbacks, ...vetted]);
 }
 
 /**

@@ -186,8 +186,8 @@ async function askSeal(
     for (const key of Object.keys(sources)) terminal.error(`  ${key}${shown[key] ? `=${shown[key]}` : ""}\n`);
   }
   while (asksMore && ask !== undefined) {
-    const option = (await ask("Set one of these as KEY=VALUE, or KEY=- for a secret [none]: ")).trim();
-    if (option === "") break;
+    const option = (await ask("Set one of these as KEY=VALUE, or KEY=- for a secret [none]: "))?.trim();
+    if (!option) break;
     take(option);
   }
   for (const [key, value] of values) {

@@ -16,19 +16,21 @@ import type { NodeChoices } from "./node-config.ts";
 import { DEFAULT_NODES } from "./plan.ts";
 import { finalConditions, reportConditions } from "./set-up-cluster.ts";
 
-/** A file whose checksums are valid. */
-export interface Backup {
+/** A state whose checksums are valid. Disposing of it removes the files of a replay. */
+export interface Backup extends AsyncDisposable {
   readonly name: string;
+  /** The restored moment. */
   readonly time: string;
+  /** Identifies the state. */
   readonly sha256: string;
   /** The type of the key service that opens it. Undefined if custodians do. */
   readonly keyService: string | undefined;
   readonly threshold: number;
-  restoreInto(dataDirectory: string): Promise<unknown>;
+  restore(): Promise<unknown>;
 }
 
 interface Restoring {
-  readonly readBackup: () => Promise<Backup>;
+  readonly readBackup: (dataDirectory: string) => Promise<Backup>;
   /** Undefined for the number in the backup's plan. */
   readonly nodes: number | undefined;
   readonly joinTtl: string | undefined;
@@ -47,7 +49,7 @@ export async function restoreMachine(machine: Machine, restoring: Restoring): Pr
       `${dataDirectory} has ${what}, so nothing was changed. To restore here anyway, stop the server and move that data away.`,
     );
   if (hasData && readPhase(layout) !== "restoring") throw refusal("the data of a node");
-  const backup = await restoring.readBackup();
+  await using backup = await restoring.readBackup(dataDirectory);
   const hashFile = join(layout.config, "setup-backup");
   if (hasData && !(existsSync(hashFile) && readFileSync(hashFile, "utf8") === backup.sha256))
     throw refusal("another backup, from an interrupted run");
@@ -72,7 +74,8 @@ export async function restoreMachine(machine: Machine, restoring: Restoring): Pr
     rmSync(machine.forbidFounding(), { force: true });
     if (!hasData) await machine.discard();
   });
-  if (!hasData) await steps.run("Restore the backup", () => backup.restoreInto(dataDirectory));
+  if (!hasData) await steps.run("Restore the backup", () => backup.restore());
+  await backup[Symbol.asyncDispose]();
   const node = new RestoredNode(machine, backup);
   const token = await node.authorize(restoring.token);
   const connect = async (): Promise<Connection> => ({ ...(await node.open()), token });
@@ -86,7 +89,7 @@ export async function restoreMachine(machine: Machine, restoring: Restoring): Pr
   });
   const report = await finalConditions(await connect());
   await revoke();
-  await terminal.outBytes(Buffer.from(`${text}\nUsers log in as they did at the time of the backup.\n`));
+  await terminal.outBytes(Buffer.from(`${text}\nUsers log in as they did at the restored moment, ${backup.time}.\n`));
   writePhase(layout, "finished");
   rmSync(hashFile);
   return reportConditions(terminal, report);

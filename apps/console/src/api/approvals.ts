@@ -28,6 +28,11 @@ export function isOpen({ state }: HeldRequest): boolean {
   return state === "pending" || state === "approved";
 }
 
+/** True if the last approval has applied the request or failed to, which its author may not have seen. */
+export function endedByApproval({ apply_on_approval: applies, state, ended }: HeldRequest): boolean {
+  return applies === true && (state === "done" || state === "refused" || ended?.entity_id === "");
+}
+
 export function requestHref(id: string): string {
   return `/approvals/${encodePath(id)}`;
 }
@@ -35,11 +40,13 @@ export function requestHref(id: string): string {
 /** Says what a request does, such as "Read secret/prod/db". */
 export function subjectOf({
   group,
+  effect,
   secret,
   request_operation: operation = "",
   request_path: path,
 }: HeldRequest): string {
-  if (secret) return secret.title;
+  const title = effect?.title ?? secret?.title;
+  if (title !== undefined) return title;
   return group ? `Join ${group.name}` : `${operation.charAt(0).toUpperCase()}${operation.slice(1)} ${path}`;
 }
 

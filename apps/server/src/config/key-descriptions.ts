@@ -90,7 +90,8 @@ export const SERVER_BLOCKS: readonly BlockDescription[] = [
       file: "The path of one snapshot. It excludes the keys for a folder or a bucket.",
       storage_type: "`local` or `aws-s3`.",
       path_prefix: "The folder, on the disk or in the bucket.",
-      backup: ["The name of a file in the folder.", "the newest scheduled backup"],
+      backup: ["The name of a file in the folder, which is restored without the archived log.", "the newest moment"],
+      until: ["Leaves out the writes after this time, such as `2026-01-02T14:02:30Z`.", "the newest moment"],
       file_prefix:
         "Limits the search for the newest backup to names with this beginning. Set it if several clusters share the folder.",
       hold: ["Starts the cluster on hold, so that it does nothing in other systems by itself.", "`true`"],

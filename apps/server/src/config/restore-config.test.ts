@@ -22,7 +22,15 @@ describe("the restore block", () => {
     });
   });
 
+  it("names a moment of the folder", () => {
+    const keys = 'storage_type = "local"\n path_prefix = "/b"\n until = "2026-01-02T15:00:00+01:00"';
+    expect(parse(keys)).toMatchObject({ untilMs: Date.UTC(2026, 0, 2, 14) });
+  });
+
   it.each([
+    ['storage_type = "local"\n path_prefix = "/b"\n until = "1h"', /a time such as/],
+    ['storage_type = "local"\n path_prefix = "/b"\n backup = "a"\n until = "2026-01-02"', /until only for a folder/],
+    ['file = "a"\n until = "2026-01-02"', /until only for a folder/],
     ["", /either file or storage_type/],
     ['file = "a"\n storage_type = "local"', /either file or storage_type/],
     ['file = "a"\n backup = "b"', /backup/],

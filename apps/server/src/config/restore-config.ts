@@ -2,6 +2,7 @@
 import type { BucketLocation } from "@strongroom/backup";
 import type { HclObject } from "@strongroom/hcl";
 import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
+import { parseTimeMs } from "@strongroom/runtime";
 
 export interface RestoreConfig {
   /** One file, a folder of backups, or a folder in a bucket. */
@@ -9,6 +10,8 @@ export interface RestoreConfig {
   /** The name of a file in the folder. Undefined: the newest scheduled backup whose name starts with `filePrefix`. */
   readonly backup: string | undefined;
   readonly filePrefix: string;
+  /** The log time after which writes are left out. Undefined: the newest moment of the folder. */
+  readonly untilMs: number | undefined;
   readonly hold: boolean;
   readonly acceptUnsigned: boolean;
 }
@@ -26,6 +29,7 @@ export function readRestore([section, second]: readonly HclObject[], warnings: s
   if ((file === undefined) === (type === undefined)) fail("needs either file or storage_type");
   const inFolder = (key: string): string | undefined => (file === undefined && reader.string(key)) || undefined;
   const pathPrefix = inFolder("path_prefix");
+  const until = reader.string("until") || undefined;
   const config: RestoreConfig = {
     source:
       file !== undefined
@@ -35,10 +39,16 @@ export function readRestore([section, second]: readonly HclObject[], warnings: s
           : { bucket: readBucket(reader, pathPrefix ?? "", fail) },
     backup: inFolder("backup"),
     filePrefix: inFolder("file_prefix") ?? "",
+    untilMs:
+      until === undefined
+        ? undefined
+        : (parseTimeMs(until) ?? fail("needs a time such as 2026-01-02T15:04:05Z as until")),
     hold: reader.boolean("hold") ?? true,
     acceptUnsigned: reader.boolean("accept_unsigned") ?? false,
   };
   reader.finish();
+  if (until !== undefined && (file ?? config.backup) !== undefined)
+    fail("takes until only for a folder or a bucket, without file or backup");
   if (config.backup?.includes("/")) fail("needs a file name as backup, and its folder as path_prefix");
   return config;
 }

@@ -3,13 +3,15 @@
  * nodes then join it. Loaded only if a restore is configured.
  */
 import { createReadStream } from "node:fs";
+import { join } from "node:path";
 import { type BackupStore, BucketStore, FolderStore } from "@strongroom/backup";
-import { abandonRestore, beginRestore, holdsData } from "@strongroom/cluster";
-import { asError, type Logger, StrongroomError } from "@strongroom/runtime";
+import { abandonRestore, beginRestore, holdsData, REPLAY_WORK } from "@strongroom/cluster";
+import { asError, StrongroomError } from "@strongroom/runtime";
 import { decodeSealRecord } from "@strongroom/seal";
 import type { RestoreConfig } from "../config/index.ts";
 import { buildDataDirectory, requireSignature } from "../offline/restore.ts";
 import { describeSeries, newestOfOneHistory, surveyBackups } from "../offline/stored-backups.ts";
+import { findRestorePoint, openRestorePoint, type RestorableState } from "../replay/restore-point.ts";
 import { openKeyServices } from "../seal/configured-key-services.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { initialisedPeer } from "./initialised-peer.ts";
@@ -19,6 +21,13 @@ class RestoreError extends StrongroomError {
   readonly code = "bad_restore_directory";
 }
 
+interface Located {
+  readonly url: string;
+  /** Replays the archived log, if there is one. */
+  readonly prepare: () => Promise<RestorableState & AsyncDisposable>;
+}
+
+const PROGRESS_EVERY_MS = 10_000;
 const NEVER: AbortSignal = new AbortController().signal;
 
 /** Throws if the backup cannot be restored; the node must then not start a cluster without it. */
@@ -39,11 +48,14 @@ export async function restoreAtStart(
     logger.warn("not restoring: the cluster exists, so this node joins it", { peer });
     return;
   }
-  const { url, open } = await locate(config, logger);
+  const { url, prepare } = await locate(config, join(dataDirectory, REPLAY_WORK), parts);
   logger.info("restoring a backup", { backup: url });
+  abandonRestore(dataDirectory);
   beginRestore(dataDirectory, { replacesEmptyNode: true });
   try {
-    const { header, clusterId, held } = await buildDataDirectory(dataDirectory, open(), {
+    await using state = await prepare();
+    const { header, clusterId, held } = await buildDataDirectory(dataDirectory, state.open(), {
+      replay: state.replay,
       hold: config.hold,
       approve: async ({ trailer, sealRecord }) => {
         if (!config.acceptUnsigned) requireSignature(trailer, "accept_unsigned = true");
@@ -56,6 +68,7 @@ export async function restoreAtStart(
     });
     logger.warn("restored a backup as a new cluster", {
       taken: new Date(header.logTimeMs).toISOString(),
+      archiveEnd: state.replay?.reachedEnd ?? false,
       clusterId,
       held,
     });
@@ -66,22 +79,35 @@ export async function restoreAtStart(
 }
 
 async function locate(
-  { source, backup, filePrefix }: RestoreConfig,
-  logger: Logger,
-): Promise<{ readonly url: string; readonly open: () => AsyncIterable<Uint8Array> }> {
-  if ("file" in source) return { url: source.file, open: () => readLazily(source.file) };
+  { source, backup, filePrefix, untilMs }: RestoreConfig,
+  workDirectory: string,
+  { logger, clock }: RetryJoinParts,
+): Promise<Located> {
+  if ("file" in source) return fileAt(source.file, () => readLazily(source.file));
   const store: BackupStore = "folder" in source ? new FolderStore(source.folder) : new BucketStore(source.bucket);
-  const newest = async (): Promise<string> => {
-    const url = store.url(filePrefix);
-    const all = await surveyBackups(store, filePrefix).catch((cause: unknown) => {
-      throw new RestoreError(`Cannot restore from ${url}: ${asError(cause).message}`, { cause });
-    });
-    if (all.length === 0) throw new RestoreError(`There is no scheduled backup at ${url}. Check the restore block.`);
-    for (const series of all) logger.info("found backups", { series: describeSeries(series) });
-    return newestOfOneHistory(all, url, "Name one of them as backup in the restore block.");
+  if (backup !== undefined) return fileAt(store.url(backup), () => store.read(backup, NEVER));
+  const url = store.url(filePrefix);
+  const explain = (cause: unknown): never => {
+    throw new RestoreError(`Cannot restore from ${url}: ${asError(cause).message}`, { cause });
   };
-  const name = backup ?? (await newest());
-  return { url: store.url(name), open: () => store.read(name, NEVER) };
+  const all = await surveyBackups(store, filePrefix).catch(explain);
+  if (all.length === 0) throw new RestoreError(`There is no scheduled backup at ${url}. Check the restore block.`);
+  for (const series of all) logger.info("found backups", { series: describeSeries(series) });
+  newestOfOneHistory(all, url, "Name one of them as backup in the restore block.");
+  const point = await findRestorePoint(store, all, untilMs).catch(explain);
+  let [segments, loggedMs] = [0, clock.monotonicMs()];
+  const onSegment = (logTimeMs: number): void => {
+    segments++;
+    if (clock.monotonicMs() - loggedMs < PROGRESS_EVERY_MS) return;
+    loggedMs = clock.monotonicMs();
+    const reached = new Date(logTimeMs).toISOString();
+    logger.info("replaying the archived log", { reached, segments, of: point.log?.segments ?? 0 });
+  };
+  return { url: store.url(point.name), prepare: () => openRestorePoint(point, () => workDirectory, { onSegment }) };
+}
+
+function fileAt(url: string, open: RestorableState["open"]): Located {
+  return { url, prepare: async () => ({ open, [Symbol.asyncDispose]: async () => {} }) };
 }
 
 /** A stream that is opened before anything listens would throw its error out of the process. */

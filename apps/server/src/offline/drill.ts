@@ -2,25 +2,19 @@
  * `operator raft snapshot drill`: opens a snapshot in memory, without a node. Nothing here can revoke, rotate or write,
  * and only a key service is called.
  */
-import {
-  Barrier,
-  createKeyWrap,
-  decodeClusterRecord,
-  SharedCommandAuthenticator,
-  SharedKeys,
-} from "@strongroom/barrier";
-import { inspectSnapshot, SnapshotRefusedError, snapshotMacInput } from "@strongroom/cluster";
+import { Barrier, createKeyWrap, decodeClusterRecord, SharedKeys } from "@strongroom/barrier";
+import { inspectSnapshot, SnapshotRefusedError } from "@strongroom/cluster";
 import { Drill, type DrillReport } from "@strongroom/core";
 import { present, type SecretBytes, silentLogger, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { decodeSealRecord, findCommitment, openShares, parseShare, type SealRecord } from "@strongroom/seal";
 import { CLUSTER_KEY, decodeRow, KEYRING_KEY, mapKey } from "@strongroom/storage";
 import { type ConfigOverrides, parseServerConfigs, readConfigFiles } from "../config/index.ts";
+import type { RestorableState } from "../replay/restore-point.ts";
+import { findWrongSignature } from "../replay/signatures.ts";
 import { openKeyServices } from "../seal/configured-key-services.ts";
 
-export interface DrillArguments {
-  /** Is called twice. */
-  readonly open: () => AsyncIterable<Uint8Array>;
+export interface DrillArguments extends RestorableState {
   /** A server's configuration with the seal's key service. Empty: the snapshot is opened with key shares. */
   readonly configFiles: readonly string[];
   readonly overrides: ConfigOverrides;
@@ -51,11 +45,9 @@ export async function drillSnapshot(given: DrillArguments): Promise<DrilledSnaps
     barrier.open({ rootKey: rootKey.expose(), barrierId: record.barrierId, clusterId, keyringRecord });
     const drill = new Drill(barrier);
     const inspected = await inspectSnapshot(given.open(), (rows) => drill.add(rows));
-    const { trailer } = inspected;
-    const verify = () =>
-      new SharedCommandAuthenticator(keys).verify(trailer.keyId, snapshotMacInput(trailer), trailer.mac, "snapshot");
-    if (trailer.mac.length > 0 && verify() !== "ok") {
-      throw new SnapshotRefusedError("The snapshot's signature is wrong: it was changed after it was saved.");
+    const wrong = findWrongSignature(keys, given.replay ?? inspected);
+    if (wrong !== undefined) {
+      throw new SnapshotRefusedError(`The ${wrong}'s signature is wrong: it was changed after it was saved.`);
     }
     return { ...inspected, report: await drill.report() };
   } finally {
@@ -74,7 +66,7 @@ async function rootKeyOf(record: SealRecord, given: DrillArguments): Promise<Sec
   try {
     if (shares.some((share) => findCommitment(share, record, record.commitments) === undefined)) {
       throw new SnapshotRefusedError(
-        "A key share does not belong to this snapshot. Use the shares from the time when it was saved.",
+        "A key share does not belong to this snapshot. Use the shares that were valid at its last moment.",
       );
     }
     const { sharesKey, rootKey } = await openShares(shares, record, createKeyWrap({ entropy: nodeEntropy }));

@@ -16,6 +16,7 @@ import {
   inspectSnapshot,
   NodeIdentity,
   NodeWalDisk,
+  REPLAY_WORK,
   type RestoreOptions,
   restoreSnapshot,
   type SnapshotHeader,
@@ -26,11 +27,10 @@ import {
 import { toNodeId } from "@strongroom/raft";
 import { present, toUuid } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
+import type { RestorableState } from "../replay/restore-point.ts";
 
-export interface RestoreArguments {
+export interface RestoreArguments extends RestorableState {
   readonly dataDirectory: string;
-  /** Is called twice. */
-  readonly open: () => AsyncIterable<Uint8Array>;
   readonly acceptUnsigned: boolean;
   /** See `beginRestore`. */
   readonly replacesEmptyNode?: boolean;
@@ -57,6 +57,7 @@ const CLUSTER_ID_BYTES = 16;
 export async function restoreDataDirectory({
   dataDirectory,
   open,
+  replay,
   acceptUnsigned,
   replacesEmptyNode = false,
   hold = false,
@@ -64,12 +65,12 @@ export async function restoreDataDirectory({
   // LevelDB creates files with mode 0644 unless the umask prevents it.
   process.umask(0o077);
   const directory = resolve(dataDirectory);
-  const { trailer } = await inspectSnapshot(open());
+  const { trailer } = replay ?? (await inspectSnapshot(open()));
   if (!acceptUnsigned) requireSignature(trailer, "-accept-unsigned");
   const owner = ownerOf(directory);
   beginRestore(directory, { replacesEmptyNode });
   try {
-    return await buildDataDirectory(directory, open(), { hold });
+    return await buildDataDirectory(directory, open(), { hold, replay });
   } finally {
     // The server's user could not open the files of root.
     if (process.getuid?.() === 0) giveTo(owner, directory);
@@ -106,6 +107,8 @@ function ownerOf(directory: string): { readonly uid: number; readonly gid: numbe
 
 function giveTo(owner: ReturnType<typeof ownerOf>, directory: string): void {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    // Its table is still open, and is removed next.
+    if (entry.name === REPLAY_WORK) continue;
     const path = join(directory, entry.name);
     if (entry.isDirectory()) giveTo(owner, path);
     else lchownSync(path, owner.uid, owner.gid);
@@ -125,7 +128,7 @@ export function requireSignature({ mac }: SnapshotTrailer, option: string): void
 export async function buildDataDirectory(
   directory: string,
   snapshot: AsyncIterable<Uint8Array>,
-  { hold, approve }: { readonly hold: boolean } & Pick<RestoreOptions, "approve">,
+  { hold, approve, replay }: { readonly hold: boolean } & Pick<RestoreOptions, "approve" | "replay">,
 ): Promise<RestoredDirectory> {
   const clusterId = nodeEntropy.bytes(CLUSTER_ID_BYTES);
   const nodeId = toNodeId(drawNodeId(nodeEntropy));
@@ -135,6 +138,7 @@ export async function buildDataDirectory(
     snapshot,
     {
       approve,
+      replay,
       restoredMs,
       holdSinceMs: hold ? restoredMs : undefined,
       nodeId,

@@ -4,7 +4,8 @@ import { peekSnapshot } from "@strongroom/cluster";
 import { StrongroomError, toHex, toUuid } from "@strongroom/runtime";
 import { decodeSealRecord } from "@strongroom/seal";
 
-export { type BackupStore, BucketStore, FolderStore } from "@strongroom/backup";
+export { type BackupStore, BucketStore, FolderStore, listWindows } from "@strongroom/backup";
+export { findRestorePoint, openRestorePoint } from "../replay/restore-point.ts";
 
 /** The backups of one schedule of one cluster. */
 export interface BackupSeries {

@@ -48,7 +48,7 @@ export function openAudit(parts: WorkerAuditParts): WorkerAudit {
   const salt = new AuditSalt(barrier);
   const shareBytes = shareBytesOf({ ...audit, workers: settings.workers });
   const log = new AuditLog(
-    { ...audit, node: settings.name, worker: `worker-${parts.index}`, shareBytes },
+    { ...audit, node: settings.name, nodeId: String(parts.store.nodeId), worker: `worker-${parts.index}`, shareBytes },
     { disk, salt, keys: barrier, clock, timers, entropy, logger, metrics },
   );
   const own = [dataDirectory, audit.directory].map((directory) => realpathSync(directory));
@@ -107,6 +107,7 @@ export function openAudit(parts: WorkerAuditParts): WorkerAudit {
     },
     reopenDevices: () => devices?.reopen(),
     close: async () => {
+      if (parts.index === 0) log.recordIdleness();
       await Promise.all([heads.close(), log.close()]);
     },
   };

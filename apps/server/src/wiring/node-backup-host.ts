@@ -6,16 +6,15 @@ import { realpathSync } from "node:fs";
 import { readdir, rm, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { checkFilePath } from "@strongroom/audit";
-import { SealedError, SharedCommandAuthenticator, type SharedKeys } from "@strongroom/barrier";
+import type { SharedKeys } from "@strongroom/barrier";
 import {
   type ClusterClient,
   inspectSnapshot,
   SnapshotDamagedError,
   SnapshotRefusedError,
   type SnapshotRow,
-  snapshotMacInput,
 } from "@strongroom/cluster";
-import type { BackupHost, SnapshotPlace, VerifiedSnapshot } from "@strongroom/core";
+import type { ArchivedMoment, BackupHost, SnapshotPlace, VerifiedSnapshot } from "@strongroom/core";
 import { invalid, LogicalError } from "@strongroom/logical";
 import { asError, ByteReader, ByteWriter, type Clock, fromUtf8, type Logger, toUuid, utf8 } from "@strongroom/runtime";
 import {
@@ -27,8 +26,12 @@ import {
   LevelTable,
   sharesDisk,
   spareBytes,
+  type Table,
 } from "@strongroom/storage";
+import { replayMoment } from "../replay/loaded-moment.ts";
+import { findWrongSignature } from "../replay/signatures.ts";
 import type { NodeSettings } from "../settings/settings.ts";
+import { committedLog } from "./committed-log.ts";
 
 const ROWS_METHOD = "snapshots.rows";
 const UNLOAD_METHOD = "snapshots.unload";
@@ -40,7 +43,7 @@ const UUID = /^[\da-f-]{36}$/;
 
 export interface NodeBackupHostParts {
   readonly settings: Pick<NodeSettings, "audit" | "dataDirectory" | "disk">;
-  readonly cluster: Pick<ClusterClient, "call" | "serve">;
+  readonly cluster: Pick<ClusterClient, "call" | "serve" | "committed" | "keepCommitted">;
   readonly nodeId: number;
   /** The index of this worker. */
   readonly index: number;
@@ -50,6 +53,7 @@ export interface NodeBackupHostParts {
 }
 
 export class NodeBackupHost implements BackupHost {
+  readonly log: BackupHost["log"];
   readonly #parts: NodeBackupHostParts;
   readonly #directory: string;
   /** The open tables of worker 0, by snapshot id. */
@@ -57,6 +61,7 @@ export class NodeBackupHost implements BackupHost {
 
   constructor(parts: NodeBackupHostParts) {
     this.#parts = parts;
+    this.log = committedLog(parts.cluster, parts.keys);
     this.#directory = join(parts.settings.dataDirectory, "loaded");
     if (parts.index !== 0) return;
     parts.cluster.serve(ROWS_METHOD, (payload) => this.#serveRows(new ByteReader(payload)));
@@ -84,24 +89,36 @@ export class NodeBackupHost implements BackupHost {
       throw isUnusable ? invalid(error.message) : error;
     });
     if (trailer.mac.length === 0) throw invalid("the snapshot has no signature, so its origin cannot be verified");
-    const authenticator = new SharedCommandAuthenticator(this.#parts.keys);
-    const verdict = authenticator.verify(trailer.keyId, snapshotMacInput(trailer), trailer.mac, "snapshot");
-    if (verdict === "sealed") throw new SealedError();
-    if (verdict !== "ok") throw invalid("the snapshot's signature is wrong: it was changed, or is of another cluster");
+    if (findWrongSignature(this.#parts.keys, { trailer }) !== undefined)
+      throw invalid("the snapshot's signature is wrong: it was changed, or is of another cluster");
     return { clusterId: toUuid(header.clusterId), index: header.metadata.index, logTimeMs: header.logTimeMs };
   }
 
-  async load(id: string, file: AsyncIterable<Uint8Array>): Promise<SnapshotPlace & VerifiedSnapshot> {
+  load(id: string, file: AsyncIterable<Uint8Array>): Promise<SnapshotPlace & VerifiedSnapshot> {
+    const isKept = ({ key }: SnapshotRow): boolean => key[0] === KEY_KIND.barrier;
+    return this.#fill(id, ({ write }) =>
+      this.verify(file, (rows) => write(rows.filter(isKept).map((row) => ({ type: "put", ...row })))),
+    );
+  }
+
+  loadMoment(id: string, moment: ArchivedMoment): ReturnType<BackupHost["loadMoment"]> {
+    return this.#fill(id, (table) => replayMoment(table, moment, this.#parts.keys));
+  }
+
+  async #fill<T>(
+    id: string,
+    fill: (table: Pick<Table, "getSync" | "write">) => Promise<T>,
+  ): Promise<SnapshotPlace & T> {
     const directory = this.#pathOf(id);
     const table = await LevelTable.open(directory, SMALL_TABLE);
-    const keep = async (rows: readonly SnapshotRow[]): Promise<void> => {
+    const write: Table["write"] = async (ops) => {
       if ((await this.roomIn(directory)) < 0) throw invalid("this node's disk has no room for the snapshot");
-      await table.write(rows.filter(({ key }) => key[0] === KEY_KIND.barrier).map((row) => ({ type: "put", ...row })));
+      await table.write(ops);
       const now = this.#parts.clock.wallMs() / 1000;
       await utimes(directory, now, now);
     };
     try {
-      const verified = await this.verify(file, keep);
+      const verified = await fill({ write, getSync: (key) => table.getSync(key) });
       await table.flush();
       await table.close();
       return { ...verified, id, nodeId: this.#parts.nodeId };

@@ -228,8 +228,7 @@ export class HttpHandler {
     if (operation !== "update" && operation !== "patch") return this.#forward(coreRequest, incoming);
     incoming.operation = operation;
     if (coreRequest.token !== undefined) incoming.token = coreRequest.token;
-    // A batch may wait long for its turn, and changes nothing.
-    if (path.endsWith("sys/batch-read")) coreRequest.signal = endOf(response);
+    if (endsWithClient(path)) coreRequest.signal = endOf(response);
     const hold = this.#parts.bodies.hold(coreRequest.token);
     try {
       const body = await this.#body(request, response, headers, { coreRequest, incoming, hold });
@@ -444,6 +443,11 @@ const LINGER_MS = 500;
 
 /** Longest body that is copied to be sent together with the headers. */
 const MAX_JOINED_BYTES = 64 * 1024;
+
+/** A batch may wait long for its turn, and a load may replay a long log. Neither is of use without its client. */
+function endsWithClient(path: string): boolean {
+  return path.endsWith("sys/batch-read") || path.includes("snapshot-auto/snapshot-load/");
+}
 
 /** Returns a signal that is aborted when the response has been sent or its client has gone. */
 function endOf(response: ServerResponse): AbortSignal {

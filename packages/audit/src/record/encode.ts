@@ -140,9 +140,15 @@ export function requestJson(request: AuditRequest, auth: EncodedAuth | undefined
   if (headers !== "") parts.push(',"headers":', headers);
   if (request.via !== undefined) parts.push(',"via":', quote(request.via));
   if (request.isHeld === true) parts.push(',"held":true');
+  if (request.approvedBy !== undefined)
+    parts.push(',"approved_by":[', request.approvedBy.map(approverJson).join(), "]");
   if (request.consumer !== undefined) parts.push(',"consumer":', quote(request.consumer));
   parts.push("}");
   return parts.join("");
+}
+
+function approverJson({ entityId, name }: NonNullable<AuditRequest["approvedBy"]>[number]): string {
+  return `{"entity_id":${quote(entityId)},"entity_name":${quote(name)}}`;
 }
 
 function tokenMembers(token: string, accessor: string): string {

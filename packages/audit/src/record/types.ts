@@ -54,6 +54,8 @@ export interface AuditRequest {
   readonly via?: string | undefined;
   /** A gate has stopped the request, so it does not run. */
   readonly isHeld?: boolean;
+  /** For a write of an approved change: the entities whose approvals count. */
+  readonly approvedBy?: readonly { readonly entityId: string; readonly name: string }[] | undefined;
   /** For a read: the name that a consumer has sent with it. */
   readonly consumer?: string | undefined;
   /** The party whose share of the retained records the request uses; see `stream/owners.ts`. Default: `root`. */

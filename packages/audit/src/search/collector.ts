@@ -174,8 +174,9 @@ export class Collector {
 
   /** Keeps one read more than a page holds, so that the page says that there are more. */
   #addRead(found: FoundRequest): void {
-    const { version, client, token, address, consumer = "", via, path } = found;
-    const key = `${this.#query.only === "reads" ? version : `${client} ${token} ${address} ${consumer} ${via}`} ${path}`;
+    const { version, client, token, address, consumer = "", via, path, recorded_path = "", present_paths = "" } = found;
+    const reader = this.#query.only === "reads" ? version : `${client} ${token} ${address} ${consumer} ${via}`;
+    const key = `${reader} ${path} ${recorded_path} ${String(present_paths)}`;
     const known = this.#lastReads.get(key);
     if (known === undefined ? this.#lastReads.size <= this.#query.limit : known.time <= found.time)
       this.#lastReads.set(key, found);

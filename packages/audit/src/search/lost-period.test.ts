@@ -11,6 +11,7 @@ const [BACKUP, RESTORE] = [at(10), at(20)];
 const [A, B, C, D] = ["a", "b", "c", "d"].map((digit) => digit.repeat(32)) as [string, string, string, string];
 const MARK = { seq: 3, hash: "" };
 const END = { ...MARK, recovered: false };
+const START_OF_3 = { type: "stream", node: "n3", node_id: "3" };
 
 const line = (stream: string, seq: number, minute: number, members: object = { type: "request" }) =>
   `${closeLine(JSON.stringify({ time: at(minute), ...members }).slice(0, -1), { seq, stream, prev: NO_RECORD })}\n`;
@@ -51,18 +52,15 @@ describe("the survey of a lost period", () => {
           { node, backupSeq: 0 },
         ]),
       ),
-      silences: [
-        { source: "n1", time: at(15), message: `there are no records of n1 from ${at(15)} to ${RESTORE}` },
-        { source: "n2", time: at(3), message: `there are no records of n2 from ${BACKUP} to ${RESTORE}` },
-        { source: D, time: RESTORE, message: `${D} still ran after the restore, and its records end at ${RESTORE}` },
-      ].map((silence) => ({ ...silence, isLoss: false })),
+      silences: [],
+      lastRecords: new Map(Object.entries({ n1: at(15), n2: at(3), [D]: RESTORE })),
     });
   });
 
   it("asks for no records of a node that had left before the backup", async () => {
     const heads = [head(B, { member: "c/1" }), head(C, { member: "c/21" }), head(D, { member: "c/3" })];
     const { silences } = await survey([start(A, 15, "n1"), line(D, 1, 3)], heads, ["1"]);
-    expect(silences.map(({ source }) => source)).toEqual([B, "n1"]);
+    expect(silences.map(({ source }) => source)).toEqual([B]);
   });
 
   it.each<[string, string[], string[]]>([
@@ -71,10 +69,11 @@ describe("the survey of a lost period", () => {
     ["its last stream", [line(B, 3, 3)], ["id-3"]],
     ["a later stream of its directory", [start(C, 11, "n2", B)], ["id-3"]],
     ["a node that may not be the one without a head", [line(B, 3, 3), start(D, 11, "n3")], ["id-3"]],
+    ["a stream that names the one without a head", [line(B, 3, 3), line(D, 1, 11, START_OF_3)], []],
   ])("doubts the members without an open stream, if the files have %s", async (_title, lines, expected) => {
     const heads = [head(A, { node: "n1", member: "c/1" }), head(B, { member: "c/2", end: END })];
     const { silences } = await survey([start(A, 1, "n1"), ...lines], heads, ["1", "2", "3"]);
-    expect(silences.filter(({ isLoss }) => isLoss).map(({ source }) => source)).toEqual(expected);
+    expect(silences.map(({ source }) => source)).toEqual(expected);
   });
 
   it("does not count the streams of the restored cluster, or of another one", async () => {
@@ -82,7 +81,6 @@ describe("the survey of a lost period", () => {
     const none = (whose: string) => ({
       source: "all nodes",
       time: BACKUP,
-      isLoss: true,
       message: `there are no records${whose} from ${BACKUP} to ${RESTORE}`,
     });
     expect((await survey([start(B, 20, "n1")])).silences).toEqual([none("")]);
@@ -135,11 +133,10 @@ describe("the survey of a lost period", () => {
     ],
   ])("reports as lost %s", async (_title, lines, heads, expected) => {
     const { silences } = await survey([start(A, 1, "n1"), ...lines], heads);
-    expect(silences.filter(({ isLoss }) => isLoss)).toEqual(
+    expect(silences).toEqual(
       expected.map(([source, part = ""]) => ({
         source,
         time: BACKUP,
-        isLoss: true,
         message: expect.stringContaining(part),
       })),
     );

@@ -16,14 +16,12 @@ export interface LostPeriod {
   readonly members?: readonly string[] | undefined;
 }
 
-/** A time for which there are no records. */
+/** A time whose records are known to be missing. */
 export interface Silence {
-  /** A node or a stream. */
+  /** A member or a stream. */
   readonly source: string;
   readonly time: string;
   readonly message: string;
-  /** Records are known to be missing. Otherwise the node may just have stopped. */
-  readonly isLoss: boolean;
 }
 
 export interface OldStream {
@@ -37,12 +35,16 @@ export interface Survey {
   /** The streams of the old cluster. */
   readonly streams: ReadonlyMap<string, OldStream>;
   readonly silences: readonly Silence[];
+  /** The time of each node's last record. Only the operator knows whether that node has served requests later. */
+  readonly lastRecords: ReadonlyMap<string, string>;
 }
 
 interface ControlRecord {
   readonly time: string;
   readonly stream: string;
   readonly node?: string;
+  /** Missing up to release 0.6.0. */
+  readonly node_id?: string;
   readonly key?: string;
   readonly after?: readonly { readonly stream: string }[];
 }
@@ -72,7 +74,7 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
     if (foreign.has(stream) || firstTime >= restoreTime) coverage.forget(stream);
   }
   const spans = coverage.spans();
-  const lost = (source: string, message: string): Silence => ({ source, time: backupTime, message, isLoss: true });
+  const lost = (source: string, message: string): Silence => ({ source, time: backupTime, message });
   const left = heads.streams.filter(({ member }) => members?.every((id) => !member.endsWith(`/${id}`)));
   const departed = new Set(left.map(({ stream }) => stream));
   const backupSeq = backupSeqs(period, departed, starts);
@@ -84,6 +86,7 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
     return {
       streams,
       silences: [lost("all nodes", `there are no records${whose} from ${backupTime} to ${restoreTime}`)],
+      lastRecords: new Map(),
     };
   }
   const known = new Set(heads.streams.map(({ stream }) => stream));
@@ -92,13 +95,15 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
   const earlier = later.flatMap(({ after = [] }) => after.map(({ stream }) => stream));
   const named = earlier.filter((stream) => !known.has(stream));
   const absent = [...new Set([...open.map(({ stream }) => stream), ...named])].filter((stream) => !streams.has(stream));
-  const lastTimes = new Map<string, string>();
+  const lastRecords = new Map<string, string>();
   for (const [stream, { lastTime }] of spans) {
     const node = nodes.get(stream) ?? stream;
-    if (!departed.has(stream) && lastTime > (lastTimes.get(node) ?? "")) lastTimes.set(node, lastTime);
+    if (!departed.has(stream) && lastTime > (lastRecords.get(node) ?? "")) lastRecords.set(node, lastTime);
   }
+  const writers = new Set(starts.filter(({ stream }) => streams.has(stream)).map(({ node_id: id }) => id));
+  const others = { ...period, members: members?.filter((id) => !writers.has(id)) };
   const silences = [
-    ...unheardMembers(period, new Set([...streams.keys(), ...earlier, ...absent])).map(({ id, node }) =>
+    ...unheardMembers(others, new Set([...streams.keys(), ...earlier, ...absent])).map(({ id, node }) =>
       lost(id, `the files may lack the records of the member ${node} from ${backupTime} to ${restoreTime}`),
     ),
     ...absent.map((stream) => {
@@ -111,17 +116,8 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
     ...coverage
       .gaps({ since: backupTime, until: "" }, backupSeq)
       .map(({ message }, i) => lost(`gap-${i + 1}`, message)),
-    ...[...lastTimes].map(([node, time]) => ({
-      source: node,
-      time,
-      message:
-        time < restoreTime
-          ? `there are no records of ${node} from ${time < backupTime ? backupTime : time} to ${restoreTime}`
-          : `${node} still ran after the restore, and its records end at ${time}`,
-      isLoss: false,
-    })),
   ];
-  return { streams, silences };
+  return { streams, silences, lastRecords };
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Reads the parameters of a search, for the endpoint and for a search of files. */
 import { invalid } from "@strongroom/logical";
-import { Networks, parseDurationMs } from "@strongroom/runtime";
+import { Networks, parseTimeMs, TIME_FORMS } from "@strongroom/runtime";
 import type { SearchQuery } from "./types.ts";
 
 export const AUDITED_OPERATIONS: readonly string[] = [
@@ -28,10 +28,7 @@ export const EVERY_REQUEST: SearchQuery = {
   limit: 1,
 };
 
-const DATE = /^\d{4}-\d\d-\d\d$/;
-const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(?:Z|[+-]\d\d:\d\d)$/;
 const POSITION = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z_[0-9a-f-]{8,40}_\d{15}$/;
-const LAST_TIME_MS = Date.UTC(9999, 0);
 
 /**
  * Takes `since` and `until` as durations before `nowMs`, dates or times. Throws `LogicalError` for a parameter that would
@@ -50,10 +47,7 @@ export function parseSearchQuery(given: SearchQuery, nowMs: number): SearchQuery
 
 function timeOf(name: string, text: string, nowMs: number): string {
   if (text === "") return "";
-  const agoMs = parseDurationMs(text) ?? Number.NaN;
-  const ms = DATE.test(text) || TIME.test(text) ? Date.parse(text) : agoMs >= 0 ? nowMs - agoMs : Number.NaN;
-  if (ms < LAST_TIME_MS) return new Date(Math.max(0, ms)).toISOString();
-  throw invalid(
-    `"${name}" takes a duration such as 24h, a date such as 2026-01-02, or a time such as 2026-01-02T15:04:05Z`,
-  );
+  const ms = parseTimeMs(text, nowMs);
+  if (ms === undefined) throw invalid(`"${name}" takes ${TIME_FORMS}`);
+  return new Date(ms).toISOString();
 }

@@ -6,6 +6,7 @@ import { Networks, present } from "@strongroom/runtime";
 import { quote } from "../record/quote.ts";
 import { type ClientNames, isNamed, literalNames } from "./client-names.ts";
 import { foundRequest, mayHaveValue, principalOf, type SearchedRecord } from "./found-request.ts";
+import { MOVE_MARGIN_MS, OtherNameIndex, recordedEnds } from "./other-names.ts";
 import type { FoundRequest, SearchQuery } from "./types.ts";
 
 /** Matches only if the namespace and the path are printable ASCII without escapes. */
@@ -24,6 +25,7 @@ export class Selection {
   readonly #tenantIds: ReadonlySet<string> | undefined;
   readonly #isAsked: (path: string) => boolean;
   readonly #isAlsoRead: (path: string) => boolean;
+  readonly #otherNames: OtherNameIndex;
   /** Each selected line also contains one text of each list, as Latin-1. */
   readonly #texts: readonly (readonly string[])[];
   readonly #names: ClientNames | undefined;
@@ -37,6 +39,7 @@ export class Selection {
     this.#tenantIds = tenant && new Set(tenant.ids);
     this.#isAsked = matcherOfAll([path, ...alsoAt]);
     this.#isAlsoRead = matcherOfAll(alsoRead);
+    this.#otherNames = new OtherNameIndex(query.otherNames);
     this.#networks = present(Networks.parse(query.addresses), "the query was checked");
     this.#names = query.names ?? (client === "" ? undefined : literalNames(client, this.#tenantPath));
     const [first = [""], ...others] = [
@@ -45,7 +48,8 @@ export class Selection {
       errors ? ['"error'] : [],
       operations.length === 1 ? [`"operation":"${operations[0]}"`] : [],
     ].filter((texts) => texts.length > 0);
-    const ofPath = requestId === "" ? needlesOfAll([path, ...alsoAt, ...alsoRead]) : undefined;
+    const paths = [path, ...alsoAt, ...alsoRead, ...recordedEnds(query.otherNames)];
+    const ofPath = requestId === "" ? needlesOfAll(paths) : undefined;
     this.needles = (ofPath ?? first).map((text) => Buffer.from(text));
     this.#texts = (ofPath ? [first, ...others] : others).map((texts) =>
       texts.map((text) => Buffer.from(text).toString("latin1")),
@@ -58,7 +62,7 @@ export class Selection {
     const [, id, namespace = "", path] = PLACE.exec(line) ?? [];
     if (
       path !== undefined &&
-      !(this.#isVisible(id) && this.#hasPath((namespace + path).slice(this.#tenantPath.length)))
+      !(this.#isVisible(id) && this.#mayHavePath((namespace + path).slice(this.#tenantPath.length)))
     )
       return false;
     if (!this.#texts.every((texts) => texts.some((text) => line.includes(text)))) return false;
@@ -73,7 +77,7 @@ export class Selection {
 
   take(record: SearchedRecord): FoundRequest | undefined {
     const { operations, requestId, errors, only } = this.#query;
-    const found = foundRequest(record, this.#tenantPath);
+    const found = this.#withPresentPaths(foundRequest(record, this.#tenantPath));
     const isTaken =
       this.#isVisible(record.request?.namespace?.id) &&
       this.#hasPath(found.path, found.operation) &&
@@ -98,7 +102,7 @@ export class Selection {
       const hasOperation = operations.length === 0 || operations.includes(request?.operation ?? "");
       return (
         hasOperation &&
-        (this.#hasPath(request?.path ?? "") || [path, ...alsoAt].some((each) => each.endsWith(`/${request?.path}`)))
+        (this.#mayHavePath(request?.path ?? "") || [path, ...alsoAt].some((each) => each.endsWith(`/${request?.path}`)))
       );
     }
     if (only !== undefined) return false;
@@ -115,9 +119,29 @@ export class Selection {
     return this.#tenantIds?.has(namespaceId ?? "") ?? true;
   }
 
-  /** Without `operation`, a path of `alsoRead` passes. */
-  #hasPath(path: string, operation = "read"): boolean {
+  #hasPath(path: string, operation: string): boolean {
     return this.#isAsked(path) || (operation === "read" && this.#isAlsoRead(path));
+  }
+
+  /** True if the path is selected for some operation, at some time. */
+  #mayHavePath(path: string): boolean {
+    return this.#hasPath(path, "read") || this.#otherNames.presentPaths(path).length > 0;
+  }
+
+  /** A request keeps its path if the query selects that. */
+  #withPresentPaths(found: FoundRequest): FoundRequest {
+    const { path, operation, time } = found;
+    const all = this.#otherNames.presentPaths(path, operation, Date.parse(time));
+    const others = all.filter((each) => each.insideMs >= -MOVE_MARGIN_MS && this.#isAsked(each.path));
+    const [best] = others;
+    if (best === undefined) return found;
+    const paths = others.map((each) => each.path);
+    if (!this.#isAsked(path))
+      return { ...found, path: best.path, recorded_path: path, present_paths: [...new Set(paths)] };
+    // Near a move, the request may also be one for the secret that has the path now.
+    const movedMs = best.isCopy ? -Infinity : best.insideMs;
+    if (movedMs <= MOVE_MARGIN_MS) paths.splice(movedMs < 0 ? 0 : 1, 0, path);
+    return { ...found, present_paths: [...new Set(paths)] };
   }
 
   #admits(address: string): boolean {

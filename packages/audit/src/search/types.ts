@@ -9,6 +9,8 @@ export interface SearchQuery {
   readonly alsoAt?: readonly string[] | undefined;
   /** Further paths or patterns, of which only the reads are selected. A member of release 0.4.0 ignores them. */
   readonly alsoRead?: readonly string[] | undefined;
+  /** The paths that the selected secrets have had, and those of their copies. From cluster version 12 on. */
+  readonly otherNames?: readonly OtherNames[] | undefined;
   /** A name of the client as records have it. A member of release 0.3.0 takes only a display name or an entity id. */
   readonly client: string;
   /** Replaces `client` with all of its names. */
@@ -39,6 +41,21 @@ export interface SearchQuery {
     | undefined;
 }
 
+/** A request for a start and a name counts, during the period, as one for the present start and name. */
+export interface OtherNames {
+  /** Pairs of a recorded start and a present one, such as `old/data/` and `secret/data/`. */
+  readonly starts: readonly (readonly [string, string])[];
+  /** The names are those of other secrets, related by a copy. Only their reads count. */
+  readonly isCopy: boolean;
+  /** A name that is empty or ends in a slash stands for all below it. */
+  readonly periods: readonly {
+    readonly name: string;
+    readonly presentName: string;
+    readonly sinceMs?: number;
+    readonly untilMs?: number;
+  }[];
+}
+
 export type RequestResult = "ok" | "wrapped" | "not found" | "denied" | "error" | "unknown";
 
 /** A request, joined with its response. */
@@ -64,6 +81,10 @@ export interface FoundRequest {
   readonly address: string;
   readonly operation: string;
   readonly path: string;
+  /** The path of the record, if the query has selected it only by `otherNames`. `path` is then the present one. */
+  readonly recorded_path?: string;
+  /** Set if `otherNames` has the request: the selected secrets that it counts for, the most likely first. */
+  readonly present_paths?: readonly string[];
   /** The name of the secret at `path`, if that differs. Only the endpoint knows it. */
   readonly name?: string;
   /** For `only: "reads"`, from 0.6.0 on: the accessor of the recorded mount, or empty. A read of another mount has none. */

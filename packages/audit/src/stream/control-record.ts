@@ -15,6 +15,7 @@ export type ControlEvent =
   | {
       readonly event: "start";
       readonly node: string;
+      readonly nodeId?: string | undefined;
       readonly worker: string;
       readonly owner?: string | undefined;
       readonly after: readonly StreamEnd[];
@@ -40,7 +41,7 @@ function membersOf(control: ControlEvent): object {
   switch (control.event) {
     case "start": {
       const after = control.after.map(({ stream, seq, hash, owner }) => ({ stream, seq, hash, owner }));
-      return { node: control.node, worker: control.worker, owner: control.owner, after };
+      return { node: control.node, node_id: control.nodeId, worker: control.worker, owner: control.owner, after };
     }
     case "end":
       return { reason: control.reason, torn_bytes: control.tornBytes };

@@ -16,6 +16,8 @@ import { streamHead } from "./tail.ts";
 export interface StreamWriterOptions {
   /** The node's name in the stream's first record. */
   readonly node: string;
+  /** The node's id as a member. Unlike the name, no replacement of the node has it too. */
+  readonly nodeId?: string | undefined;
   readonly worker: string;
   readonly segmentBytes: number;
   readonly segmentAgeMs: number;
@@ -262,6 +264,7 @@ export class StreamWriter {
         const first = controlRecord(this.time(), {
           event: "start",
           node: this.#options.node,
+          nodeId: this.#options.nodeId,
           worker: this.#options.worker,
           owner,
           after: this.#ends(segments, streamOwners(names)),

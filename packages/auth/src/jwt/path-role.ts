@@ -25,6 +25,7 @@ export const pathRole: PathDefinition = rolePath(ROLES, {
       "bound_audiences",
       "bound_subject",
       "bound_claims",
+      "name_claim",
       "groups_claim",
       "token_policies",
       "token_ttl",

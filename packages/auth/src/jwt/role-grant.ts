@@ -30,6 +30,7 @@ export function roleGrant(claims: Claims, { config, roleName, role, remoteAddres
     displayName: user,
     aliasName: user,
     aliasMetadata: metadata,
+    ...(role.name_claim !== "" && { entityName: claimText(findClaim(claims, role.name_claim)) ?? "" }),
     // A role without groups must not inherit those of an earlier login, which the user may have left since.
     groupAliases: role.groups_claim === "" ? [] : groupsOf(claims, role, config),
     metadata,

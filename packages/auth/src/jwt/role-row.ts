@@ -14,6 +14,12 @@ export const ROLE_FIELDS = {
   },
   user_claim: { type: "string", description: "The claim that names the user's alias." },
   user_claim_json_pointer: { type: "bool", description: "user_claim is a JSON pointer." },
+  name_claim: {
+    type: "string",
+    clusterVersion: 12,
+    description:
+      "Name or JSON pointer of the claim, such as email, after which a login names an entity that has no name yet.",
+  },
   groups_claim: { type: "string", description: "Name or JSON pointer of the claim that lists the user's groups." },
   bound_subject: { type: "string", description: "Required sub claim." },
   bound_claims: { type: "object", description: "Required claims, each with a value or a list of allowed values." },
@@ -46,7 +52,13 @@ export const ROLE_FIELDS = {
 
 export type JwtRole = SettingsOf<typeof ROLE_FIELDS> & Validity & { readonly token: TokenSettings };
 
-export const ROLES: NamedRows<JwtRole> = new NamedRows({ folder: "role/", noun: "role", version: 1, cached: true });
+export const ROLES: NamedRows<JwtRole> = new NamedRows<JwtRole>({
+  folder: "role/",
+  noun: "role",
+  version: 1,
+  cached: true,
+  defaults: { name_claim: "" },
+});
 
 /** Reads a role. Throws `LogicalError` unless the role exists and is of `type`. */
 export function requireRole(storage: RowReader, name: string, type: "jwt" | "oidc"): JwtRole {

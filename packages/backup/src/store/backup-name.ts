@@ -13,18 +13,19 @@ interface BackupName {
 
 export type StoredBackup = StoredFile & BackupName;
 
-const ENDING = /^-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z-([\da-f]{16})\.snap$/;
+const ENDING = /^-([\dT.]{19}Z)-([\da-f]{16})\.snap$/;
+const TIME = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z$/;
 const ENDING_LENGTH = 43;
 
 export function backupFileName({ filePrefix, timeMs, owner }: BackupName): string {
-  return `${filePrefix}-${new Date(timeMs).toISOString().replace(/[-:]/g, "")}-${owner}.snap`;
+  return `${filePrefix}-${compactTime(timeMs)}-${owner}.snap`;
 }
 
 /** Returns undefined for a name that no schedule gives. */
 export function parseBackupName(name: string): BackupName | undefined {
-  const [, year, month, day, hour, minute, second, owner] = ENDING.exec(name.slice(-ENDING_LENGTH)) ?? [];
-  const timeMs = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}Z`);
-  if (owner === undefined || Number.isNaN(timeMs)) return undefined;
+  const [, time = "", owner] = ENDING.exec(name.slice(-ENDING_LENGTH)) ?? [];
+  const timeMs = parseCompactTime(time);
+  if (owner === undefined || timeMs === undefined) return undefined;
   return { filePrefix: name.slice(0, -ENDING_LENGTH), timeMs, owner };
 }
 
@@ -35,4 +36,15 @@ export async function listBackups(store: BackupStore, prefix: string, signal: Ab
     return named === undefined ? [] : [{ ...file, ...named }];
   });
   return backups.sort((a, b) => b.timeMs - a.timeMs);
+}
+
+/** A time for a file's name, such as `20270131T120000.000Z`. */
+export function compactTime(timeMs: number): string {
+  return new Date(timeMs).toISOString().replace(/[-:]/g, "");
+}
+
+export function parseCompactTime(text: string): number | undefined {
+  const [, year, month, day, hour, minute, second] = TIME.exec(text) ?? [];
+  const timeMs = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}Z`);
+  return Number.isNaN(timeMs) ? undefined : timeMs;
 }

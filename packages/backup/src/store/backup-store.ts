@@ -12,11 +12,15 @@ export interface StoredFile {
 export interface BackupStore {
   /** The address of a file, for operators. It contains no credential. */
   url(name: string): string;
+  /** The store of a folder in this one. Contacts nothing: the folder appears with its first file. */
+  folder(name: string): BackupStore;
   /** Stores a new file in bounded memory, and returns its size. The file appears whole or not at all. */
   write(name: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number>;
   read(name: string, signal: AbortSignal): AsyncIterable<Uint8Array>;
   /** Lists the complete files whose names start with `prefix`. */
   list(prefix: string, signal: AbortSignal): Promise<StoredFile[]>;
+  /** Lists the names of the complete files that sort after `after`, ascending and in bounded memory. */
+  namesAfter(after: string, signal: AbortSignal): AsyncIterable<string>;
   /** Succeeds if the file does not exist. */
   remove(name: string, signal: AbortSignal): Promise<void>;
   /** Removes the remains of interrupted writes, for the names that `isOurs` accepts. */

@@ -22,6 +22,7 @@ const ABORT_WAIT_MS = 5000;
 export class BucketStore implements BackupStore {
   readonly #location: BucketLocation;
   readonly #client: S3Client;
+  readonly #silenceMs: number | undefined;
   /** Empty, or ends with a slash. */
   readonly #folder: string;
 
@@ -32,12 +33,17 @@ export class BucketStore implements BackupStore {
       throw new BackupStoreError('the folder in a bucket must be valid text without the segments "." and ".."');
     }
     this.#location = location;
+    this.#silenceMs = silenceMs;
     this.#client = new S3Client(location, silenceMs);
     this.#folder = segments.map((segment) => `${segment}/`).join("");
   }
 
   url(name: string): string {
     return bucketUrl(this.#location).href + (this.#folder + name).split("/").map(encodeURIComponent).join("/");
+  }
+
+  folder(name: string): BucketStore {
+    return new BucketStore({ ...this.#location, pathPrefix: this.#folder + name }, this.#silenceMs);
   }
 
   async write(name: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {
@@ -83,23 +89,23 @@ export class BucketStore implements BackupStore {
   }
 
   async list(prefix: string, signal: AbortSignal): Promise<StoredFile[]> {
-    const query = { "list-type": "2", prefix: this.#folder + prefix, delimiter: "/" };
-    const markers = { "continuation-token": "NextContinuationToken" };
     const files: StoredFile[] = [];
     let listedBytes = 0;
-    for await (const page of this.#pages("list the files", { query, markers, signal })) {
-      for (const file of xmlList(page, "Contents")) {
-        const name = this.#nameOf(file);
-        if (!name?.startsWith(prefix)) continue;
-        listedBytes += 2 * name.length + BYTES_PER_FILE;
-        if (listedBytes > MAX_LISTING_MIB * 2 ** 20) {
-          throw new BackupStoreError(`cannot list the files: their names take more than ${MAX_LISTING_MIB} MiB`);
-        }
-        // A part of the page's text would keep all of it in memory.
-        files.push({ name: Buffer.from(name).toString(), bytes: Number(xmlText(file, "Size")) });
+    for await (const file of this.#files({ prefix: this.#folder + prefix }, signal)) {
+      if (!file.name.startsWith(prefix)) continue;
+      listedBytes += 2 * file.name.length + BYTES_PER_FILE;
+      if (listedBytes > MAX_LISTING_MIB * 2 ** 20) {
+        throw new BackupStoreError(`cannot list the files: their names take more than ${MAX_LISTING_MIB} MiB`);
       }
+      files.push(file);
     }
     return files;
+  }
+
+  async *namesAfter(after: string, signal: AbortSignal): AsyncGenerator<string> {
+    for await (const { name } of this.#files({ prefix: this.#folder, "start-after": this.#folder + after }, signal)) {
+      if (name > after) yield name;
+    }
   }
 
   async remove(name: string, signal: AbortSignal): Promise<void> {
@@ -114,6 +120,18 @@ export class BucketStore implements BackupStore {
         const name = this.#nameOf(upload);
         if (name !== undefined && isOurs(name))
           await this.#abort(this.#folder + name, xmlText(upload, "UploadId"), signal);
+      }
+    }
+  }
+
+  async *#files(selection: Record<string, string>, signal: AbortSignal): AsyncGenerator<StoredFile> {
+    const query = { "list-type": "2", ...selection, delimiter: "/" };
+    const markers = { "continuation-token": "NextContinuationToken" };
+    for await (const page of this.#pages("list the files", { query, markers, signal })) {
+      for (const file of xmlList(page, "Contents")) {
+        const name = this.#nameOf(file);
+        // A part of the page's text would keep all of it in memory.
+        if (name !== undefined) yield { name: Buffer.from(name).toString(), bytes: Number(xmlText(file, "Size")) };
       }
     }
   }
@@ -172,7 +190,7 @@ const XML = { "content-type": "application/xml" };
 
 /** Cuts a stream into parts. All parts share one buffer, so a part is valid until the next one is requested. */
 async function* parts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<{ body: Uint8Array; isLast: boolean }> {
-  const buffer = Buffer.allocUnsafe(PART_BYTES);
+  let buffer = Buffer.alloc(0);
   let length = 0;
   for await (let chunk of chunks) {
     while (chunk.length > 0) {
@@ -181,6 +199,12 @@ async function* parts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<{ body:
         length = 0;
       }
       const piece = chunk.subarray(0, PART_BYTES - length);
+      if (length + piece.length > buffer.length) {
+        // A file of one chunk, such as a segment, needs no buffer of a whole part.
+        const larger = Buffer.allocUnsafe(length === 0 ? piece.length : PART_BYTES);
+        buffer.copy(larger, 0, 0, length);
+        buffer = larger;
+      }
       buffer.set(piece, length);
       length += piece.length;
       chunk = chunk.subarray(piece.length);

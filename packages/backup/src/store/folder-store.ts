@@ -1,6 +1,6 @@
 /** Backups in a folder of this machine. Files are private to the server's user, and links are never followed. */
-import { constants } from "node:fs";
-import { lstat, mkdir, open, readdir, realpath, rename, rm } from "node:fs/promises";
+import { constants, type Dirent } from "node:fs";
+import { lstat, mkdir, open, opendir, realpath, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { asError } from "@strongroom/runtime";
@@ -10,6 +10,8 @@ import { type BackupStore, BackupStoreError, type StoredFile } from "./backup-st
 const UNFINISHED = ".part";
 const ROOM_CHECK_BYTES = 4 * 1024 * 1024;
 const READ_BYTES = 256 * 1024;
+/** A folder has no order, so a sorted listing reads it once for this many names. */
+const SORTED_NAMES = 20_000;
 
 /** The rules of the node that writes to a folder. */
 export interface FolderGuard {
@@ -30,6 +32,10 @@ export class FolderStore implements BackupStore {
 
   url(name: string): string {
     return pathToFileURL(join(this.#folder, name)).href;
+  }
+
+  folder(name: string): FolderStore {
+    return new FolderStore(join(this.#folder, name), this.#guard);
   }
 
   async write(name: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {
@@ -83,7 +89,7 @@ export class FolderStore implements BackupStore {
 
   async list(prefix: string): Promise<StoredFile[]> {
     const files: StoredFile[] = [];
-    for (const name of await this.#names()) {
+    for await (const { name } of this.#entries()) {
       if (!name.startsWith(prefix) || unfinishedName(name) !== undefined) continue;
       const found = await lstat(join(this.#folder, name)).catch(() => undefined);
       if (found?.isFile()) files.push({ name, bytes: found.size });
@@ -91,12 +97,21 @@ export class FolderStore implements BackupStore {
     return files;
   }
 
+  async *namesAfter(after: string, signal: AbortSignal): AsyncGenerator<string> {
+    for (let last: string | undefined = after; last !== undefined; ) {
+      signal.throwIfAborted();
+      const names = await this.#firstNames(last);
+      yield* names;
+      last = names[SORTED_NAMES - 1];
+    }
+  }
+
   async remove(name: string): Promise<void> {
     await this.#explained(`remove ${name}`, rm(await this.#allowed(name), { force: true }));
   }
 
   async removeUnfinished(isOurs: (name: string) => boolean): Promise<void> {
-    for (const name of await this.#names()) {
+    for await (const { name } of this.#entries()) {
       const intended = unfinishedName(name);
       if (intended !== undefined && isOurs(intended)) await this.remove(name);
     }
@@ -111,11 +126,26 @@ export class FolderStore implements BackupStore {
     );
   }
 
-  #names(): Promise<string[]> {
-    return this.#explained(
-      "list the files",
-      readdir(this.#folder).catch((error: unknown) => (isMissing(error) ? [] : Promise.reject(error))),
-    );
+  async #firstNames(after: string): Promise<string[]> {
+    let names: string[] = [];
+    let limit: string | undefined;
+    for await (const entry of this.#entries()) {
+      const { name } = entry;
+      if (name <= after || (limit !== undefined && name > limit)) continue;
+      if (entry.isFile() && unfinishedName(name) === undefined) names.push(name);
+      if (names.length < 2 * SORTED_NAMES) continue;
+      names = names.sort().slice(0, SORTED_NAMES);
+      limit = names.at(-1);
+    }
+    return names.sort().slice(0, SORTED_NAMES);
+  }
+
+  async *#entries(): AsyncGenerator<Dirent> {
+    try {
+      yield* await opendir(this.#folder, { bufferSize: 1024 });
+    } catch (error) {
+      if (!isMissing(error)) await this.#explained("list the files", Promise.reject(error));
+    }
   }
 
   async #allowed(name: string): Promise<string> {

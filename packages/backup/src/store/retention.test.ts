@@ -1,5 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { backupFileName, parseBackupName } from "./backup-name.ts";
+import { listWindows } from "../log/restore-window.ts";
+import { MemoryStore } from "../testing/memory-store.ts";
+import { ModelLog } from "../testing/model-log.ts";
+import { NEVER } from "../testing/store-suite.ts";
+import { backupFileName, listBackups, parseBackupName } from "./backup-name.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { removeOldBackups } from "./retention.ts";
 
@@ -43,5 +47,41 @@ describe("removeOldBackups", () => {
     const retention = { retain: 1, verifiedMs: 30 };
     expect([(await retained(30, retention, { remove: refuse })).error, refusals]).toEqual(["refusal 1", 20]);
     expect(await retained(30, retention, { list: refuse })).toEqual({ error: "refusal 21", removed: [] });
+  });
+});
+
+describe("removeOldBackups with a window", () => {
+  /** The store has backups at 10, 20, 30 and 40 seconds, and a segment for each five. Returns the seconds that stay. */
+  async function kept(retain: number, windowFromMs: number) {
+    const [store, log] = [new MemoryStore(), new ModelLog().append(45)];
+    const { files } = store.state;
+    for (const owner of [OURS, THEIRS]) {
+      for (let second = 5; second <= 45; second += 5) {
+        const [name, file] = log.segment(second - 4, second);
+        files.set(`log-${owner}/${name}`, file);
+        if (second % 10 === 0) files.set(backupFileName({ filePrefix: "p", timeMs: second * 1000, owner }), file);
+      }
+    }
+    expect(await removeOldBackups(store, { owner: OURS, retain, verifiedMs: 40_000, windowFromMs }, NEVER)).toBe("");
+    expect([...files.keys()].filter((path) => path.includes(THEIRS))).toHaveLength(13);
+    const backups = await listBackups(store, "", NEVER);
+    return {
+      backups: backups.filter(({ owner }) => owner === OURS).map(({ timeMs }) => timeMs / 1000),
+      windows: await listWindows(store, { owner: OURS, backups }, NEVER),
+    };
+  }
+
+  it.each([
+    [1, 25_000, [40, 30, 20], 20_000],
+    [4, 25_000, [40, 30, 20, 10], 20_000],
+    [1, 30_000, [40, 30], 30_000],
+    [1, 44_000, [40], 40_000],
+    [1, 0, [40, 30, 20, 10], 10_000],
+  ])("with retain %i keeps what restores each moment from %i on", async (retain, windowFromMs, backups, fromMs) => {
+    expect(await kept(retain, windowFromMs)).toEqual({ backups, windows: [{ fromMs, toMs: 45_000 }] });
+  });
+
+  it("removes all segments once the window is off", async () => {
+    expect(await kept(2, Number.POSITIVE_INFINITY)).toEqual({ backups: [40, 30], windows: [] });
   });
 });

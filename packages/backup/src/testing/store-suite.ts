@@ -3,6 +3,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { expect, it } from "vitest";
 import { backupFileName, listBackups } from "../store/backup-name.ts";
 import { type BackupStore, BackupStoreError } from "../store/backup-store.ts";
+import { collect } from "./collect.ts";
 
 export const NEVER: AbortSignal = new AbortController().signal;
 const MIB = 1024 * 1024;
@@ -64,6 +65,16 @@ export function storeSuite(open: () => BackupStore): void {
     await expect(ours.done).rejects.toThrow(BackupStoreError);
     await theirs.done;
     expect(await store.list("", NEVER)).toEqual([{ name: "theirs", bytes: 9 * MIB }]);
+  });
+
+  it("keeps a folder's files apart, and lists their names in order after a name", async () => {
+    const store = open();
+    const folder = store.folder("log");
+    expect(await collect(folder.namesAfter("", NEVER))).toEqual([]);
+    for (const name of ["3", "1", "4-a", "2"]) await folder.write(name, chunksOf(randomBytes(9)), NEVER);
+    expect(await collect(folder.namesAfter("2", NEVER))).toEqual(["3", "4-a"]);
+    expect(await store.list("", NEVER)).toEqual([]);
+    expect(await collect(store.namesAfter("", NEVER))).toEqual([]);
   });
 
   it("finds the newest backup by the time in its name, and removes a file once or twice", async () => {

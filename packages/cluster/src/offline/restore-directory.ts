@@ -20,6 +20,8 @@ class RestoreDirectoryError extends StrongroomError {
 }
 
 const MARKER = "restoring";
+/** The folder in which a restore replays the archived log. It is no part of a node, and the next replay removes it. */
+export const REPLAY_WORK = "replaying";
 /** Files that may exist before there is a node: in a container the directory is also the home of the user. */
 const HARMLESS: ReadonlySet<string> = new Set([
   ".cache",
@@ -31,6 +33,7 @@ const HARMLESS: ReadonlySet<string> = new Set([
   "https-ca.founding.key",
   "lost+found",
   `${MARKER}.tmp`,
+  REPLAY_WORK,
 ]);
 const MADE_BY_RESTORE = /^(?:state-\d+-\d+(?:\.building)?|wal|identity\.key(?:\.tmp)?)$/;
 const IDENTITY = /^identity\.(?:json|key)$/;
@@ -73,6 +76,18 @@ export function beginRestore(
   { replacesEmptyNode = false }: { readonly replacesEmptyNode?: boolean } = {},
 ): void {
   makePrivateDirectory(directory);
+  const found = requireRestorable(directory, { replacesEmptyNode });
+  writeFileDurably(join(directory, MARKER), "A snapshot is being restored here.\n");
+  for (const name of found) if (name !== MARKER) rmSync(join(directory, name), { recursive: true, force: true });
+  syncDirectory(directory);
+}
+
+/** Throws like `beginRestore`, and changes nothing. Returns the names that a restore would replace. */
+export function requireRestorable(
+  directory: string,
+  { replacesEmptyNode = false }: { readonly replacesEmptyNode?: boolean } = {},
+): readonly string[] {
+  if (!existsSync(directory)) return [];
   const found = readdirSync(directory).filter((name) => (replacesEmptyNode ? STATE.test(name) : !HARMLESS.has(name)));
   const again = replacesEmptyNode || found.includes(MARKER);
   const foreign = found.filter((name) => !again || (name !== MARKER && !MADE_BY_RESTORE.test(name)));
@@ -81,15 +96,17 @@ export function beginRestore(
       `${directory} is not empty (it contains ${foreign.slice(0, 5).join(", ")}), and a restore never overwrites data: move the directory away, or name another one.`,
     );
   }
-  writeFileDurably(join(directory, MARKER), "A snapshot is being restored here.\n");
-  for (const name of found) if (name !== MARKER) rmSync(join(directory, name), { recursive: true, force: true });
-  syncDirectory(directory);
+  return found;
 }
 
-/** Removes what an unfinished restore has written, if there is one. */
-export function abandonRestore(directory: string): void {
+/** Removes what an unfinished restore has written, if there is one. `replacesEmptyNode` is as in `beginRestore`. */
+export function abandonRestore(
+  directory: string,
+  { replacesEmptyNode = true }: { readonly replacesEmptyNode?: boolean } = {},
+): void {
+  rmSync(join(directory, REPLAY_WORK), { recursive: true, force: true });
   if (!existsSync(join(directory, MARKER))) return;
-  beginRestore(directory, { replacesEmptyNode: true });
+  beginRestore(directory, { replacesEmptyNode });
   endRestore(directory);
 }
 

@@ -39,10 +39,12 @@ import type { GenerationBuild, GenerationStore } from "../state/generation-store
 import { MEMBERSHIP_KEY, REPLICA_STATE_KEY } from "../state/keys.ts";
 import { encodeNodeRecord, type NodeRecord, nodeKey } from "../state/node-record.ts";
 import { encodeOrigin, ORIGIN_KEY, type SnapshotTrailer } from "../state/origin.ts";
+import { encodeLogSignature, REPLAYED_LOG_KEY } from "../state/replayed-log.ts";
 import { decodeReplicaState, encodeReplicaState } from "../state/replica-state.ts";
 import { hashRow, RowDigest } from "../state/row-digest.ts";
 import { createWal } from "../wal/recovery.ts";
 import type { WalDisk } from "../wal/wal-disk.ts";
+import type { Replay } from "./replay.ts";
 
 export interface RestoreOptions {
   /** The id of the new cluster's only node; drawn for this purpose. */
@@ -54,6 +56,8 @@ export interface RestoreOptions {
   readonly holdSinceMs?: number | undefined;
   /** The time of the restore, which the new cluster records for its reconciliation (default: `holdSinceMs`). */
   readonly restoredMs?: number;
+  /** Set if the stream is the state after this replay, whose signatures then stand for it. */
+  readonly replay?: Pick<Replay, "trailer" | "signature" | "reachedEnd"> | undefined;
   /** Called when the whole snapshot was verified, before it takes effect. An error cancels the restore. */
   readonly approve?:
     | ((found: { readonly trailer: SnapshotTrailer; readonly sealRecord: Uint8Array }) => Promise<void>)
@@ -135,8 +139,12 @@ class Restore {
     const build = present(this.#build, "a snapshot with a header is being built");
     const confState: ConfState = { ...EMPTY_CONF_STATE, voters: [this.#options.nodeId] };
     const metadata = { index: toIndex(header.metadata.index + 1), term: header.metadata.term, confState };
-    this.#beginAnew(metadata, header, trailer);
-    await this.#options.approve?.({ trailer, sealRecord: present(this.#sealRecord, "the cluster was initialised") });
+    const signed = this.#options.replay?.trailer ?? trailer;
+    this.#beginAnew(metadata, header, signed);
+    await this.#options.approve?.({
+      trailer: signed,
+      sealRecord: present(this.#sealRecord, "the cluster was initialised"),
+    });
     await this.#writeBatch(build);
     await build.complete();
     createWal(
@@ -191,18 +199,19 @@ class Restore {
         "The snapshot comes from a cluster that was never initialised: there is nothing to restore.",
       );
     }
-    const { nodeId, node, renewCluster, holdSinceMs, restoredMs = holdSinceMs } = this.#options;
+    const { nodeId, node, renewCluster, holdSinceMs, restoredMs = holdSinceMs, replay } = this.#options;
+    const moment = { snapshotMs: logTimeMs, reachedArchiveEnd: replay?.reachedEnd };
     const row = (value: Uint8Array) => encodeRow({ revision: { index, position: 0 }, term: 0, value });
     this.#keep(CLUSTER_KEY, row(renewCluster(this.#cluster)));
     this.#keep(nodeKey(nodeId), row(encodeNodeRecord(node)));
     if (restoredMs !== undefined) {
-      const own = encodeHold({ snapshotMs: logTimeMs, restoredMs });
+      const own = encodeHold({ ...moment, restoredMs });
       this.#keep(RESTORES_KEY, row(Uint8Array.of(...this.#restores, ...own)));
       if (this.#joinableUntilMs > logTimeMs) this.#members.add(UNKNOWN_MEMBER);
       this.#keep(OLD_MEMBERS_KEY, row(utf8([...this.#members].join())));
     }
     if (holdSinceMs !== undefined) {
-      this.#keep(HOLD_KEY, row(encodeHold({ snapshotMs: logTimeMs, restoredMs: holdSinceMs })));
+      this.#keep(HOLD_KEY, row(encodeHold({ ...moment, restoredMs: holdSinceMs })));
       // A member of an earlier release would ignore the hold, so none may join.
       if (!this.#knowsHolds) this.#keep(CLUSTER_VERSION_KEY, row(encodeClusterVersion(HOLD_VERSION)));
     }
@@ -220,6 +229,7 @@ class Restore {
     // An unsigned snapshot has the same standing as the first state of a new cluster: it is trusted without proof.
     const signed = trailer.mac.length === 0 ? undefined : trailer;
     this.#put(ORIGIN_KEY, encodeOrigin({ index, chain: CHAIN_START, trailer: signed }));
+    if (replay?.signature !== undefined) this.#put(REPLAYED_LOG_KEY, encodeLogSignature(replay.signature));
   }
 
   #put(key: Uint8Array, value: Uint8Array): void {

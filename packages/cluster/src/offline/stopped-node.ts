@@ -6,20 +6,18 @@
  */
 import { cpSync, existsSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
-import { MemoryLogStorage, type NodeId, RawNode } from "@strongroom/raft";
 import { asError, fromHex, StrongroomError } from "@strongroom/runtime";
 import { LevelTable, type Table } from "@strongroom/storage";
 import { KEY_FILE, NodeIdentity } from "../identity/identity.ts";
 import { refuseQuarantined } from "../replica/quarantine.ts";
 import { logStart } from "../replica/recovered.ts";
 import { SnapshotSource } from "../snapshot/source.ts";
-import { sealedAuthenticator } from "../state/authenticator.ts";
 import { INITIAL_GENERATION } from "../state/generation-store.ts";
 import { DirectoryInUseError, whileNodeStands } from "../state/node-lock.ts";
-import { StateMachine } from "../state/state-machine.ts";
 import { NodeWalDisk } from "../wal/node-wal-disk.ts";
 import { recoverWal } from "../wal/recovery.ts";
 import type { WalContents } from "../wal/types.ts";
+import { OfflineState } from "./offline-state.ts";
 import { refuseUnfinishedRestore } from "./restore-directory.ts";
 
 /** The directory's state cannot be read; the message says why. */
@@ -29,8 +27,6 @@ class StoppedNodeError extends StrongroomError {
 
 const WAL = "wal";
 const LOCK = "LOCK";
-const ENTRIES_AT_ONCE = 256;
-const TICKS = { electionTicks: 10, heartbeatTicks: 1, maxInflightMessages: 1 };
 
 /**
  * Passes the snapshot, which is unsigned, to `consume`. `workDirectory` is created, filled with a copy of the state,
@@ -113,21 +109,8 @@ function copyTable(source: string, target: string): void {
 }
 
 async function applyLog(table: Table, wal: WalContents): Promise<void> {
-  const state = StateMachine.open(table, { authenticator: sealedAuthenticator });
-  logStart(wal, state);
-  const context = configurations(wal.identity.nodeId, state);
-  for (let at = state.appliedIndex - wal.base.index; at < wal.entries.length; ) {
-    const { consumed, writes } = state.apply(wal.entries.slice(at, at + ENTRIES_AT_ONCE), context);
-    await table.write(writes);
-    state.written();
-    at += consumed;
-  }
-}
-
-/** Tracks the configuration, which decides whether a membership change takes effect. */
-function configurations(id: NodeId, state: StateMachine): Pick<RawNode, "applyConfChange"> {
-  const storage = new MemoryLogStorage();
-  const metadata = { index: state.appliedIndex, term: state.appliedTerm, confState: state.confState };
-  storage.applySnapshot({ metadata, data: new Uint8Array(0) });
-  return new RawNode({ id, storage, random: { below: () => 0 }, applied: state.appliedIndex, ...TICKS });
+  const state = new OfflineState(table, wal.identity.nodeId);
+  logStart(wal, state.machine);
+  await state.apply(wal.entries.slice(state.machine.appliedIndex - wal.base.index));
+  await state.written();
 }

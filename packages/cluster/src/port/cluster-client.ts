@@ -2,11 +2,14 @@
  * A worker's requests to its node's replica besides storage: cluster status, leadership transfer, the state of the
  * keys, and calls between nodes over the control plane.
  */
+import type { Entry } from "@strongroom/raft";
 import { asError, type Clock, fromUtf8, present, StrongroomError, sleep, type Timers, utf8 } from "@strongroom/runtime";
 import { limitMs } from "@strongroom/storage";
+import type { LogPosition } from "../state/log-position.ts";
 import type { Milestone } from "../state/types.ts";
 import type { ClusterStatus, StateDigest } from "./cluster-status.ts";
 import type { CallOutcome, CallTarget, ControlReply, ControlRequest, ReplicaToWorker } from "./messages.ts";
+import { unpackEntries } from "./packed.ts";
 import type { WorkerPort } from "./worker-port.ts";
 
 /** A request to the replica or to another node failed; `code` is the one of the side that failed, or `unavailable`. */
@@ -92,6 +95,24 @@ export class ClusterClient {
     const reply = await this.#control({ type: "digest" });
     if (reply.digest === undefined) throw new ClusterRequestError("unavailable", "the replica sent no digest");
     return reply.digest;
+  }
+
+  /**
+   * The applied entries after `afterIndex` that fit into `maxBytes`, but at least one unless that is 0. There are none if
+   * `afterIndex` is below `keptAfter`.
+   */
+  async committed(
+    afterIndex: number,
+    maxBytes: number,
+  ): Promise<{ readonly keptAfter: number; readonly applied: LogPosition; readonly entries: readonly Entry[] }> {
+    const { committed } = await this.#control({ type: "committed", afterIndex, maxBytes });
+    const { packed, ...rest } = present(committed, "the replica answers with its entries");
+    return { ...rest, entries: unpackEntries(packed) };
+  }
+
+  /** Has the replica keep the entries after `afterIndex` for `committed`, in limited memory. Infinity keeps none. */
+  async keepCommitted(afterIndex: number): Promise<void> {
+    await this.#control({ type: "keep-committed", afterIndex });
   }
 
   /** Asks the leader to transfer leadership to `to` (0: the most advanced voter) and waits until another node leads. */

@@ -5,6 +5,7 @@
  */
 import type { ConfChangeV2 } from "@strongroom/raft";
 import type { ClusterTimings, Verdict } from "@strongroom/storage";
+import type { LogPosition } from "../state/log-position.ts";
 import type { Milestone } from "../state/types.ts";
 import type { DropReason } from "../transport/message.ts";
 import type { ClusterStatus, LeaderContact, StateDigest } from "./cluster-status.ts";
@@ -131,6 +132,10 @@ export type ControlRequest =
   | { readonly type: "authenticator"; readonly state: "sealed" }
   /** Requests the newest milestone that most voters agree on. */
   | { readonly type: "milestone" }
+  /** Requests applied entries for the archive. */
+  | { readonly type: "committed"; readonly afterIndex: number; readonly maxBytes: number }
+  /** The archive may still request the entries after this index. */
+  | { readonly type: "keep-committed"; readonly afterIndex: number }
   /** The state is wrong: the node stops permanently. */
   | { readonly type: "quarantine"; readonly reason: string };
 
@@ -142,5 +147,7 @@ export type ControlReply =
       readonly index?: number;
       readonly milestone?: Milestone;
       readonly digest?: StateDigest;
+      /** `packed` is from `packEntries`. The replica has the entries above `keptAfter`. */
+      readonly committed?: { readonly keptAfter: number; readonly applied: LogPosition; readonly packed: Uint8Array };
     }
   | { readonly ok: false; readonly code: string; readonly message: string };

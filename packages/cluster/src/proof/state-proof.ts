@@ -24,6 +24,7 @@ import { MILESTONES_KEY, REPLICA_STATE_KEY } from "../state/keys.ts";
 import { readConfChange } from "../state/membership-change.ts";
 import { decodeMilestones } from "../state/milestones.ts";
 import { decodeOrigin, ORIGIN_KEY, type Origin } from "../state/origin.ts";
+import { decodeLogSignature, REPLAYED_LOG_KEY } from "../state/replayed-log.ts";
 import { decodeReplicaState, type ReplicaState } from "../state/replica-state.ts";
 import type { RowReader } from "../state/types.ts";
 import { type LogFiles, readCommitted } from "../wal/log-reader.ts";
@@ -73,6 +74,7 @@ export function proveState(evidence: StateEvidence): StateVerdict {
   try {
     const state = decodeReplicaState(present(evidence.rows.getSync(REPLICA_STATE_KEY), "a state has its position"));
     const origin = provenOrigin(evidence);
+    proveReplayedLog(evidence);
     const footing = checkpointAbove(origin, evidence) ?? origin;
     proveEntries(footing, state, evidence);
     return { outcome: "proven", index: state.appliedIndex };
@@ -94,6 +96,15 @@ function provenOrigin({ rows, authenticator }: StateEvidence): Origin {
     "the snapshot that it began with",
   );
   return origin;
+}
+
+/** A restore may have replayed the archived log after the snapshot. The keyring has the key of every true segment. */
+function proveReplayedLog({ rows, authenticator }: StateEvidence): void {
+  const row = rows.getSync(REPLAYED_LOG_KEY);
+  if (row === undefined) return;
+  const { keyId, message, mac } = decodeLogSignature(row);
+  if (authenticator.verify(keyId, message, mac, "snapshot") === "ok") return;
+  throw new Verdict("wrong", "the signature of the archived log that its restore has replayed is invalid");
 }
 
 function checkpointAbove(origin: Origin, { rows, authenticator }: StateEvidence): Footing | undefined {

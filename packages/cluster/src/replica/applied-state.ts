@@ -2,7 +2,7 @@
 import type { NodeId, SnapshotMetadata, Term } from "@strongroom/raft";
 import type { StateMachine } from "../state/state-machine.ts";
 
-export type AppliedState = Omit<StateMachine, "keyScan" | "chain" | "digest" | "proposersHash" | "isRegistered">;
+export type AppliedState = Omit<StateMachine, "keyScan" | "digest" | "proposersHash" | "isRegistered">;
 
 /** A snapshot from a peer, complete and durable in a generation of its own. */
 export interface ReceivedGeneration {

@@ -3,6 +3,7 @@ import { type NodeId, type RawNode, toNodeId } from "@strongroom/raft";
 import { decodeRow, KEYRING_KEY } from "@strongroom/storage";
 import type { ClusterStatus } from "../port/cluster-status.ts";
 import type { ControlReply, ControlRequest } from "../port/messages.ts";
+import { packEntries } from "../port/packed.ts";
 import { VERSION_OF } from "../state/cluster-version.ts";
 import type { Instant, LogClock } from "../state/log-clock.ts";
 import { ORIGIN_KEY } from "../state/origin.ts";
@@ -84,6 +85,15 @@ export class Control {
         const milestone = this.#parts.agreement.agreed;
         return { ok: true, ...(milestone === undefined ? {} : { milestone }) };
       }
+      case "committed": {
+        const { archive } = this.#parts.storage;
+        const applied = { index: state.appliedIndex, chain: state.chain, logTimeMs: state.logTimeMs };
+        const packed = packEntries(archive.read({ index: request.afterIndex, upTo: applied.index }, request.maxBytes));
+        return { ok: true, committed: { keptAfter: archive.keptAfter, applied, packed } };
+      }
+      case "keep-committed":
+        this.#parts.storage.archive.keepAfter(request.afterIndex);
+        return { ok: true };
       case "quarantine":
         this.#parts.emit({ type: "quarantine", index: state.appliedIndex, reason: request.reason });
         return { ok: true };

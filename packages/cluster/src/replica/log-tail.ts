@@ -39,7 +39,7 @@ const ENTRY_COST_BYTES = 96;
 const SHARED_SHARE = 1 / 16;
 
 export class LogTail implements LogStorage {
-  readonly #limits: LogTailLimits;
+  readonly limits: LogTailLimits;
   readonly #start: LogTailStart;
   /** Starts at `#baseIndex + 1`, without gaps. */
   #entries: Entry[];
@@ -51,12 +51,12 @@ export class LogTail implements LogStorage {
   /** `written` describes the state in the table: the minimum that a snapshot sent now would contain. */
   constructor(start: LogTailStart, limits: LogTailLimits, written: SnapshotMetadata) {
     this.#start = start;
-    this.#limits = limits;
+    this.limits = limits;
     this.#entries = [...start.entries];
     this.#baseIndex = start.base.index;
     this.#baseTerm = start.base.term;
     this.#written = written;
-    for (const entry of start.entries) this.#bytes += cost(entry);
+    for (const entry of start.entries) this.#bytes += entryCost(entry);
     assert(
       start.entries.every((entry, i) => entry.index === this.#baseIndex + 1 + i),
       "a recovered log has no gap",
@@ -119,10 +119,10 @@ export class LogTail implements LogStorage {
     if (first === undefined) return;
     const at = this.#position(first.index);
     assert(at <= this.#entries.length, "an append leaves no gap");
-    for (const gone of this.#entries.splice(at)) this.#bytes -= cost(gone);
+    for (const gone of this.#entries.splice(at)) this.#bytes -= entryCost(gone);
     for (const entry of above) {
       this.#entries.push(entry);
-      this.#bytes += cost(entry);
+      this.#bytes += entryCost(entry);
     }
   }
 
@@ -135,29 +135,29 @@ export class LogTail implements LogStorage {
     this.#written = metadata;
   }
 
-  /** Drops the oldest entries up to `applied` if there are more than the limits allow, down to half of them. */
-  trim(applied: Index): void {
-    this.#trim(applied, this.#limits);
+  /** Drops the oldest entries up to `applied` if there are more than the limits allow, down to half of them. Returns them. */
+  trim(applied: Index): readonly Entry[] {
+    return this.#trim(applied, this.limits);
   }
 
   /** Works like `trim` with much lower limits, for the entries that every member has applied. */
-  trimShared(appliedByAll: Index): void {
-    const { maxBytes, maxEntries } = this.#limits;
-    this.#trim(appliedByAll, { maxBytes: maxBytes * SHARED_SHARE, maxEntries: maxEntries * SHARED_SHARE });
+  trimShared(appliedByAll: Index): readonly Entry[] {
+    const { maxBytes, maxEntries } = this.limits;
+    return this.#trim(appliedByAll, { maxBytes: maxBytes * SHARED_SHARE, maxEntries: maxEntries * SHARED_SHARE });
   }
 
-  #trim(applied: Index, { maxBytes, maxEntries }: LogTailLimits): void {
-    if (this.#bytes <= maxBytes && this.#entries.length <= maxEntries) return;
+  #trim(applied: Index, { maxBytes, maxEntries }: LogTailLimits): readonly Entry[] {
+    if (this.#bytes <= maxBytes && this.#entries.length <= maxEntries) return [];
     let gone = 0;
     for (const entry of this.#entries) {
       const few = this.#entries.length - gone <= maxEntries / 2;
       if (entry.index > applied || (few && this.#bytes <= maxBytes / 2)) break;
-      this.#bytes -= cost(entry);
+      this.#bytes -= entryCost(entry);
       this.#baseIndex = entry.index;
       this.#baseTerm = entry.term;
       gone++;
     }
-    this.#entries.splice(0, gone);
+    return this.#entries.splice(0, gone);
   }
 
   #position(index: number): number {
@@ -165,6 +165,7 @@ export class LogTail implements LogStorage {
   }
 }
 
-function cost(entry: Entry): number {
+/** The approximate memory of an entry, in bytes. */
+export function entryCost(entry: Entry): number {
   return entry.data.length + ENTRY_COST_BYTES;
 }

@@ -27,6 +27,7 @@ function stateAt(index: number): AppliedState {
     appliedTerm: toTerm(1),
     confState: CONF,
     logTimeMs: 0,
+    chain: new Uint8Array(32),
     milestone: () => {
       throw new Error("states are not compared here");
     },

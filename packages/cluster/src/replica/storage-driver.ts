@@ -17,6 +17,7 @@ import type { ApplyResult } from "../state/types.ts";
 import { AppendQueue } from "./append-queue.ts";
 import type { AppliedState, ReceivedGeneration } from "./applied-state.ts";
 import { ApplyPipeline } from "./apply-pipeline.ts";
+import { ArchiveBuffer } from "./archive-buffer.ts";
 import type { AuthenticatorGate } from "./authenticator-gate.ts";
 import type { Effect } from "./effects.ts";
 import type { LogTail } from "./log-tail.ts";
@@ -49,6 +50,7 @@ export interface StorageDriverParts {
 
 export class StorageDriver {
   readonly applies: ApplyPipeline;
+  readonly archive: ArchiveBuffer;
   readonly #options: StorageDriverOptions;
   readonly #parts: StorageDriverParts;
   readonly #appends: AppendQueue;
@@ -76,6 +78,7 @@ export class StorageDriver {
       applyConfChange: (change) => parts.raft.applyConfChange(change),
       takeVerified: (entry) => parts.verified.take(entry),
     });
+    this.archive = new ArchiveBuffer(parts.tail);
     this.#state = parts.state;
     this.#generation = parts.generation;
     this.#written = parts.written;
@@ -181,7 +184,7 @@ export class StorageDriver {
       emit({ type: "discard-generation", generation: this.#received.generation });
       this.#received = undefined;
     }
-    tail.trim(this.#written.index);
+    this.archive.add(tail.trim(this.#written.index));
     const keepAbove = this.#checkpointIndex;
     const isDue = this.#bytesSinceFlush >= this.#options.flushEveryBytes || (isDiskLow && keepAbove > this.#keptAbove);
     if (this.#flushing !== undefined || !isDue) return;
@@ -193,7 +196,7 @@ export class StorageDriver {
 
   /** Releases the entries that no member needs any more. */
   trimShared(appliedByOthers: number): void {
-    this.#parts.tail.trimShared(toIndex(Math.min(appliedByOthers, this.#written.index)));
+    this.archive.add(this.#parts.tail.trimShared(toIndex(Math.min(appliedByOthers, this.#written.index))));
   }
 
   flushed(token: number): void {
@@ -232,6 +235,7 @@ export class StorageDriver {
     assert(received !== undefined && received.metadata.index === metadata.index, "one snapshot at a time");
     this.#installing = undefined;
     this.#parts.tail.reset(metadata);
+    this.archive.clear();
     const responses = this.applies.reset(received.state);
     this.#state = received.state;
     this.#generation = received.generation;

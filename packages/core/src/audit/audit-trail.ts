@@ -63,6 +63,7 @@ export class AuditTrail {
   identity: Identity = EMPTY_IDENTITY;
   body: JsonObject | undefined;
   grantedBy: readonly string[] = [];
+  approvedBy: AuditRequest["approvedBy"];
   ended: Ended | undefined;
   /** The handler has accepted the write, which stays even if the request fails later. */
   isCommitted = false;
@@ -80,11 +81,12 @@ export class AuditTrail {
   /** If an attempt finds other gates than the one before, the request is recorded anew. Throws `AuditUnavailableError`. */
   setHeld(isHeld: boolean): void {
     if (isHeld === this.#isHeld) return;
-    this.#startAgain("the gates of the request have changed, so it starts again");
+    this.startAgain("the gates of the request have changed, so it starts again");
     this.#isHeld = isHeld;
   }
 
-  #startAgain(reason: string): void {
+  /** Ends the record of an earlier attempt, so that the request is recorded anew. */
+  startAgain(reason: string): void {
     if (this.#recorded !== undefined) this.#log.response(this.#recorded, undefined, reason, { status: "conflict" });
     this.#recorded = undefined;
   }
@@ -92,7 +94,7 @@ export class AuditTrail {
   /** Records the request before it is executed. Nothing may take effect before `written`. Throws `AuditUnavailableError`. */
   request(settings: AuditSettings): void {
     // An earlier attempt on an outdated state may have found another mount, or none.
-    if (this.mount?.uuid !== this.#mountUuid) this.#startAgain("the request's mount has changed, so it starts again");
+    if (this.mount?.uuid !== this.#mountUuid) this.startAgain("the request's mount has changed, so it starts again");
     if (this.#recorded !== undefined) return;
     this.#mountUuid = this.mount?.uuid;
     this.#log.clearAccessors = settings.clearAccessors;
@@ -214,6 +216,7 @@ export class AuditTrail {
         this.operation === "read" && entry?.numUses === 0 ? consumerHeaderIn(header?.(CONSUMER_HEADER)) : undefined,
       via: this.#incoming.via ?? this.#incoming.batch?.path,
       isHeld: this.#isHeld,
+      approvedBy: this.approvedBy,
       headers: headers.length === 0 || header === undefined ? undefined : this.#headers(headers, header),
     };
   }

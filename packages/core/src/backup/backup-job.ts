@@ -7,9 +7,13 @@ import {
   type BackupStore,
   BackupStoreError,
   backupFileName,
+  firstBackupIn,
+  type LogPosition,
   listBackups,
+  listRuns,
   parseBackupName,
   removeOldBackups,
+  segmentFolder,
 } from "@strongroom/backup";
 import { asError, type RuntimeParts, sleep } from "@strongroom/runtime";
 import { clusterVersionOf } from "@strongroom/storage";
@@ -18,6 +22,7 @@ import type { CoreJobKind } from "../jobs/job-owner.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import type { ClusterView } from "../node/cluster-view.ts";
 import { PLANS } from "../node/plan.ts";
+import { type ArchiveState, archiveDueMs, archiveOf, startAt, withBackup } from "./archive-state.ts";
 import { BACKUP_JOBS, type Run, type Schedule, type Schedules, sealIndexOf, storeAt } from "./schedules.ts";
 
 const LIMIT_MS = 12 * 3_600_000;
@@ -43,12 +48,14 @@ export function backupJobs(parts: BackupJobParts): CoreJobKind {
     async run({ store, signal }, name) {
       const schedule = await store.read((tx) => parts.schedules.get(tx, name));
       if (schedule === undefined) return;
+      const position = schedule.logWindowSeconds ? (await parts.backups.log.read(0, 0)).applied : undefined;
       const deposed = new AbortController();
       const stop = parts.timers.every(LEADER_CHECK_MS, () => {
         if (!store.isCurrent()) deposed.abort();
       });
       try {
-        await new BackupRun(parts, { store, name, schedule, signal: AbortSignal.any([signal, deposed.signal]) }).run();
+        const ended = AbortSignal.any([signal, deposed.signal]);
+        await new BackupRun(parts, { store, name, schedule, position, signal: ended }).run();
       } finally {
         stop();
       }
@@ -61,6 +68,8 @@ interface RunOptions {
   readonly name: string;
   /** The schedule at the start of the run. */
   readonly schedule: Schedule;
+  /** The end of the log before the run, if the schedule archives it. */
+  readonly position: LogPosition | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -70,15 +79,17 @@ class BackupRun {
   readonly #files: BackupStore;
   readonly #owner: string;
   readonly #run: Run;
+  /** The index of the archive's start, which lies before this run's snapshot. */
+  #startIndex: number | undefined;
 
   constructor(parts: BackupJobParts, options: RunOptions) {
-    const { store, name, schedule } = options;
+    const { store, name, schedule, position } = options;
     this.#parts = parts;
     this.#options = options;
     this.#files = storeAt(schedule.destination, parts.backups);
     this.#owner = parts.schedules.ownerOf(name);
     const earlierMs = Math.max(schedule.running?.startMs ?? 0, schedule.last?.startMs ?? 0);
-    const startMs = Math.max(Math.floor(store.nowMs()), earlierMs + 1);
+    const startMs = Math.max(Math.floor(store.nowMs()), earlierMs + 1, position?.logTimeMs ?? 0);
     const file = backupFileName({ filePrefix: schedule.filePrefix, timeMs: startMs, owner: this.#owner });
     this.#run = { startMs, file, url: this.#files.url(file) };
   }
@@ -94,13 +105,13 @@ class BackupRun {
       const { bytes, sha256 } = await this.#writeAndVerify();
       const { type, pathPrefix } = schedule.destination;
       const sharesDisk = type === "local" && Number.isFinite(await this.#parts.backups.roomIn(pathPrefix));
-      const isKept = await this.#change((now) => ({
-        running: undefined,
-        errors: 0,
-        last: ended(""),
-        verified: { ...this.#run, bytes, sharesDisk, ...(basis && { ...basis, sha256 }) },
-        dueMs: this.#nextDueMs(now),
-      }));
+      const isKept = await this.#change((now) => {
+        const verified = { ...this.#run, bytes, sharesDisk, ...(basis && { ...basis, sha256 }) };
+        const archive = now.archive && this.#continues(now) ? withBackup(now.archive, verified.startMs) : now.archive;
+        const last = ended("");
+        const dueMs = Math.min(this.#nextDueMs(now), archiveDueMs({ ...now, archive, verified }, last.endMs));
+        return { running: undefined, errors: 0, last, verified, archive, dueMs };
+      });
       this.#parts.logger.info("a backup was written and verified", { schedule: name, url: this.#run.url, bytes });
       // An upgrade makes this run due early, and going back to the earlier release needs the backup before it.
       const followsUpgrade =
@@ -128,11 +139,28 @@ class BackupRun {
     ) {
       await this.#files.remove(unverified, signal).catch(warn);
     }
-    await this.#change(() => ({ running: this.#run }));
+    await this.#change((now) => {
+      const archive = this.#startedArchive(now);
+      this.#startIndex = archive?.start?.index;
+      return { running: this.#run, archive: archive ?? now.archive };
+    });
     await this.#files.removeUnfinished((file) => this.#isOurs(file), signal).catch(warn);
     // The operator may have lowered `retain` to make room, and a folder has no room for the extra backup of an upgrade.
     const needsRoom = schedule.errors > 0 || (schedule.retain === 1 && schedule.destination.type === "local");
     if (needsRoom && schedule.verified !== undefined) await this.#removeOld(schedule.verified.startMs);
+  }
+
+  /** The archive that this backup will be a part of. The leader ships from its start on, while the snapshot is written. */
+  #startedArchive(now: Schedule): ArchiveState | undefined {
+    const { position } = this.#options;
+    if (position === undefined || !now.logWindowSeconds || !this.#isSamePlace(now)) return undefined;
+    const archive = archiveOf(now, this.#owner) ?? { owner: this.#owner };
+    return { ...archive, start: archive.start ?? startAt(position) };
+  }
+
+  /** False after a gap, or a change of the settings, since the run began. */
+  #continues({ archive }: Schedule): boolean {
+    return this.#startIndex !== undefined && archive?.start?.index === this.#startIndex;
   }
 
   async #writeAndVerify(): Promise<{ readonly bytes: number; readonly sha256: string }> {
@@ -191,22 +219,48 @@ class BackupRun {
   /** A refused removal is reported apart from the run, since it takes nothing from the backup. */
   async #removeOld(verifiedMs: number): Promise<void> {
     const { store, name, schedule, signal } = this.#options;
-    const { retain, removalError = "" } = (await store.read((tx) => this.#parts.schedules.get(tx, name))) ?? schedule;
-    const error = await removeOldBackups(this.#files, { owner: this.#owner, retain, verifiedMs }, signal);
+    const now = (await store.read((tx) => this.#parts.schedules.get(tx, name))) ?? schedule;
+    const { retain, removalError = "", logWindowSeconds, archive } = now;
+    const isSwitchedOff = !logWindowSeconds && archive !== undefined;
+    const noWindow = isSwitchedOff ? Number.POSITIVE_INFINITY : undefined;
+    const windowFromMs = logWindowSeconds ? store.nowMs() - logWindowSeconds * 1000 : noWindow;
+    const error = await removeOldBackups(this.#files, { owner: this.#owner, retain, verifiedMs, windowFromMs }, signal);
+    if (isSwitchedOff && error === "")
+      await this.#change((row) => (row.logWindowSeconds ? {} : { archive: undefined }));
+    else if (archive?.fromMs !== undefined && this.#continues(now)) await this.#recordWindow(archive.fromMs);
     if (error !== "") this.#parts.logger.warn("old backups could not be removed", { schedule: name, reason: error });
     if (error !== removalError) await this.#change(() => ({ removalError: error.slice(0, MAX_ERROR_LENGTH) }));
+  }
+
+  /** The store says where the window begins now, so a segment that was lost there shortens it too. */
+  async #recordWindow(knownMs: number): Promise<void> {
+    const { name, signal } = this.#options;
+    try {
+      const run = (await listRuns(segmentFolder(this.#files, this.#owner), signal)).at(-1);
+      const own = (await listBackups(this.#files, "", signal)).filter(({ owner }) => owner === this.#owner);
+      const timesMs = own.map(({ timeMs }) => timeMs);
+      const fromMs = run && run.lastIndex > (this.#startIndex ?? 0) ? firstBackupIn(run, timesMs) : undefined;
+      if (fromMs === undefined || fromMs === knownMs) return;
+      await this.#change((now) => (now.archive && this.#continues(now) ? { archive: { ...now.archive, fromMs } } : {}));
+    } catch (error) {
+      this.#parts.logger.warn("the archived log could not be listed", { schedule: name, error: asError(error) });
+    }
+  }
+
+  #isSamePlace({ destination }: Schedule): boolean {
+    return storeAt(destination, this.#parts.backups).url(this.#run.file) === this.#run.url;
   }
 
   #isOurs(file: string): boolean {
     return parseBackupName(file)?.owner === this.#owner;
   }
 
-  #nextDueMs({ intervalSeconds, destination, dueMs }: Schedule): number {
-    const { startMs, file, url } = this.#run;
+  #nextDueMs(now: Schedule): number {
+    const { startMs } = this.#run;
     // The operator has chosen another place meanwhile, which has no backup yet.
-    if (storeAt(destination, this.#parts.backups).url(file) !== url) return dueMs;
+    if (!this.#isSamePlace(now)) return now.dueMs;
     const plannedMs = this.#options.schedule.dueMs;
-    return (Math.abs(startMs - plannedMs) < PUNCTUAL_MS ? plannedMs : startMs) + intervalSeconds * 1000;
+    return (Math.abs(startMs - plannedMs) < PUNCTUAL_MS ? plannedMs : startMs) + now.intervalSeconds * 1000;
   }
 
   /** Returns false, and changes nothing, if the schedule was deleted meanwhile. */

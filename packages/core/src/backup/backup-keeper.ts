@@ -1,16 +1,18 @@
-/** The duties of every node, leading or not: it watches the backups, and removes snapshots that were unloaded. */
+/** The duties of every node, leading or not: it watches the backups, archives the log, and removes snapshots that were unloaded. */
 import type { Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { readLocally } from "../common/read-locally.ts";
+import { archiveOf, behindSinceMs, windowOf } from "./archive-state.ts";
 import { type BackupMetrics, backupMetrics } from "./backup-metrics.ts";
 import { BackupWatch, type BackupWatchParts } from "./backup-watch.ts";
 import type { LoadedSnapshots } from "./loaded-snapshots.ts";
+import { LogArchiver, type LogArchiverParts } from "./log-archiver.ts";
 import { ageSeconds, type Schedule } from "./schedules.ts";
 
 const SWEEP_EVERY_MS = 60_000;
 
-interface BackupKeeperParts extends BackupWatchParts {
+interface BackupKeeperParts extends BackupWatchParts, LogArchiverParts {
   readonly loaded: LoadedSnapshots;
 }
 
@@ -20,11 +22,13 @@ export class BackupKeeper implements BackgroundTask {
   readonly #parts: BackupKeeperParts;
   readonly #reported = new Map<string, BackupMetrics>();
   readonly #watch: BackupWatch;
+  readonly #archiver: LogArchiver;
   #sweepAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: BackupKeeperParts) {
     this.#parts = parts;
     this.#watch = new BackupWatch(parts);
+    this.#archiver = new LogArchiver(parts);
   }
 
   async run(leader: LeaderStore): Promise<void> {
@@ -35,10 +39,14 @@ export class BackupKeeper implements BackgroundTask {
     const { store, barrier } = this.#parts;
     if (barrier.sealed) {
       this.#reportOnly([]);
+      this.#archiver.stop();
+      this.#watch.pause();
       return;
     }
     readLocally(store, (tx) => {
-      this.#watch.tick(tx, this.#report(tx), leader);
+      const all = this.#report(tx);
+      this.#archiver.tick(tx, all, leader);
+      this.#watch.tick(tx, all, leader);
       this.#sweep(tx);
     });
   }
@@ -60,6 +68,10 @@ export class BackupKeeper implements BackgroundTask {
       gauges.errors.set(schedule.errors);
       gauges.removalFails.set(schedule.removalError ? 1 : 0);
       gauges.bytes.set(schedule.verified?.bytes ?? 0);
+      const [archive, nowMs] = [archiveOf(schedule, schedules.ownerOf(name)), store.logTimeMs()];
+      const window = windowOf(archive, nowMs);
+      gauges.window.set(window === undefined ? 0 : Math.floor((window.toMs - window.fromMs) / 1000));
+      gauges.archiveLag.set(Math.ceil((nowMs - (behindSinceMs(archive) ?? nowMs)) / 1000));
     }
     return all;
   }

@@ -1,7 +1,9 @@
 /** Every unsealed node reports these from the replicated state, so they survive restarts and changes of the leader. */
 import type { Gauge, Metrics } from "@strongroom/runtime";
 
-export type BackupMetrics = Readonly<Record<"age" | "interval" | "errors" | "bytes" | "removalFails", Gauge>>;
+export type BackupMetrics = Readonly<
+  Record<"age" | "interval" | "errors" | "bytes" | "removalFails" | "window" | "archiveLag", Gauge>
+>;
 
 export function backupMetrics(metrics: Metrics, schedule: string): BackupMetrics {
   return {
@@ -19,6 +21,16 @@ export function backupMetrics(metrics: Metrics, schedule: string): BackupMetrics
     removalFails: metrics.gauge("strongroom_backup_removal_failing", "1 while old backups cannot be removed.", {
       schedule,
     }),
+    window: metrics.gauge(
+      "strongroom_backup_window_seconds",
+      "Length of the newest span of time to which a schedule can restore; 0 without an archived log.",
+      { schedule },
+    ),
+    archiveLag: metrics.gauge(
+      "strongroom_backup_archive_lag_seconds",
+      "Time since which writes are missing in a schedule's archived log; 0 while that is less than ten seconds.",
+      { schedule },
+    ),
     bytes: metrics.gauge("strongroom_backup_size_bytes", "Size of a schedule's newest verified backup.", { schedule }),
   };
 }

@@ -8,7 +8,7 @@ import { type Entropy, toHex } from "@strongroom/runtime";
 import { clusterVersionOf, type ReplicatedStore, runTransaction, type Transaction } from "@strongroom/storage";
 import { randomUuid } from "../common/base62.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
-import type { BackupHost, SnapshotPlace, VerifiedSnapshot } from "../node/backup-host.ts";
+import type { ArchivedMoment, BackupHost, SnapshotPlace, VerifiedSnapshot } from "../node/backup-host.ts";
 import { BACKUPS } from "../node/cluster-view.ts";
 import { FetchedRows } from "./fetched-rows.ts";
 import { layoutOf, type SnapshotLayout } from "./snapshot-layout.ts";
@@ -18,8 +18,8 @@ export interface LoadedSnapshot extends SnapshotPlace, VerifiedSnapshot {
   readonly loadedBy: string;
   readonly createdMs: number;
   readonly expiresMs: number;
-  /** The schedule from whose store it was loaded, and its address there. */
-  readonly origin?: { readonly schedule: string; readonly url: string } | undefined;
+  /** The schedule from whose store it was loaded, its address there, and the time until which its log was replayed. */
+  readonly origin?: { readonly schedule: string; readonly url: string; readonly untilMs?: number } | undefined;
 }
 
 const PATH = "core/loaded-snapshot";
@@ -51,16 +51,30 @@ export class LoadedSnapshots {
   }
 
   /** Throws `LogicalError` if a snapshot is loaded already, and the errors of `BackupHost.load`. */
-  async load(file: AsyncIterable<Uint8Array>, origin?: LoadedSnapshot["origin"]): Promise<LoadedSnapshot> {
-    const { store, barrier, backups, entropy } = this.#parts;
+  load(file: AsyncIterable<Uint8Array>, origin?: LoadedSnapshot["origin"]): Promise<LoadedSnapshot> {
+    return this.#load(async (id) => ({ ...(await this.#parts.backups.load(id, file)), origin }));
+  }
+
+  /** Works like `load`, for a moment in the archive of `schedule`. */
+  loadMoment(schedule: string, moment: ArchivedMoment): Promise<LoadedSnapshot> {
+    return this.#load(async (id) => {
+      const { url, ...verified } = await this.#parts.backups.loadMoment(id, moment);
+      return { ...verified, origin: { schedule, url, untilMs: moment.untilMs } };
+    });
+  }
+
+  async #load(
+    keepRows: (id: string) => Promise<SnapshotPlace & VerifiedSnapshot & Pick<LoadedSnapshot, "origin">>,
+  ): Promise<LoadedSnapshot> {
+    const { store, barrier, entropy } = this.#parts;
     await this.#transact("read", (tx) => this.#requireRoom(tx));
-    const verified = await backups.load(randomUuid(entropy), file);
+    const verified = await keepRows(randomUuid(entropy));
     // If this fails, the node's sweep removes the rows.
     return this.#transact("write", (tx) => {
       this.#requireRoom(tx);
       const createdMs = Math.floor(store.logTimeMs());
       const times = { createdMs, expiresMs: createdMs + LIFETIME_MS };
-      const loaded = { ...verified, ...times, origin, loadedBy: toHex(barrier.clusterId) };
+      const loaded = { ...verified, ...times, loadedBy: toHex(barrier.clusterId) };
       ROW.write(barrier.view(tx, SYSTEM_SCOPE), PATH, loaded);
       return loaded;
     });

@@ -1,13 +1,23 @@
+/** Each member looks at the newest backups, and raises these with what it finds. The cluster's conditions follow from all findings. */
 import { type ConditionKind, defineCondition } from "@strongroom/runtime";
 
 export const BACKUP_UNREADABLE: ConditionKind = defineCondition({
   name: "backup_unreadable",
-  severity: "warning",
-  scope: "node",
-  subjectsIn: "sys/storage/raft/snapshot-auto/status/",
-  summary: "The node cannot read the newest backup, which is gone, is damaged, or would be lost with another machine.",
+  severity: "critical",
+  scope: "cluster",
+  summary: "No backup is known to open: no member can read a schedule's newest one, or its first one has failed.",
   remedy:
-    "Choose a bucket, or a folder that all machines share and in which the server's user has the same number: " +
-    "`strongroom write sys/storage/raft/snapshot-auto/config/SUBJECT path_prefix=FOLDER`. If only the file is at fault, the " +
-    "next backup ends this.",
+    "Repair the store, or correct the schedule. Then take a backup with `strongroom operator raft snapshot take SUBJECT`, " +
+    "unless the leader has replaced the file by itself.",
+});
+
+export const BACKUP_SHARES_DISK: ConditionKind = defineCondition({
+  name: "backup_shares_disk",
+  severity: "warning",
+  scope: "cluster",
+  summary: "Backups would not survive a machine: they lie on a member's data disk, or only some members can read them.",
+  remedy:
+    "Choose a bucket, or a folder on another disk that all machines share and in which the server's user has the same number: " +
+    "`strongroom write sys/storage/raft/snapshot-auto/config/SUBJECT path_prefix=FOLDER`. Under systemd, the unit's " +
+    "ReadWritePaths must name the folder.",
 });

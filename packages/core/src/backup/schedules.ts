@@ -9,6 +9,7 @@ import type { JobPlanner } from "../jobs/job-planner.ts";
 import type { JobRows } from "../jobs/job-rows.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import { BACKUPS, type ClusterMember } from "../node/cluster-view.ts";
+import type { ArchiveState } from "./archive-state.ts";
 
 export type Destination =
   | { readonly type: "local"; readonly pathPrefix: string; readonly maxBytes: number }
@@ -19,6 +20,8 @@ export interface ScheduleSettings {
   readonly retain: number;
   readonly filePrefix: string;
   readonly destination: Destination;
+  /** How far back the archived log reaches. Absent if the schedule archives none. */
+  readonly logWindowSeconds?: number | undefined;
 }
 
 /** All times are in log time. */
@@ -49,6 +52,8 @@ export interface Schedule extends ScheduleSettings {
   readonly verified?: VerifiedRun;
   /** The reason why the last attempt has left old backups in the store. */
   readonly removalError?: string;
+  /** Present from the first backup with a log window until its segments are removed. */
+  readonly archive?: ArchiveState | undefined;
 }
 
 const MAX_SCHEDULES = 32;

@@ -16,11 +16,11 @@ export class CachedClusterVersion {
 
   /** Works like `clusterVersionOf`. */
   of(tx: Transaction): number {
-    if (tx.hasWritten(ID)) return clusterVersionOf(tx);
+    if (tx.seesUncommittedAt(ID)) return clusterVersionOf(tx);
     const known = this.#cache.get(tx, ID);
     if (known !== undefined) return known;
     const version = clusterVersionOf(tx);
-    this.#cache.fill(ID, tx, version);
+    this.#cache.fill(ID, tx.committed(), version);
     return version;
   }
 

@@ -158,7 +158,7 @@ export class Epochs {
     let guard = this.#guards.get(tx, epoch);
     if (guard === undefined) {
       guard = tx.guardFor(latin1(epoch));
-      this.#guards.fill(epoch, tx, guard);
+      this.#guards.fill(epoch, tx.committed(), guard);
     }
     return guard;
   }

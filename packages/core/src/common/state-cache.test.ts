@@ -5,6 +5,8 @@ import { StateCache } from "./state-cache.ts";
 
 const at = (appliedIndex: number) => ({ appliedIndex, readSet: undefined });
 
+const readAt = (appliedIndex: number) => ({ appliedIndex, seesUncommitted: false });
+
 describe("StateCache", () => {
   it("evicts as much as a heavy value weighs, and frees that weight with it", () => {
     const cache = new StateCache<number>("row", 4);
@@ -13,11 +15,11 @@ describe("StateCache", () => {
         .split("")
         .filter((key) => cache.get(at(0), key) !== undefined)
         .join("");
-    for (const key of "abc") cache.fill(key, { appliedIndex: 0 }, 1);
-    cache.fill("d", { appliedIndex: 0 }, 1, 3);
+    for (const key of "abc") cache.fill(key, readAt(0), 1);
+    cache.fill("d", readAt(0), 1, 3);
     expect(kept()).toBe("cd");
     cache.drop("d", 0);
-    for (const key of "ef") cache.fill(key, { appliedIndex: 0 }, 1);
+    for (const key of "ef") cache.fill(key, readAt(0), 1);
     expect(kept()).toBe("cef");
   });
 
@@ -35,8 +37,7 @@ describe("StateCache", () => {
         const pending: { at: number; due: number; value: number }[] = [];
         const valueAt = (snapshot: number): number => writes.findLast((written) => written <= snapshot) ?? 0;
         steps.forEach((action, now) => {
-          for (const fill of pending.filter(({ due }) => due === now))
-            cache.fill("k", { appliedIndex: fill.at }, fill.value);
+          for (const fill of pending.filter(({ due }) => due === now)) cache.fill("k", readAt(fill.at), fill.value);
           if (action.type === "write") {
             index++;
             writes.push(index);
@@ -55,19 +56,19 @@ describe("StateCache", () => {
 
   it("stays within its size", () => {
     const cache = new StateCache<number>("row", 2);
-    for (const [i, key] of ["a", "b", "c"].entries()) cache.fill(key, { appliedIndex: 1 }, i);
+    for (const [i, key] of ["a", "b", "c"].entries()) cache.fill(key, readAt(1), i);
     expect(["a", "b", "c"].map((key) => cache.get(at(1), key))).toEqual([undefined, 1, 2]);
   });
 
   it("distinguishes rows with equal key endings that were replaced, evicted or changed", () => {
     const cache = new StateCache<number>("row", 2);
     const get = (): unknown[] => ["1-row", "2-row", "3-row"].map((key) => cache.get(at(9), key));
-    cache.fill("1-row", { appliedIndex: 1 }, 1);
-    cache.fill("1-row", { appliedIndex: 2 }, 1);
-    cache.fill("2-row", { appliedIndex: 2 }, 2);
+    cache.fill("1-row", readAt(1), 1);
+    cache.fill("1-row", readAt(2), 1);
+    cache.fill("2-row", readAt(2), 2);
     cache.invalidate(utf8("3-row"), 3);
     expect(get()).toEqual([1, 2, undefined]);
-    cache.fill("3-row", { appliedIndex: 3 }, 3);
+    cache.fill("3-row", readAt(3), 3);
     cache.invalidate(utf8("1-row"), 4);
     cache.invalidate(utf8("3-row"), 4);
     expect(get()).toEqual([undefined, 2, undefined]);

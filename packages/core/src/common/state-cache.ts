@@ -17,7 +17,12 @@ const KEPT_SHARE = 0.98;
 type Dependency = "row" | "epoch" | "content";
 
 /** The transaction that has read a value. */
-type Source = Pick<Transaction, "appliedIndex"> & Partial<Pick<Transaction, "earlier">>;
+type Source = Pick<Transaction, "appliedIndex" | "seesUncommitted">;
+
+type Reader = Pick<Transaction, "appliedIndex" | "readSet"> & Partial<Pick<Transaction, "seesUncommittedAt">>;
+
+/** The source of a value that the caller compares with the row at each use, so that it holds for every snapshot. */
+export const ANY_SNAPSHOT: Source = { appliedIndex: 0, seesUncommitted: false };
 
 export class StateCache<V> {
   readonly #dependency: Dependency;
@@ -36,14 +41,15 @@ export class StateCache<V> {
   }
 
   /** The value for the transaction's snapshot; undefined if that is older than the entry. Throws `OutdatedReadError`. */
-  get(tx: Pick<Transaction, "readSet"> & Source, key: string): V | undefined {
+  get(tx: Reader, key: string): V | undefined {
     if (this.#dependency === "row") tx.readSet?.row(key);
-    const entry = tx.earlier?.has(key) ? undefined : this.#entries.get(key);
+    const entry = tx.seesUncommittedAt?.(key) ? undefined : this.#entries.get(key);
     return entry !== undefined && entry.filledAt <= tx.appliedIndex ? entry.value : undefined;
   }
 
-  fill(key: string, { appliedIndex, earlier }: Source, value: V, weight = 1): void {
-    if (appliedIndex < this.#changedAt || earlier !== undefined) return;
+  /** Keeps nothing from a transaction that sees uncommitted writes. */
+  fill(key: string, { appliedIndex, seesUncommitted }: Source, value: V, weight = 1): void {
+    if (appliedIndex < this.#changedAt || seesUncommitted) return;
     if (this.#weight + weight > this.#capacity) this.#evict(weight);
     const replaced = this.#entries.get(key);
     if (replaced === undefined) this.#count(endingOf(key), 1);

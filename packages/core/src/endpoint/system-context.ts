@@ -1,12 +1,5 @@
 /** The context of the server's own endpoints: an engine's, with the transaction, the token and the request itself. */
-import type {
-  JsonObject,
-  LogicalStorage,
-  MountInfo,
-  Origin,
-  PrepareContext,
-  RequestContext,
-} from "@strongroom/logical";
+import type { LogicalStorage, MountInfo, Origin, PrepareContext, RequestContext } from "@strongroom/logical";
 import { assert, type Entropy } from "@strongroom/runtime";
 import type { Revision, Transaction, TransactionPacer } from "@strongroom/storage";
 import { accountOfToken } from "../budgets/budgets.ts";
@@ -15,17 +8,11 @@ import { type Namespace, ownerId } from "../common/namespace.ts";
 import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import type { Approvals } from "../identity/mfa/approvals.ts";
 import type { Approval } from "../policies/permission.ts";
-import {
-  type AuthInfo,
-  type CoreRequest,
-  type CoreResult,
-  type LeaseInfo,
-  namespacePrefix,
-  type WrapInfo,
-} from "../request/request.ts";
+import { type AuthInfo, type CoreRequest, type LeaseInfo, namespacePrefix, type WrapInfo } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
 import type { Commands } from "../token/token-revoker.ts";
+import type { BatchWriter } from "./batch-writer.ts";
 
 /** Besides returning a response, a handler can add a token, a lease or a wrapping to it. */
 export class SystemContext implements RequestContext {
@@ -48,8 +35,8 @@ export class SystemContext implements RequestContext {
   readonly recordEnd: RequestContext["recordEnd"];
   /** Derives the origin of what the request creates. `uses` names what the handler has relied on. Call it before any write. */
   origin: (uses?: "sudo" | "memberships") => Origin;
-  /** Makes writes, given as bodies by path, in the request's transaction. Only a batch of writes has it. */
-  writeAll: ((writes: ReadonlyMap<string, JsonObject>) => Promise<CoreResult[]>) | undefined;
+  /** Returns writes that can be made in the request's transaction, for a path that declares a batch of writes. */
+  batchOf: BatchWriter = noBatch;
   /** A handler sets it to answer with the response to this request, which runs after the transaction. */
   forwarded: CoreRequest | undefined;
   /** Set if the policy hides keys from this list. The pipeline removes them, whether or not the handler does. */
@@ -160,14 +147,24 @@ export class SystemContext implements RequestContext {
   }
 }
 
-/** Runs commands of its own until the request's deadline. `revision`: the commit's; undefined without any writes. */
-export type AfterCommit = (commands: Commands, revision: Revision | undefined) => Promise<void>;
+/**
+ * Runs commands of its own until the request's deadline. `revision`: the commit's; undefined without any writes. `warn` adds
+ * warnings to the response.
+ */
+export type AfterCommit = (
+  commands: Commands,
+  revision: Revision | undefined,
+  warn: (texts: readonly string[]) => void,
+) => Promise<void>;
 
 const noTrail = (): never => {
   assert(false, "a path that needs no unsealed node reads no secret");
 };
 const noOrigin = (): never => {
   assert(false, "outside of a transaction, only a route that issues a credential has an origin");
+};
+const noBatch = (): never => {
+  assert(false, "only a path that declares a batch of writes makes them");
 };
 const noStorage = (): never => {
   assert(false, "the server's own paths have no mount to store in");

@@ -74,9 +74,11 @@ interface SystemAccess {
   readonly mountedPath?: string;
   /**
    * The handler makes a request for each part, and `CoreRequest.engine` applies to the parts. With `writes` it has
-   * `SystemContext.writeAll`, and the body is audited only with the parts.
+   * `SystemContext.batchOf`.
    */
   readonly batch?: "reads" | "writes";
+  /** The body is audited only with the writes of its batch. */
+  readonly omitsAuditedBody?: true;
   /** The handler does nothing for a token with limited uses, so the request spends none of them. */
   readonly sparesUses?: true;
   /** The audit record of the response omits its data, which is large and has no secret without a record of its own. */

@@ -69,9 +69,10 @@ export class Recordings {
   since(tx: Transaction, subject: string): Position | undefined {
     let cached = this.#cache.get(tx, subject);
     if (cached === undefined) {
-      const row = tx.peek(keyOf(subject));
+      const committed = tx.committed();
+      const row = committed.peek(keyOf(subject));
       cached = { since: row === undefined ? undefined : endOfEntry(decode(row).sinceIndex) };
-      this.#cache.fill(subject, tx, cached);
+      this.#cache.fill(subject, committed, cached);
     }
     return cached.since;
   }

@@ -1,7 +1,7 @@
 /** Walks over all entities of a namespace, with caches of their own that do not displace the entities of running requests. */
 import { type BarrierView, SEGMENT_BYTES } from "@strongroom/barrier";
 import { type Invalidation, mapKey, type Transaction } from "@strongroom/storage";
-import { StateCache } from "../common/state-cache.ts";
+import { ANY_SNAPSHOT, StateCache } from "../common/state-cache.ts";
 import type { Entity } from "./entity.ts";
 import { decodeJson } from "./identity-rows.ts";
 
@@ -32,7 +32,7 @@ export class EntityWalks {
   async *pages(tx: Transaction, view: BarrierView): AsyncGenerator<readonly Entity[]> {
     tx.readSet?.all();
     const directory = view.storageKey("entity/any").slice(0, -SEGMENT_BYTES);
-    const useCache = !tx.dirty && tx.earlier === undefined;
+    const useCache = !tx.seesUncommitted;
     const last = useCache ? this.#last : undefined;
     if (last?.pages !== undefined && last.since <= tx.appliedIndex && isBelow(last, directory))
       return yield* last.pages;
@@ -51,7 +51,7 @@ export class EntityWalks {
           if (known?.tag !== tag) {
             const plain = value();
             known = { tag, entity: decodeJson<Entity>(plain), bytes: plain.length };
-            this.#rows.fill(key, { appliedIndex: 0 }, known, known.bytes);
+            this.#rows.fill(key, ANY_SNAPSHOT, known, known.bytes);
           }
           bytes += known.bytes;
           return known.entity;

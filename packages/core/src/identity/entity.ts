@@ -1,4 +1,5 @@
 /** An entity: a person or machine, whichever auth methods it logs in with. */
+import type { TokenCreators } from "@strongroom/logical";
 
 export interface Entity {
   readonly id: string;
@@ -36,6 +37,8 @@ export interface Alias {
   /** The user at an identity provider, as an operator has named both. Logins do not use them. */
   readonly externalId?: string;
   readonly issuer?: string;
+  /** The tokens whose request has given it its name or its entity. A login sets none. From cluster version 12 on. */
+  readonly boundBy?: TokenCreators;
   /** The entities that had it before they were merged. */
   readonly mergedFromIds: readonly string[];
   readonly creationTimeMs: number;

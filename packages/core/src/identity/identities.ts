@@ -90,8 +90,8 @@ export class Identities {
   #find(tx: Transaction, entityId: string): Identity | undefined {
     const key = this.entities.storageKey(tx, entityId);
     const id = mapKey(key);
-    // The cache does not have this transaction's own writes.
-    const cached = tx.dirty ? undefined : this.#cache.get(tx, id);
+    // An identity also depends on the rows of its groups.
+    const cached = tx.seesUncommitted ? undefined : this.#cache.get(tx, id);
     const hasEnded = cached?.identity.endMs !== undefined && this.#nowMs() >= cached.identity.endMs;
     if (cached !== undefined && !hasEnded && this.#epochs.isCurrent(tx, cached)) {
       tx.know(key, cached.entityRow);
@@ -105,7 +105,7 @@ export class Identities {
     const identity = identityOf(entity, [...direct, ...inherited]);
     const groupsRow = tx.get(GROUPS_KEY);
     const stamp = { epochs: [groupsEpoch(namespaceOf(tx).id)], currentAt: tx.appliedIndex };
-    if (!tx.dirty) this.#cache.fill(id, tx, { ...stamp, identity, entityRow: tx.get(key), groupsRow });
+    this.#cache.fill(id, tx, { ...stamp, identity, entityRow: tx.get(key), groupsRow });
     this.#guardGroups(tx, identity);
     return identity;
   }

@@ -10,7 +10,15 @@ export { GroupStore } from "./group-store.ts";
 export { Identities, identityOf, identityPolicies } from "./identities.ts";
 export { EMPTY_IDENTITY, type Identity } from "./identity.ts";
 export { IdentityRows } from "./identity-rows.ts";
-export { entityOfLogin, freeName, newEntity, PLAIN_ENTITY, refuseLeaver, syncGroups } from "./login-entity.ts";
+export {
+  entityOfLogin,
+  freeName,
+  GENERATED_NAME,
+  newEntity,
+  PLAIN_ENTITY,
+  refuseLeaver,
+  syncGroups,
+} from "./login-entity.ts";
 export { MFA_PROVIDERS, type ProviderMethod, type ProviderType, parseUsernameFormat } from "./mfa/approvals.ts";
 export type { Enforcement, MfaMethod, Passcodes, TotpMethod } from "./mfa/mfa-store.ts";
 export { checkedTemplate, claimsOf } from "./oidc/claims-template.ts";

@@ -13,6 +13,11 @@ import type { GroupStore } from "./group-store.ts";
 
 const LEAVER = "permission denied: this name was offboarded. To admit it, write its entity alias with readmit=true";
 
+/** An entity that was imported from OpenBao has the ID of its namespace there as a suffix. */
+export const GENERATED_NAME: RegExp = /^entity_[0-9a-f]{8}(?:\.[0-9A-Za-z]{1,16})?$/;
+/** A name from another system must not read as a path, a pattern or a kind of holder. */
+const PLAIN_NAME = /^[\p{L}\p{N}][\p{L}\p{M}\p{N} .@'+_-]{0,127}$/u;
+
 interface Stores {
   readonly entities: EntityStore;
   readonly groups: GroupStore;
@@ -25,7 +30,7 @@ interface Login {
   readonly nowMs: number;
 }
 
-type Reported = Pick<TokenGrant, "aliasName" | "aliasMetadata" | "aliasCustomMetadata" | "groupAliases">;
+type Reported = Pick<TokenGrant, "aliasName" | "aliasMetadata" | "aliasCustomMetadata" | "entityName" | "groupAliases">;
 
 export interface LoginEntity {
   readonly entity: Entity;
@@ -58,17 +63,37 @@ export function entityOfLogin(
       nowMs,
     });
   const reported = groupAliases && reportedGroups(tx, groups, groupAliases, login);
+  const naming = nameOf(tx, entities, before, grant.entityName);
   const entity: Entity = {
     ...before,
+    name: naming.name,
     aliases: withMetadata(before.aliases, mount.accessor, metadata, nowMs),
     groupIds: reported === undefined ? before.groupIds : synced(tx, groups, before, mount.accessor, reported.ids),
   };
-  if (known === undefined || entity.aliases !== before.aliases || entity.groupIds !== before.groupIds) {
-    entities.save(tx, known, entity);
-  }
+  const isChanged = (["name", "aliases", "groupIds"] as const).some((member) => entity[member] !== before[member]);
+  if (known === undefined || isChanged) entities.save(tx, known, entity);
   const warnings = (reported?.missed ?? []).map((name) => lookalikeWarning("group", name));
   if (hasLookalike || ownerIds.length > 1) warnings.unshift(lookalikeWarning("entity", aliasName));
+  if (naming.fault !== undefined) warnings.push(`The entity keeps the name ${entity.name}, because ${naming.fault}.`);
   return { entity, warnings };
+}
+
+/** A reported name replaces only a generated one, so a later change at the provider renames nobody. */
+function nameOf(
+  tx: Transaction,
+  entities: EntityStore,
+  { name }: Entity,
+  reported: string | undefined,
+): { readonly name: string; readonly fault?: string } {
+  if (reported === undefined || !GENERATED_NAME.test(name)) return { name };
+  if (reported === "") return { name, fault: "the login lacks the claim with its name" };
+  if (!PLAIN_NAME.test(reported) || GENERATED_NAME.test(reported))
+    return {
+      name,
+      fault: "the login's name is too long, or has other characters than letters, digits, spaces and .@'+_-",
+    };
+  if (entities.byName(tx, reported) !== undefined) return { name, fault: "another entity has the login's name" };
+  return { name: reported };
 }
 
 /** Throws `LogicalError` for a name that an offboarded entity has had. */

@@ -9,3 +9,4 @@ export { type LeaseRef, LeaseRows } from "./lease-rows.ts";
 export type { NewLease, TokenExpiry } from "./lease-store.ts";
 export { addLeaseTask } from "./lease-tasks.ts";
 export { createLeases, type Leases } from "./leases.ts";
+export { revocationWarnings } from "./revocation-warnings.ts";

@@ -36,8 +36,8 @@ export interface LeaseEntry extends Pick<NewLease, "kind" | "tokenHash" | "renew
   readonly loginRole?: string | undefined;
   /** Set for the secret of a batch token. */
   readonly batch?: Provenance | undefined;
-  /** Set for a secret that has needed a membership with an end, from cluster version 10 on. */
-  readonly origin?: Pick<Origin, "bounds"> | undefined;
+  /** Set for a secret: its bounds from cluster version 10 on, and its creators from version 12 on. */
+  readonly origin?: Pick<Origin, "bounds" | "creator" | "credentialOwner"> | undefined;
   /** The ID of the complete move that has brought it. */
   readonly move?: string | undefined;
   /** Set until shortly after that move's cut-over. The lease is then in no index of due leases, unless it is forced. */

@@ -14,7 +14,7 @@ import { rangePages } from "../common/pages.ts";
 import type { Bounds } from "../identity/bounds.ts";
 import type { MountTable } from "../mounts/mount-table.ts";
 import type { Mounts } from "../mounts/mounts.ts";
-import { ORIGINS } from "../node/cluster-view.ts";
+import { NAMED_MAKERS, ORIGINS } from "../node/cluster-view.ts";
 import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
 import type { LeaseInternals } from "./lease-internals.ts";
@@ -94,7 +94,7 @@ export class LeaseManager implements LeaseStore {
       quotaId,
       loginRole,
       batch,
-      origin: bounds !== undefined && kind === "secret" && clusterVersionOf(tx) >= ORIGINS ? { bounds } : undefined,
+      origin: kind === "secret" ? storedOrigin(lease.origin, clusterVersionOf(tx)) : undefined,
     });
     if (bounds !== undefined) this.#parts.bounds.bind(tx, bounds, leaseId);
     return leaseId;
@@ -259,4 +259,10 @@ export function unknownLease(): LogicalError {
 function mountPathOf(table: MountTable, uuid: string): string {
   if (uuid === table.token.entry.uuid) return table.token.entry.path;
   return present(table.byUuid.get(uuid), "a lease is made by a mount of the table").entry.path;
+}
+
+/** The creators let an offboarding find a lease whose revocation has outlasted its token. */
+function storedOrigin({ bounds, creator, credentialOwner }: NewLease["origin"], version: number): LeaseEntry["origin"] {
+  if (version >= NAMED_MAKERS && creator !== undefined) return { bounds, creator, credentialOwner };
+  return version >= ORIGINS && bounds !== undefined ? { bounds } : undefined;
 }

@@ -20,6 +20,7 @@ import { leaseIdOf, leaseOwner } from "./lease-paths.ts";
 import type { LeaseRef } from "./lease-rows.ts";
 import type { TokenExpiry } from "./lease-store.ts";
 import { OBSTACLES, type Obstacle, type ParkedLeases } from "./parked-leases.ts";
+import { storeWarnings } from "./revocation-warnings.ts";
 
 /** As in Vault: after this many failures a lease is listed as irrevocable. `LeaseRetrier` goes on trying. */
 const MAX_ATTEMPTS = 6;
@@ -102,9 +103,14 @@ export class LeaseRevoker {
     const tokens = claimed.filter(({ entry }) => entry.kind === "token");
     await this.#endTokens(store, tokens);
     const secrets = claimed.filter(({ entry }) => entry.kind === "secret");
+    const warnings: string[] = [];
     await eachAtMost(AT_A_TIME, secrets, async (lease) => {
-      outcomes.set(lease, await this.#undo(store, lease));
+      outcomes.set(lease, await this.#undo(store, lease, warnings));
     });
+    // Before the leases are deleted, which a request may be waiting for. The leases of a lane have one mount.
+    const mount = secrets[0]?.mount;
+    if (mount !== undefined && warnings.length > 0)
+      await store.write((tx) => storeWarnings(tx, this.#parts.mounts.storage(tx, mount), warnings, store.nowMs()));
     if (outcomes.size > 0) await this.#settle(store, outcomes);
     this.#parts.onWorked(present(leases[0], "a batch has a lease").ref.mountUuid);
   }
@@ -296,12 +302,12 @@ export class LeaseRevoker {
     for (let i = 0; i < leases.length; i++) metrics.revocations.observe(tookMs);
   }
 
-  /** The error message, or "". */
-  async #undo(store: LeaderStore, lease: ClaimedLease): Promise<string> {
+  /** Returns the error message, or "". The engine's warnings are logged, and added to `warnings`. */
+  async #undo(store: LeaderStore, lease: ClaimedLease, warnings: string[] = []): Promise<string> {
     const { metrics, clock, health } = this.#parts;
     const startMs = clock.monotonicMs();
     try {
-      await this.#undoSecret(store, lease);
+      await this.#undoSecret(store, lease, warnings);
       health.succeeded(lease.lane, lease.ref);
       return "";
     } catch (thrown) {
@@ -324,7 +330,7 @@ export class LeaseRevoker {
     return text.slice(0, MAX_ERROR_LENGTH);
   }
 
-  async #undoSecret(store: LeaderStore, { mount, ...lease }: ClaimedLease): Promise<void> {
+  async #undoSecret(store: LeaderStore, { mount, ...lease }: ClaimedLease, warnings: string[]): Promise<void> {
     const { clock, timers, context, mounts, logger } = this.#parts;
     assert(mount !== undefined, "a lease without an engine is parked");
     const limit = new AbortController();
@@ -333,7 +339,10 @@ export class LeaseRevoker {
     try {
       const wait = { deadlineMs: clock.monotonicMs() + REVOKE_LIMIT_MS, signal };
       const transactions: Pick<EngineTransactions, "read" | "write" | "warn"> = {
-        warn: (text) => logger.warn(text, { lease: lease.leaseId }),
+        warn(text) {
+          logger.warn(text, { lease: lease.leaseId });
+          warnings.push(text);
+        },
         read: (body) => store.read((tx) => body(mounts.storage(tx, mount))),
         write: (body) => store.write((tx) => body(mounts.storage(tx, mount))),
       };

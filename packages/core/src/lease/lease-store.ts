@@ -33,8 +33,8 @@ export interface NewLease {
   readonly loginRole?: string | undefined;
   /** Set for the secret of a batch token, from cluster version 9 on. */
   readonly batch?: Provenance | undefined;
-  /** It is revoked with the first of the bounds. Its token names its creators. */
-  readonly origin: Pick<Origin, "bounds">;
+  /** It is revoked with the first of the bounds. */
+  readonly origin: Pick<Origin, "bounds" | "creator" | "credentialOwner">;
 }
 
 export interface Lease extends Omit<NewLease, "origin">, Omit<HeldLease, "path" | "incrementSeconds"> {}

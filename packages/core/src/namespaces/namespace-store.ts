@@ -77,7 +77,7 @@ export class NamespaceStore {
     let tree = this.#cache.get(tx, CACHE_KEY);
     if (tree === undefined) {
       tree = tx.unguarded(() => this.#load(tx));
-      if (!tx.dirty) this.#cache.fill(CACHE_KEY, tx, tree);
+      this.#cache.fill(CACHE_KEY, tx, tree);
     }
     if (mode === "write") this.#epochs.guard(tx, NAMESPACES_EPOCH);
     return tree;
@@ -178,7 +178,7 @@ export class NamespaceStore {
     let part = this.#parts.get(tx, key);
     if (part === undefined) {
       part = readPart(view, path);
-      if (!tx.dirty) this.#parts.fill(key, tx, part);
+      this.#parts.fill(key, tx, part);
     }
     return part;
   }

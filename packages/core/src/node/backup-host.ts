@@ -1,5 +1,5 @@
 /** The parts of backups that need the snapshot format, this node's disk or other nodes. `apps/server` provides them. */
-import type { FolderGuard } from "@strongroom/backup";
+import type { BackupStore, CommittedLog, FolderGuard, StoredBackup } from "@strongroom/backup";
 import type { KeyedRow, KeyRange } from "@strongroom/storage";
 
 export interface VerifiedSnapshot {
@@ -15,11 +15,29 @@ export interface SnapshotPlace {
   readonly nodeId: number;
 }
 
+/** An earlier moment of the cluster, and where a schedule keeps what leads to it. */
+export interface ArchivedMoment {
+  readonly store: BackupStore;
+  /** The backups to choose from. */
+  readonly backups: readonly StoredBackup[];
+  readonly untilMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** This node's log, for the archive. */
+interface KeptLog extends CommittedLog {
+  /** Has the node keep the entries after `index`, in limited memory. Infinity keeps none. */
+  keepAfter(index: number): Promise<void>;
+}
+
 export interface BackupHost extends FolderGuard {
+  readonly log: KeptLog;
   /** Throws a `StrongroomError` unless the snapshot is whole and signed with this cluster's keyring. */
   verify(file: AsyncIterable<Uint8Array>): Promise<VerifiedSnapshot>;
   /** Works like `verify`, and keeps the still encrypted rows of mounts on this node. A failure leaves nothing behind. */
   load(id: string, file: AsyncIterable<Uint8Array>): Promise<SnapshotPlace & VerifiedSnapshot>;
+  /** Works like `load`, with the newest backup before the moment and its archived log. `url` is that backup's. */
+  loadMoment(id: string, moment: ArchivedMoment): Promise<SnapshotPlace & VerifiedSnapshot & { readonly url: string }>;
   /** The first rows of a range, at most `count`. Only an empty result means its end. Works on any node. */
   rows(place: SnapshotPlace, range: KeyRange, count: number): Promise<readonly KeyedRow[]>;
   /** Removes the rows. Never rejects: a node that is away removes them with `sweep`. */

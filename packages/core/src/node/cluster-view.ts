@@ -94,6 +94,12 @@ export const RIGHTS_IN_REVISIONS = 9;
 export const ORIGINS = 10;
 /** The cluster version from which on all members check join tokens, waiting logins and approved sources again at their use. */
 export const CHECKS_AT_USE = 11;
+/** The cluster version from which on every leader archives the log, and keeps the backups that the archive needs. */
+export const ARCHIVED_LOG = 12;
+/** The cluster version from which on all members show, compare and apply a held change. */
+export const HELD_CHANGES = 12;
+/** The cluster version from which on a lease and an alias name the tokens that have made them. */
+export const NAMED_MAKERS = 12;
 
 export interface ClusterSummary {
   readonly nodeId: number;

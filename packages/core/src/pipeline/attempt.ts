@@ -17,7 +17,7 @@ import type { Bearer } from "../token/authenticator.ts";
 import { afterThisUse, spendUse } from "../token/token-use.ts";
 import { type Admitted, admit, noHandler } from "./admit.ts";
 import { grant, wrap } from "./answer.ts";
-import { writeAll } from "./batch-writes.ts";
+import { BatchOfWrites } from "./batch-writes.ts";
 import { unfilterable } from "./filtered-list.ts";
 import { atGate, finishApproved, refuseChanged } from "./gate.ts";
 import { callHandler, help, prepare, unmetNeed } from "./handler.ts";
@@ -33,6 +33,7 @@ import { enterRoute } from "./route.ts";
 import { changeRecorder } from "./timed-change.ts";
 
 export function runAttempt({ services, systems, state, tx, mode, preparing }: Run): Outcome | Promise<Outcome> {
+  if (state.parts !== undefined) for (const part of state.parts) part.end = undefined;
   const place = enterRoute(services, tx, state);
   if (place !== undefined) return { kind: "restart", reason: "moved", place };
   const { target, bearer, nowMs } = identify(services, tx, state, mode);
@@ -98,7 +99,7 @@ async function serve(attempt: Attempt): Promise<Outcome> {
     return { kind: "effect", target, asked, context: SystemContext.of(context), origin, record };
   }
   if (target.kind === "system" && target.declared?.batch === "writes")
-    SystemContext.of(context).writeAll = (writes) => writeAll(attempt, writes);
+    SystemContext.of(context).batchOf = (writes, author) => new BatchOfWrites(attempt, writes, author);
   if (attempt.preparing) return prepare(attempt, admitted);
   await NEXT_STAGE;
   return await handle(attempt, admitted);

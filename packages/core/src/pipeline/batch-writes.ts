@@ -1,85 +1,156 @@
 /** The writes of a batch. Each passes the stages of a request of its own, and all share one transaction. */
-import { callOf, type JsonObject, LogicalError, refused, runCall } from "@strongroom/logical";
+import { callOf, LogicalError, refused, runCall } from "@strongroom/logical";
+import { type Gate, includesGate, joinedGate } from "@strongroom/policy";
+import { equalBytes } from "@strongroom/runtime";
 import { AuditTrail } from "../audit/audit-trail.ts";
 import { enterNamespace } from "../common/namespace.ts";
+import type { ApprovedAuthor, BatchWrite, WriteBatch } from "../endpoint/batch-writer.ts";
 import { approvalRequired, PermissionDeniedError } from "../request/errors.ts";
-import type { CoreResult } from "../request/request.ts";
+import type { CoreRequest, CoreResult } from "../request/request.ts";
 import { engineResult } from "../request/result.ts";
 import { admit, noHandler } from "./admit.ts";
+import { requireMayWait } from "./gate.ts";
 import { identify } from "./identify.ts";
-import { authorize } from "./permit.ts";
+import { authorize, type Permit } from "./permit.ts";
 import { checkRate } from "./rate-limit.ts";
 import { RequestBody } from "./request-body.ts";
 import type { Attempt, RequestState } from "./request-state.ts";
-import { resolve } from "./resolve.ts";
+import { type Resolved, resolve } from "./resolve.ts";
 import { enterRoute, routeTo } from "./route.ts";
 import { servedPlace } from "./served-place.ts";
 
-/** The token in each namespace. No write of a batch changes it, but after the first one its caches would be bypassed. */
-type Bearers = Map<RequestState["namespace"], Attempt["bearer"]>;
+/** A write that its policies allow, perhaps only with approval. */
+interface Authorized {
+  readonly attempt: Attempt;
+  readonly resolved: Resolved;
+  readonly permit: Permit;
+}
 
 const ABANDONED = refused("the write was not made, because its batch has failed");
 
-/** Throws the error of the first write that is refused, and the transaction then commits nothing. */
-export async function writeAll(batch: Attempt, writes: ReadonlyMap<string, JsonObject>): Promise<CoreResult[]> {
-  const { services, systems, state: whole, tx, meter } = batch;
-  const { body: _, idempotencyKey: __, ...shared } = whole.request;
-  const announce = services.mounts.recordings.gather(tx, batch.nowMs);
-  const results: CoreResult[] = [];
-  const bearers: Bearers = new Map();
-  whole.parts ??= [];
-  for (const part of whole.parts) part.end = undefined;
-  for (const [path, body] of writes) {
-    await meter.pacer.startStage("handler");
-    const number = results.length + 1;
-    let part = whole.parts[number - 1];
-    try {
-      const sent = { ...shared, id: `${shared.id}.${number}`, path, query: new Map(), via: shared.path };
-      const route = routeTo(systems, sent, servedPlace(services, tx, services.namespaces.tree(tx, "read"), sent));
-      if (part === undefined) {
-        part = { ...whole, ...route, body: RequestBody.of(body), trail: new AuditTrail(services, route.request) };
-        whole.parts.push(part);
-        checkRate(services, part);
-      }
-      // A write counts once, however often the transaction runs.
-      if (part.charged?.refusal !== undefined) throw part.charged.refusal;
-      part.end = { result: await write({ ...batch, state: Object.assign(part, route) }, bearers) };
-      results.push(part.end.result);
-    } catch (error) {
-      if (part !== undefined) part.end = { error };
-      throw naming(error, `write ${number}: ${path}`);
-    } finally {
-      meter.pacer.endStage();
-      enterNamespace(tx, whole.namespace);
-    }
+export class BatchOfWrites implements WriteBatch {
+  readonly #batch: Attempt;
+  readonly #writes: readonly BatchWrite[];
+  readonly #author: ApprovedAuthor | undefined;
+  /** The token in each namespace. No write of a batch changes it, but after the first one its caches would be bypassed. */
+  readonly #bearers = new Map<RequestState["namespace"], Attempt["bearer"]>();
+
+  constructor(batch: Attempt, writes: readonly BatchWrite[], author: ApprovedAuthor | undefined) {
+    this.#batch = batch;
+    this.#writes = writes;
+    this.#author = author;
   }
-  announce();
-  for (const { trail } of whole.parts) await trail.written();
-  return results;
+
+  async gate(): Promise<Gate | undefined> {
+    return joinedGate(await this.#each(({ permit }) => (permit.kind === "gated" ? permit.gate : undefined)));
+  }
+
+  async write(passed?: Gate): Promise<CoreResult[]> {
+    const { services, state, tx, nowMs } = this.#batch;
+    const announce = services.mounts.recordings.gather(tx, nowMs);
+    const results = await this.#each((authorized) => write(authorized, passed));
+    announce();
+    for (const { trail } of state.parts ?? []) await trail.written();
+    return results;
+  }
+
+  async hold<T extends { readonly result: CoreResult }>(gate: Gate, store: (request: CoreRequest) => T): Promise<T> {
+    const { services, state, tx } = this.#batch;
+    requireMayWait(state.request, gate);
+    const held = store(state.request);
+    for (const part of state.parts ?? []) {
+      await tx.pacer.step(part.write?.body.bytes().length);
+      part.trail.setHeld(true);
+      part.trail.request(services.auditTable.settings(tx));
+      part.end = held;
+    }
+    for (const { trail } of state.parts ?? []) await trail.written();
+    return held;
+  }
+
+  /** Authorizes the writes in their order, and runs `step` after each. */
+  async #each<T>(step: (authorized: Authorized) => T | Promise<T>): Promise<T[]> {
+    const { state: whole, tx, meter } = this.#batch;
+    const results: T[] = [];
+    for (const [index, given] of this.#writes.entries()) {
+      await meter.pacer.startStage("handler");
+      try {
+        results.push(await step(this.#authorize(this.#partOf(given, index), given)));
+      } catch (error) {
+        const part = whole.parts?.[index];
+        if (part !== undefined) part.end = { error };
+        throw naming(error, `write ${index + 1}: ${given.path}`);
+      } finally {
+        meter.pacer.endStage();
+        enterNamespace(tx, whole.namespace);
+      }
+    }
+    return results;
+  }
+
+  /** Returns the state of a write, which outlasts a run of the transaction. */
+  #partOf(given: BatchWrite, index: number): RequestState {
+    const { services, systems, state: whole, tx } = this.#batch;
+    const { path, operation, body } = given;
+    const shared = this.#sharedRequest();
+    const own = { id: `${shared.id}.${index + 1}`, operation, path, query: new Map(), via: shared.path };
+    const sent = { ...shared, ...own, ...(operation === "patch" && { contentType: "application/merge-patch+json" }) };
+    const route = routeTo(systems, sent, servedPlace(services, tx, services.namespaces.tree(tx, "read"), sent));
+    whole.parts ??= [];
+    let part = whole.parts[index];
+    if (part === undefined) {
+      part = { ...whole, ...route, body: RequestBody.of(body), trail: new AuditTrail(services, route.request) };
+      whole.parts.push(part);
+      checkRate(services, part);
+    } else if (part.write !== undefined && !equalBytes(part.write.body.bytes(), body.bytes())) {
+      part.trail.startAgain("the secret has changed, so the write starts again");
+    }
+    // A write counts once, however often the transaction runs.
+    if (part.charged?.refusal !== undefined) throw part.charged.refusal;
+    part.trail.approvedBy = this.#author?.approvedBy;
+    return Object.assign(part, route, { body: RequestBody.of(body), write: given });
+  }
+
+  #sharedRequest(): CoreRequest {
+    const { body: _body, idempotencyKey: _key, wrapTtlSeconds: _ttl, ...shared } = this.#batch.state.request;
+    if (this.#author?.bearer === undefined) return shared;
+    const { token: _token, header: _header, ...anonymous } = shared;
+    return { ...anonymous, namespace: this.#author.namespace };
+  }
+
+  #authorize(state: RequestState, { operation, refusal }: BatchWrite): Authorized {
+    const { services, tx, mode } = this.#batch;
+    enterRoute(services, tx, state);
+    const known = this.#author?.bearer ?? this.#bearers.get(state.namespace);
+    const attempt = { ...this.#batch, state, ...identify(services, tx, state, mode, known) };
+    this.#bearers.set(state.namespace, attempt.bearer);
+    if (attempt.target !== undefined && attempt.target.kind !== "engine") throw notBatchable();
+    const resolved = resolve(attempt, operation);
+    const permit = authorize(attempt, resolved);
+    if (refusal !== undefined) throw refusal;
+    return { attempt, resolved, permit };
+  }
 }
 
 /** Records the outcome of each write, once. After a `failure` it returns the error to send. */
 export async function auditParts(whole: RequestState, failure?: { readonly error: unknown }): Promise<unknown> {
   const parts = whole.parts?.splice(0) ?? [];
   const hasCulprit = parts.some(({ end }) => end !== undefined && "error" in end);
-  const recorded = parts.map(({ trail, end = { result: { kind: "empty" } } }) => {
-    if (failure === undefined) return trail.response("result" in end ? end.result : { kind: "empty" }, undefined, true);
-    return trail.refusal("error" in end ? end.error : hasCulprit ? ABANDONED : failure.error, whole.tookEffect);
+  const recorded = parts.map(({ trail, end }) => {
+    if (end !== undefined && "error" in end) return trail.refusal(end.error, whole.tookEffect);
+    if (failure !== undefined || end === undefined)
+      return trail.refusal(failure === undefined || hasCulprit ? ABANDONED : failure.error, whole.tookEffect);
+    return trail.response(end.result, end.result.kind === "data" ? end.result.wrap : undefined, true);
   });
   whole.meter?.audited(parts.reduce((sum, { trail }) => sum + trail.bytes, 0));
   await Promise.all(recorded);
   return failure?.error;
 }
 
-async function write(batch: Attempt, bearers: Bearers): Promise<CoreResult> {
-  const { services, state, tx, mode } = batch;
-  enterRoute(services, tx, state);
-  const attempt = { ...batch, ...identify(services, tx, state, mode, bearers.get(state.namespace)) };
-  bearers.set(state.namespace, attempt.bearer);
-  if (attempt.target !== undefined && attempt.target.kind !== "engine") throw notBatchable();
-  const resolved = resolve(attempt, "update");
-  const permit = authorize(attempt, resolved);
-  if (permit.kind === "gated") throw approvalRequired(permit.gate);
+async function write({ attempt, resolved, permit }: Authorized, passed: Gate | undefined): Promise<CoreResult> {
+  const { services, state, tx } = attempt;
+  if (permit.kind === "gated" && !includesGate(passed, permit.gate)) throw approvalRequired(permit.gate);
+  state.trail.setHeld(false);
   state.trail.request(services.auditTable.settings(tx));
   const admitted = admit(attempt, resolved, permit);
   if (admitted === undefined) throw noHandler(state.request.path);
@@ -88,7 +159,9 @@ async function write(batch: Attempt, bearers: Bearers): Promise<CoreResult> {
   const response = await runCall(callOf(target.match, asked), context);
   if (response.kind === "not-found") throw refused("there is no such secret");
   tx.requireRoom();
-  return engineResult(response, target.mount.type);
+  const result = engineResult(response, target.mount.type);
+  state.end = { result };
+  return result;
 }
 
 function notBatchable(): LogicalError {

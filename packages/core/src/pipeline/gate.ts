@@ -1,11 +1,13 @@
 /** The stage for a request that a gate on its path or on its effect has stopped (ADR 65). */
 import { type Call, callOf, effectOf, type LogicalError } from "@strongroom/logical";
+import type { Gate } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
 import type { Requester } from "../endpoint/gatekeeper.ts";
 import type { CoreServices } from "../endpoint/services.ts";
 import { SystemContext } from "../endpoint/system-context.ts";
 import type { Target } from "../endpoint/target.ts";
 import { approvalRequired } from "../request/errors.ts";
+import type { CoreRequest } from "../request/request.ts";
 import { type Admitted, admit, noHandler } from "./admit.ts";
 import { grant } from "./answer.ts";
 import { callHandler, prepare, unmetNeed } from "./handler.ts";
@@ -25,8 +27,7 @@ export function atGate(attempt: Attempt, resolved: Resolved, permit: Gated): Out
   const { services, state, tx, mode } = attempt;
   const { request, once } = state;
   const { gate, asked } = permit;
-  const mayWait = request.mayWait && !request.batch && !request.header?.(GATE_HEADER).includes("refuse");
-  if (request.approved === undefined && !mayWait) throw approvalRequired(gate);
+  if (request.approved === undefined) requireMayWait(request, gate);
   const admitted = admit(attempt, resolved, permit);
   if (admitted === undefined) throw noHandler(request.path);
   const gated = { ...requesterOf(attempt), gate, request, target: admitted.target, asked };
@@ -46,6 +47,11 @@ export function atGate(attempt: Attempt, resolved: Resolved, permit: Gated): Out
   const held = services.gatekeeper.hold(gated);
   once?.store(tx, held.result);
   return { kind: "answer", ...held };
+}
+
+/** Throws `PermissionDeniedError` unless the client can take a wrapping token in place of its response. */
+export function requireMayWait({ mayWait, batch, header }: CoreRequest, gate: Gate): void {
+  if (!mayWait || batch || header?.(GATE_HEADER).includes("refuse")) throw approvalRequired(gate);
 }
 
 /** Runs the handler as if the request were approved, so that no approver is asked for what it would refuse. */

@@ -2,6 +2,7 @@
 
 export { requestCommands } from "./request-commands.ts";
 export {
+  affectedSecrets,
   atObject,
   type InspectedWrite,
   type InspectorServices,
@@ -9,6 +10,7 @@ export {
   type StoredObject,
   sourceOf,
   storedObject,
+  storedResponse,
   storedRows,
   systemContextOf,
 } from "./stored-object.ts";

@@ -4,6 +4,7 @@ import type { OtherPaths } from "@strongroom/logical";
 import type { CompiledAcl } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import type { CoreServices } from "../endpoint/services.ts";
+import { recordMove } from "../history/move-rows.ts";
 import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
 import { findMount } from "../mounts/mounts.ts";
 import { permissionIn, shows } from "../policies/permission.ts";
@@ -13,7 +14,7 @@ import type { RequestState } from "./request-state.ts";
 
 /** `loadAcl` returns the token's policies. */
 export function otherPaths(
-  services: Pick<CoreServices, "dependencies" | "mounts" | "policies" | "shares">,
+  services: Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies" | "shares">,
   tx: Transaction,
   mode: Mode,
   loadAcl: AclSource,
@@ -29,6 +30,7 @@ export function otherPaths(
   };
   return {
     recordRead: (path) => (state.isRehearsal ? undefined : state.trail.read(path)),
+    recordMove: (move, nowMs) => recordMove(services.identities.rows, tx, move, nowMs),
     mountWith: (uuid) => mounts.finder(tx)(uuid),
     permission(path, capability) {
       const permission = permissionIn(acl(), path, capability, state.approval);

@@ -63,7 +63,7 @@ export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Q
   const showsKey =
     operation === "list" && target && authorization ? keyFilter(attempt, target, authorization) : undefined;
   if (!recovers) trail.operation = operation;
-  if (target?.kind !== "system" || target.declared?.batch !== "writes") trail.body = body;
+  if (target?.kind !== "system" || target.declared?.omitsAuditedBody !== true) trail.body = body;
   trail.grantedBy = authorization?.grantedBy ?? [];
   requireMove(attempt);
   const allowed = { ...asked, operation, body };

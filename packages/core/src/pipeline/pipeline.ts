@@ -232,10 +232,12 @@ export class Pipeline {
   async #afterTransaction(state: RequestState, outcome: Exclude<Outcome, Restart>): Promise<CoreResult> {
     await state.trail.written();
     switch (outcome.kind) {
-      case "answer":
+      case "answer": {
         state.trail.isCommitted = state.changes;
-        await outcome.afterCommit?.(this.#commands(state), state.revision);
-        return outcome.result;
+        const warnings: string[] = [];
+        await outcome.afterCommit?.(this.#commands(state), state.revision, (texts) => warnings.push(...texts));
+        return withLateWarnings(outcome.result, warnings);
+      }
       case "effect":
         state.tookEffect ||= state.changes;
         return runEffect(state, outcome, this.#commands(state), this.#services.wrapper);
@@ -270,4 +272,11 @@ function withRouteFromState(error: unknown): unknown {
   if (!(error instanceof LogicalError) || error.fromState) return error;
   if (error.code !== "unsupported_path" && error.code !== "unsupported_operation") return error;
   return new LogicalError(error.code, error.message, { fromState: true, cause: error });
+}
+
+/** A response without content needs a body for its warnings. Only the server's own endpoints work after their commit. */
+function withLateWarnings(result: CoreResult, warnings: readonly string[]): CoreResult {
+  if (warnings.length === 0) return result;
+  if (result.kind === "empty") return { kind: "data", status: 200, data: null, mountType: "system", warnings };
+  return result.kind === "data" ? { ...result, warnings: [...(result.warnings ?? []), ...warnings] } : result;
 }

@@ -5,6 +5,7 @@ import { present } from "@strongroom/runtime";
 import type { Revision, Transaction } from "@strongroom/storage";
 import type { Meter } from "../budgets/meter.ts";
 import type { WorkPacer } from "../budgets/work-pacer.ts";
+import type { BatchWrite } from "../endpoint/batch-writer.ts";
 import type { CoreServices } from "../endpoint/services.ts";
 import type { SystemBackend } from "../endpoint/system-path.ts";
 import type { Target } from "../endpoint/target.ts";
@@ -43,6 +44,8 @@ export interface RequestState extends RoutedRequest {
   charged?: { readonly limitName: string; refusal?: Error };
   /** The writes of a batch that any run has reached. */
   parts?: RequestState[];
+  /** Such a write as the last run has made it. */
+  write?: BatchWrite;
   /** How the last run of such a write has ended. */
   end?: { readonly result: CoreResult } | { readonly error: unknown } | undefined;
   /** The response before wrapping. */

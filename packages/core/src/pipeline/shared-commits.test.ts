@@ -1,6 +1,6 @@
 /** Whole requests that wait for one row, and share its commits (ADR 111). */
 import type { Operation } from "@strongroom/logical";
-import { bodyOf, openCluster, wireCode } from "@strongroom/system/testing";
+import { bodyOf, type MemoryCluster, openCluster, wireCode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 
 type Request = readonly [Operation, string, object?];
@@ -18,6 +18,18 @@ async function scene() {
     "auth/approle/role/app": { role_id: "app", secret_id_num_uses: 15 },
   });
   return { cluster, ann };
+}
+
+/** Max shares `lent/` while he is on call. Returns the path of his membership, and a token that has the share and no entity. */
+async function lend(cluster: MemoryCluster): Promise<{ membership: string; borrower: string }> {
+  const borrower = await cluster.token("borrows", { other: "read" });
+  await cluster.policy("all", { "*": "create read update patch delete list scan" });
+  const max = await cluster.person("max");
+  const group = await cluster.write<{ id: string }>("identity/group/name/on-call", { policies: ["all"] });
+  const membership = `identity/membership/${group.id}/${max.id}`;
+  await cluster.write(membership, { ttl: 3600 });
+  await cluster.write("sys/shares/secret/lent/viewer:policy:borrows", {}, { token: max.token });
+  return { membership, borrower };
 }
 
 const RIGHTS: Request = ["update", "sys/capabilities", { token: "TOKEN", path: "secret/data/a" }];
@@ -48,6 +60,10 @@ const CACHED: Readonly<Record<string, readonly [Request, Request]>> = {
   "a group": [["update", "identity/group/name/team", { policies: ["reads"] }], RIGHTS],
   "a policy": [["update", "sys/policies/acl/own", { policy: 'path "*" { capabilities = ["read"] }' }], RIGHTS],
   "a share": [["update", "sys/shares/secret/viewer:ann"], RIGHTS],
+  "the timed access behind a share": [
+    ["delete", "MEMBERSHIP"],
+    ["update", "sys/capabilities", { token: "BORROWER", path: "secret/data/lent/a" }],
+  ],
   "the mounts": [
     ["update", "sys/mounts/new", { type: "kv" }],
     ["read", "sys/mounts"],
@@ -72,11 +88,13 @@ describe("a request in line behind a change", () => {
     async (_, [change, question]) => {
       const { cluster, ann } = await scene();
       const { store } = cluster;
+      const { membership, borrower } = await lend(cluster);
       // All requests of a counted token write its row.
       const { token: counted } = await cluster.createToken({ policies: ["root"], num_uses: 100 });
       const send = async ([operation, path, fields]: Request, token = counted) => {
-        const body = fields && JSON.parse(JSON.stringify(fields).replace("TOKEN", ann.token));
-        const result = cluster.call(operation, path, { token, body });
+        const body =
+          fields && JSON.parse(JSON.stringify(fields).replace("TOKEN", ann.token).replace("BORROWER", borrower));
+        const result = cluster.call(operation, path.replace("MEMBERSHIP", membership), { token, body });
         const code = await wireCode(result);
         return code === "ok" ? bodyOf(await result) : code;
       };

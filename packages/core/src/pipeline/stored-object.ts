@@ -3,6 +3,7 @@
  * not audited. All functions need a transaction in the namespace of the target, which has not written yet.
  */
 import {
+  type AffectedSecret,
   callOf,
   effectOf,
   encodeJson,
@@ -10,6 +11,7 @@ import {
   type JsonNode,
   type JsonObject,
   LogicalError,
+  type LogicalRequest,
   type LogicalStorage,
   type Operation,
   parseJson,
@@ -100,19 +102,46 @@ export async function sourceOf(
   return settings.flatMap(({ key, value }) => (computed.includes(key) ? [] : [key, fromUtf8(value.bytes())]));
 }
 
+/** Returns the secrets that a write adds, changes or removes as a whole. Undefined unless its route declares them. */
+export async function affectedSecrets(
+  write: InspectedWrite,
+  request: Pick<LogicalRequest, "operation" | "body" | "query">,
+): Promise<readonly AffectedSecret[] | undefined> {
+  const { services, target, tx } = write;
+  if (target.kind !== "engine" || target.match === undefined) return undefined;
+  const fields = fieldsOf(target.match, request);
+  const secrets = await target.match.route.comparison?.secrets?.(
+    engineContext(write, target),
+    fields,
+    request.operation,
+  );
+  services.dependencies.barrier.answeredList(tx);
+  return secrets;
+}
+
 /** `watch` gets the path of each row that an engine reads. */
 export async function storedObject(write: InspectedWrite, watch?: Watch): Promise<StoredObject> {
+  const response = await storedResponse(write, new Map(), watch);
+  return typeof response === "string" ? response : response.isFound ? response.data : "absent";
+}
+
+/** Works like `storedObject` for a read with a query, and keeps the body of a 404, such as the number of a deleted version. */
+export async function storedResponse(
+  write: InspectedWrite,
+  query: CoreRequest["query"],
+  watch?: Watch,
+): Promise<{ readonly isFound: boolean; readonly data: JsonNode } | "absent" | "unknown"> {
   const { target, request, bearer } = write;
   if (!hasPlainRead(target)) return "unknown";
   const { id, remoteAddress } = request;
-  const read = { id, remoteAddress, path: target.below, query: new Map(), caller: callerOf(bearer) };
+  const read = { id, remoteAddress, path: target.below, query, caller: callerOf(bearer) };
   try {
     const call = callOf(target.match, { ...read, operation: "read", body: undefined, contentType: undefined });
     const context = target.kind === "engine" ? engineContext(write, target, watch) : systemContextOf(write);
     const response = await runCall(call, context);
     if (response.kind === "not-found" || response.kind === "empty") return "absent";
     if (response.kind !== "data" || response.lease !== undefined) return "unknown";
-    return response.status === 404 ? "absent" : parseJson(encodeJson(response.data), LIMITS).root;
+    return { isFound: response.status !== 404, data: parseJson(encodeJson(response.data), LIMITS).root };
   } catch (error) {
     if (error instanceof LogicalError || error instanceof PermissionDeniedError) return "unknown";
     throw error;
@@ -138,12 +167,13 @@ export async function storedRows(write: InspectedWrite, target: EngineTarget): P
 export function mayRead(
   { services, tx, bearer, target, request }: InspectedWrite,
   systems: readonly SystemBackend[],
+  query?: CoreRequest["query"],
 ): boolean {
   const path = aclPathOf(target, request.path, (mount) => services.mounts.storage(tx, mount));
   const acl = services.policies.aclWith(tx, bearer.entry, bearer.identity, "read");
   const namespace = namespaceOf(tx);
   const home = enclosingOwner(namespace, bearer.entry);
-  if (home === undefined || acl.checkParameters({ ...path, operation: "read" }, undefined).outcome !== "allowed")
+  if (home === undefined || acl.checkParameters({ ...path, operation: "read" }, query).outcome !== "allowed")
     return false;
   return (
     acl.gateOn(effectPathsOf({ services, systems, tx, home }, { namespace, target, operation: "read" })) === undefined

@@ -19,7 +19,7 @@ import {
   type TemplateSelector,
 } from "@strongroom/policy";
 import { fromHex, fromUtf8, toHex, utf8 } from "@strongroom/runtime";
-import type { Invalidation, Transaction } from "@strongroom/storage";
+import { clusterVersionOf, type Invalidation, type Transaction } from "@strongroom/storage";
 import { noteEnd } from "../common/access-end.ts";
 import {
   type Epoch,
@@ -40,18 +40,24 @@ import {
   ROOT_NAMESPACE,
 } from "../common/namespace.ts";
 import { folderPages } from "../common/pages.ts";
-import { StateCache } from "../common/state-cache.ts";
+import { ANY_SNAPSHOT, StateCache } from "../common/state-cache.ts";
 import { type BarrierViews, scopesOf } from "../common/system-scope.ts";
 import type { Identities } from "../identity/identities.ts";
 import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import { allPolicies } from "../identity/token-identity.ts";
 import { isOversized, OVERSIZED_ACL, weightOfAcl, weightOfPolicies } from "./policy-size.ts";
 
+/** The cluster version from which a new policy differs from an earlier one of its name. */
+export const INCARNATIONS = 12;
+
 const DIRECTORY = "core/policies/acl";
 const ROW = new JsonRow<StoredPolicy>("a policy's row", {
-  version: 2,
-  older: { 1: (stored) => stored as StoredPolicy },
-  versionOf: ({ expiresMs }) => (expiresMs === undefined ? 1 : 2),
+  version: 3,
+  older: { 1: (stored) => stored as StoredPolicy, 2: (stored) => stored as StoredPolicy },
+  versionOf({ expiresMs, incarnation }) {
+    if (incarnation !== undefined) return 3;
+    return expiresMs === undefined ? 1 : 2;
+  },
 });
 const NAMES_A_PAGE = 256;
 /** Limit for the cached sets of policies, and for the sets with template values, whatever clients do. Large ones count as several. */
@@ -65,7 +71,12 @@ interface StoredPolicy {
   readonly text: string;
   /** The log time from which the policy counts as deleted. */
   readonly expiresMs?: number | undefined;
+  /** The applied index at its creation. Missing for a built-in policy, and for one from before cluster version 12. */
+  readonly incarnation?: number | undefined;
 }
+
+/** Identifies a policy that is in force, and says how long it stays so. */
+export type PolicyLife = Omit<StoredPolicy, "text">;
 
 interface PolicySet extends Stamp {
   /** The earliest expiry of the policies, if one has any. */
@@ -207,8 +218,7 @@ export class PolicyStore {
     if (acl === undefined) {
       if (set.policies === undefined) return OVERSIZED_ACL;
       acl = compileAcl(set.policies, identity, prefix);
-      // A transaction's own writes are not committed yet.
-      if (!tx.dirty) this.#acls.fill(key, tx, acl, weightOfAcl(acl, set.policies));
+      this.#acls.fill(key, tx, acl, weightOfAcl(acl, set.policies));
     }
     if (holder === undefined || acl.root || this.#shares === undefined) return acl;
     return this.#shares.extend(tx, acl, { home, policies: names, identity: holder }, mode);
@@ -243,6 +253,11 @@ export class PolicyStore {
     return BUILT_IN_POLICIES.has(name) || this.#inForce(tx, name) !== undefined;
   }
 
+  /** Undefined if no policy of this name is in force. */
+  lifeOf(tx: Transaction, name: string): PolicyLife | undefined {
+    return BUILT_IN_POLICIES.has(name) ? {} : this.#inForce(tx, name);
+  }
+
   /** All names except those that cannot be assigned to tokens, in order; `root` is last, as in Vault. */
   async list(tx: Transaction): Promise<readonly string[]> {
     const stored = await this.#view(tx).list(`${DIRECTORY}/`);
@@ -270,7 +285,9 @@ export class PolicyStore {
   put(tx: Transaction, name: string, text: string, expiresMs?: number): Policy {
     if (isImmutablePolicy(name)) throw invalid(`cannot update ${JSON.stringify(name)} policy`);
     const policy = parsePolicy(name, text);
-    this.#view(tx).put(pathOf(name), ROW.encode({ text, expiresMs }));
+    const { incarnation } =
+      this.lifeOf(tx, name) ?? (clusterVersionOf(tx) >= INCARNATIONS ? { incarnation: tx.appliedIndex } : {});
+    this.#view(tx).put(pathOf(name), ROW.encode({ text, expiresMs, incarnation }));
     this.#raise(tx, name);
     return policy;
   }
@@ -321,7 +338,7 @@ export class PolicyStore {
       epochs: [...policyEpochs, ...lineageEpochs(namespaceOf(tx))],
       currentAt: tx.appliedIndex,
     };
-    if (!tx.dirty) this.#sets.fill(key, tx, set, weightOfPolicies(policies ?? []));
+    this.#sets.fill(key, tx, set, weightOfPolicies(policies ?? []));
     return set;
   }
 
@@ -356,7 +373,7 @@ export class PolicyStore {
     const known = this.#shared.get(tx, key)?.deref();
     if (known?.text === text) return known;
     const policy = parsePolicy(name, text);
-    this.#shared.fill(key, { appliedIndex: 0 }, new WeakRef(policy));
+    this.#shared.fill(key, ANY_SNAPSHOT, new WeakRef(policy));
     return policy;
   }
 

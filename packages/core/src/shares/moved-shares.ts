@@ -17,7 +17,7 @@ import type { Transaction } from "@strongroom/storage";
 import type { Mounts } from "../mounts/mounts.ts";
 import { permissionIn } from "../policies/permission.ts";
 import type { PolicyStore } from "../policies/policy-store.ts";
-import type { Share } from "./share-rows.ts";
+import { isSameShare, type Share } from "./share-rows.ts";
 import { rulesOfRole } from "./share-rules.ts";
 import type { ShareStore } from "./share-store.ts";
 import {
@@ -81,7 +81,7 @@ export async function escapedPolicies(
   ends: Ends,
   shares: readonly Reach[],
 ): Promise<readonly string[]> {
-  const giving = shares.filter(({ role }) => role !== "approver");
+  const giving = shares.filter(givesAccess);
   if (giving.length === 0) return [];
   const escaped: string[] = [];
   const mount = parsePattern(`${ends.from.mount.entry.path}*`);
@@ -111,7 +111,7 @@ export async function planShareMove(
   const isNew = ({ role, mountUuid, folder }: Share): boolean =>
     role !== "approver" && !(mountUuid === move.from.mountUuid && from.folder.startsWith(folder));
   if (move.isCopy) {
-    const giving = (await shares.reaching(tx, to)).filter(({ role }) => role !== "approver");
+    const giving = (await shares.reaching(tx, to)).filter(givesAccess);
     // The original keeps the rules for its changes.
     const readers = giving.map(({ folder }): Reach => ({ role: "viewer", folder }));
     const opens = giving.some(isNew) || (await escapedPolicies(services, tx, { from, to }, readers)).length > 0;
@@ -123,8 +123,9 @@ export async function planShareMove(
     obstacles.push({ text: `${pathOfFolder(to)} has other secrets.`, holdsShares: true });
   const warnings = obstacles.map(({ text }) => text);
   // A client that may list the shares names them itself.
-  if (awaiting.some(isNew) && !seesShares(mover(), from))
-    warnings.push(`Other shares give access to the moved secrets at ${pathOfFolder(to)}.`);
+  const around = await shares.around(tx, from);
+  const isBlind = around.length + moving.length + awaiting.length > 0 && !seesShares(mover(), from);
+  if (isBlind) warnings.push(...changedSurroundings({ from, to }, { around, awaiting }));
   return async () => {
     const stay = `The shares and approvers of ${pathOfFolder(from)} have not moved. \`strongroom kv move -shares=only\` moves them.`;
     if (obstacles.some(({ holdsShares }) => holdsShares)) return [[...warnings, stay].join(" ")];
@@ -133,8 +134,40 @@ export async function planShareMove(
       shares.add(tx, present(arriving[index], "each share arrives"));
       await tx.pacer.step();
     }
-    return warnings;
+    return isBlind ? [...warnings, ...movedAlong({ from, to }, moving)] : warnings;
   };
+}
+
+/** Says which shares and approvers the secrets leave and meet, without a name of a holder. */
+function changedSurroundings(
+  { from, to }: Ends,
+  { around, awaiting }: Record<"around" | "awaiting", readonly Share[]>,
+): readonly string[] {
+  const [source, target] = [pathOfFolder(from), pathOfFolder(to)];
+  const only = (some: readonly Share[], others: readonly Share[]) =>
+    some.filter((share) => !others.some((other) => isSameShare(share, other)));
+  const [left, met] = [only(around, awaiting), only(awaiting, around)];
+  return [
+    ...(left.some(givesAccess) ? [`The shares of a folder above ${source} do not reach ${target}.`] : []),
+    ...(met.some(givesAccess) ? [`Other shares give access to the moved secrets at ${target}.`] : []),
+    ...(met.every(givesAccess) ? [] : [`Other approvers protect the moved secrets at ${target}.`]),
+  ];
+}
+
+/** Says what has gone along with a folder, without a name of a holder. */
+function movedAlong({ from, to }: Ends, moving: readonly Share[]): readonly string[] {
+  const [source, target] = [pathOfFolder(from), pathOfFolder(to)];
+  const protection = `The protection in ${source} has moved to ${target}. Later secrets in ${source} do not have it.`;
+  return [
+    ...(moving.some(givesAccess)
+      ? [`The shares of ${source} have moved along, and now give access to ${target}.`]
+      : []),
+    ...(moving.every(givesAccess) ? [] : [protection]),
+  ];
+}
+
+function givesAccess({ role }: Reach): boolean {
+  return role !== "approver";
 }
 
 /** Serves both a move and its plan. `arriving` are the `moving` shares at their new paths, and `awaiting` reach the destination already. */
@@ -153,7 +186,7 @@ export async function judgeMove(
   const obstacles: Obstacle[] = [];
   const hold = (text: string) => obstacles.push({ text, holdsShares: true });
   const refusal = arriving.map(({ folder }) => whyUnshareable({ ...to, folder })).find(Boolean);
-  const giving = arriving.filter(({ role }) => role !== "approver");
+  const giving = arriving.filter(givesAccess);
   if (refusal !== undefined) hold(`${target} cannot be shared: ${refusal}.`);
   else if (arriving.length > 0 && (await exceed(tx, arriving, to, mover())))
     hold(`The shares of ${source} would give more at the destination than this token has.`);

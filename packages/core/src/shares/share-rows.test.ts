@@ -1,6 +1,6 @@
 import { utf8 } from "@strongroom/runtime";
 import { describe, expect, it } from "vitest";
-import { approversIn, deleteShare, readShare, type Share, sharesOf, writeShare } from "./share-rows.ts";
+import { approversIn, deleteShare, originOf, type Share, sharesOf, writeShare } from "./share-rows.ts";
 
 const holder = { kind: "entity", id: "ann", name: "ann" } as const;
 const SHARE: Share = { mountUuid: "m", folder: "a/", role: "viewer", holder };
@@ -50,8 +50,8 @@ describe("the rows of shares", () => {
       ),
     );
     expect(() => writeShare(storage, SHARE, MOUNTS)).toThrow("a holder can have at most 1000");
-    expect(readShare(storage, old).origin).toEqual({ role: "giver" });
+    expect(originOf(storage, old)).toEqual({ role: "giver" });
     writeShare(storage, SHARE, new Set(["m"]));
-    expect([sharesOf(storage, holder).length, readShare(storage, old).origin]).toEqual([1000, undefined]);
+    expect([sharesOf(storage, holder).length, originOf(storage, old)]).toEqual([1000, undefined]);
   });
 });

@@ -1,37 +1,42 @@
 /** The rows of shares, in the identity store of their namespace. docs/formats/shares.md lists them. */
 import { createHash } from "node:crypto";
 import type { BarrierView } from "@strongroom/barrier";
-import { JsonRow, type LogicalStorage, type MembershipBound, type Origin, refused } from "@strongroom/logical";
+import { JsonRow, type LogicalStorage, type Origin, refused } from "@strongroom/logical";
 import type { ShareHolder } from "@strongroom/policy";
 import { folderPages } from "../common/pages.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
+import type { Terms } from "./share-terms.ts";
 
 /** The cluster version from which all members evaluate shares. */
 export const SHARES = 11;
 
-export interface Share {
+export interface Share extends Terms {
   readonly mountUuid: string;
   /** The path below the mount, with a slash at the end. Empty for the whole mount. */
   readonly folder: string;
   /** A folder with an approver is protected. */
   readonly role: "viewer" | "editor" | "approver";
   readonly holder: ShareHolder;
-  readonly endMs?: number | undefined;
+  /** For a holder that is a policy: its incarnation. A later policy of that name does not have the share. */
+  readonly incarnation?: number | undefined;
   /** The end in the client's spelling. Terraform would take another spelling for a change. */
   readonly endText?: string | undefined;
-  /** The timed memberships that were needed to give it. It also ends with the first of them. */
-  readonly bounds?: readonly MembershipBound[] | undefined;
   /** The indexes omit it. */
   readonly origin?: Origin | undefined;
 }
 
+type Index = { readonly shares: readonly Share[] };
 type Storage = Pick<LogicalStorage, "get" | "decoded" | "put" | "delete">;
 type HolderId = Pick<ShareHolder, "kind" | "id">;
 
 const FOLDER = "share/";
 const APPROVERS = "share-approvers";
-const ROW = new JsonRow<Share>("a share", { version: 1 });
-const INDEX = new JsonRow<{ readonly shares: readonly Share[] }>("an index of shares", { version: 1 });
+const ROW = new JsonRow<Share>("a share", { version: 2, older: { 1: (stored) => stored as Share }, versionOf });
+const INDEX = new JsonRow<Index>("an index of shares", {
+  version: 2,
+  older: { 1: (stored) => stored as Index },
+  versionOf: ({ shares }) => Math.max(1, ...shares.map(versionOf)),
+});
 const INDEXED_MAX = 1000;
 const ROWS_PER_PAGE = 256;
 
@@ -53,9 +58,9 @@ export function sharesOf(storage: Storage, holder: HolderId): readonly Share[] {
   return INDEX.readCached(storage, indexOf(holder))?.shares ?? [];
 }
 
-/** Returns the whole row of a share that an index lists. */
-export function readShare(storage: Storage, share: Share): Share {
-  return ROW.read(storage, pathOf(share)) ?? share;
+/** Returns the origin of a share that an index lists. */
+export function originOf(storage: Storage, share: Share): Origin | undefined {
+  return ROW.read(storage, pathOf(share))?.origin;
 }
 
 /** Returns the approvers of all folders, or undefined if the namespace has never had a share. */
@@ -67,23 +72,26 @@ export function approversIn(storage: Storage): readonly Share[] | undefined {
 export async function sharesAt(
   view: BarrierView,
   { mountUuid, folder }: Pick<Share, "mountUuid" | "folder">,
-  keeps: (share: Share) => boolean,
+  current: (share: Share) => readonly Share[],
   only?: "own",
 ): Promise<readonly Share[]> {
   const shares: Share[] = [];
   for await (const page of folderPages(view, `${FOLDER}${mountUuid}/${folder}${only ? "*/" : ""}`, ROWS_PER_PAGE)) {
-    shares.push(...page.map((row) => ROW.decode(row.value())).filter(keeps));
+    shares.push(...page.map((row) => ROW.decode(row.value())).flatMap(current));
     await view.pacer.step(page.length);
   }
   return shares;
 }
 
-/** Also deletes the shares of disabled mounts from the indexes that it writes. Throws `LogicalError` if one is full. */
+/**
+ * Also deletes the shares of disabled mounts and of earlier policies from the indexes that it writes. Throws `LogicalError` if
+ * one is full.
+ */
 export function writeShare(storage: Storage, share: Share, mountUuids: ReadonlySet<string>): void {
   if (approversIn(storage) === undefined) INDEX.write(storage, APPROVERS, { shares: [] });
   for (const path of indexesOf(share)) {
     const others = othersIn(storage, path, share);
-    const dead = others.find(({ mountUuid }) => !mountUuids.has(mountUuid));
+    const dead = others.find((each) => !mountUuids.has(each.mountUuid) || each.incarnation !== share.incarnation);
     // One for each write keeps the command small, and always makes room.
     if (dead !== undefined) deleteShare(storage, dead);
     else if (others.length >= INDEXED_MAX) {
@@ -110,6 +118,10 @@ export function deleteShare(storage: Storage, share: Share): void {
 export function isSameShare(a: Share, b: Share): boolean {
   const isSameHolder = a.holder.kind === b.holder.kind && a.holder.id === b.holder.id;
   return a.folder === b.folder && a.mountUuid === b.mountUuid && a.role === b.role && isSameHolder;
+}
+
+function versionOf({ incarnation, policies, shorter }: Share): number {
+  return (incarnation ?? policies ?? shorter) === undefined ? 1 : 2;
 }
 
 function othersIn(storage: Storage, index: string, share: Share): readonly Share[] {

@@ -5,28 +5,29 @@
 
 import { createHash } from "node:crypto";
 import { type CompiledAcl, mergeRules, type PathRule, RuleSet, type ShareHolder } from "@strongroom/policy";
-import type { Invalidation, Transaction } from "@strongroom/storage";
+import { clusterVersionOf, type Invalidation, type Transaction } from "@strongroom/storage";
 import { noteEnd } from "../common/access-end.ts";
 import { Epochs, lineageEpochs, mountTableEpoch, raiseEpochs, type Stamp, sharesEpoch } from "../common/epochs.ts";
-import { inNamespace, type Namespace, namespaceOf } from "../common/namespace.ts";
+import { enclosingOwner, inNamespace, type Namespace, namespaceOf } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
 import type { Bounds } from "../identity/bounds.ts";
 import { idsOf } from "../identity/entity.ts";
 import type { IdentityRows } from "../identity/identity-rows.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import { isOversized } from "../policies/policy-size.ts";
-import type { ShareSource, ShareSubject } from "../policies/policy-store.ts";
+import { INCARNATIONS, type PolicyLife, type ShareSource, type ShareSubject } from "../policies/policy-store.ts";
 import {
   approversIn,
   deleteShare,
   isSameShare,
-  readShare,
+  originOf,
   type Share,
   sharesAt,
   sharesOf,
   writeShare,
 } from "./share-rows.ts";
 import { rulesOfShares } from "./share-rules.ts";
+import { joinTerms, type PolicyBound, type Term, type Terms, termsOf } from "./share-terms.ts";
 import { isFolder, lineageOf, type SharedFolder, whyUnshareable } from "./shared-folder.ts";
 
 const CACHED_NAMESPACES = 4096;
@@ -38,15 +39,13 @@ interface ShareStoreParts {
   readonly rows: IdentityRows;
   readonly mounts: Mounts;
   readonly bounds: Bounds;
-  readonly hasPolicy: (tx: Transaction, name: string) => boolean;
+  readonly policyLife: (tx: Transaction, name: string) => PolicyLife | undefined;
   /** Returns the log time. */
   readonly nowMs: () => number;
 }
 
-type Ending = Pick<Share, "endMs" | "bounds">;
-
 /** It is outdated when the first of the shares ends. */
-interface Held extends Ending {
+interface Held extends Term {
   /** Equal for equal rules, and empty without any. */
   readonly digest: string;
 }
@@ -78,7 +77,7 @@ export class ShareStore implements ShareSource {
     if (held === undefined || rules === undefined || !this.#isInForce(tx, held)) {
       const { rulesOf, ...loaded } = this.heldBy(tx, subject);
       held = loaded;
-      if (!tx.dirty) known.held.set(acl, (known.held.get(acl) ?? new WeakMap()).set(identity, held));
+      if (!tx.seesUncommitted) known.held.set(acl, (known.held.get(acl) ?? new WeakMap()).set(identity, held));
       if (held.digest === "") return acl;
       if (!this.#isInForce(tx, held)) return this.extend(tx, acl, subject, mode);
       rules =
@@ -113,23 +112,36 @@ export class ShareStore implements ShareSource {
     const [endMs] = all.flatMap((share) => share.endMs ?? []).sort((a, b) => a - b);
     if (parts.length === 0 || isOversized(home, all.length * CHARACTERS_OF_A_SHARE))
       return { digest: "", endMs, rulesOf: () => [] };
-    const bounds = new Map(all.flatMap((share) => share.bounds ?? []).map((each) => [JSON.stringify(each), each]));
     const content = JSON.stringify(parts.map(({ mount, ...rest }) => [mount.entry.path, mount.entry.options, rest]));
     return {
       digest: createHash("sha256").update(content).digest("hex"),
       endMs,
-      bounds: bounds.size === 0 ? undefined : [...bounds.values()],
+      bounds: distinct(all.flatMap((share) => share.bounds ?? [])),
+      policies: distinct(all.flatMap((share) => share.policies ?? [])),
       rulesOf: () => parts.flatMap(rulesOfShares),
     };
   }
 
   /** Returns the shares that are stored for exactly this holder, in the transaction's namespace. */
   of(tx: Transaction, holder: Pick<ShareHolder, "kind" | "id">): readonly Share[] {
-    return sharesOf(this.#parts.rows.view(tx), holder).filter((share) => this.#isInForce(tx, share));
+    return sharesOf(this.#parts.rows.view(tx), holder).flatMap((share) => this.#current(tx, share));
   }
 
   withOrigin(tx: Transaction, share: Share): Share {
-    return readShare(this.#parts.rows.view(tx), share);
+    return { ...share, origin: originOf(this.#parts.rows.view(tx), share) };
+  }
+
+  /** Returns the time at which a share stops giving access unless something changes. It is infinite for a lasting one. */
+  endOf(tx: Transaction, share: Share): number {
+    const { kind, id } = share.holder;
+    const holderMs = kind === "policy" ? this.#parts.policyLife(tx, id)?.expiresMs : undefined;
+    return Math.min(holderMs ?? Infinity, Math.max(...termsOf(share).map((term) => this.#endOfTerm(tx, term))));
+  }
+
+  /** Works like `joinTerms`, but leaves out what a member of the cluster would ignore. */
+  join(tx: Transaction, terms: readonly Term[]): Terms {
+    const joined = joinTerms(terms);
+    return clusterVersionOf(tx) >= INCARNATIONS ? joined : { ...joined, policies: undefined, shorter: undefined };
   }
 
   /** Returns the shares of a folder, with those of its subfolders unless `only` is set. Guarded. */
@@ -137,12 +149,17 @@ export class ShareStore implements ShareSource {
     this.#epochs.guard(tx, sharesEpoch(namespaceOf(tx).id));
     if (!this.isUsed(tx, namespaceOf(tx)) || whyUnshareable({ mount, folder }) !== undefined) return [];
     const place = { mountUuid: mount.entry.uuid, folder };
-    return await sharesAt(this.#parts.rows.view(tx), place, (share) => this.#isInForce(tx, share), only);
+    return await sharesAt(this.#parts.rows.view(tx), place, (share) => this.#current(tx, share), only);
   }
 
   /** Returns the shares that reach a secret or any part of a folder. Guarded. */
   async reaching(tx: Transaction, place: SharedFolder): Promise<readonly Share[]> {
-    const all = isFolder(place) ? [await this.at(tx, place)] : [];
+    return [...(isFolder(place) ? await this.at(tx, place) : []), ...(await this.around(tx, place))];
+  }
+
+  /** Returns the shares of the folders above a secret or a folder. Guarded. */
+  async around(tx: Transaction, place: SharedFolder): Promise<readonly Share[]> {
+    const all: (readonly Share[])[] = [];
     for (const folder of lineageOf(place.folder))
       if (folder !== place.folder) all.push(await this.at(tx, { ...place, folder }, "own"));
     return all.flat();
@@ -159,10 +176,11 @@ export class ShareStore implements ShareSource {
     raiseEpochs(tx, [sharesEpoch(namespaceOf(tx).id)]);
   }
 
-  /** Works like `put`, unless the holder has that share for at least as long. */
+  /** Works like `put`, but keeps the terms for which the holder has that share already. */
   add(tx: Transaction, share: Share): void {
     const stored = this.of(tx, share.holder).find((each) => isSameShare(each, share));
-    if (stored === undefined || (stored.endMs ?? Infinity) < (share.endMs ?? Infinity)) this.put(tx, share);
+    if (stored === undefined) this.put(tx, share);
+    else if (stored.endMs !== undefined) this.put(tx, { ...share, ...this.join(tx, [stored, share].flatMap(termsOf)) });
   }
 
   delete(tx: Transaction, share: Share): void {
@@ -193,7 +211,7 @@ export class ShareStore implements ShareSource {
       epochs: [sharesEpoch(home.id), mountTableEpoch(home.id), ...lineageEpochs(home)],
       currentAt: tx.appliedIndex,
     };
-    if (!tx.dirty) this.#known.fill(home.id, tx, known);
+    this.#known.fill(home.id, tx, known);
     return known;
   }
 
@@ -201,7 +219,7 @@ export class ShareStore implements ShareSource {
   #ofSubject(tx: Transaction, { policies, identity: { entity, templates } }: ShareSubject): readonly Share[] {
     const ofPolicy = (id: string): readonly Share[] => {
       const shares = this.of(tx, { kind: "policy", id });
-      return shares.length > 0 && this.#parts.hasPolicy(tx, id) ? shares : [];
+      return shares.length > 0 && this.#parts.policyLife(tx, id) !== undefined ? shares : [];
     };
     return [
       ...idsOf(entity).flatMap((id) => this.of(tx, { kind: "entity", id })),
@@ -210,12 +228,39 @@ export class ShareStore implements ShareSource {
     ];
   }
 
-  /** Guards the memberships, for which no epoch stands. */
-  #isInForce(tx: Transaction, { endMs = Infinity, bounds }: Ending): boolean {
-    const firstMs = bounds === undefined ? endMs : Math.min(endMs, this.#parts.bounds.endOf(tx, bounds));
-    if (firstMs === Infinity) return true;
-    const isInForce = this.#parts.nowMs() < firstMs;
-    if (isInForce) noteEnd(tx, firstMs);
+  /** Returns the share with the terms that are in force. It is gone without any, and once another policy has its holder's name. */
+  #current(tx: Transaction, share: Share): readonly Share[] {
+    const { holder, incarnation } = share;
+    const life = holder.kind === "policy" ? this.#parts.policyLife(tx, holder.id) : undefined;
+    if (life !== undefined && life.incarnation !== incarnation) return [];
+    if (share.endMs === undefined) return [share];
+    const terms = termsOf(share).filter((term) => this.#isInForce(tx, term));
+    return terms.length === 0 ? [] : [{ ...share, ...joinTerms(terms) }];
+  }
+
+  #isInForce(tx: Transaction, term: Term): boolean {
+    const endMs = this.#endOfTerm(tx, term);
+    if (endMs === Infinity) return true;
+    const isInForce = this.#parts.nowMs() < endMs;
+    if (isInForce) noteEnd(tx, endMs);
     return isInForce;
   }
+
+  /** Guards the memberships and the policies, for which no epoch of the holder stands. */
+  #endOfTerm(tx: Transaction, { endMs = Infinity, bounds, policies }: Term): number {
+    const firstMs = bounds === undefined ? endMs : Math.min(endMs, this.#parts.bounds.endOf(tx, bounds));
+    return policies === undefined ? firstMs : Math.min(firstMs, ...policies.map((each) => this.#endOfPolicy(tx, each)));
+  }
+
+  /** Returns 0 for a policy that is gone. */
+  #endOfPolicy(tx: Transaction, bound: PolicyBound): number {
+    const home = enclosingOwner(namespaceOf(tx), bound);
+    const life = home && inNamespace(tx, home, () => this.#parts.policyLife(tx, bound.name));
+    return life !== undefined && life.incarnation === bound.incarnation ? (life.expiresMs ?? Infinity) : 0;
+  }
+}
+
+/** Returns undefined for an empty list. */
+function distinct<T>(all: readonly T[]): readonly T[] | undefined {
+  return all.length === 0 ? undefined : [...new Map(all.map((each) => [JSON.stringify(each), each])).values()];
 }

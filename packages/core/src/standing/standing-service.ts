@@ -11,6 +11,7 @@ import {
   type StandingOwner,
   type StandingScope,
 } from "@strongroom/logical";
+import { NO_BYTES } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { isHeld } from "../background/hold.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
@@ -20,11 +21,12 @@ import type { Mount } from "../mounts/mount-table.ts";
 import { findMount } from "../mounts/mounts.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { ORIGINS } from "../node/cluster-view.ts";
+import type { Bearer } from "../token/authenticator.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
 import type { Mode } from "../token/token-store.ts";
 import { delegate } from "./delegate.ts";
 import { type Bound, type BoundMandate, type MandateParts, mandateOf } from "./mandate.ts";
-import { CUT_OFF } from "./owner-check.ts";
+import { CUT_OFF, checkOwner } from "./owner-check.ts";
 
 /** Stands for the grantor of a webhook that is stopped before it had one. */
 const NOBODY: Delegation = { policies: [], grantor: { policies: [], entityId: "" } };
@@ -93,6 +95,18 @@ export class StandingService {
 
   mandateOf(tx: Transaction, delegation: Delegation | undefined, mode: Mode = "read"): BoundMandate {
     return mandateOf(this.#parts, tx, delegation, mode);
+  }
+
+  /**
+   * Returns the token that has made a delegation, with the policies and the identity that its owner has now. Returns the
+   * reason if the owner is gone.
+   */
+  bearerOf(tx: Transaction, delegation: Delegation, token: TokenEntry): Bearer | { readonly gone: string } {
+    const { gone, policies } = checkOwner(this.#parts, tx, delegation);
+    const identity = this.#parts.identities.ofToken(tx, token);
+    if (gone !== undefined || identity === undefined)
+      return { gone: gone ?? "its owner's entity is disabled or deleted" };
+    return { entry: { ...token, policies }, hash: NO_BYTES, useLimited: false, identity };
   }
 
   /** Stops a link or a webhook until a token adopts it. Returns false if there is none at `path`. Throws `LogicalError`. */

@@ -54,15 +54,14 @@ export class TokenStore {
     const rowKey = tokenRowKey(hash);
     const id = mapKey(rowKey);
     const cached = this.#cache.get(tx, id);
-    // The cache does not have this transaction's own writes.
-    if (cached !== undefined && !tx.dirty) {
+    if (cached !== undefined) {
       if (mode === "write") tx.guard(rowKey, cached.revision, id);
       return cached.entry;
     }
     const row = mode === "read" ? tx.peek(rowKey) : tx.get(rowKey);
     if (row === undefined) return undefined;
     const entry = this.openUncached(rowKey, row);
-    if (!tx.dirty) this.#cache.fill(id, tx, { entry, revision: row.revision });
+    this.#cache.fill(id, tx, { entry, revision: row.revision });
     return entry;
   }
 

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { serve } from "../testing/index.ts";
@@ -21,9 +22,13 @@ async function open(rules: Omit<ProviderOptions, "name">, ...replies: Reply[]) {
     const text = typeof body === "string" ? body : JSON.stringify(body);
     return response.writeHead(status, { date, connection: "close", ...headers }).end(text);
   });
+  // Other files of this worker may still have timers.
+  const inCall = new AsyncLocalStorage<true>();
+  const after = nodeTimers.after.bind(nodeTimers);
   const spies = [
     vi.spyOn(nodeClock, "monotonicMs").mockImplementation(() => pauses.reduce((sum, pause) => sum + pause, 1)),
     vi.spyOn(nodeTimers, "after").mockImplementation((ms, wake) => {
+      if (inCall.getStore() === undefined) return after(ms, wake);
       pauses.push(ms);
       return nodeTimers.immediate(wake);
     }),
@@ -33,7 +38,7 @@ async function open(rules: Omit<ProviderOptions, "name">, ...replies: Reply[]) {
   });
   const api = new ProviderApi({ ...rules, name: "It" });
   const call = (more: Partial<ProviderCall> = {}, limitMs = 60_000) =>
-    api.require({ method: "POST", url, ...more }, boundedWait(undefined, limitMs).signal);
+    inCall.run(true, () => api.require({ method: "POST", url, ...more }, boundedWait(undefined, limitMs).signal));
   return { call, pauses, seen };
 }
 

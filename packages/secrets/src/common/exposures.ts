@@ -4,6 +4,7 @@
  */
 import { hash } from "node:crypto";
 import {
+  type Exposure,
   type ExposureHooks,
   flatMapPaced,
   hasClusterVersion,
@@ -22,6 +23,7 @@ export const CLOCK_SKEW_MS = 2000;
 const CHECK_MS = 86_400_000;
 const READS_KEPT = 256;
 const REPLACED_KEPT = 1024;
+const ROWS_PER_PAGE = 128;
 
 export interface SecretValue {
   readonly key: string;
@@ -47,6 +49,10 @@ export interface Secret {
 export interface ExposedKind {
   /** The start of the path that reads a secret; its name follows. */
   readonly prefix: string;
+  /** The folders that have a row for each secret, under its name. */
+  readonly folders: readonly string[];
+  /** The fields of a rotation that replaces a known value. */
+  readonly rotateFields?: Exposure["rotateFields"];
   /** Returns the name for a recorded path without the prefix, if such a path could once read a secret. */
   formerName?(path: string, mount: MountInfo): string | undefined;
   /** Returns the values in parts, between which the caller pauses. A part may be empty. */
@@ -55,8 +61,6 @@ export interface ExposedKind {
   restorable?(secret: Secret): Iterable<readonly SecretValue[]>;
   /** Is called only for a secret that has current values. The caller pauses between the items. */
   seen(secret: Secret, read: PastRead): Iterable<Seen>;
-  isCopy?(secret: Secret): boolean | undefined;
-  hasTakenSince?(secret: Secret, reads: readonly PastRead[], untilMs: number): boolean;
   /** Returns the path that rotates one of the keys, if there is one. */
   rotatePath(storage: RowReader, name: string, keys: readonly string[]): string | undefined;
 }
@@ -142,6 +146,7 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
         isCertain: known.some(({ isCertain }) => isCertain),
         isDue: known.every(({ digest }) => marked.has(digest)),
         rotatePath: kind.rotatePath(storage, name, keys),
+        rotateFields: kind.rotateFields,
       };
     },
     async markDue({ mount, ...context }, path, reads) {
@@ -158,13 +163,17 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
       const replaced = row && replacedIn(row, digests, context);
       if (due.length > 0) EXPOSED.write(storage, name, { sinceMs, digests: [...digests], readsMs, ...replaced });
     },
-    isCopy({ mount, ...context }, path) {
-      const name = nameOf(path, mount);
-      return name === undefined || kind.isCopy === undefined ? false : kind.isCopy({ ...context, name });
-    },
-    hasTakenSince({ mount, ...context }, path, reads, untilMs) {
-      const name = nameOf(path, mount);
-      return name !== undefined && kind.hasTakenSince?.({ ...context, name }, reads, untilMs) === true;
+    async *paths(storage) {
+      const seen = new Set<string>();
+      for (const folder of kind.folders) {
+        for (let page = await storage.walk(folder, { limit: ROWS_PER_PAGE }); page.length > 0; ) {
+          for (const name of page.map(({ path }) => path.slice(folder.length))) {
+            if (!seen.has(name)) yield kind.prefix + name;
+            seen.add(name);
+          }
+          page = await storage.walk(folder, { after: page.at(-1)?.storageKey, limit: ROWS_PER_PAGE });
+        }
+      }
     },
     dismiss({ storage, mount, nowMs }, path) {
       const name = nameOf(path, mount);

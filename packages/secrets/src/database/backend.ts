@@ -51,6 +51,8 @@ function createBackend(): Backend {
     revoke: (context, lease) => revokeUser(context, lease, connections),
     laneOf: connectionOf,
     exposures: exposureHooks(EXPOSED_PASSWORD),
+    lastingSessions:
+      "open sessions stay on replicas, and for static roles that -rotate has not rotated: end them in the database",
     jobs: [
       staticRoleJob(connections),
       rootRotationJob(connections),

@@ -77,6 +77,8 @@ export interface Login {
 /** Bounds a change, and receives what the client should know about one that has succeeded. */
 export interface Change extends Wait {
   readonly warn?: (text: string) => void;
+  /** True if the user's sessions are ended after the change. A driver may then end those that would block it. */
+  readonly endsSessions?: boolean;
 }
 
 /** A kind of database. */
@@ -113,8 +115,13 @@ export interface Database extends DatabaseReader {
   createUser(user: NewUser, statements: CreationStatements, change: Change): Promise<void>;
   renewUser(user: DatabaseUser, statements: readonly string[], wait: Wait): Promise<void>;
   changeCredential(user: NewUser, statements: readonly string[], change: Change): Promise<void>;
-  /** Returns false if the user did not exist. If the user cannot be removed, it is at least locked out. */
-  dropUser(user: DatabaseUser, statements: readonly string[], wait: Wait): Promise<boolean>;
+  /** Returns false if the user did not exist. If the user cannot be removed, it is at least locked out. Warns of sessions that stay. */
+  dropUser(user: DatabaseUser, statements: readonly string[], change: Change): Promise<boolean>;
+  /**
+   * Ends what a user's earlier credential still opens: its sessions on this server, and a second password. Warns of what it
+   * cannot end. Absent if the database has no command for that.
+   */
+  endSessions?(user: DatabaseUser, change: Change): Promise<void>;
   close(): Promise<void>;
 }
 

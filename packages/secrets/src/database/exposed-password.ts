@@ -7,6 +7,8 @@ import { STATIC_ROLES, type StaticRoleRow, userDigest } from "./static-role-row.
 
 export const EXPOSED_PASSWORD: ExposedKind = {
   prefix: "static-creds/",
+  folders: [STATIC_ROLES.folder],
+  rotateFields: { end_sessions: "true" },
   current({ storage, name }) {
     const role = STATIC_ROLES.read(storage, name);
     return role === undefined

@@ -6,8 +6,8 @@ import {
   type HeldLease,
   type LeaseGrant,
   type MovedLeaseHooks,
-  type PrepareContext,
   type RequestContext,
+  type RevokeContext,
   refused,
 } from "@strongroom/logical";
 import { RETIRED } from "./connection-account.ts";
@@ -105,15 +105,16 @@ export async function extendUser(
     .orRepeated();
 }
 
-export async function revokeUser(context: PrepareContext, lease: HeldLease, connections: Connections): Promise<void> {
+export async function revokeUser(context: RevokeContext, lease: HeldLease, connections: Connections): Promise<void> {
   const { storage, signal } = context;
   const { role, username, database: home, connection, revocation } = lease.internal as LeasedUser;
   const current = ROLES.read(storage, role);
   const statements = current?.connection === connection ? current.revocation : revocation;
+  const warn = (text: string): void => context.warn(text);
   const hasSettings = await RETIRED.revoke(storage, lease, (row, isCurrent) =>
     connections
       .change(context, { name: connection, row, isRetired: !isCurrent }, (database) =>
-        database.dropUser({ username, database: home }, statements, boundedWait(signal)),
+        database.dropUser({ username, database: home }, statements, { ...boundedWait(signal), warn }),
       )
       .orRepeated(),
   );

@@ -10,6 +10,8 @@ export interface RotationParts {
   readonly name: string;
   readonly connections: Connections;
   readonly warn: (text: string) => void;
+  /** True if the user's sessions are ended after the rotation. */
+  readonly endsSessions?: boolean;
 }
 
 const PRIVILEGES_SHOWN = 3;

@@ -42,7 +42,7 @@ function pathRotateRoot(connections: Connections): PathDefinition {
           const name = nameOf(fields);
           const row = requireConnection(storage, name);
           checkRotatable(row);
-          return rotationEffect((effect) => rotateRoot(effect, { name, row, connections }));
+          return rotationEffect((effect, warn) => rotateRoot(effect, { name, row, connections, warn }));
         },
       },
     },

@@ -49,7 +49,15 @@ export function pathRotateRole(connections: Connections): PathDefinition {
   return definePath({
     pattern: "rotate-role/:name",
     effect: { class: "rotation", also: "static-roles/:name" },
-    fields: { name: ROLE_NAME },
+    fields: {
+      name: ROLE_NAME,
+      end_sessions: {
+        type: "bool",
+        description:
+          "Also end the user's open sessions, and discard its second password in MySQL. Warns of what stays.",
+        default: false,
+      },
+    },
     operations: {
       update: {
         summary: "Rotate the user's password now.",
@@ -60,7 +68,10 @@ export function pathRotateRole(connections: Connections): PathDefinition {
             throw refused("no static role found for role name");
           }
           if (role.paused) throw pausedError();
-          return rotationEffect((effect, warn) => rotateStatic(effect, role, { name, connections, warn }));
+          const endsSessions = fields.get("end_sessions");
+          return rotationEffect((effect, warn) =>
+            rotateStatic(effect, role, { name, connections, warn, endsSessions }),
+          );
         },
       },
     },

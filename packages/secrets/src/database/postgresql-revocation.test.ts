@@ -202,4 +202,40 @@ describe.each([15, 18])("PostgreSQL %i without a superuser", (version) => {
     const { password } = (await mount.data("GET static-creds/batch")) as { readonly password: string };
     expect(await postgres.query("SELECT 1", { user: "batch", password })).toEqual([1]);
   });
+
+  it("ends the sessions of a static role only on request", async () => {
+    const { password } = (await mount.data("GET static-creds/batch")) as { readonly password: string };
+    const session = await postgres.connect({ user: "batch", password });
+    await mount.ask("POST rotate-role/batch");
+    await session.query("SELECT 1");
+    expect(await mount.ask("POST rotate-role/batch", { end_sessions: true })).toMatchObject({ warnings: [] });
+    await expect.poll(() => session.query("SELECT 1").catch(() => "ended")).toBe("ended");
+  });
+
+  it("rotates a static role whose session holds a lock on it, if the sessions are to end", async () => {
+    const login = async () => {
+      const { password } = (await mount.data("GET static-creds/batch")) as { readonly password: string };
+      return { user: "batch", password };
+    };
+    const before = await login();
+    const session = await postgres.connect(before);
+    await session.query("BEGIN; ALTER ROLE CURRENT_USER PASSWORD 'mine'");
+    expect(await mount.ask("POST rotate-role/batch", { end_sessions: true })).toEqual({
+      status: 204,
+      text: "",
+      warnings: [],
+    });
+    await expect(session.query("COMMIT")).rejects.toThrow();
+    await expect(postgres.query("SELECT 1", before)).rejects.toThrow("password authentication failed");
+    expect(await postgres.query("SELECT 1", await login())).toEqual([1]);
+  });
+
+  it("warns if it may not end the sessions of a revoked user", async () => {
+    const login = await newUser(CREATE, { revocation_statements: "SELECT 'NOLOGIN is set elsewhere'" });
+    await postgres.query(`ALTER ROLE "${login.user}" SUPERUSER`);
+    const session = await postgres.connect(login);
+    await mount.revoke(mount.lease);
+    expect(mount.logged).toContainEqual(expect.stringContaining("open sessions of the user go on"));
+    await session.end();
+  });
 });

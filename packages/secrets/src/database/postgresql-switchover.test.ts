@@ -69,6 +69,25 @@ async function switchOver(demote: (old: RunningService) => Promise<void>): Promi
   expect(await client.users()).toHaveLength(12);
 }
 
+it("a revocation ends new logins on a standby, but no session there", async () => {
+  const creation = `CREATE USER "{{name}}" PASSWORD '{{password}}' IN ROLE pg_read_all_data`;
+  await mount.ask("POST roles/reader", { db_name: "hosts", creation_statements: creation });
+  const { username: user, password } = JSON.parse((await mount.ask("GET creds/reader")).text) as Record<
+    "username" | "password",
+    string
+  >;
+  const replicated = () => expect.poll(() => new PostgresClient(() => standby.port).users(), { timeout: 30_000 });
+  await replicated().toEqual([user]);
+  const session = await client.connect({ user, password, port: standby.port });
+  await session.query("SET ROLE pg_read_all_data");
+  await client.query("CREATE TABLE orders AS SELECT 7 AS id");
+  await mount.revoke(mount.lease);
+  await replicated().toEqual([]);
+  await expect(client.connect({ user, password, port: standby.port })).rejects.toThrow();
+  expect((await session.query("SELECT id FROM orders")).rows).toEqual([{ id: 7 }]);
+  await session.end();
+});
+
 describe("after a switchover with no request in between, the engine revokes and creates on the new primary", () => {
   it("if the old one has come back as a standby", async () => {
     await createUsers();

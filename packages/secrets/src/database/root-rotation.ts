@@ -17,13 +17,15 @@ import { newSecretLater } from "./credentials.ts";
 
 interface Parts extends NamedConnection {
   readonly connections: Connections;
+  /** By default, warnings are logged. */
+  readonly warn?: (text: string) => void;
   /** Asked in the transaction that claims the rotation. */
   readonly isDue?: (storage: RowReader) => boolean;
 }
 
 /** Rotates the password that `row` has. A rotation that another request completes meanwhile counts. */
 export async function rotateRoot(context: EngineTransactions, parts: Parts): Promise<void> {
-  const { name, row: seen, connections, isDue = () => true } = parts;
+  const { name, row: seen, connections, isDue = () => true, warn = (text) => context.warn(text) } = parts;
   const { entropy } = context;
   const [names, retired] = await context.read((storage) =>
     Promise.all([storage.list(CONNECTIONS.folder), RETIRED.names(storage)]),
@@ -56,9 +58,8 @@ export async function rotateRoot(context: EngineTransactions, parts: Parts): Pro
     },
     set: (row, value, wait) => {
       const user = { username: accountOf(row).username, credential: { type: "password", value } as const };
-      const change = { ...wait, warn: (text: string) => context.warn(text) };
       return connections.change(context, { name, row }, (database) =>
-        database.changeCredential(user, row.rootRotationStatements, change),
+        database.changeCredential(user, row.rootRotationStatements, { ...wait, warn }),
       );
     },
     async accepts(row, password, wait) {

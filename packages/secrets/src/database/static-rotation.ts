@@ -13,6 +13,7 @@ import { requireAllowed, requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { waitForConsumers } from "./consumer-wait.ts";
 import { credentialFor, newSecretLater } from "./credentials.ts";
+import { DatabaseError } from "./database-error.ts";
 import { firstAccepted, type RotationParts, requireLogin, warnAboutUsers } from "./login-check.ts";
 import { nextRotationMs, STATIC_ROLES, STATIC_ROW, type StaticRoleRow, staticRow } from "./static-role-row.ts";
 
@@ -20,7 +21,7 @@ import { nextRotationMs, STATIC_ROLES, STATIC_ROW, type StaticRoleRow, staticRow
 const FAILED_CHECK_MS = 86_400_000;
 
 export function staticPassword(context: EngineTransactions, parts: RotationParts): Rotatable<StaticRoleRow> {
-  const { name, connections, warn } = parts;
+  const { name, connections, warn, endsSessions = false } = parts;
   return {
     ...staticRow(name),
     set: (role, password, wait) =>
@@ -30,7 +31,7 @@ export function staticPassword(context: EngineTransactions, parts: RotationParts
         const user = { username: rotatedUser(role), credential: credentialFor(credential, password) };
         await connections
           .changeCurrent(context, { name: connection, row }, (database) =>
-            database.changeCredential(user, statements, { ...wait, warn }),
+            database.changeCredential(user, statements, { ...wait, warn, endsSessions }),
           )
           .orRepeated();
         await requireLogin(context, parts, { role, password, wait });
@@ -67,7 +68,30 @@ export async function rotateStatic(
   const isWanted = (now: StaticRoleRow): boolean =>
     now.paused !== true && now.password === role.password && now.credential.type === role.credential.type;
   await rotatePassword(context, staticPassword(context, parts), { password, isWanted });
+  if (parts.endsSessions) await endSessions(context, role, parts);
   await warnAboutUsers(context, parts);
+}
+
+/** Ends the sessions of the user whose password a rotation of `role` has replaced. The rotation stands, so a failure is a warning. */
+async function endSessions(
+  context: EngineTransactions,
+  role: StaticRoleRow,
+  { connections, warn }: RotationParts,
+): Promise<void> {
+  const [name, username] = [role.connection, rotatedUser(role)];
+  const stay = `open sessions of the user ${JSON.stringify(username)} may go on`;
+  const row = await context.read((storage) => requireConnection(storage, name));
+  try {
+    await connections
+      .changeCurrent(context, { name, row }, async (database) => {
+        if (database.endSessions === undefined) warn(`${stay}: this kind of database has no command that ends them`);
+        await database.endSessions?.({ username }, { ...boundedWait(context.signal), warn });
+      })
+      .orRepeated();
+  } catch (error) {
+    if (!(error instanceof DatabaseError)) throw error;
+    warn(`${stay}: ${error.message}`);
+  }
 }
 
 export function staticRoleJob(connections: Connections): JobKind {
@@ -80,9 +104,11 @@ export function staticRoleJob(connections: Connections): JobKind {
     rows: STATIC_ROLES.folder,
     subject(storage, name) {
       const { loginError, waitsFor } = STATIC_ROLES.read(storage, name) ?? {};
+      const rotatedAt = `rotate-role/${name}`;
       // A consumer may read static-creds/, and must learn nothing about the others.
-      if (waitsFor !== undefined) return { paths: [`static-roles/${name}`], kind: "waiting_rotation", error: waitsFor };
-      return { paths: [`static-roles/${name}`, `static-creds/${name}`], error: loginError };
+      if (waitsFor !== undefined)
+        return { paths: [`static-roles/${name}`], kind: "waiting_rotation", error: waitsFor, rotatedAt };
+      return { paths: [`static-roles/${name}`, `static-creds/${name}`], error: loginError, rotatedAt };
     },
     plan: (storage, name, nowMs) => {
       const role = STATIC_ROLES.read(storage, name);

@@ -2,6 +2,7 @@
 import {
   LogicalError,
   type MountInfo,
+  type MoveEnd,
   type OtherPaths,
   type RequestContext,
   refused,
@@ -54,11 +55,13 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
   const target = versionedMountAt(others, transfer.destination);
   const [from, to] = [KvRows.of(context), KvRows.of(target)];
   const moveShares = await plannedShares(context, transfer, target);
+  const start = startsOf(transfer);
   const size = new CommandSize(kind);
   const counts = { secrets: 0, versions: 0, skipped: 0 };
   const changed = { dropped: 0, shortened: 0, withheld: 0, rotations: 0, references: 0 };
   const written: SecretChange[] = [];
   const removed: SecretChange[] = [];
+  const transferred: string[] = [];
   for (const [name, key] of transfer.names) {
     await context.storage.pacer.step();
     const shownAs = folders === undefined ? key : `${folders.target}*`;
@@ -111,11 +114,17 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
       from.deleteMetadata(name);
       removed.push(changeOf({ name, operation: "metadata-delete", before: metadata, after: undefined }, nowMs));
     }
+    transferred.push(name.slice(start.source.length));
+    size.addName(name);
     counts.secrets++;
     counts.versions += numbers.length - withheld.size - stored.dropped;
     changed.dropped += stored.dropped;
     changed.shortened += stored.shortened;
     changed.withheld += withheld.size;
+  }
+  if (transferred.length > 0) {
+    const ends = { from: endOf(context.mount, start.source), to: endOf(target.mount, start.target) };
+    others.recordMove?.({ kind, ...ends, names: transferred }, nowMs);
   }
   target.storage.announce?.(written, nowMs);
   context.storage.announce?.(removed, nowMs);
@@ -135,18 +144,33 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
 /** Returns the function that takes the shares of a folder along and warns of what the secrets are open to, once they have arrived. */
 async function plannedShares(
   { others, mount }: RequestContext,
-  { kind, names, folders, leavesShares }: Transfer,
+  transfer: Transfer,
   target: ReturnType<typeof versionedMountAt>,
 ): Promise<(moved: number) => Promise<readonly string[]>> {
-  if (leavesShares) return async () => [];
-  const [from, to] = folders ? [folders.source, folders.target] : present([...names][0], "one secret moves");
+  if (transfer.leavesShares) return async () => [];
+  const { source: from, target: to } = startsOf(transfer);
   const finish = await others?.planShareMove?.({
     from: { mountUuid: mount.uuid, folder: from },
     to: { mountUuid: target.mount.uuid, folder: to },
-    isCopy: kind === "copy",
-    isOccupied: async () => (await KvRows.of(target).list(to, { limit: 1 })).length > 0,
+    isCopy: transfer.kind === "copy",
+    isOccupied: () => isOccupied(target, to),
   });
   return async (moved) => (moved > 0 && finish ? await finish() : []);
+}
+
+/** Returns the two folders, or the two names of a single secret. */
+function startsOf({ folders, names }: Transfer): NonNullable<Transfer["folders"]> {
+  if (folders !== undefined) return folders;
+  const [source, target] = present([...names][0], "one secret moves");
+  return { source, target };
+}
+
+function endOf(mount: MountInfo, name: string): MoveEnd {
+  return { mountPath: mount.path, mountUuid: mount.uuid, path: `data/${name}` };
+}
+
+export async function isOccupied(mount: Pick<RequestContext, "storage" | "mount">, folder: string): Promise<boolean> {
+  return (await KvRows.of(mount).list(folder, { limit: 1 })).length > 0;
 }
 
 function numbersWithData(metadata: KeyMetadata): number[] {
@@ -173,6 +197,11 @@ class CommandSize {
     if (valueBytes > 0) for (const bytes of [valueBytes, 0, 0, 0]) this.add(path, bytes);
   }
 
+  /** Counts a name in the record of the move, which is stored under both ends. */
+  addName(name: string): void {
+    this.#bytes += 2 * Buffer.byteLength(JSON.stringify(name));
+  }
+
   add(path: string, valueBytes: number): void {
     const count = this.#count;
     this.#rows += count;
@@ -195,6 +224,10 @@ export function versionedMountAt(others: OtherPaths, path: string): NonNullable<
 
 /** Returns the mount that serves `path`. Throws `LogicalError` unless it keeps versions. */
 export function requireVersioned(mount: MountInfo | undefined, path: string): MountInfo {
-  if (mount?.type === "kv" && mount.options.get("version") === "2") return mount;
+  if (mount !== undefined && isVersioned(mount)) return mount;
   throw refused(`there is no KV engine with versions at "${path}"`);
+}
+
+export function isVersioned({ type, options }: MountInfo): boolean {
+  return type === "kv" && options.get("version") === "2";
 }

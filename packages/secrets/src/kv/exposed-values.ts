@@ -47,6 +47,7 @@ interface Leaf {
 
 export const EXPOSED_PLAIN: ExposedKind = {
   prefix: "",
+  folders: ["plain/"],
   current,
   seen,
   rotatePath: () => undefined,
@@ -54,22 +55,13 @@ export const EXPOSED_PLAIN: ExposedKind = {
 
 export const EXPOSED_VERSIONED: ExposedKind = {
   prefix: "data/",
+  // A secret from before the mount had versions has no metadata until it is written.
+  folders: ["metadata/", "plain/"],
   formerName: (path, { options }) => (options.get(UPGRADED) === "true" ? path : undefined),
   current,
   seen,
   *restorable(secret) {
     for (const version of historyOf(secret).versions) yield* valuesOf(secret, version);
-  },
-  isCopy({ storage, name }) {
-    const first = decodeAuthors(KvRows.reader(storage).metadata(name)?.authors ?? NO_AUTHORS).at(-1);
-    return first?.operation === "copy" || (first?.firstVersion === 1 ? false : undefined);
-  },
-  hasTakenSince(secret, reads, untilMs) {
-    const { writtenMs } = historyOf(secret);
-    const taken = writtenBy(secret, "reference").findLast((each) => writtenMs(each) < Math.floor(untilMs)) ?? 0;
-    // Only a read of the secret itself shows all its keys. If that version is gone, all current values count as read.
-    const own = reads.filter(({ through, isWebhook }) => through === undefined && !isWebhook);
-    return taken > 0 && own.every((read) => versionsRead(secret, read).some(({ version = taken }) => version < taken));
   },
   rotatePath(storage, name, keys) {
     const key = ROTATIONS.read(storage, name)?.key;
@@ -85,7 +77,8 @@ function* current(secret: Secret): Generator<readonly SecretValue[]> {
 }
 
 function* seen(secret: Secret, read: PastRead): Generator<Seen> {
-  if (read.through !== undefined) yield* seenThrough(secret, read, read.through);
+  if (read.at !== undefined) yield* seenElsewhere(secret, read, read.at);
+  else if (read.through !== undefined) yield* seenThrough(secret, read, read.through);
   else if (read.isWebhook) yield* seenByWebhook(secret, read);
   else {
     const isKnown = ({ key }: Leaf): boolean => read.keys?.includes(key) ?? true;
@@ -93,6 +86,45 @@ function* seen(secret: Secret, read: PastRead): Generator<Seen> {
     for (const { version, isCertain } of versionsRead(secret, read))
       yield* asSeen(version === undefined ? current(secret) : valuesOf(secret, version, isKnown), isCertain);
   }
+}
+
+/** Compares the secret with what a read of another one has returned. If that is gone, all that it may have taken counts. */
+function* seenElsewhere(secret: Secret, whole: PastRead, at: NonNullable<PastRead["at"]>): Generator<Seen> {
+  const read = { ...whole, at: undefined };
+  const storage = secret.mountWith?.(at.mountUuid)?.storage;
+  const other = storage && { ...secret, storage, name: at.path.slice(EXPOSED_VERSIONED.prefix.length) };
+  const isTaken = ({ key }: Leaf): boolean => at.following?.keys?.includes(key) ?? true;
+  // Such a read names no version of that secret, so it is enough that the secret exists.
+  const asked = read.through || read.isWebhook ? { timeMs: secret.nowMs, version: 0 } : read;
+  if (other === undefined || versionsRead(other, asked).includes(GONE))
+    return yield* asSeen(valuesOf(secret, currentVersion(secret), isTaken), false);
+  const [known, certain] = [new Set<string>(), new Set<string>()];
+  for (const part of seen(other, read)) {
+    for (const { digest } of part.values) (part.isCertain ? certain : known).add(digest);
+    yield part;
+  }
+  if (at.following === undefined) return;
+  yield* asSeen(containing(secret, isTaken, { source: other, digests: certain }), true);
+  yield* asSeen(containing(secret, isTaken, { source: other, digests: known }), false);
+}
+
+/** Yields the current values of a follower that have one of these values of its source inside, if those are few. */
+function* containing(
+  follower: Secret,
+  isTaken: (leaf: Leaf) => boolean,
+  { source, digests }: { readonly source: Stored; readonly digests: ReadonlySet<string> },
+): Generator<readonly SecretValue[]> {
+  if (digests.size === 0 || digests.size > PART) return;
+  const forms = new Set<string>();
+  const { metadata, versions } = historyOf(source);
+  for (const version of versions.filter((each) => metadata?.versions.get(each)?.destroyed === false)) {
+    for (const leaf of leavesOf(KvRows.reader(source.storage).document(source.name, version))) {
+      if (leaf === PAUSE) yield [];
+      else if (digests.has(digestOf(leaf.text))) for (const form of formsOf(leaf)) forms.add(form);
+    }
+  }
+  const holds = (leaf: Leaf): boolean => isTaken(leaf) && [...forms].some((form) => leaf.text.includes(form));
+  yield* valuesOf(follower, currentVersion(follower), holds, 1);
 }
 
 function* seenByWebhook(secret: Secret, { timeMs }: PastRead): Generator<Seen> {

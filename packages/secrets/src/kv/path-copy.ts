@@ -1,6 +1,7 @@
 /** `copy/<path>` and `move/<path>`: copies or moves a secret, or all secrets of a folder, without showing their values. */
 
 import {
+  type AffectedSecret,
   checkBodyPath,
   definePath,
   type FieldSchemas,
@@ -10,6 +11,7 @@ import {
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
+  type SecretAction,
   type Touch,
   type TouchContext,
   withWarnings,
@@ -19,7 +21,7 @@ import { LIMITS } from "@strongroom/storage";
 import { digestOf } from "../common/exposures.ts";
 import { creation, touch } from "./capabilities.ts";
 import { requireList, requireShown } from "./copy-access.ts";
-import { copySecrets, type Transfer, versionedMountAt } from "./copy-secrets.ts";
+import { copySecrets, isOccupied, isVersioned, type Transfer, versionedMountAt } from "./copy-secrets.ts";
 import { encodeKeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import { checkKey, PATH_FIELD } from "./secret-key.ts";
@@ -63,11 +65,14 @@ function endpointOf<S extends typeof OPTIONS>(
       class: "secret",
       sameAs: `${kind}/*path`,
       asksPolicies: true,
-      ...(kind === "move" && { renames: "folder" }),
       names: (_context, given) => [{ path: sourceOf(pathOf(given), given as Fields<typeof OPTIONS>) }],
       touches: (context, given) => touchesOf(context, kind, pathOf(given), given as Fields<typeof OPTIONS>),
     },
-    comparison: { source: (context, given) => versionsAt(context, pathOf(given), given.get("recursive") === true) },
+    comparison: {
+      source: (context, given) => versionsAt(context, pathOf(given), given.get("recursive") === true),
+      action: (given) => actionOf(kind, pathOf(given), given as Fields<typeof OPTIONS>),
+      secrets: (context, given) => secretsOf(context, actionOf(kind, pathOf(given), given as Fields<typeof OPTIONS>)),
+    },
     batchable: true,
     operations: {
       update: {
@@ -164,6 +169,35 @@ async function versionsAt(context: Pick<RequestContext, "storage" | "mount">, pa
   return await flatMapPaced(context.storage.pacer, names, (name) => {
     const metadata = rows.metadata(name);
     return metadata === undefined ? [] : [name, digestOf(encodeKeyMetadata(metadata))];
+  });
+}
+
+function actionOf(kind: Transfer["kind"], path: string, given: Fields<typeof OPTIONS>): SecretAction {
+  const isFolder = given.get("recursive") === true;
+  const destination = trimAround(given.get("destination") ?? "", "/");
+  return {
+    verb: kind === "copy" ? "Copy" : "Move",
+    name: isFolder ? folderOf(path) : path,
+    destination: isFolder ? folderOf(destination) : destination,
+    ...(kind === "move" && { shares: given.get("leave_shares") === true ? "stay" : "move", isOccupied }),
+  };
+}
+
+/** Leaves out the secrets whose new name is taken. */
+async function secretsOf(
+  context: Pick<RequestContext, "storage" | "mount" | "others">,
+  { name: source, destination = "", shares }: SecretAction,
+): Promise<readonly AffectedSecret[]> {
+  const target = context.others?.mountAt(destination);
+  if (target === undefined || !isVersioned(target.mount)) return [];
+  const [from, to] = [KvRows.of(context), KvRows.of(target)];
+  const names = destination.endsWith("/") ? (await listBelow(context, source.slice(0, -1))).names : [source];
+  return await flatMapPaced(context.storage.pacer, names.toSorted(), (name): AffectedSecret[] => {
+    const key = destination.slice(target.mount.path.length) + name.slice(source.length);
+    if (from.metadata(name) === undefined || to.metadata(key) !== undefined) return [];
+    const path = `${context.mount.path}data/${name}`;
+    const added = { path: `${target.mount.path}data/${key}`, kind: "added", from: path } as const;
+    return shares === undefined ? [added] : [added, { path, kind: "removed" }];
   });
 }
 

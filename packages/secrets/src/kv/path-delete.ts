@@ -1,6 +1,7 @@
 /** `delete/<path>`: marks versions as deleted, so that reading them returns 404 until they are undeleted. */
 import { definePath, type PathDefinition, withWarnings } from "@strongroom/logical";
 import { deleteVersions } from "./change-versions.ts";
+import { describedVersions } from "./described-versions.ts";
 import { versionWarnings } from "./references/followers.ts";
 import { PATH_FIELD, secretKey } from "./secret-key.ts";
 import { namedVersions, VERSIONS_FIELD } from "./version-fields.ts";
@@ -9,6 +10,7 @@ export const pathDelete: PathDefinition = definePath({
   pattern: "delete/*path",
   effect: { class: "deletion", sameAs: "data/*path", as: "delete" },
   fields: { path: PATH_FIELD, versions: VERSIONS_FIELD },
+  comparison: describedVersions("Delete"),
   operations: {
     update: {
       summary: "Delete versions; they can be undeleted.",

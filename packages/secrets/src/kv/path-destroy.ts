@@ -1,6 +1,7 @@
 /** `destroy/<path>`: removes the data of versions permanently. */
 import { definePath, type PathDefinition, withWarnings } from "@strongroom/logical";
 import { changeVersions } from "./change-versions.ts";
+import { describedVersions } from "./described-versions.ts";
 import { KvRows } from "./kv-rows.ts";
 import { versionWarnings } from "./references/followers.ts";
 import { PATH_FIELD, secretKey } from "./secret-key.ts";
@@ -10,6 +11,7 @@ export const pathDestroy: PathDefinition = definePath({
   pattern: "destroy/*path",
   effect: { class: "deletion", sameAs: "data/*path", as: "delete" },
   fields: { path: PATH_FIELD, versions: VERSIONS_FIELD },
+  comparison: describedVersions("Destroy"),
   operations: {
     update: {
       summary: "Destroy the data of versions for good.",

@@ -79,7 +79,17 @@ export const pathMetadata: PathDefinition = definePath({
   },
   snapshots: {},
   rewrite: "given",
-  comparison: { dependsOn: { delete: ["current_version"] } },
+  comparison: {
+    dependsOn: { delete: ["current_version"] },
+    action(given, operation) {
+      if (operation === "read" || operation === "list") return undefined;
+      const verb = operation === "delete" ? "Destroy all versions of" : "Change the settings of";
+      return { verb, name: given.get("path") ?? "" };
+    },
+    secrets: ({ mount }, given, operation) => [
+      { path: `${mount.path}data/${secretKey(given)}`, kind: operation === "delete" ? "removed" : "changed" },
+    ],
+  },
   existence: (context, _request, given) => KvRows.of(context).metadata(secretKey(given)) !== undefined,
   synopsis: "A secret's history and settings, without its values.",
   description: "Reading this needs no access to the data, nor gives it.",

@@ -11,6 +11,11 @@ export const pathRotate: PathDefinition = definePath({
   effect: { class: "rotation", also: "data/*path", asksPolicies: true },
   fields: { path: PATH_FIELD },
   comparison: {
+    action: (given) => ({ verb: "Rotate", name: given.get("path") ?? "" }),
+    secrets({ storage, mount }, given) {
+      const key = ROTATIONS.read(storage, secretKey(given))?.key;
+      return [{ path: `${mount.path}data/${secretKey(given)}`, kind: "changed", ...(key !== undefined && { key }) }];
+    },
     source({ storage }, given) {
       const row = ROTATIONS.read(storage, secretKey(given));
       return [row?.key, row?.passwordPolicy, row?.webhook?.url, row?.webhook?.caCert];

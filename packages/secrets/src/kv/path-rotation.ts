@@ -80,7 +80,7 @@ export const pathRotation: PathDefinition = definePath({
     list: "rotation/*path",
     stays: "Both servers would rotate the secret. Set them at the cut-over",
   },
-  effect: { asksPolicies: true, loss: "owner", touches: touchesOf },
+  effect: { asksPolicies: true, touches: touchesOf },
   form: { required: ["period"], common: ["key", "password_policy", "webhook_url"] },
   fields,
   operations: {

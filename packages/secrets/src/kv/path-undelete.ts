@@ -1,6 +1,7 @@
 /** `undelete/<path>`: restores deleted versions whose data still exists. */
 import { definePath, type PathDefinition } from "@strongroom/logical";
 import { changeVersions } from "./change-versions.ts";
+import { describedVersions } from "./described-versions.ts";
 import { KvRows } from "./kv-rows.ts";
 import { deletionTimeMs } from "./retention.ts";
 import { PATH_FIELD, secretKey } from "./secret-key.ts";
@@ -10,6 +11,7 @@ export const pathUndelete: PathDefinition = definePath({
   pattern: "undelete/*path",
   effect: { class: "secret", also: "data/*path" },
   fields: { path: PATH_FIELD, versions: VERSIONS_FIELD },
+  comparison: describedVersions("Undelete"),
   operations: {
     update: {
       summary: "Undelete versions that were not destroyed.",

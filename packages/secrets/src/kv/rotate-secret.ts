@@ -72,7 +72,9 @@ export const ROTATION_JOB: JobKind = {
         detail: "a write has changed the key that its webhook owns: rotate it",
       };
     }
-    return row.key === "" ? { paths, dueMs: dueMsOf(row, metadata) } : { paths, error: row.error };
+    return row.key === ""
+      ? { paths, dueMs: dueMsOf(row, metadata) }
+      : { paths, error: row.error, rotatedAt: `rotate/${name}` };
   },
   async run(work, name) {
     const { row, isDeleted } = await work.read((storage) => ({

@@ -23,7 +23,7 @@ import {
   requireManagedDn,
   requireRootDn,
 } from "./root-session.ts";
-import { announceRotation } from "./static/role-row.ts";
+import { announceRotation, staticRoleOf } from "./static/role-row.ts";
 
 /** Asked in the transaction that claims the account. If it returns false, nothing happens. */
 type IsWanted = (account: AccountRow, storage: RowReader) => boolean;
@@ -89,7 +89,9 @@ export const accountJob: JobKind = {
   rows: ACCOUNTS.folder,
   subject: (storage, id) => {
     const account = ACCOUNTS.read(storage, id);
-    return account && { paths: [account.owner] };
+    if (account === undefined) return undefined;
+    const role = staticRoleOf(account);
+    return { paths: [account.owner], rotatedAt: role && `rotate-role/${role}` };
   },
   plan: (storage, id) => {
     const atMs = dueMs(ACCOUNTS.read(storage, id));

@@ -8,7 +8,6 @@ const ECHO = { request: "verify-echo-request", response: "verify-echo-response" 
 
 export const pathVerify: PathDefinition = definePath({
   pattern: "verify",
-  effect: { loss: "end" },
   access: "login",
   fields: { otp: { type: "string", secret: true, description: "The one-time password.", default: "" } },
   operations: {
@@ -23,6 +22,7 @@ export const pathVerify: PathDefinition = definePath({
         if (otp === undefined) throw refused("OTP not found");
         requireCutOver(context, otp.move, "redeems this password");
         deleteOtp(storage, hash);
+        context.recordEnd?.({ kind: "object", name: `creds/${otp.role_name}` });
         return { kind: "data", data: { ip: otp.ip, role_name: otp.role_name, username: otp.username } };
       },
     },

@@ -21,7 +21,7 @@ export function accessPath(services: RequestServices & Pick<CoreServices, "budge
   const { groups } = services.identities;
   return defineSystemPath({
     pattern: "approvals/access",
-    effect: { class: "setting", loss: "none" },
+    effect: "setting",
     access: "authenticated",
     follows: "token",
     fields: {

@@ -70,9 +70,13 @@ function keyEntries({ operation }: Write, stored: Members, given: Members): Entr
   return [...names].map((name) => {
     const before = stored.get(name);
     const after = operation === "patch" ? patched(before, given.get(name)) : given.get(name);
-    const isSame = canonical(before) === canonical(after);
-    return { name, before, after, kind: isSame ? "unchanged" : kindOf(before !== undefined, after !== undefined) };
+    return keyEntry(name, before, after);
   });
+}
+
+export function keyEntry(name: string, before: JsonNode | undefined, after: JsonNode | undefined): Entry {
+  const isSame = canonical(before) === canonical(after);
+  return { name, before, after, kind: isSame ? "unchanged" : kindOf(before !== undefined, after !== undefined) };
 }
 
 function fieldEntries(write: Write, stored: JsonNode | undefined, given: Members): Entry[] {
@@ -138,7 +142,7 @@ function patched(before: JsonNode | undefined, patch: JsonNode | undefined): Jso
 }
 
 /** One text for all notations of a value, with the digits of its numbers. With a `patch`, only the members that it names. */
-function canonical(node: JsonNode | undefined, patch?: JsonNode): string {
+export function canonical(node: JsonNode | undefined, patch?: JsonNode): string {
   if (node === undefined) return "";
   if (node.kind === "array") {
     const items = node.elements().map((item) => canonical(item));
@@ -151,7 +155,7 @@ function canonical(node: JsonNode | undefined, patch?: JsonNode): string {
   return `{${texts.sort().join()}}`;
 }
 
-function membersOf(node: JsonNode | undefined): Members {
+export function membersOf(node: JsonNode | undefined): Members {
   return new Map(node?.kind === "object" ? node.members().map(({ key, value }) => [key, value]) : []);
 }
 

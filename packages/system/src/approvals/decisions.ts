@@ -39,7 +39,10 @@ export function rebased(found: FoundRequest, write: HeldWrite | undefined, seen:
   return isOutdated(write) ? { requests, request: { ...request, approvals: [] } } : found;
 }
 
-/** A second approval by one entity adds nothing. The last approval of an access begins the membership. */
+/**
+ * A second approval by one entity adds nothing. The last approval of an access begins the membership. The notice
+ * of a change that its last approval applies waits for the result.
+ */
 export function approve(found: FoundRequest, approver: Approver): HeldRequest {
   const { requests, request } = found;
   const entityId = requireApprover(found, approver);
@@ -61,7 +64,7 @@ export function approve(found: FoundRequest, approver: Approver): HeldRequest {
   if (approved.subject.kind === "access") {
     grantAccess({ requests, request: approved }, approved.subject);
     approved = requests.close(approved, { state: "done", entityId, reason: "" });
-  } else if (requests.missing(request).length === 0) return approved;
+  } else if (approved.subject.appliesOnApproval || requests.missing(request).length === 0) return approved;
   notify(requests, approved, "approved");
   return approved;
 }
@@ -96,6 +99,11 @@ export function requireRuleOrFolder(acl: Acl, { request }: FoundRequest, { ident
   throw denied("to approve for a group that a policy names, this token needs update on sys/control-group/authorize");
 }
 
-export function mayApprove({ factors }: HeldRequest, identity: Identity): boolean {
+/** True if the client may decide about the request, which is not its own. */
+export function isApproverOf({ requests, request }: FoundRequest, identity: Identity): boolean {
+  return mayApprove(request, identity) && !requests.isFrom(request, identity);
+}
+
+function mayApprove({ factors }: HeldRequest, identity: Identity): boolean {
   return factors.some((factor) => isMember(identity, factor));
 }

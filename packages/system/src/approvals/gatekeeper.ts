@@ -1,19 +1,21 @@
 /** Holds a call at a gate, and lets it pass once (ADR 65). */
 import { unescape as unescapeQuery } from "node:querystring";
 import { enclosingOwner, namespaceOf, ownedBy } from "@strongroom/core/common";
-import type { CoreServices, GatedRequest, Gatekeeper, Requester } from "@strongroom/core/endpoint";
+import type { AfterCommit, CoreServices, GatedRequest, Gatekeeper, Requester } from "@strongroom/core/endpoint";
+import { HELD_CHANGES } from "@strongroom/core/node";
 import type { InspectedWrite } from "@strongroom/core/pipeline";
-import type { CoreRequest } from "@strongroom/core/request";
+import type { CoreRequest, CoreResult, WrapInfo } from "@strongroom/core/request";
 import { creatorsWith } from "@strongroom/core/token";
 import { invalid, LogicalError, refused } from "@strongroom/logical";
 import { present, toHex } from "@strongroom/runtime";
 import { counted } from "./approval-metrics.ts";
 import { checkedReason, describeNamed, requireApproved, requireEntity, requireOpen, requireRequest } from "./checks.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
+import { secretCall } from "./held-secret.ts";
 import { heldWrite, isOutdated } from "./held-write.ts";
 import { notify } from "./notices.ts";
 import { changedGate, end, obstacleOfWrite, predatesRestore, RESTORED } from "./obstacle.ts";
-import { type HeldRequest, PAYLOAD_ROW, PAYLOADS } from "./request-rows.ts";
+import { type HeldCall, type HeldRequest, PAYLOAD_ROW, PAYLOADS, type Payload } from "./request-rows.ts";
 import { sealToken } from "./sealed-token.ts";
 import { shownParameters, shownPath } from "./shown-parameters.ts";
 
@@ -30,7 +32,18 @@ const PLACEHOLDER = {
 
 export const GATEKEEPER: Gatekeeper<CoreServices> = { hold, pass, requireUnchanged, finish };
 
-function hold(gated: GatedRequest<CoreServices>): ReturnType<Gatekeeper<CoreServices>["hold"]> {
+export type HoldServices = RequestServices & Pick<CoreServices, "clusterVersion" | "dependencies" | "wrapper">;
+
+interface Held {
+  readonly result: CoreResult & { readonly wrap: WrapInfo; readonly warnings: readonly string[] };
+  readonly afterCommit: AfterCommit;
+}
+
+/** `sys/change` holds its request itself, and passes what only it knows. */
+export function hold(
+  gated: GatedRequest<HoldServices>,
+  { secrets, change }: Pick<HeldCall, "secrets"> & Pick<Payload, "change"> = {},
+): Held {
   const { services, tx, nowMs, bearer, gate, request, target, asked } = gated;
   const requesterId = requireEntity(bearer.identity).id;
   requireStorable(gated);
@@ -41,14 +54,22 @@ function hold(gated: GatedRequest<CoreServices>): ReturnType<Gatekeeper<CoreServ
   const origin = { creator: creatorsWith(bearer.entry) };
   const wrapped = services.wrapper.wrap(tx, PLACEHOLDER, { request: wrapping, origin, nowMs });
   const wrap = present(wrapped.kind === "data" ? wrapped.wrap : undefined, "the placeholder is wrapped");
+  const path = place.path.slice(requests.home.path.length) + shownPath(target);
+  const named =
+    secrets ??
+    (services.clusterVersion.of(tx) < HELD_CHANGES
+      ? undefined
+      : secretCall(requests, place, { path, operation: asked.operation }, asked));
   const call: HeldRequest = {
     id: wrap.accessor,
     subject: {
       kind: "call",
       ...ownedBy(place),
-      path: place.path.slice(requests.home.path.length) + shownPath(target),
+      path,
       operation: asked.operation,
       tokenHash: toHex(services.tokens.store.hash(wrap.token)),
+      ...(named && { secrets: { name: named.name, title: named.title } }),
+      ...(change?.author && { appliesOnApproval: true }),
     },
     requesterId,
     reason: reasonOf(request),
@@ -69,9 +90,11 @@ function hold(gated: GatedRequest<CoreServices>): ReturnType<Gatekeeper<CoreServ
     contentType: request.contentType,
     wrapTtlSeconds: request.wrapTtlSeconds,
     sealedToken: sealToken(present(request.token, "a token was checked"), wrap.token, services.dependencies.entropy),
+    change,
   });
   notify(requests, held, "requested");
-  const warning = `This request has not run: it needs ${describeNamed(requests, gate.factors)}. Its ID is the accessor of the wrapping token. Unwrap that token once the request is approved.`;
+  const next = change?.author ? "The last approval applies it." : "Unwrap that token once the request is approved.";
+  const warning = `This request has not run: it needs ${describeNamed(requests, gate.factors)}. Its ID is the accessor of the wrapping token. ${next}`;
   const result = { ...PLACEHOLDER, data: null, mountType: target.mount.type, wrap, warnings: [warning] };
   return { result, afterCommit: counted(services, "request") };
 }
@@ -101,7 +124,8 @@ async function requireUnchanged(run: InspectedWrite, id: string): Promise<Logica
   );
 }
 
-function ended(found: FoundRequest, reason: string, subcode?: "object_changed"): LogicalError {
+/** Ends a request that cannot run, and returns the error that its transaction commits. */
+export function ended(found: FoundRequest, reason: string, subcode?: "object_changed"): LogicalError {
   // A preparation cannot write. The next attempt to run the request ends it.
   if (found.requests.tx.readOnly) throw refused(reason, subcode);
   end(found, reason);
@@ -120,7 +144,7 @@ function requestsOf({ services, tx, nowMs, bearer }: Requester<RequestServices>)
 }
 
 /** Approvers must be able to see all that decides what the call does. */
-function requireStorable({ request, asked }: GatedRequest<CoreServices>): void {
+function requireStorable({ request, asked }: GatedRequest<unknown>): void {
   if (request.upload !== undefined || asked.rawBody !== undefined || asked.headers !== undefined) {
     throw invalid("this request needs approval, but a gate cannot hold an upload or the headers that an engine reads");
   }

@@ -1,7 +1,19 @@
-/** A held call on a KV secret in the words that people use: the secret's name, and the keys that it writes. */
-import type { JsonMembers } from "@strongroom/core/request";
+/** Names a held request about secrets in the words that people use, such as "Copy secret/a to secret/b". */
+import type { Namespace } from "@strongroom/core/common";
+import { fieldsOf, type LogicalRequest, type PathDefinition, type SecretAction } from "@strongroom/logical";
+import { orUndefined } from "@strongroom/runtime";
 import { storePathOf } from "../policies/secret-names.ts";
-import type { FoundRequest } from "./held-requests.ts";
+import type { FoundRequest, HeldRequests } from "./held-requests.ts";
+import type { HeldCall, SecretsSubject } from "./request-rows.ts";
+import { bodyOf } from "./shown-parameters.ts";
+
+/** A held call on a KV engine. */
+export interface SecretCall extends SecretsSubject {
+  readonly route: PathDefinition;
+  readonly action: SecretAction | undefined;
+}
+
+type Parameters = Pick<LogicalRequest, "body" | "query">;
 
 const VERBS: Readonly<Record<string, string>> = {
   read: "Read",
@@ -11,20 +23,41 @@ const VERBS: Readonly<Record<string, string>> = {
   delete: "Delete",
 };
 
-/** Returns the member `secret`, or no member for another request. `keys` is null unless they are all that the call gives. */
-export function heldSecret({ requests, request }: FoundRequest): JsonMembers {
+/** Returns the stored name and title. For a request from before cluster version 12, it derives them. */
+export function secretsSubjectOf(found: FoundRequest): SecretsSubject | undefined {
+  const { subject } = found.request;
+  return subject.kind === "call" ? (subject.secrets ?? heldSecretCall(found)) : undefined;
+}
+
+/** Undefined for a change, and for a request that is not about secrets. */
+export function heldSecretCall({ requests, request }: FoundRequest): SecretCall | undefined {
   const { subject } = request;
-  if (subject.kind !== "call" || requests.placeOf(request) === undefined) return {};
-  const found = storePathOf(requests, requests.home, subject.path);
-  const match = found?.target.match;
-  const below = match?.captures.get("path");
-  if (found === undefined || match === undefined || below === undefined) return {};
-  const name = found.mount + below;
-  const verb = match.route === found.values ? VERBS[subject.operation] : undefined;
-  const summary = match.route.operations[subject.operation]?.summary ?? subject.operation;
+  const place = requests.placeOf(request);
+  if (subject.kind !== "call" || place === undefined) return undefined;
   const payload = requests.payloadOf(request);
-  const contents = payload?.query.length === 0 ? match.route.comparison?.contents : undefined;
-  const given: unknown = contents && (contents === true ? payload?.shown : Object(payload?.shown)[contents]);
-  const keys = typeof given === "object" && given !== null ? Object.keys(given) : null;
-  return { secret: { name, title: verb ? `${verb} ${name}` : `${name}: ${summary}`, keys } };
+  return secretCall(requests, place, subject, { body: payload && bodyOf(payload), query: new Map(payload?.query) });
+}
+
+/** `place` is the namespace in which the call runs. */
+export function secretCall(
+  requests: HeldRequests,
+  place: Namespace,
+  { path, operation }: Pick<HeldCall, "path" | "operation">,
+  parameters: Parameters,
+): SecretCall | undefined {
+  const found = storePathOf(requests, requests.home, path);
+  const match = found?.target.match;
+  if (found === undefined || match === undefined) return undefined;
+  const { route } = match;
+  // The parameters may be those of another route, if the engine has got versions since.
+  const action = orUndefined(() =>
+    route.comparison?.action?.(fieldsOf(match, { operation, ...parameters }), operation),
+  );
+  const below = action?.name ?? match.captures.get("path");
+  if (below === undefined) return undefined;
+  const name = found.mount + below;
+  const verb = action?.verb ?? (route === found.values ? VERBS[operation] : undefined);
+  const to = action?.destination ? ` to ${place.path.slice(requests.home.path.length)}${action.destination}` : "";
+  const title = verb ? `${verb} ${name}${to}` : `${name}: ${route.operations[operation]?.summary ?? operation}`;
+  return { name, title, route, action };
 }

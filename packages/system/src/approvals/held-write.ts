@@ -16,6 +16,7 @@ import { toHex, utf8 } from "@strongroom/runtime";
 import { type Comparison, compareWrite, type Write } from "./compared-write.ts";
 import type { FoundRequest } from "./held-requests.ts";
 import type { HeldCall, HeldRequest, Payload } from "./request-rows.ts";
+import type { SecretScope } from "./secret-place.ts";
 import { bodyOf, fieldsOf, heldTarget } from "./shown-parameters.ts";
 
 export interface HeldWrite extends InspectedWrite, Write {
@@ -30,9 +31,14 @@ export interface HeldWrite extends InspectedWrite, Write {
 }
 
 /** Who looks at a held write. */
-export interface Inspector {
+export interface Viewer {
   readonly services: InspectorServices & Pick<CoreServices, "namespaceKeys">;
   readonly systems: readonly SystemBackend[];
+  readonly context: Pick<SystemContext, "transaction" | "nowMs" | "bearer" | "request" | "recordRead">;
+}
+
+/** A viewer that has a request of its own, and not a watch. */
+export interface Inspector extends Viewer {
   readonly context: SystemContext;
 }
 
@@ -43,7 +49,7 @@ const ID_BYTES = 16;
  * route serves its path.
  */
 export async function withHeldWrite<T>(
-  { services, systems, context }: Inspector,
+  { services, systems, context }: Viewer,
   found: FoundRequest,
   body: (write: HeldWrite) => T | Promise<T>,
 ): Promise<T | undefined> {
@@ -60,6 +66,17 @@ export async function withHeldWrite<T>(
     );
     return write && body(write);
   });
+}
+
+/** Returns the scope in which the paths of a held request begin where its requester has sent them. */
+export function scopeOf(
+  { services, systems, context }: Viewer,
+  { requests }: FoundRequest,
+  payload: Payload,
+): SecretScope {
+  const { transaction: tx, nowMs, bearer } = context;
+  const request = { ...context.request, namespace: payload.namespace };
+  return { services, systems, tx, nowMs, bearer, request, home: requests.home };
 }
 
 /** The transaction must be in the namespace of the write. Returns undefined for a read or a list. */

@@ -64,7 +64,8 @@ function whyStopped(mandate: Mandate): string | undefined {
 export function notify(requests: HeldRequests, request: HeldRequest, event: (typeof NOTICE_EVENTS)[number]): void {
   const { view, home, nowMs } = requests;
   if (!view.exists(WEBHOOK)) return;
-  const data = { namespace: home.path, ...summaryOf({ requests, request }) };
+  const title = request.subject.kind === "call" ? request.subject.secrets?.title : undefined;
+  const data = { namespace: home.path, ...summaryOf({ requests, request }), ...(title && { title }) };
   const body = { type: `approval.${event}`, timestamp: formatTimestamp(nowMs), data };
   NOTICE_ROW.write(view, `${NOTICES}${request.id}-${event}`, { body });
 }
@@ -102,7 +103,6 @@ export function webhookPath(services: Pick<CoreServices, "clusterVersion" | "ide
   const { rows } = services.identities;
   return defineSystemPath({
     pattern: ROUTE,
-    effect: { loss: "owner" },
     object: {
       noun: "approvals webhook",
       stays: "Its receiver would get notices from both servers. Set it at the cut-over",

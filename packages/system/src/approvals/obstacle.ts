@@ -7,12 +7,14 @@ import { policyCheckOf } from "../policies/policy-body.ts";
 import { findRestore } from "../raft/restore-row.ts";
 import { obstacleOfAccess } from "./access.ts";
 import { awaitedOf } from "./awaited-people.ts";
+import { editsOf } from "./change-body.ts";
+import { obstacleOfChange } from "./change-plan.ts";
 import { describeNamed } from "./checks.ts";
 import type { FoundRequest } from "./held-requests.ts";
-import { type HeldWrite, type Inspector, isOutdated, withHeldWrite } from "./held-write.ts";
+import { type HeldWrite, type Inspector, isOutdated, scopeOf, withHeldWrite } from "./held-write.ts";
 import { abandon } from "./notices.ts";
 import type { HeldCall } from "./request-rows.ts";
-import { heldTarget } from "./shown-parameters.ts";
+import { bodyOf, heldTarget } from "./shown-parameters.ts";
 
 export const RESTORED = "the cluster was restored after this request was made: make a new request";
 
@@ -45,6 +47,10 @@ export async function obstacleOf(inspector: Inspector, found: FoundRequest): Pro
   const exceeds = ({ approvals }: Factor): boolean => request.factors.every((own) => own.approvals < approvals);
   if (request.subject.kind === "access")
     return obstacleOfAccess(found, request.subject, (factors) => (factors.some(exceeds) ? factors : unmet(factors)));
+  if (payload?.change !== undefined) {
+    const edits = editsOf(bodyOf(payload)?.get("secrets"));
+    return obstacleOfChange(scopeOf(inspector, found, payload), edits, payload.change.seen);
+  }
   const missing = payload && isRequester ? unmet(currentFactors(inspector, request.subject)) : [];
   return missing.length > 0 ? changedGate(found, missing) : withHeldWrite(inspector, found, obstacleOfWrite);
 }

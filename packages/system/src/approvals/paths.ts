@@ -23,6 +23,7 @@ import {
   requireRequester,
   requireRuleOrFolder,
 } from "./decisions.ts";
+import { applyIfApproved } from "./held-change.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
 import { type Inspector, isOutdated, withHeldWrite } from "./held-write.ts";
 import { abandon, webhookPath } from "./notices.ts";
@@ -30,6 +31,7 @@ import { endIfFutile, obstacleOf } from "./obstacle.ts";
 import { requestBody, summaryOf } from "./request-body.ts";
 import { type HeldRequest, idAt } from "./request-rows.ts";
 import { runHeld } from "./run-held.ts";
+import { secretsEffect } from "./secrets-effect.ts";
 import { shownRequest } from "./shown-request.ts";
 import { approvalsWatchPath } from "./watch.ts";
 
@@ -89,8 +91,9 @@ export function approvalPaths(services: Services, systems: () => readonly System
     defineSystemPath({
       ...OWN,
       pattern: "control-group/authorize",
-      effect: { class: "setting", loss: "none" },
+      effect: "setting",
       access: "policy",
+      batch: "writes",
       fields: { ...ID, change_id: CHANGE_ID },
       operations: {
         update: {
@@ -106,8 +109,9 @@ export function approvalPaths(services: Services, systems: () => readonly System
             if (ended !== undefined) return { kind: "data", data: await shownRequest(inspector(context), ended) };
             // The object cannot be read once the transaction has written.
             const { change, ...shown } = await shownRequest(inspector(context), found);
-            const request = approve(rebased(found, write, fields.get("change_id")), context);
-            if (request !== found.request) context.doAfterCommit(counted(services, "approval"));
+            const approved = approve(rebased(found, write, fields.get("change_id")), context);
+            if (approved !== found.request) context.doAfterCommit(counted(services, "approval"));
+            const request = await applyIfApproved({ ...inspector(context), services }, { ...found, request: approved });
             const current = change ? { ...(change as JsonMembers), outdated: false } : null;
             return { kind: "data", data: { ...shown, ...summaryOf({ ...found, request }), change: current } };
           },
@@ -116,12 +120,12 @@ export function approvalPaths(services: Services, systems: () => readonly System
       synopsis: "Approve a request.",
       description:
         "The client's entity must be in a group that the request names, and must not be the requester. If the object of a " +
-        "write has changed since earlier approvals, they no longer count.",
+        "write has changed since earlier approvals, they no longer count. The last approval applies a change whose author has asked for that.",
     }),
     defineSystemPath({
       ...OWN,
       pattern: "approvals/refuse",
-      effect: { class: "setting", loss: "none" },
+      effect: "setting",
       fields: { ...ID, reason: { type: "string", description: "The reason for the requester.", default: "" } },
       operations: {
         update: {
@@ -141,7 +145,7 @@ export function approvalPaths(services: Services, systems: () => readonly System
     defineSystemPath({
       ...OWN,
       pattern: "approvals/withdraw",
-      effect: { class: "setting", loss: "none" },
+      effect: "setting",
       fields: ID,
       operations: {
         update: {
@@ -223,7 +227,12 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
             for (const request of requests.ofEntity(entity.id)) {
               // A list cannot write, so it only names the reason.
               const obstacle = await obstacleOf(inspector, { requests, request });
-              own.push({ ...(await listed(inspector, { requests, request })), ...(obstacle && { obstacle }) });
+              const effect = await secretsEffect(inspector, { requests, request }, "brief");
+              own.push({
+                ...(await listed(inspector, { requests, request })),
+                ...effect,
+                ...(obstacle && { obstacle }),
+              });
             }
             return { kind: "data", data: { requests: own, next: "" } };
           }
@@ -240,7 +249,8 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
             const request = requests.get(idAt(position));
             if (request === undefined || requests.isFrom(request, identity)) continue;
             const body = await listed(inspector, { requests, request });
-            if (fields.get("all") || waits(request, body)) page.push(body);
+            if (fields.get("all") || waits(request, body))
+              page.push({ ...body, ...(await secretsEffect(inspector, { requests, request }, "brief")) });
           }
           return { kind: "data", data: { requests: page, next: "" } };
         },

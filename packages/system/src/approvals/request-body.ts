@@ -4,12 +4,29 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, type JsonValue } from "@strongroom/logical";
 import { describeNamed } from "./checks.ts";
 import { type FoundRequest, isMember } from "./held-requests.ts";
-import { heldSecret } from "./held-secret.ts";
+import { heldSecretCall, secretsSubjectOf } from "./held-secret.ts";
 import { bodyOf, heldTarget, shownParameters } from "./shown-parameters.ts";
 
 /** The members of Vault's `sys/control-group/request`, and more. `systems` are the server's own routes. */
 export function requestBody(found: FoundRequest, systems: readonly SystemBackend[] = []): JsonMembers {
-  return { ...summaryOf(found), ...heldSecret(found), request_data: parametersOf(found, systems) };
+  return { ...summaryOf(found), ...secretMembers(found), request_data: parametersOf(found, systems) };
+}
+
+/** Returns no member unless the request is about secrets. `effect` has no secrets yet, because they depend on the client. */
+function secretMembers(found: FoundRequest): JsonMembers {
+  const subject = secretsSubjectOf(found);
+  if (subject === undefined) return {};
+  const { name, title } = subject;
+  const effect = { title, secrets: [], more_secrets: 0, notes: [], has_values: false };
+  return { secret: { name, title, keys: givenKeys(found) }, effect };
+}
+
+/** Null unless the keys are all that the call gives. */
+function givenKeys(found: FoundRequest): readonly string[] | null {
+  const payload = found.requests.payloadOf(found.request);
+  const contents = payload?.query.length === 0 ? heldSecretCall(found)?.route.comparison?.contents : undefined;
+  const given: unknown = contents && (contents === true ? payload?.shown : Object(payload?.shown)[contents]);
+  return typeof given === "object" && given !== null ? Object.keys(given) : null;
 }
 
 function parametersOf(found: FoundRequest, systems: readonly SystemBackend[]): JsonValue {
@@ -22,7 +39,7 @@ function parametersOf(found: FoundRequest, systems: readonly SystemBackend[]): J
 
 /** Leaves out the parameters. */
 export function summaryOf({ requests, request }: FoundRequest): JsonMembers {
-  const { id, subject, requesterId, reason, end } = request;
+  const { id, subject, requesterId, reason, end, applied } = request;
   const decision = ({ entityId, timeMs }: { readonly entityId: string; readonly timeMs: number }): JsonMembers => {
     const entity = requests.identityOf(entityId)?.entity;
     const names = { entity_name: entity?.name ?? "", alias_names: requests.aliasNamesOf(entity) };
@@ -60,5 +77,7 @@ export function summaryOf({ requests, request }: FoundRequest): JsonMembers {
     needs: state === "pending" ? describeNamed(requests, requests.missing(request)) : "",
     authorizations: request.approvals.map(decision),
     ended: end ? { ...decision(end), reason: end.reason } : null,
+    ...(subject.kind === "call" && subject.appliesOnApproval && { apply_on_approval: true }),
+    ...(applied && { applied }),
   };
 }

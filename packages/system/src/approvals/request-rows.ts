@@ -1,6 +1,7 @@
 /** The rows of held requests, in the identity store of the requester's namespace (docs/formats/approvals.md). */
 import { createHash } from "node:crypto";
 import {
+  type Delegation,
   expiringRows,
   type JobKind,
   JsonRow,
@@ -21,7 +22,38 @@ export interface HeldCall {
   readonly operation: Operation;
   /** The hash of its wrapping token, in hexadecimal digits. */
   readonly tokenHash: string;
+  /** Set for a request about secrets, from cluster version 12 on. It outlasts the payload. */
+  readonly secrets?: SecretsSubject;
+  /** Set for a change that its last approval applies. */
+  readonly appliesOnApproval?: true;
 }
+
+export interface SecretsSubject {
+  /** The secret, or the folder of the secrets. */
+  readonly name: string;
+  readonly title: string;
+}
+
+/**
+ * For each key that a change sets or removes, a keyed hash of the value that its author saw, or an empty text if there was none.
+ * Null if she creates a secret that she may not read: no key of it is compared for her.
+ */
+export type SeenValues = readonly string[] | null;
+
+/** What a held change needs besides its body. */
+export interface HeldChange {
+  /** In the order of its secrets. */
+  readonly seen: readonly SeenValues[];
+  /** Set if the last approval applies it. `token` is the entry of the author's token in base64, which has no ID. */
+  readonly author?: { readonly delegation: Delegation; readonly token: string } | undefined;
+}
+
+export type AppliedSecret = {
+  readonly path: string;
+  readonly name: string;
+  readonly version: number;
+  readonly warnings?: readonly string[];
+};
 
 /** A membership with an end that an entity asks for. */
 export interface AskedAccess {
@@ -45,6 +77,8 @@ export interface HeldRequest {
   readonly approvals: readonly GivenApproval[];
   /** Missing while the request is open. */
   readonly end?: RequestEnd;
+  /** The versions that a change has written. */
+  readonly applied?: readonly AppliedSecret[];
 }
 
 interface GivenApproval {
@@ -81,6 +115,7 @@ export interface Payload {
   readonly wrapTtlSeconds?: number | undefined;
   /** The requester's token, which only the wrapping token decrypts. */
   readonly sealedToken: string;
+  readonly change?: HeldChange | undefined;
 }
 
 /** The requests of one entity, oldest first. */

@@ -2,15 +2,15 @@
  * A request with what it would change, for one client. A client that may read the object learns which values differ. An approver
  * who may not read it learns names, and never whether a secret equals the stored one. Any other client learns nothing.
  */
-import { namespaceOf } from "@strongroom/core/common";
 import { mayRead, systemContextOf } from "@strongroom/core/pipeline";
 import type { JsonMembers } from "@strongroom/core/request";
-import { denied, type JsonNode, type JsonValue, publicValue, RawJson } from "@strongroom/logical";
+import { denied, type JsonNode, type JsonValue, publicValue } from "@strongroom/logical";
 import type { Entry } from "./compared-write.ts";
-import { mayApprove, requireInvolved } from "./decisions.ts";
+import { isApproverOf, requireInvolved } from "./decisions.ts";
 import type { FoundRequest } from "./held-requests.ts";
 import { type HeldWrite, type Inspector, isOutdated, withHeldWrite } from "./held-write.ts";
 import { requestBody } from "./request-body.ts";
+import { keyBody, secretsEffect } from "./secrets-effect.ts";
 import { fieldLookup, shownParameters } from "./shown-parameters.ts";
 
 interface Question {
@@ -27,20 +27,20 @@ export async function shownRequest(
   { values = false, holders = false }: Question = {},
 ): Promise<JsonMembers> {
   const { context, systems } = inspector;
-  const { requests, request } = found;
   requireInvolved(found, context.identity);
-  const isApprover = mayApprove(request, context.identity) && !requests.isFrom(request, context.identity);
-  const body = { ...requestBody(found, systems), change: null };
+  const isApprover = isApproverOf(found, context.identity);
+  const effect = await secretsEffect(inspector, found, values ? "values" : "keys");
+  const body = { ...requestBody(found, systems), ...effect, change: null };
   const shown = await withHeldWrite(inspector, found, async (write): Promise<JsonMembers> => {
     const { target, comparison, stored, payload } = write;
     const isReader = mayRead(write.object, systems);
-    if (values && !isReader) throw denied("only a client that may read the object without an approval sees its values");
+    if (values && !isReader && !effect.effect?.has_values)
+      throw denied("only a client that may read the object without an approval sees its values");
     const outdated = isOutdated(write);
     if (!isReader && !isApprover) return { ...body, ...(outdated && { outdated }) };
     const explain = target.kind === "system" ? target.declared?.explain : undefined;
     const hasKeys = write.route.comparison?.contents !== undefined;
     const hasValues = hasKeys && isReader && comparison !== undefined;
-    if (values && hasValues) context.recordRead(target.path, namespaceOf(write.tx));
     const entry = (each: Entry) => (hasKeys ? keyBody(each, isReader, values) : fieldBody(write, each, isReader));
     const explained = { ...write, captures: target.match?.captures ?? new Map(), listsHolders: isApprover && holders };
     const change = {
@@ -55,12 +55,6 @@ export async function shownRequest(
     return { ...body, request_data: parameters, change };
   });
   return shown ?? body;
-}
-
-function keyBody({ name, kind, before, after }: Entry, isReader: boolean, values: boolean): JsonMembers[] {
-  if (!isReader && before !== undefined && after !== undefined) return [{ name, kind: "written" }];
-  if (kind === "unchanged") return [];
-  return [{ name, kind, ...(values && sides({ before, after }, (node) => new RawJson(node.bytes()))) }];
 }
 
 function fieldBody(write: HeldWrite, { name, kind, before, after }: Entry, isReader: boolean): JsonMembers[] {

@@ -83,24 +83,6 @@ async function world(clusterVersion = 9, namespace = "") {
 const OF_MIA = ["userpass-mia", "token-child", "token-orphan", "token-batch"];
 
 describe("sys/audit-search", () => {
-  it("refuses a search for untraced reads if the policy allows only one folder", async () => {
-    const { node, write } = await world();
-    const policy = `path "sys/audit-tail" {
-      capabilities = ["read", "sudo"]
-      required_parameters = ["path"]
-      allowed_parameters = { "path" = ["kv/data/shop/"], "*" = [] }
-    }`;
-    await write("sys/policies/acl/auditor", { policy });
-    const { token } = authOf(await write("auth/token/create", { policies: ["auditor"] }));
-    const query = new Map(Object.entries({ path: ["kv/data/shop/"], readers: ["true"] }));
-    const search = () => node.call("read", "sys/audit-search", { token, query });
-    expect(bodyOf(await search())).toMatchObject({ requests: [] });
-
-    query.set("untraced", ["true"]);
-
-    await expect(search()).rejects.toMatchObject({ code: "permission_denied" });
-  });
-
   it("names the token, role, person and parent of each request, and accepts each of these names", async () => {
     const { search, readers } = await world();
     const { requests } = await search({ path: DB, operations: "read" });
@@ -196,7 +178,7 @@ describe("sys/audit-search", () => {
     expect(await since(untilMs - 1)).toMatchObject({ complete: false, gaps: [gap] });
     expect(await since(untilMs)).toMatchObject({ complete: true, gaps: [] });
     expect(bodyOf(await node.call("read", "sys/offboard/userpass-mia"))).toMatchObject({
-      verdict: { reasons: expect.arrayContaining([expect.stringContaining("have left the cluster")]) },
+      not_searched: [expect.stringContaining("have left the cluster")],
     });
   });
 
@@ -222,7 +204,7 @@ describe("sys/audit-search", () => {
     await remove(3, node.store.logTimeMs());
     expect(await search({ path: DB })).toMatchObject({ complete: false, gaps: [{ node: "id-3", kind: "departed" }] });
     expect(bodyOf(await node.call("read", "sys/offboard/userpass-mia"))).toMatchObject({
-      verdict: { reasons: expect.arrayContaining([expect.stringContaining("id-3: its records")]) },
+      not_searched: [expect.stringContaining("id-3: its records")],
     });
   });
 
@@ -239,7 +221,7 @@ describe("sys/audit-search", () => {
 
     const [before, at] = [new Date(restoredMs - 1).toISOString(), new Date(restoredMs).toISOString()];
     expect(bodyOf(await node.call("update", "sys/offboard/userpass-mia", { body: { since: before } }))).toMatchObject({
-      verdict: { answer: "unknown", reasons: [expect.stringContaining(`restored at ${at}`)] },
+      not_searched: [expect.stringContaining(`restored at ${at}`)],
     });
     expect(await search({ path: DB, since: before })).toMatchObject({ complete: false, gaps: [{ kind: "departed" }] });
     expect(await search({ path: DB, since: at })).toMatchObject({ complete: true, gaps: [] });

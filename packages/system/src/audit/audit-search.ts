@@ -13,13 +13,12 @@ import { invalid, withWarnings } from "@strongroom/logical";
 import { verdictOf } from "@strongroom/runtime";
 import { readSnapshot } from "@strongroom/storage";
 import { resolveClient } from "../clients/resolve-client.ts";
-import { pastRead, readPlaces } from "../offboard/known-secrets.ts";
-import { Trail } from "../offboard/trail.ts";
-import { searchTransfers, untracedReads } from "../offboard/transfers.ts";
 import { type Review, type ReviewServices, reviewOf } from "../policies/review.ts";
-import { namedSecret, otherPathsOf, storePathOf } from "../policies/secret-names.ts";
-import { requireAuditAccess } from "./audit-access.ts";
+import { namedSecret, otherPathsOf } from "../policies/secret-names.ts";
+import { requireAuditAccess, searchablePaths } from "./audit-access.ts";
 import { followerReads } from "./follower-reads.ts";
+import { KnownPaths } from "./known-paths.ts";
+import { movedPaths, relatedPaths } from "./moved-paths.ts";
 import { withNames } from "./name-people.ts";
 import { forClient, searchMembers, tenantOf } from "./search-members.ts";
 
@@ -57,7 +56,7 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
       untraced: {
         type: "bool",
         description:
-          'With "readers": search everywhere if secrets were moved, copied or referenced, and return as "untraced" the reads whose values may be in "path", a folder such as secret/data/shop/. "sources" has its secrets that were read through a follower.',
+          'Adds an empty list "untraced" for clients of release 0.6.0. Each search follows moves and copies.',
         default: false,
       },
       since: { type: "string", description: `The start of the period: ${TIME}.`, default: "" },
@@ -69,10 +68,7 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
       read: {
         summary: "Search the audit records of the whole cluster.",
         handler: async (context, fields) => {
-          const isUntraced = fields.get("readers") && fields.get("untraced");
-          // Such a search returns requests for any path, so the policy must allow one without a path.
-          const query = new Map([...context.request.query].filter(([name]) => !isUntraced || name !== "path"));
-          const authorize = requireAuditAccess(services, context, fields.schemas, query);
+          const authorize = requireAuditAccess(services, context, fields.schemas);
           const limit = fields.get("limit");
           if (limit < 1 || limit > LIMIT_MAX) throw invalid(`"limit" must be between 1 and ${LIMIT_MAX}`);
           const isOfReaders = fields.get("readers");
@@ -92,7 +88,8 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
             limit,
             tenant: tenantOf(services, context.namespace),
           };
-          const data = await (isUntraced ? searchUntraced : search)(services, context, given);
+          const found = await search(services, context, given, searchablePaths(services, context, fields.schemas));
+          const data = { ...found, ...(fields.get("untraced") && { untraced: [], sources: [] }) };
           // The token may have been revoked during a long search.
           authorize();
           const unknown = `no entity, login, role, token or searched record has the name ${JSON.stringify(given.client)}`;
@@ -103,12 +100,19 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
     synopsis: "The requests that the cluster has recorded.",
     description:
       "It needs no rule of its own, but read and sudo on sys/audit-tail. In a namespace it finds only the requests to that " +
-      'namespace and those below it. The read of a follower is listed under its source, with "via". "verdict" answers whether the ' +
+      'namespace and those below it. The read of a follower is listed under its source, with "via". ' +
+      'A request for an earlier path of a secret, or a read of a copy, is listed under the present path, with "recorded_path". ' +
+      '"related" names the moves and copies of a single secret. "verdict" answers whether the ' +
       'list is complete, and "gaps" names the members that did not answer or have left, and the periods that have expired.',
   });
 }
 
-async function search(services: ReviewServices, context: Context, given: SearchQuery) {
+async function search(
+  services: ReviewServices,
+  context: Context,
+  given: SearchQuery,
+  maySearch: (path: string) => boolean,
+) {
   const { namespace } = context;
   const nowMs = services.dependencies.clock.wallMs();
   const parsed = parseSearchQuery(given, nowMs);
@@ -118,27 +122,38 @@ async function search(services: ReviewServices, context: Context, given: SearchQ
       ? undefined
       : await reviewed(services, context, (review) => resolveClient(review, namespace, asked.client));
   const { query, gaps: untraced } = client ? await forClient(services, asked, client) : { query: asked, gaps: [] };
-  const followers = await reviewed(services, context, (review) => followerReads(review, namespace, query));
-  const pages = await searchMembers(services, { ...query, alsoRead: followers.alsoRead });
+  const { otherNames, gaps: unmoved } = await reviewed(services, context, (review) =>
+    movedPaths(review, namespace, query),
+  );
+  const followed = { ...query, otherNames };
+  const followers = await reviewed(services, context, (review) => followerReads(review, namespace, followed));
+  const pages = await searchMembers(services, { ...followed, alsoRead: followers.alsoRead });
   const { requests, more, ...page } = mergePages(pages, query.limit);
   // The last reads are known only once the whole period is read, so no later page could continue them.
   const isCut = more && query.only === "readers";
-  const unseen = [...new Map(page.gaps.map((gap) => [describeGap(gap), gap])).values(), ...untraced, ...followers.gaps];
+  const unseen = [
+    ...new Map(page.gaps.map((gap) => [describeGap(gap), gap])).values(),
+    ...untraced,
+    ...unmoved,
+    ...followers.gaps,
+  ];
   const verdict = verdictOf({ against: isCut ? [CUT.message] : [], doubts: unseen.map(describeGap) });
   const kind =
     client?.kind === "unknown" && (requests.length > 0 || (await isRecorded(services, query)))
       ? "recorded"
       : client?.kind;
   const last = more && !isCut ? requests.at(-1) : undefined;
-  const named = await reviewed(services, context, (review) =>
-    withNames(
-      review,
-      namespace,
-      requests.map((found) => followers.asReadOfSource(found)),
-    ),
-  );
+  const { named, related } = await reviewed(services, context, async (review) => {
+    const known = new KnownPaths(review, namespace, query, maySearch);
+    const shown = await known.requests(requests, followers);
+    return {
+      named: await withNames(review, namespace, shown),
+      related: await known.related(await relatedPaths(review, namespace, query.path)),
+    };
+  });
   return {
     requests: named.map((found) => ({ ...found })),
+    ...(related.length > 0 && { related }),
     ...(kind && { client_kind: kind }),
     next: last === undefined ? "" : positionOf(last),
     until: query.until === "" ? new Date(nowMs).toISOString() : query.until,
@@ -148,45 +163,12 @@ async function search(services: ReviewServices, context: Context, given: SearchQ
   };
 }
 
-/** Adds the reads at other paths whose values may be in the folder of the query. */
-async function searchUntraced(services: ReviewServices, context: Context, given: SearchQuery) {
-  const { namespace } = context;
-  const trail = new Trail(services, namespace, parseSearchQuery(given, services.dependencies.clock.wallMs()).since);
-  const recorded = await searchTransfers(trail);
-  const alsoAt = await reviewed(services, context, async (review) => formerPathsOf(review, namespace, given.path));
-  const data = await search(services, context, { ...given, alsoAt, ...(recorded.transfers[0] && { path: "" }) });
-  const reads = data.requests.map((found) => ({ ...found, isWebhook: false }));
-  const doubted = await reviewed(services, context, (review) => untracedReads(review, namespace, recorded, reads));
-  const renamed = [...new Set(reads.map(({ path }) => path))]
-    .filter((path) => !path.startsWith(given.path) && alsoAt.some((each) => path.startsWith(each)))
-    .map((path) => ({ kind: "move", name: path, paths: [path] }));
-  const verdict = data.complete ? verdictOf({ doubts: [...trail.gaps] }) : data.verdict;
-  const untraced = [...doubted, ...renamed].map((each) => ({ ...each }));
-  const places = await reviewed(services, context, (review) => readPlaces(review, namespace, reads.map(pastRead)));
-  const sources = [...places].flatMap(({ place, flows, reads: past }) => {
-    const path = place.namespace.path.slice(namespace.path.length) + flows.pathsOf(place)[0];
-    return past.flatMap((read) => (read.through && path.startsWith(given.path) ? { path, via: read.path } : []));
-  });
-  return { ...data, complete: verdict.answer === "yes", verdict, untraced, sources };
-}
-
 /** A search for reads asks who has got the values, so it leaves out a secret's other routes. */
 function atAllPaths(review: Review, namespace: Context["namespace"], query: SearchQuery): SearchQuery {
   const path = namedSecret(review, namespace, query.path)?.path ?? query.path;
   const others = query.operations.join() === "read" ? [] : otherPathsOf(review, namespace, path);
   const alsoAt = path === query.path ? others : [query.path, ...others];
   return { ...query, path, ...(alsoAt.length > 0 && { alsoAt }) };
-}
-
-/** Returns the paths that a folder had before its mount was moved or got versions. */
-function formerPathsOf(review: Review, namespace: Context["namespace"], folder: string): readonly string[] {
-  const found = storePathOf(review, namespace, folder);
-  if (found?.target.kind !== "engine") return [];
-  const { below, engine } = found.target;
-  const { path, formerPaths, options } = engine.entry;
-  const names = options["upgraded"] === "true" ? [below, below.replace(/^data\//, "")] : [below];
-  const home = found.mount.slice(0, -path.length);
-  return [path, ...formerPaths].flatMap((mount) => names.map((name) => home + mount + name)).slice(1);
 }
 
 /** True if any record has the client's name, whatever the other conditions of the query. */

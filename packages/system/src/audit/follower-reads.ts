@@ -1,8 +1,10 @@
 /** A read of a secret that follows another one counts as a read of that source. */
-import { type FoundRequest, pathMatcher, type SearchGap, type SearchQuery } from "@strongroom/audit";
+import { type FoundRequest, OtherNameIndex, pathMatcher, type SearchGap, type SearchQuery } from "@strongroom/audit";
 import { isBehindSeal, type Namespace } from "@strongroom/core/common";
+import { SecretHistory } from "@strongroom/core/history";
 import { Flows } from "../flows.ts";
 import type { Review } from "../policies/review.ts";
+import { type SearchedNamespace, searchedNamespaces } from "./searched-namespaces.ts";
 
 const FOLLOWERS_MAX = 10_000;
 
@@ -14,31 +16,31 @@ export interface FollowerReads {
   asReadOfSource(found: FoundRequest): FoundRequest;
 }
 
+/** `query` has the other names of its secrets, which may have followers too. Sealed namespaces are left out. */
 export async function followerReads(review: Review, within: Namespace, query: SearchQuery): Promise<FollowerReads> {
   const isAsked = pathMatcher(query.path);
+  const otherNames = new OtherNameIndex(query.otherNames);
+  const askedAs = (path: string): string | undefined =>
+    [path, ...otherNames.presentPaths(path).map((each) => each.path)].find(isAsked);
   const sources = new Map<string, string>();
-  const gaps: SearchGap[] = [];
-  const addGap = (message: string): unknown => gaps.push({ node: "", kind: "untraced", message });
-  for await (const namespace of namespacesToTrace(review, within, query)) {
-    const prefix = namespace.path.slice(within.path.length);
-    if (isBehindSeal(namespace)) {
-      addGap(`the namespace ${prefix} is sealed, so the followers of its secrets are unknown`);
-      continue;
-    }
+  const isOfReads = query.operations.length === 0 || query.operations.includes("read");
+  for await (const searched of isOfReads ? searchedNamespaces(review, within, query.path) : []) {
+    const { namespace, prefix } = searched;
+    if (isBehindSeal(namespace) || (query.otherNames === undefined && !mayHaveSource(review, searched))) continue;
     const flows = await Flows.of(review, namespace);
-    const selects = (path: string): boolean => isAsked(prefix + path);
-    for (const { secret, start } of await flows.followersOf(selects)) {
-      const source = prefix + flows.pathsOf(start).find(selects);
-      for (const path of flows.pathsOf(secret)) if (!selects(path)) sources.set(prefix + path, source);
-      await review.pacer.step();
+    const history = new SecretHistory(review.services, review.tx, namespace);
+    for (const { secret, start } of await flows.followersOf((path) => askedAs(prefix + path) !== undefined)) {
+      const [source = ""] = flows.pathsOf(start).flatMap((path) => askedAs(prefix + path) ?? []);
+      for (const path of await withLaterPaths(history, flows.pathsOf(secret)))
+        if (!isAsked(prefix + path)) sources.set(prefix + path, source);
     }
   }
-  if (sources.size > FOLLOWERS_MAX) addGap(`only ${FOLLOWERS_MAX} of ${sources.size} followers were searched`);
+  const message = `only ${FOLLOWERS_MAX} of ${sources.size} followers were searched`;
   const paths = [...sources.keys()].slice(0, FOLLOWERS_MAX);
   const patterns = paths.filter((path) => path.includes("*")).map((path) => ({ path, matches: pathMatcher(path) }));
   return {
     alsoRead: paths.length === 0 ? undefined : paths,
-    gaps,
+    gaps: sources.size > FOLLOWERS_MAX ? [{ node: "", kind: "untraced", message }] : [],
     asReadOfSource(found) {
       if (isAsked(found.path)) return found;
       const path =
@@ -48,28 +50,16 @@ export async function followerReads(review: Review, within: Namespace, query: Se
   };
 }
 
-/** Yields the namespaces in which the query may select a source, but not all secrets. */
-async function* namespacesToTrace(
-  { services, tx, pacer }: Review,
-  within: Namespace,
-  { path, operations }: SearchQuery,
-): AsyncGenerator<Namespace> {
-  if (path === "" || (operations.length > 0 && !operations.includes("read"))) return;
-  const [start = "", ...rest] = (path.endsWith("/") ? `${path}*` : path).split("*");
-  const tree = services.namespaces.tree(tx, "read");
-  const { namespace: first } = tree.resolve(within, start);
-  const mayReach = (folder: string): boolean =>
-    start.startsWith(folder) || (rest.length > 0 && folder.startsWith(start));
-  for (const namespace of [first, ...(rest.length > 0 ? tree.descendants(first) : [])]) {
-    await pacer.step();
-    const prefix = namespace.path.slice(within.path.length);
-    const isWhole = rest.length > 0 && rest.join("") === "" && prefix.startsWith(start);
-    if (namespace.closing || isWhole || !mayReach(prefix)) continue;
-    const table = isBehindSeal(namespace) ? undefined : services.mounts.all(tx, "read").of(namespace.id);
-    const mayHaveSource = table?.state.mounts.some(
-      ({ uuid, path: now, formerPaths }) =>
-        [now, ...formerPaths].some((mount) => mayReach(prefix + mount)) && table.byUuid.get(uuid)?.backend.standing,
-    );
-    if (mayHaveSource ?? true) yield namespace;
-  }
+/** A follower that is moved or copied takes the values of its source along. */
+async function withLaterPaths(history: SecretHistory, paths: readonly string[]): Promise<readonly string[]> {
+  const all = [...paths];
+  for (const path of paths) for (const stay of await history.pathsAfter(path)) all.push(stay.path);
+  return all;
+}
+
+function mayHaveSource({ services, tx }: Review, { namespace, mayReach }: SearchedNamespace): boolean {
+  const table = services.mounts.all(tx, "read").of(namespace.id);
+  return table.state.mounts.some(
+    ({ uuid, path, formerPaths }) => [path, ...formerPaths].some(mayReach) && table.byUuid.get(uuid)?.backend.standing,
+  );
 }

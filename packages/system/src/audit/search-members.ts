@@ -70,23 +70,21 @@ async function atEachPath(
 
 /**
  * Narrows a query to a client. A token from before cluster version 9 has no lineage, so this looks for the records of its
- * creation in the query's period, and adds it to the client's names. `tracedBatch` is true if one is a batch token.
+ * creation in the query's period, and adds it to the client's names.
  */
 export async function forClient(
   services: Pick<CoreServices, "dependencies" | "namespaceKeys">,
   asked: SearchQuery,
   client: Client,
-): Promise<{ readonly query: SearchQuery; readonly gaps: readonly SearchGap[]; readonly tracedBatch: boolean }> {
+): Promise<{ readonly query: SearchQuery; readonly gaps: readonly SearchGap[] }> {
   const { since, until, tenant } = asked;
   const tokens = new Set(client.names.tokens);
-  let tracedBatch = false;
   const own = () => ({
     client: client.names.displayNames[0] ?? client.name,
     names: { ...client.names, tokens: [...tokens] },
   });
   const narrowed = (message?: string) => ({
     query: { ...asked, ...own() },
-    tracedBatch,
     gaps: message === undefined ? [] : [{ node: "", kind: "untraced" as const, message }],
   });
   const follow = async (conditions: Partial<SearchQuery>): Promise<boolean> => {
@@ -100,10 +98,7 @@ export async function forClient(
       ...conditions,
     } as const;
     const pages = await searchMembers(services, query);
-    for (const { created, created_batch: isBatch } of pages.flatMap(({ requests }) => requests)) {
-      if (created !== "") tokens.add(created);
-      tracedBatch ||= isBatch === true;
-    }
+    for (const { created } of pages.flatMap(({ requests }) => requests)) if (created !== "") tokens.add(created);
     return pages.every(({ more, gaps }) => !more && gaps.every(({ kind }) => kind !== "failed"));
   };
   if (client.kind === "role" && client.names.roles.length === 0)

@@ -1,9 +1,14 @@
+/**
+ * The conditions about backups say one of three things: none is known to open, they are too old, or they would not survive a
+ * machine. The kinds of the second name its cause.
+ */
 import { isHeld } from "@strongroom/core/background";
-import { ageSeconds, BACKUP_UNREADABLE, type Schedule } from "@strongroom/core/backup";
+import { ageSeconds, BACKUP_SHARES_DISK, BACKUP_UNREADABLE, type Schedule } from "@strongroom/core/backup";
 import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import type { ConditionSource, ConditionSurvey, CoreServices } from "@strongroom/core/endpoint";
 import { readPlan } from "@strongroom/core/node";
-import { type ConditionKind, defineCondition, uncheckedIn } from "@strongroom/runtime";
+import { type ConditionKind, defineCondition } from "@strongroom/runtime";
+import { type MemberFindings, surveyBackups } from "./member-findings.ts";
 
 const STATUS = "sys/storage/raft/snapshot-auto/status";
 /** The time for the backup itself. */
@@ -13,7 +18,7 @@ export const BACKUP_FAILING: ConditionKind = defineCondition({
   name: "backup_failing",
   severity: "warning",
   scope: "cluster",
-  summary: "The last scheduled backup has failed.",
+  summary: "Backups are getting too old: the last scheduled one has failed.",
   remedy: `Repair the store, or correct the schedule; the leader tries again. \`strongroom read ${STATUS}/SUBJECT\` has the reason.`,
 });
 
@@ -21,24 +26,16 @@ export const BACKUP_OLD: ConditionKind = defineCondition({
   name: "backup_old",
   severity: "critical",
   scope: "cluster",
-  summary: "A schedule has had no verified backup for two intervals and ten minutes.",
+  summary: "Backups are too old: a schedule has had no verified one for two intervals and ten minutes.",
   remedy: `Repair the store, or correct the schedule. \`strongroom read ${STATUS}/SUBJECT\` shows its last run.`,
-});
-
-export const BACKUP_SHARES_DISK: ConditionKind = defineCondition({
-  name: "backup_shares_disk",
-  severity: "warning",
-  scope: "cluster",
-  summary: "Backups lie on the same disk as a node's data, so one failure would destroy both.",
-  remedy:
-    "Choose a bucket, or a folder on another disk that all machines share: `strongroom write sys/storage/raft/snapshot-auto/config/SUBJECT path_prefix=FOLDER`. Under systemd, the unit's ReadWritePaths must name the folder.",
 });
 
 export const BACKUP_OUTDATED: ConditionKind = defineCondition({
   name: "backup_outdated",
   severity: "warning",
   scope: "cluster",
-  summary: "A schedule has had no backup since a rekey, a restore or the removal of the last backup's writer.",
+  summary:
+    "Backups are too old: a schedule has had none since a rekey, a restore or the removal of the last backup's writer.",
   remedy: `Keep the earlier shares. The leader takes a new backup at once; \`strongroom read ${STATUS}/SUBJECT\` shows whether that fails.`,
 });
 
@@ -46,7 +43,7 @@ export const BACKUP_UNSCHEDULED: ConditionKind = defineCondition({
   name: "backup_unscheduled",
   severity: "warning",
   scope: "cluster",
-  summary: "The plan asks for backups, but none is scheduled.",
+  summary: "Backups are getting too old: the plan asks for them, but none is scheduled.",
   remedy:
     "Create a schedule, as docs/guides/operate/backups.md says. If another system saves the snapshots, run " +
     "`strongroom write sys/plan shared_backups=false`.",
@@ -57,31 +54,31 @@ export function backupConditions({
   dependencies,
 }: Pick<CoreServices, "dependencies" | "schedules">): ConditionSource {
   const { barrier, cluster } = dependencies;
+  const askMembers = surveyBackups(dependencies);
   return {
-    kinds: [BACKUP_FAILING, BACKUP_OLD, BACKUP_SHARES_DISK, BACKUP_OUTDATED, BACKUP_UNSCHEDULED],
+    kinds: [BACKUP_UNREADABLE, BACKUP_FAILING, BACKUP_OLD, BACKUP_OUTDATED, BACKUP_UNSCHEDULED, BACKUP_SHARES_DISK],
     // A token that may read a schedule's status sees its conditions too.
     namespaced: true,
     async search(survey) {
       const { tx, namespace, viewer, add } = survey;
       if (namespace.id !== ROOT_NAMESPACE.id) return;
       const names = schedules.names(tx);
-      if (names.length === 0) {
-        if (readPlan(tx, barrier)?.sharedBackups && viewer.may("read", "sys/plan"))
-          add(BACKUP_UNSCHEDULED, { name: "" });
-        return;
-      }
+      const mustBeShared = readPlan(tx, barrier)?.sharedBackups === true;
+      if (names.length === 0 && mustBeShared && viewer.may("read", "sys/plan")) add(BACKUP_UNSCHEDULED, { name: "" });
+      const visible = names.filter((name) => viewer.may("read", `${STATUS}/${name}`));
+      if (visible.length === 0) return;
       const { members } = await cluster.status();
-      for (const name of names) {
+      const reports = await askMembers(members);
+      for (const name of visible) {
         const schedule = schedules.get(tx, name);
-        if (schedule === undefined || !viewer.may("read", `${STATUS}/${name}`)) continue;
+        if (schedule === undefined) continue;
         addRuns(survey, name, schedule);
+        addFindings(survey, { name, schedule, mustBeShared }, reports);
         // A hold takes no backup on purpose, and is a condition of its own.
         const detail = isHeld(tx) ? undefined : schedules.whyOutdated(tx, name, members);
         if (detail !== undefined) add(BACKUP_OUTDATED, { name, detail });
       }
     },
-    ofNode: (tx, threads) =>
-      readPlan(tx, barrier) && schedules.names(tx).length > 0 ? uncheckedIn(threads, [BACKUP_UNREADABLE]) : [],
   };
 }
 
@@ -91,7 +88,37 @@ function addRuns({ nowMs, add }: ConditionSurvey, name: string, schedule: Schedu
   // The first failed run was due one interval after the last good one.
   const dueMs = Math.min(last?.startMs ?? nowMs, verified ? goodMs + intervalSeconds * 1000 : goodMs);
   if (errors > 0) add(BACKUP_FAILING, { name, detail: last?.error, sinceMs: dueMs });
-  if (verified?.sharesDisk === true) add(BACKUP_SHARES_DISK, { name });
+  if (errors > 0 && verified === undefined) add(BACKUP_UNREADABLE, { name, detail: "it has no backup yet" });
   const [age, limit] = [ageSeconds(schedule, nowMs), 2 * intervalSeconds + GRACE_SECONDS];
   if (age > limit) add(BACKUP_OLD, { name, detail: `no backup for ${age} s`, sinceMs: goodMs + limit * 1000 });
+}
+
+function addFindings(
+  { add, doubt }: ConditionSurvey,
+  { name, schedule: { verified }, mustBeShared }: { name: string; schedule: Schedule; mustBeShared: boolean },
+  reports: readonly MemberFindings[],
+): void {
+  if (verified === undefined) return;
+  const looks = reports.flatMap(({ member, findings }) => {
+    if (findings === undefined) return [];
+    const fault = findings.unreadable.find((subject) => subject.name === name);
+    return { member, fault, isOnDataDisk: findings.onDataDisk.some((subject) => subject.name === name) };
+  });
+  const namesOf = (some: typeof looks): string => some.map(({ member }) => member).join(", ");
+
+  // A member that has last looked at an earlier backup says nothing against this one, which its writer has just verified.
+  if (looks.every(({ fault }) => fault?.sinceMs === verified.startMs)) {
+    const silent = reports.filter(({ findings }) => findings === undefined).map(({ member }) => member);
+    if (silent.length === 0 && looks.length > 0) add(BACKUP_UNREADABLE, { name, detail: looks[0]?.fault?.detail });
+    else doubt(BACKUP_UNREADABLE, `no result yet from ${silent.join(", ") || "any member"}`);
+  }
+
+  const holders = looks.filter(({ isOnDataDisk }) => isOnDataDisk);
+  const without = looks.filter(({ fault }) => fault !== undefined);
+  const reasons: string[] = [];
+  if (holders.length > 0) reasons.push(`on the data disk of ${namesOf(holders)}`);
+  else if (verified.sharesDisk === true) reasons.push("on the data disk of its writer");
+  if (mustBeShared && without.length > 0 && without.length < looks.length)
+    reasons.push(`not readable for ${namesOf(without)}: ${without[0]?.fault?.detail}`);
+  if (reasons.length > 0) add(BACKUP_SHARES_DISK, { name, detail: reasons.join("; ") });
 }

@@ -8,6 +8,11 @@ export const SCHEDULE_FIELDS = {
   name: { type: "string", description: "The schedule's name.", default: "" },
   interval: { type: "duration", description: "The time between two backups, at least one second." },
   retain: { type: "int", description: "The number of backups to keep (default 1)." },
+  log_window: {
+    type: "duration",
+    description:
+      "How far back a restore can stop at any moment (default 0: the log is not archived). The backups of that time are kept, even beyond retain.",
+  },
   storage_type: { type: "string", choices: ["local", "aws-s3"], description: "local or aws-s3." },
   path_prefix: { type: "string", description: "The folder of the backups: an absolute path, or one in the bucket." },
   file_prefix: { type: "string", description: "The start of each file's name (default vault-snapshot)." },
@@ -16,7 +21,7 @@ export const SCHEDULE_FIELDS = {
     lacking: "refused",
     description: "Load a backup with snapshot-auto/snapshot-load/NAME.",
   },
-  local_max_space: { type: "int", description: "The bytes that the schedule's files may take; 0 for no limit." },
+  local_max_space: { type: "int", description: "The bytes that the schedule's snapshots may take; 0 for no limit." },
   aws_s3_bucket: { type: "string", description: "The bucket." },
   aws_s3_region: {
     type: "string",
@@ -60,7 +65,7 @@ export const SCHEDULE_FIELDS = {
 
 export const SCHEDULE_FORM: FormHints = {
   required: ["storage_type", "interval", "path_prefix", "aws_s3_bucket"],
-  common: ["retain", "aws_s3_region", "aws_s3_endpoint", "aws_access_key_id", "aws_secret_access_key"],
+  common: ["retain", "log_window", "aws_s3_region", "aws_s3_endpoint", "aws_access_key_id", "aws_secret_access_key"],
   conditions: [
     { when: "storage_type", is: ["local"], fields: ["local_max_space"] },
     {
@@ -88,15 +93,22 @@ export function changedSettings(before: ScheduleSettings | undefined, fields: Sc
   if (!/^\w[\w.-]{0,127}$/.test(filePrefix)) {
     throw invalid("file_prefix has at most 128 letters, digits, dots, hyphens and underscores, and no slash");
   }
-  return { intervalSeconds, retain, filePrefix, destination: changedDestination(before?.destination, fields) };
+  const logWindowSeconds = fields.get("log_window") ?? before?.logWindowSeconds ?? 0;
+  if (logWindowSeconds < 0 || logWindowSeconds > MAX_INTERVAL_SECONDS) {
+    throw invalid("log_window must be between 0 and one year");
+  }
+  const destination = changedDestination(before?.destination, fields);
+  return { intervalSeconds, retain, filePrefix, destination, logWindowSeconds: logWindowSeconds || undefined };
 }
 
 /** The settings without the secret key and the session token. */
-export function settingsBody({ intervalSeconds, retain, filePrefix, destination }: ScheduleSettings): JsonMembers {
+export function settingsBody(settings: ScheduleSettings): JsonMembers {
+  const { intervalSeconds, retain, filePrefix, destination, logWindowSeconds = 0 } = settings;
   const common = {
     autoload_enabled: false,
     file_prefix: filePrefix,
     interval: intervalSeconds,
+    log_window: logWindowSeconds,
     path_prefix: destination.pathPrefix,
     retain,
     storage_type: destination.type,

@@ -1,9 +1,11 @@
 /** The backups in the folder or bucket of a schedule. Only the store knows them: no backup records its own success. */
-import { type BackupStore, listBackups, parseBackupName, type StoredBackup } from "@strongroom/backup";
+import { type BackupStore, listBackups, listWindows, parseBackupName, type StoredBackup } from "@strongroom/backup";
 import { type Schedule, storeAt } from "@strongroom/core/backup";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, refused } from "@strongroom/logical";
 import { runTransaction } from "@strongroom/storage";
+import { archiveConditions } from "./archive-conditions.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "schedules">;
 
@@ -33,12 +35,17 @@ export class ScheduleStore {
     return listBackups(this.files, "", AbortSignal.timeout(LISTING_LIMIT_MS));
   }
 
-  /** Returns the name of the schedule's newest backup. After a restore, those of the original cluster count too. */
-  async newest(): Promise<string> {
+  /** Lists the schedule's backups, the newest first. After a restore, those of the original cluster count too. */
+  async own(): Promise<StoredBackup[]> {
     const { running, verified } = this.#schedule;
     const owners = [this.owner, ...[running, verified].map((run) => parseBackupName(run?.file ?? "")?.owner)];
     const isUnverified = ({ name, owner }: StoredBackup): boolean => owner === this.owner && name === running?.file;
-    const newest = (await this.list()).find((file) => owners.includes(file.owner) && !isUnverified(file));
+    return (await this.list()).filter((file) => owners.includes(file.owner) && !isUnverified(file));
+  }
+
+  /** Returns the name of the first of `own`. */
+  async newest(): Promise<string> {
+    const [newest] = await this.own();
     if (newest === undefined) throw refused(`the schedule has no backup in ${this.files.url("")}`);
     return newest.name;
   }
@@ -49,24 +56,40 @@ export function storedBackupsPath(services: Services): SystemPath {
     pattern: "storage/raft/snapshot-auto/backups/:name",
     access: "sudo",
     run: "effect",
+    conditions: archiveConditions(services),
     fields: { name: { type: "string", description: "The schedule's name.", default: "" } },
     operations: {
       read: {
-        summary: "List the backups in the folder or bucket of a schedule, the newest first.",
+        summary:
+          "List the backups in the folder or bucket of a schedule, the newest first, and the times to which they restore.",
         handler: async ({ request: { deadlineMs } }, fields) => {
           const place = await ScheduleStore.open(services, fields.get("name"), deadlineMs);
-          const backups = (await place.list()).map(({ name, timeMs, bytes, owner }) => ({
+          const stored = await place.list();
+          const backups = stored.map(({ name, timeMs, bytes, owner }) => ({
             name,
             time: formatTimestamp(timeMs),
             bytes,
             owner,
             own: owner === place.owner,
           }));
-          return { kind: "data", data: { url: place.files.url(""), backups } };
+          const windows = await windowsOf(place, stored);
+          return { kind: "data", data: { url: place.files.url(""), backups, windows } };
         },
       },
     },
     synopsis: "What the store of a backup schedule holds.",
     description: "The node that answers asks the store. The list has the backups of other schedules and clusters too.",
   });
+}
+
+/** The newest first. */
+async function windowsOf(place: ScheduleStore, backups: readonly StoredBackup[]): Promise<JsonMembers[]> {
+  const signal = AbortSignal.timeout(LISTING_LIMIT_MS);
+  const windows: JsonMembers[] = [];
+  for (const owner of new Set(backups.map((backup) => backup.owner))) {
+    for (const { fromMs, toMs } of (await listWindows(place.files, { owner, backups }, signal)).reverse()) {
+      windows.push({ from: formatTimestamp(fromMs), to: formatTimestamp(toMs), owner, own: owner === place.owner });
+    }
+  }
+  return windows;
 }

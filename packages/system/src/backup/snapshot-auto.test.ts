@@ -34,6 +34,20 @@ describe("backup schedules", () => {
     );
   });
 
+  it("archive the log only if asked, and only when all members can", async () => {
+    await start(11);
+    const write = (body: object) => node.call("update", `${CONFIG}/a`, { body: { ...body } });
+    await write({ ...BUCKET, log_window: 0 });
+    await expect(write({ log_window: "24h" })).rejects.toThrow("older version without log_window");
+    await setClusterVersion(node, 12);
+    await write({ retain: 2 });
+    expect(await node.call("read", `${CONFIG}/a`)).toMatchObject({ data: { log_window: 0 } });
+    await expect(write({ log_window: "9000h" })).rejects.toThrow("one year");
+    await write({ log_window: "24h" });
+    await write({ retain: 3 });
+    expect(await node.call("read", `${CONFIG}/a`)).toMatchObject({ data: { log_window: 86_400 } });
+  });
+
   it("are limited in number", async () => {
     await start(8);
     for (let index = 0; index < 32; index++) await node.call("update", `${CONFIG}/s${index}`, { body: BUCKET });

@@ -1,8 +1,17 @@
 /** `sys/storage/raft/snapshot-auto`: the schedules of backups, and the outcome of their runs. */
 import { join } from "node:path";
-import { ageSeconds, type Destination, type Schedule, storeAt } from "@strongroom/core/backup";
+import {
+  ageSeconds,
+  archiveDueMs,
+  archiveOf,
+  behindSinceMs,
+  type Destination,
+  type Schedule,
+  storeAt,
+  windowOf,
+} from "@strongroom/core/backup";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { BackupHost } from "@strongroom/core/node";
+import { ARCHIVED_LOG, type BackupHost } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, invalid, refused } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
@@ -10,6 +19,7 @@ import { clusterVersionOf } from "@strongroom/storage";
 import { nameListPath } from "../name-list.ts";
 import { backupConditions } from "./backup-conditions.ts";
 import { changedSettings, SCHEDULE_FIELDS, SCHEDULE_FORM, settingsBody } from "./schedule-fields.ts";
+import { takeBackupPath } from "./take-backup.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "schedules">;
 
@@ -17,7 +27,7 @@ type Services = Pick<CoreServices, "dependencies" | "schedules">;
 const PRIVATE_CAS = 9;
 
 export function snapshotAutoPaths(services: Services): readonly SystemPath[] {
-  return [schedulesPath(services), schedulePath(services), statusPath(services)];
+  return [schedulesPath(services), schedulePath(services), statusPath(services), takeBackupPath(services)];
 }
 
 function schedulesPath({ schedules }: Services): SystemPath {
@@ -63,14 +73,24 @@ function schedulePath({ schedules, dependencies: { backups } }: Services): Syste
             throw refused(
               "a member of the cluster runs an older version without aws_s3_ca_certificate: upgrade it first",
             );
+          if (settings.logWindowSeconds && clusterVersionOf(transaction) < ARCHIVED_LOG)
+            throw refused("a member of the cluster runs an older version without log_window: upgrade it first");
           const urlOf = checkedUrls(settings.destination, backups);
           const createdMs = Math.floor(nowMs);
           const { verified } = before ?? {};
           // A place without a backup gets one at once.
           const lastMs =
             verified && urlOf(verified.file) === verified.url ? verified.startMs : Number.NEGATIVE_INFINITY;
-          const dueMs = Math.max(createdMs, lastMs + settings.intervalSeconds * 1000);
-          schedules.put(transaction, name, { createdMs, errors: 0, ...before, ...settings, dueMs });
+          const isSamePlace = before !== undefined && storeAt(before.destination, backups).url("") === urlOf("");
+          const kept = isSamePlace ? before.archive : undefined;
+          // Without a window only the owner stays, so that the next backup removes the segments.
+          const archive = settings.logWindowSeconds ? kept : kept && { owner: kept.owner };
+          const changed = { createdMs, errors: 0, ...before, ...settings, archive };
+          const regularMs = Math.max(createdMs, lastMs + settings.intervalSeconds * 1000);
+          schedules.put(transaction, name, {
+            ...changed,
+            dueMs: Math.min(regularMs, archiveDueMs(changed, createdMs)),
+          });
           return { kind: "empty" };
         },
       },
@@ -85,7 +105,7 @@ function schedulePath({ schedules, dependencies: { backups } }: Services): Syste
     synopsis: "Take backups at an interval.",
     description:
       "The leader streams a snapshot to a folder or a bucket, reads it back, and then removes the schedule's oldest backups. " +
-      "The first backup begins at once.",
+      "The first backup begins at once. With log_window it also archives each write within five seconds.",
   });
 }
 
@@ -100,7 +120,9 @@ function statusPath({ schedules, dependencies }: Services): SystemPath {
         summary: "Show the outcome of a schedule's last run.",
         handler: ({ transaction, nowMs }, fields) => {
           const schedule = schedules.get(transaction, fields.get("name"));
-          return schedule === undefined ? { kind: "not-found" } : { kind: "data", data: statusBody(schedule, nowMs) };
+          if (schedule === undefined) return { kind: "not-found" };
+          const archive = archiveBody(schedule, schedules.ownerOf(fields.get("name")), nowMs);
+          return { kind: "data", data: { ...archive, ...statusBody(schedule, nowMs) } };
         },
       },
     },
@@ -111,7 +133,6 @@ function statusPath({ schedules, dependencies }: Services): SystemPath {
 
 function statusBody(schedule: Schedule, nowMs: number): JsonMembers {
   const { running, last, verified } = schedule;
-  const time = (ms: number | undefined): string => (ms === undefined ? "" : formatTimestamp(ms));
   return {
     age_seconds: ageSeconds(schedule, nowMs),
     consecutive_errors: schedule.errors,
@@ -127,6 +148,23 @@ function statusBody(schedule: Schedule, nowMs: number): JsonMembers {
     snapshot_start: time((running ?? last)?.startMs),
     snapshot_url: (running ?? last)?.url ?? "",
   };
+}
+
+function archiveBody(schedule: Schedule, owner: string, nowMs: number): JsonMembers {
+  const archive = archiveOf(schedule, owner);
+  const window = windowOf(archive, nowMs);
+  return {
+    archive_behind_since: time(behindSinceMs(archive)),
+    archive_error: archive?.behind?.error ?? "",
+    archive_gap_from: time(archive?.gap?.fromMs),
+    archive_gap_to: time(archive?.gap?.toMs),
+    restorable_from: time(window?.fromMs),
+    restorable_to: time(window?.toMs),
+  };
+}
+
+function time(ms: number | undefined): string {
+  return ms === undefined ? "" : formatTimestamp(ms);
 }
 
 /** Returns the addresses of files at a destination. Throws `LogicalError` if this node cannot use it. */

@@ -3,6 +3,7 @@ import { parseBackupName } from "@strongroom/backup";
 import type { LoadedSnapshot } from "@strongroom/core/backup";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { formatTimestamp, invalid, type LogicalResponse, listResponse, publicAddress } from "@strongroom/logical";
+import { parseTimeMs, TIME_FORMS } from "@strongroom/runtime";
 import { runTransaction } from "@strongroom/storage";
 import { ScheduleStore, storedBackupsPath } from "./schedule-store.ts";
 
@@ -91,28 +92,47 @@ function loadFromStorePath(services: Services): SystemPath {
         secret: publicAddress,
         description: "The address or name of a file of the schedule (default: the newest).",
       },
+      until: {
+        type: "string",
+        description: `Loads the state of this moment, from the backup before it and the archived log. It takes ${TIME_FORMS}.`,
+      },
     },
     operations: {
       update: {
         summary: "Load a backup from the folder or bucket of a schedule.",
-        handler: async ({ request: { deadlineMs } }, fields) => {
+        handler: async ({ request: { deadlineMs, signal: clientGone } }, fields) => {
           const name = fields.get("name");
+          const untilMs = parseUntil(fields.get("until"), services.dependencies.store.logTimeMs());
+          if (untilMs !== undefined && fields.get("url")) throw invalid("give either url or until");
           const place = await ScheduleStore.open(services, name, deadlineMs);
           const { files } = place;
+          const signal = AbortSignal.any([AbortSignal.timeout(DOWNLOAD_LIMIT_MS), ...(clientGone ? [clientGone] : [])]);
+          if (untilMs !== undefined) {
+            const moment = { store: files, backups: await place.own(), untilMs, signal };
+            return describe(await services.loadedSnapshots.loadMoment(name, moment));
+          }
           const given = fields.get("url") || (await place.newest());
           const file = given.slice(given.lastIndexOf("/") + 1);
           if (parseBackupName(file) === undefined || (given !== file && given !== files.url(file))) {
             throw invalid("url must name a backup in the folder of the schedule, like last_snapshot_url of its status");
           }
-          const content = files.read(file, AbortSignal.timeout(DOWNLOAD_LIMIT_MS));
+          const content = files.read(file, signal);
           return describe(await services.loadedSnapshots.load(content, { schedule: name, url: files.url(file) }));
         },
       },
     },
     synopsis: "Load a scheduled backup to recover secrets from it.",
     description:
-      "It works like sys/storage/raft/snapshot-load. The node fetches the file with the schedule's settings.",
+      "It works like sys/storage/raft/snapshot-load. The node fetches the file with the schedule's settings. " +
+      "With until, saved_at is the time of the last write that was replayed.",
   });
+}
+
+function parseUntil(text: string | undefined, nowMs: number): number | undefined {
+  if (!text) return undefined;
+  const untilMs = parseTimeMs(text, nowMs);
+  if (untilMs === undefined) throw invalid(`until takes ${TIME_FORMS}`);
+  return Math.floor(untilMs);
 }
 
 function describe({ id, nodeId, clusterId, logTimeMs, createdMs, expiresMs, origin }: LoadedSnapshot): LogicalResponse {
@@ -128,6 +148,7 @@ function describe({ id, nodeId, clusterId, logTimeMs, createdMs, expiresMs, orig
       snapshot_id: id,
       // The response to a load waits until the snapshot is verified.
       status: "ready",
+      ...(origin?.untilMs !== undefined && { until: formatTimestamp(origin.untilMs) }),
     },
   };
 }

@@ -151,7 +151,6 @@ function endPath(services: MoveServices): SystemPath {
     pattern: "move/end",
     effect: {
       class: "revocation",
-      loss: "import",
       touches: (_context, fields) => [{ operation: "update", path: FORMS[kindOf(fields.get("kind"))].endedAt }],
     },
     fields: {

@@ -20,9 +20,8 @@ export interface ClientRead {
 interface ClientReads {
   readonly reads: readonly ClientRead[];
   readonly gaps: readonly SearchGap[];
-  /** The client's names with the tokens that it created under an earlier release, and whether one is a batch token. */
+  /** The client's names with the tokens that it created under an earlier release. */
   readonly names: ClientNames;
-  readonly tracedBatch: boolean;
 }
 
 const READS_MAX = 50_000;
@@ -38,7 +37,7 @@ export async function readsOf(
   { since = "" }: { readonly since?: string } = {},
 ): Promise<ClientReads> {
   const asked: SearchQuery = { ...EVERY_REQUEST, since, tenant: tenantOf(services, namespace) };
-  const { query, gaps, tracedBatch } = await forClient(services, asked, client);
+  const { query, gaps } = await forClient(services, asked, client);
   const pages = await searchMembers(services, { ...query, operations: ["read"], only: "reads", limit: READS_MAX });
   const found = pages.flatMap(({ requests }) => requests).filter(mayHaveValue);
   const reads = new Map<string, ClientRead>();
@@ -48,5 +47,5 @@ export async function readsOf(
     ? [{ node: "", kind: "failed", message: "the client has read more paths than one search can list" }]
     : [];
   const allGaps = [...pages.flatMap((page) => page.gaps), ...gaps, ...cut];
-  return { reads: [...reads.values()], gaps: allGaps, names: query.names ?? client.names, tracedBatch };
+  return { reads: [...reads.values()], gaps: allGaps, names: query.names ?? client.names };
 }

@@ -1,11 +1,10 @@
 /** The names under which entities log in, such as `userpass-mia`. They are the display names of their tokens. */
 import type { Namespace } from "@strongroom/core/common";
-import type { Entity } from "@strongroom/core/identity";
+import { type Entity, GENERATED_NAME } from "@strongroom/core/identity";
 import type { Mount } from "@strongroom/core/mounts";
 import type { Review } from "../policies/review.ts";
 
-/** An entity that was imported from OpenBao has the ID of its namespace there as a suffix. */
-export const GENERATED_NAME: RegExp = /^entity_[0-9a-f]{8}(?:\.[0-9A-Za-z]{1,16})?$/;
+export { GENERATED_NAME };
 
 /** The auth methods of a namespace, by their accessors. */
 export type AuthMounts = ReadonlyMap<string, Mount>;

@@ -153,7 +153,9 @@ export class ConditionList {
     const { states, view } = await this.#node.look();
     const ofRows = this.#read((tx) => this.#sources.flatMap((source) => source.ofNode?.(tx, snapshots) ?? []));
     const unseen = [...missedThreads(snapshots), ...(ofRows ? [] : [UNSEEN.rows])];
-    return { states: [...states, ...statesIn(snapshots), ...(ofRows ?? [])], view, unseen };
+    // A thread's state of a cluster's kind is only this member's finding. The kind's source combines those of all members.
+    const ofThreads = statesIn(snapshots).filter(({ kind }) => kind.scope === "node");
+    return { states: [...states, ...ofThreads, ...(ofRows ?? [])], view, unseen };
   }
 
   async #ownReport(): Promise<OwnReport> {

@@ -60,6 +60,7 @@ export function consumerReportsPath(services: Services, systems: () => readonly 
       process: { type: "string", description: "Tells apart the processes with one name.", default: "1" },
       secrets: {
         type: "json",
+        secret: false,
         members: SECRET_FIELDS,
         description: "The secrets in use: objects with path, and version and time, or digest and username.",
       },

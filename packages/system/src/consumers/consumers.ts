@@ -83,7 +83,9 @@ export function consumersPath(services: Services, systems: () => readonly System
           const { moment, asked, isAllowed } = question;
           const all = await survey(services, moment, asked, fields.get("since"));
           const { found, isPartial } = await withinRights(question, all);
-          const shown = found.holders.filter(({ path }) => isAllowed(path));
+          const shown = found.holders
+            .filter(({ path }) => isAllowed(path))
+            .map((each) => (each.formerPath && !isAllowed(each.formerPath) ? { ...each, formerPath: "" } : each));
           const { items, counts, isCut } = await listed(context, shown, fields.get("limit"));
           const isLive = ({ shown: state }: Holder): boolean => state !== "stopped";
           const verdict = consumerVerdict(found, {
@@ -119,7 +121,8 @@ export function consumersPath(services: Services, systems: () => readonly System
     synopsis: "The consumers of a secret, and the version that each has delivered.",
     description:
       "A consumer is current, outdated, silent if it had an old version and has stopped reporting, or stopped. " +
-      "The consumers of its followers are included. " +
+      "The consumers of its followers are included. So are those that report a path from before a move, which is former_path; " +
+      "that is empty if the token may not ask about it. " +
       "The verdict says whether every holder has the current version. It also counts the clients that only read, which " +
       "sys/unreported-readers names. A read returns consumers, their counts by state, the counts of readers, and " +
       "verdict with answer (yes, no or unknown) and reasons. Without since or accept_readers, the answer is never yes. " +
@@ -188,11 +191,12 @@ function readersOf({ search }: Survey): JsonValue {
   return { since, old: old + unattributed, current, gaps: [...new Set(gaps.map(({ kind }) => kind))] };
 }
 
-function itemOf({ path, report, state, shown, current, turn }: Holder, prefix: string): JsonValue {
+function itemOf({ path, formerPath, report, state, shown, current, turn }: Holder, prefix: string): JsonValue {
   // A value without a version has a time only while it is the current one.
   const held = isSameVersion(report.held, current) ? current : report.held;
   return {
     path: prefix + path,
+    ...(formerPath !== undefined && { former_path: formerPath && prefix + formerPath }),
     host: report.host,
     instance: report.instance,
     process: report.process ?? FIRST_PROCESS,

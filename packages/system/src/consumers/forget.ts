@@ -2,8 +2,9 @@
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { NAMED_READS_VERSION, ReportPlace, refused, shortHash } from "@strongroom/logical";
 import { namesOfConsumer } from "./consumer-name.ts";
+import { movedReports } from "./former-names.ts";
 import { countReaders, namesOfReader, type Reader } from "./readers.ts";
-import { type Consumed, type FoundReport, visitReports } from "./reports.ts";
+import { type Consumed, covers, type FoundReport, pathOf, visitReports } from "./reports.ts";
 import { followersAround, type Moment, type SurveyServices, survey } from "./survey.ts";
 
 type Services = SurveyServices & Pick<CoreServices, "clusterVersion">;
@@ -75,14 +76,21 @@ export async function forget(services: Services, question: Asked, meant: Meant):
 
 async function reportsMeant(services: Services, { moment, asked, isAllowed }: Asked, { name, isSilent }: Meant) {
   const found: (Pick<FoundReport, "place"> & Pick<Consumed, "mount">)[] = [];
+  const isMeant = ({ state, report }: FoundReport): boolean =>
+    (name === "" || namesOfConsumer(report).includes(name)) && (isSilent ? state === "silent" : state !== "stopped");
   for (const consumed of [asked, ...(await followersAround(services, moment, asked)).outside]) {
     const { mount } = consumed;
     await moment.pacer.step();
-    await visitReports(services, moment, consumed, ({ place, state, report }) => {
-      const isNamed = name === "" || namesOfConsumer(report).includes(name);
-      const isMeant = isNamed && (isSilent ? state === "silent" : state !== "stopped");
-      if (isMeant && isAllowed(mount.info.path + place.name)) found.push({ place, mount });
+    await visitReports(services, moment, consumed, (each) => {
+      if (isMeant(each) && isAllowed(mount.info.path + each.place.name)) found.push({ place: each.place, mount });
     });
+  }
+  for (const { secret, former, ...each } of await movedReports(services, moment, asked)) {
+    const isFound = former.mount.info.uuid === asked.mount.info.uuid && covers(asked, former.name);
+    // The report also counts for a secret that has taken its path.
+    const mayForget = isAllowed(pathOf(secret)) && (each.isVacant || isAllowed(pathOf(former)));
+    if (isMeant(each) && mayForget && !isFound) found.push({ place: each.place, mount: former.mount });
+    await moment.pacer.step();
   }
   return found;
 }

@@ -104,6 +104,7 @@ export async function visitReports(
   }
 }
 
-function dataPrefixOf({ backend }: Mount): string | undefined {
+/** Undefined for a mount whose secrets consumers cannot report. */
+export function dataPrefixOf({ backend }: Mount): string | undefined {
   return backend.currentVersion && backend.watchable?.dataPrefix;
 }

@@ -1,7 +1,9 @@
 /** Finds the last reads of a secret in the audit trail. */
 import { EVERY_REQUEST, type FoundRequest, parseSearchQuery, type SearchGap } from "@strongroom/audit";
 import type { CoreServices } from "@strongroom/core/endpoint";
+import { type MovedPaths, movedPaths } from "../audit/moved-paths.ts";
 import { searchMembers, tenantOf } from "../audit/search-members.ts";
+import type { SearchScope } from "../audit/searched-namespaces.ts";
 import type { Consumed } from "./reports.ts";
 
 interface Reads {
@@ -19,20 +21,26 @@ export const TOO_MANY_READERS: SearchGap = {
   message: "there are more readers than one search can list",
 };
 
+/** Returns the earlier paths of the asked secrets. A copy has its own readers. */
+export async function earlierPaths(scope: SearchScope, asked: Consumed): Promise<MovedPaths> {
+  const { otherNames, gaps } = await movedPaths(scope, asked.namespace, { ...EVERY_REQUEST, path: patternOf(asked) });
+  return { otherNames: otherNames?.filter(({ isCopy }) => !isCopy), gaps };
+}
+
 /** Searches the audit trail of all members. Throws `LogicalError` if `since` is no time. */
 export async function searchReads(
   services: Pick<CoreServices, "dependencies" | "namespaceKeys" | "namespaces">,
   asked: Consumed,
-  followers: readonly Consumed[],
+  { followers, earlier }: { readonly followers: readonly Consumed[]; readonly earlier: MovedPaths },
   since: string,
 ): Promise<Reads> {
-  const pathOf = ({ mount, dataPrefix, name }: Consumed): string => mount.info.path + dataPrefix + name;
   const period = { ...EVERY_REQUEST, since, tenant: tenantOf(services, asked.namespace) };
   const query = parseSearchQuery(period, services.dependencies.clock.wallMs());
   const pages = await searchMembers(services, {
     ...query,
-    path: pathOf(asked) + (asked.isSecret ? "" : "*"),
-    alsoRead: followers.length === 0 ? undefined : followers.map(pathOf),
+    path: patternOf(asked),
+    otherNames: earlier.otherNames,
+    alsoRead: followers.length === 0 ? undefined : followers.map(patternOf),
     operations: ["read"],
     only: "readers",
     limit: READS_MAX,
@@ -42,6 +50,14 @@ export async function searchReads(
     reads: pages
       .flatMap(({ requests }) => requests)
       .sort((a, b) => (a.time < b.time ? 1 : a.time > b.time ? -1 : b.seq - a.seq)),
-    gaps: [...pages.flatMap(({ gaps }) => gaps), ...(pages.some(({ more }) => more) ? [TOO_MANY_READERS] : [])],
+    gaps: [
+      ...earlier.gaps,
+      ...pages.flatMap(({ gaps }) => gaps),
+      ...(pages.some(({ more }) => more) ? [TOO_MANY_READERS] : []),
+    ],
   };
+}
+
+function patternOf({ mount, dataPrefix, name, isSecret }: Consumed): string {
+  return mount.info.path + dataPrefix + name + (isSecret ? "" : "*");
 }

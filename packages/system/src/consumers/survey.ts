@@ -8,9 +8,10 @@ import type { Transaction } from "@strongroom/storage";
 import { followersOf, type MountedFollower } from "../followers.ts";
 import type { Review } from "../policies/review.ts";
 import { readGroups, type Turn, turnStateOf } from "../rollouts/groups.ts";
+import { movedReports } from "./former-names.ts";
 import { type Reader, SecretReaders } from "./readers.ts";
 import { type Consumed, covers, currentVersionOf, type FoundReport, pathOf, visitReports } from "./reports.ts";
-import { searchReads } from "./search-reads.ts";
+import { earlierPaths, searchReads } from "./search-reads.ts";
 
 export type SurveyServices = Pick<
   CoreServices,
@@ -25,6 +26,8 @@ export type ConsumerState = "outdated" | "silent" | "current" | "stopped";
 export interface Holder extends FoundReport {
   /** The path of its secret, as in commands. */
   readonly path: string;
+  /** Set if the report has a path that the secret had before a move. */
+  readonly formerPath?: string;
   readonly shown: ConsumerState;
   readonly current: SecretVersion | undefined;
   /** Set if a turn of a rollout leaves open whether the consumer works with the value. */
@@ -70,8 +73,9 @@ export async function survey(
 ): Promise<Survey> {
   const { tx, nowMs, pacer } = moment;
   const { all, outside } = await followersAround(services, moment, asked);
+  const earlier = since === "" ? undefined : await earlierPaths({ services, ...moment }, asked);
   // The members search while this node reads the reports.
-  const searching = since === "" ? undefined : searchReads(services, asked, outside, since);
+  const searching = earlier && searchReads(services, asked, { followers: outside, earlier }, since);
   searching?.catch(() => undefined);
   const currents = new Map<string, SecretVersion | undefined>();
   const currentOf = (secret: Consumed): SecretVersion | undefined => {
@@ -94,14 +98,23 @@ export async function survey(
     bySecret.set(pathOf(secret), known);
     return known;
   };
+  const addReport = (secret: Consumed, found: FoundReport & Pick<Holder, "formerPath">): void => {
+    const [path, current] = [pathOf(secret), currentOf(secret)];
+    if (searching !== undefined) readersOf(secret).addReport(found.report);
+    if (found.report.forgetsUntilMs === undefined)
+      holders.push({ ...found, path, shown: stateOf(found, current), current, turn: turnOf(found) });
+  };
+  const claimed = new Set<string>();
+  for (const { secret, former, isVacant, ...found } of await movedReports(services, moment, asked)) {
+    addReport(secret, { ...found, formerPath: pathOf(former) });
+    if (isVacant) claimed.add(idOf(former, found));
+    await pacer.step();
+  }
   for (const consumed of [asked, ...outside]) {
     await pacer.step();
     await visitReports(services, moment, consumed, (found) => {
       const secret = { ...consumed, name: found.place.name };
-      const [path, current] = [pathOf(secret), currentOf(secret)];
-      if (searching !== undefined) readersOf(secret).addReport(found.report);
-      if (found.report.forgetsUntilMs === undefined)
-        holders.push({ ...found, path, shown: stateOf(found, current), current, turn: turnOf(found) });
+      if (claimed.size === 0 || !claimed.has(idOf(secret, found))) addReport(secret, found);
     });
   }
   if (searching === undefined) return { holders, lagging, search: undefined };
@@ -112,8 +125,9 @@ export async function survey(
   const readers = holders.flatMap(({ path, report }) => bySecret.get(path)?.ofReport(report, sinceMs) ?? []);
   for (const read of reads) {
     await pacer.step();
-    const name = read.path.slice(prefix.length);
-    const secret = read.path.startsWith(prefix) && covers(asked, name) ? { ...asked, name } : followers.get(read.path);
+    const [path = read.path] = read.present_paths ?? [];
+    const name = path.slice(prefix.length);
+    const secret = path.startsWith(prefix) && covers(asked, name) ? { ...asked, name } : followers.get(read.path);
     const reader = secret !== undefined && keepsValue(services, tx, read) && readersOf(secret).ofRead(read);
     if (reader) readers.push(reader);
   }
@@ -122,14 +136,20 @@ export async function survey(
   return { holders, lagging, search: { ...search, readers, reviewed } };
 }
 
+function idOf(secret: Consumed, { place, report }: FoundReport): string {
+  return JSON.stringify([pathOf(secret), place.identity, report.host, report.instance, report.process]);
+}
+
 function stateOf({ report, state }: FoundReport, current: SecretVersion | undefined): ConsumerState {
   if (state === "stopped") return state;
   if (isSameVersion(report.held, current)) return "current";
   return state === "silent" ? state : "outdated";
 }
 
-/** A reference is judged by its follower, and the webhook of a rotation gets each value before it is written. */
-function keepsValue({ mounts }: SurveyServices, tx: Transaction, { client, address, via }: FoundRequest): boolean {
+/** A reference is judged by its follower, and the webhook of a rotation gets each value before it is written. A move keeps none. */
+function keepsValue({ mounts }: SurveyServices, tx: Transaction, read: FoundRequest): boolean {
+  const { client, address, via, recorded_path: path = read.path } = read;
+  if (via.startsWith(path.replace(/\/data\/.*/s, "/move"))) return false;
   if (address === "" && (client === "reference" || client === "webhook")) return false;
   const mount = via === "" ? undefined : findMount(mounts.table(tx, "read"), via);
   return mount === undefined || !via.startsWith(`${mount.info.path}references/`);

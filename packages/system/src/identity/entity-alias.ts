@@ -34,7 +34,7 @@ import {
   requireIdentityVersion,
 } from "./identity-fields.ts";
 import { aliasNameAt } from "./mount-alias.ts";
-import { admitName, releaseNames } from "./offboarded.ts";
+import { admitName, boundByCaller, releaseNames } from "./offboarded.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">;
 
@@ -168,7 +168,6 @@ function effectOf(services: Services): OperationEffect<typeof SETTINGS, SystemTo
   };
   return {
     class: "access",
-    renames: "identity",
     sameAs: "entity-alias/id/:id",
     asksPolicies: true,
     names: (context, fields) => [{ id: find(context, fields).id ?? NEW_NAME }],
@@ -213,6 +212,7 @@ async function write(services: Services, context: SystemContext, settings: Setti
     customMetadata,
     ...(externalId && { externalId }),
     ...(issuer && { issuer }),
+    ...boundByCaller(context),
   };
   const before = canonicalId === "" ? undefined : entities.get(transaction, canonicalId);
   if (canonicalId !== "" && before === undefined) throw refused("invalid canonical ID");
@@ -245,12 +245,7 @@ function change(
     owner.aliases.find((each) => each.id === id),
     "the index of aliases names their owner",
   );
-  for (const [field, kept] of [
-    ["external_id", old.externalId],
-    ["issuer", old.issuer],
-  ] as const) {
-    if ((settings.get(field) || kept) !== kept) throw refused(`${field} cannot change: create another alias`);
-  }
+  requireSameProvider(old, settings);
   const mountAccessor = settings.get("mount_accessor") || old.mountAccessor;
   const isRenamed = mountAccessor !== old.mountAccessor || (wish.name !== "" && wish.name !== old.name);
   const reported = isRenamed ? aliasNameAt(services, context, mountAccessor, wish.name || old.name) : undefined;
@@ -259,8 +254,11 @@ function change(
     throw aliasInUse();
   }
   const customMetadata = settings.get("custom_metadata");
+  const moves = !["", owner.id].includes(canonicalId);
+  const isRebound = moves || isRenamed;
   const alias: Alias = {
     ...old,
+    ...(isRebound && boundByCaller(context)),
     name,
     mountAccessor,
     // What another mount or user has reported does not belong to this one.
@@ -268,7 +266,6 @@ function change(
     customMetadata: customMetadata === undefined ? old.customMetadata : metadataOf(customMetadata),
     lastUpdateTimeMs: Math.floor(nowMs),
   };
-  const moves = !["", owner.id].includes(canonicalId);
   const target = moves ? entities.get(transaction, canonicalId) : owner;
   if (target === undefined) throw refused("invalid canonical ID");
   if (target.disabled && settings.get("readmit")) throw refused(`its entity is disabled: delete the alias ${id} first`);
@@ -279,9 +276,18 @@ function change(
   if (moves) {
     entities.save(transaction, owner, { ...owner, aliases: owner.aliases.filter((each) => each.id !== id) });
   }
-  if ((moves || isRenamed) && !target.disabled)
+  if (isRebound && !target.disabled)
     admitName(services, transaction, reported ?? { ...alias, aliasCase: undefined }, settings.get("readmit"));
   const after: Entity = { ...target, aliases: [...others, alias] };
   entities.save(transaction, target, after, bindingCheck(services, context, "entity"));
   return { kind: "data", data: { canonical_id: target.id, id } };
+}
+
+function requireSameProvider({ externalId, issuer }: Alias, settings: Settings): void {
+  for (const [field, kept] of [
+    ["external_id", externalId],
+    ["issuer", issuer],
+  ] as const) {
+    if ((settings.get(field) || kept) !== kept) throw refused(`${field} cannot change: create another alias`);
+  }
 }

@@ -7,6 +7,7 @@ import { bindingCheck } from "./binding-check.ts";
 import { changesOf } from "./identity-effects.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
 import { type Merge, mergeEntities } from "./merge-entities.ts";
+import { boundByCaller } from "./offboarded.ts";
 
 export function entityMergePath(services: Pick<CoreServices, "dependencies" | "identities" | "policies">): SystemPath {
   const { identities } = services;
@@ -15,7 +16,6 @@ export function entityMergePath(services: Pick<CoreServices, "dependencies" | "i
     pattern: "entity/merge",
     effect: {
       class: "access",
-      renames: "identity",
       asksPolicies: true,
       touches: (_context, fields) => [
         ...changesOf("entity", [fields.get("to_entity_id")]),
@@ -56,7 +56,8 @@ export function entityMergePath(services: Pick<CoreServices, "dependencies" | "i
           const aliasIdsToKeep = fields.get("conflicting_alias_ids_to_keep") ?? [];
           const check = bindingCheck(services, context, "entity");
           const replacesSecrets = fields.get("force");
-          mergeEntities(transaction, identities, { to, from, aliasIdsToKeep, replacesSecrets, check, nowMs });
+          const bound = boundByCaller(context);
+          mergeEntities(transaction, identities, { to, from, aliasIdsToKeep, replacesSecrets, check, bound, nowMs });
           requireRestrictionsKept(services, transaction, { to, from });
           return { kind: "empty" };
         },

@@ -46,7 +46,7 @@ export function entityPaths(services: Services): readonly SystemPath[] {
   return [
     defineSystemPath({
       pattern: "entity",
-      effect: { class: "access", sameAs: "entity/id/:id", renames: "identity", names: namedByFields(entities) },
+      effect: { class: "access", sameAs: "entity/id/:id", names: namedByFields(entities) },
       access: "policy",
       fields: {
         ...SETTINGS,
@@ -94,7 +94,7 @@ export function entityPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "entity/id/:id",
       object: { noun: "entity", list: "entity/id" },
-      effect: { class: "access", renames: "identity", namedBy: ["identity"], names: namedByFields(entities) },
+      effect: { class: "access", names: namedByFields(entities) },
       access: "policy",
       fields: { ...SETTINGS, name: NAME, id: ID },
       operations: {
@@ -124,7 +124,6 @@ export function entityPaths(services: Services): readonly SystemPath[] {
       effect: {
         class: "access",
         sameAs: "entity/id/:id",
-        namedBy: ["identity"],
         names: ({ transaction }, fields) => namesIn(entities, transaction, { name: fields.get("name") }),
       },
       caseless: true,

@@ -135,7 +135,6 @@ function effectOf(services: Services): OperationEffect<typeof SETTINGS, SystemTo
   };
   return {
     class: "access",
-    renames: "identity",
     sameAs: "group-alias/id/:id",
     asksPolicies: true,
     names: (context, fields) => [{ id: fields.get("id") || (ownerOf(context, fields)?.alias?.id ?? NEW_NAME) }],

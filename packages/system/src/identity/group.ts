@@ -55,7 +55,7 @@ export function groupPaths(services: Services): readonly SystemPath[] {
   return [
     defineSystemPath({
       pattern: "group",
-      effect: { class: "access", sameAs: "group/id/:id", renames: "identity", names: namedByFields(groups) },
+      effect: { class: "access", sameAs: "group/id/:id", names: namedByFields(groups) },
       access: "policy",
       fields: {
         ...SETTINGS,
@@ -104,7 +104,7 @@ export function groupPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "group/id/:id",
       object: { noun: "group", list: "group/id" },
-      effect: { class: "access", renames: "identity", names: namedByFields(groups) },
+      effect: { class: "access", names: namedByFields(groups) },
       access: "policy",
       fields: { ...SETTINGS, name: NAME, id: { type: "string", description: "The group's id." } },
       operations: {
@@ -135,7 +135,6 @@ export function groupPaths(services: Services): readonly SystemPath[] {
       effect: {
         class: "access",
         sameAs: "group/id/:id",
-        namedBy: ["identity"],
         names: ({ transaction }, fields) => namesIn(groups, transaction, { name: fields.get("name") }),
       },
       form: {

@@ -12,6 +12,8 @@ export interface Merge {
   /** True if the TOTP secrets of the others replace those of `to`. */
   readonly replacesSecrets: boolean;
   readonly check: BindingCheck;
+  /** Names the caller in the aliases that move. */
+  readonly bound: Pick<Alias, "boundBy">;
   readonly nowMs: number;
 }
 
@@ -23,7 +25,7 @@ export interface Merge {
 export function mergeEntities(
   tx: Transaction,
   { entities, groups, mfa }: Pick<Identities, "entities" | "groups" | "mfa">,
-  { to, from, aliasIdsToKeep, replacesSecrets, check, nowMs }: Merge,
+  { to, from, aliasIdsToKeep, replacesSecrets, check, bound, nowMs }: Merge,
 ): void {
   // The tokens of the others get the policies of `to`, even if no alias moves.
   check(to);
@@ -36,7 +38,7 @@ export function mergeEntities(
     }
     mfa.moveSecrets(tx, { fromId: entity.id, toId: to.id, replaces: replacesSecrets });
     for (const moved of entity.aliases) {
-      const alias: Alias = { ...moved, mergedFromIds: [...new Set([...moved.mergedFromIds, entity.id])] };
+      const alias: Alias = { ...moved, ...bound, mergedFromIds: [...new Set([...moved.mergedFromIds, entity.id])] };
       const other = aliases.get(alias.mountAccessor);
       if (other !== undefined && keep.has(other.id) === keep.has(alias.id)) throw conflict(other, alias);
       if (other === undefined || keep.has(alias.id)) aliases.set(alias.mountAccessor, alias);

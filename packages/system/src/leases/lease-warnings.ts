@@ -1,4 +1,4 @@
-/** Warnings for requests that end leases whose credentials stay valid, because their namespace is sealed. */
+/** Warnings for requests that end leases whose credentials or sessions stay valid. */
 
 import { isBehindSeal, type Namespace } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";

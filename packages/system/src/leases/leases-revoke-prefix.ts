@@ -6,7 +6,7 @@
  */
 
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
-import { type LeasePrefix, prefixesOf } from "@strongroom/core/lease";
+import { type LeasePrefix, prefixesOf, revocationWarnings } from "@strongroom/core/lease";
 import { isAuthMount } from "@strongroom/core/mounts";
 import { hasCutoffs, pathSubject } from "@strongroom/core/token";
 import { type FieldSchemas, invalid, type Touch } from "@strongroom/logical";
@@ -61,11 +61,15 @@ function pathOf(services: Services, pattern: string, force: boolean): SystemPath
         summary: force ? "Revoke leases by force." : "Revoke leases.",
         prepare: ({ transaction }, fields) => findSpellings(services, transaction, fields.get("prefix") ?? ""),
         handler: (context, fields) => {
-          const { settled, warnings } = order(services, context, { prefix: fields.get("prefix") ?? "", force });
+          const { settled, warnings, mountUuids } = order(services, context, {
+            prefix: fields.get("prefix") ?? "",
+            force,
+          });
           if (!fields.get("sync")) return { kind: "empty", status: 202, warnings: [QUEUED, ...warnings] };
-          context.doAfterCommit((_commands, revision) => {
+          context.doAfterCommit(async (commands, revision, warn) => {
             const askedAtIndex = revision?.index ?? Number.POSITIVE_INFINITY;
-            return awaitRevocation(services.dependencies.store, context.request, (tx) => settled(tx, askedAtIndex));
+            await awaitRevocation(services.dependencies.store, context.request, (tx) => settled(tx, askedAtIndex));
+            warn(await commands.read((tx) => revocationWarnings(services, tx, mountUuids, context.nowMs)));
           });
           return warnings.length === 0 ? { kind: "empty" } : { kind: "empty", warnings };
         },
@@ -123,6 +127,7 @@ function isSuperseded({ mount }: LeasePrefix, places: readonly LeasePrefix[], di
 interface Order {
   readonly settled: RevocationProgress;
   readonly warnings: readonly string[];
+  readonly mountUuids: readonly string[];
 }
 
 /** Commits the tasks. Throws `LogicalError`. */
@@ -137,7 +142,7 @@ function order(
   const one = prefix.endsWith("/") ? undefined : leases.manager.find(transaction, prefix, "write");
   if (one !== undefined) {
     leases.manager.queue(transaction, one, { force });
-    return { settled: async (tx) => revocationOf(tx, leases, one.ref), warnings: [] };
+    return { settled: async (tx) => revocationOf(tx, leases, one.ref), warnings: [], mountUuids: [one.ref.mountUuid] };
   }
   const covered: LeasePrefix[] = [];
   const warnings: string[] = [];
@@ -162,5 +167,6 @@ function order(
     if (hasCutoffs(transaction)) tokens.cutoffs.set(transaction, logins, nowMs);
     else warnings.push(BATCH_TOKENS_LIVE_ON);
   }
-  return { settled: revokePrefixes(services, transaction, covered, { force }), warnings };
+  const mountUuids = covered.map(({ mount }) => mount.uuid);
+  return { settled: revokePrefixes(services, transaction, covered, { force }), warnings, mountUuids };
 }

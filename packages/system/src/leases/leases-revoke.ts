@@ -4,13 +4,14 @@
  */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { revocationWarnings } from "@strongroom/core/lease";
 import { AUTH_PREFIX } from "@strongroom/core/mounts";
 import { type FieldSchemas, refused, type Touch } from "@strongroom/logical";
 import { commonPath, parsePattern } from "@strongroom/policy";
 import { awaitRevocation } from "./await-revocation.ts";
 import { LEASE_ID_IN_PATH, leaseIdOf, revocationOf } from "./lease-body.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "leases">;
+type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "namespaces">;
 
 const FIELDS = {
   url_lease_id: { type: "string", aliases: ["lease_id"], meaning: "trimmed", description: "The ID of the lease." },
@@ -27,7 +28,8 @@ export function leaseRevokePaths(services: Services): readonly SystemPath[] {
   );
 }
 
-function pathOf({ leases, dependencies }: Services, pattern: string): SystemPath {
+function pathOf(services: Services, pattern: string): SystemPath {
+  const { leases, dependencies } = services;
   return defineSystemPath({
     pattern,
     effect: {
@@ -56,9 +58,13 @@ function pathOf({ leases, dependencies }: Services, pattern: string): SystemPath
           leases.manager.queue(context.transaction, found, { force: false });
           context.recordEnd?.({ kind: "lease", name: leaseId });
           if (!fields.get("sync")) return { kind: "empty", status: 202, warnings: [QUEUED] };
-          context.doAfterCommit(() =>
-            awaitRevocation(dependencies.store, context.request, async (tx) => revocationOf(tx, leases, found.ref)),
-          );
+          context.doAfterCommit(async (commands, _revision, warn) => {
+            await awaitRevocation(dependencies.store, context.request, async (tx) =>
+              revocationOf(tx, leases, found.ref),
+            );
+            const uuids = [found.ref.mountUuid];
+            warn(await commands.read((tx) => revocationWarnings(services, tx, uuids, context.nowMs)));
+          });
           return { kind: "empty" };
         },
       },

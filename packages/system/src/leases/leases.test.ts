@@ -7,6 +7,7 @@ import { VirtualTime } from "@strongroom/runtime/testing";
 import { KEY_KIND, Transaction } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { beforeEach, describe, expect, it, vi } from "vitest";
+import { setClusterVersion } from "../testing/cluster-version.ts";
 import { leaseEngine, OutsideWorld } from "../testing/lease-engine.ts";
 import { authOf, bodyOf, TestNode } from "../testing/test-node.ts";
 import { wireCode } from "../testing/wire-code.ts";
@@ -64,6 +65,19 @@ it.each(["revoke-prefix/db/creds", "revoke-force/db"])("%s spares the mount that
   expect([await lookup(ended.id), await lookup(kept.id)]).toMatchObject([undefined, { id: kept.id }]);
   expect(answer).toHaveProperty("warnings.1", expect.stringContaining("revoke moved/"));
 });
+
+it.each(["revoke", "revoke-prefix"])(
+  "%s returns the warnings of the leader's engine, and no old ones",
+  async (verb) => {
+    await setClusterVersion(leader);
+    const revoke = async () => time.advanceUntil(follower.call("update", `sys/leases/${verb}/${(await grant()).id}`));
+    outside.warning = "open sessions stay";
+    expect(await revoke()).toMatchObject({ kind: "data", status: 200, warnings: ["open sessions stay"] });
+    outside.warning = undefined;
+    time.advance(10_000);
+    expect(await revoke()).not.toHaveProperty("warnings");
+  },
+);
 
 describe.each(["leader", "follower"] as const)("on the %s", (which) => {
   const node = (): TestNode => (which === "leader" ? leader : follower);

@@ -1,14 +1,15 @@
 /** `sys/mounts/:path/tune` and `sys/auth/:path/tune`: reads and changes a mount's settings. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { recordMove } from "@strongroom/core/history";
 import type { MountEntry, MountTable, MountView } from "@strongroom/core/mounts";
-import { type FieldSchemas, type Fields, refused } from "@strongroom/logical";
+import { type FieldSchemas, type Fields, type MoveEnd, refused, type SecretMove } from "@strongroom/logical";
 import { requireSharesRestricted } from "../shares/moved-mount.ts";
 import { tuneBody } from "./mount-body.ts";
 import { checkTunable, type MountCategory, mountPathOf, otherSpelling, withMountTuned } from "./mount-change.ts";
 import { CONFIG_FIELDS, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
 
-type Services = Pick<CoreServices, "mounts" | "policies" | "shares">;
+type Services = Pick<CoreServices, "identities" | "mounts" | "policies" | "shares">;
 
 const FIELDS = {
   path: { type: "string", description: "The mount's path." },
@@ -42,12 +43,14 @@ export function mountTunePath(services: Services, category: MountCategory): Syst
       },
       update: {
         summary: "Change settings; the others are kept.",
-        handler: async ({ transaction }, fields) => {
+        handler: async ({ transaction, nowMs }, fields) => {
           const { entry } = findView(mounts.table(transaction, "write"), category, fields);
           checkTunable(entry.path);
           const changed = tuned(services, entry, fields);
           await requireSharesRestricted({ services, tx: transaction }, changed);
           mounts.change(transaction, (state) => withMountTuned(state, changed));
+          const move = moveOfValues(services, entry, changed);
+          if (move !== undefined) recordMove(services.identities.rows, transaction, move, nowMs);
           return { kind: "empty" };
         },
       },
@@ -69,6 +72,17 @@ function tuned({ mounts }: Services, entry: MountEntry, fields: Fields<typeof FI
     description: fields.get("description") ?? entry.description,
   };
   return withConfig(described, fields);
+}
+
+/** A KV mount that gets versions serves its secrets at other paths, which is a move for their readers. */
+function moveOfValues({ mounts }: Services, before: MountEntry, after: MountEntry): SecretMove | undefined {
+  const endOf = (entry: MountEntry): MoveEnd => ({
+    mountPath: entry.path,
+    mountUuid: entry.uuid,
+    path: mounts.backendOf(entry)?.watchable?.dataPrefix ?? "",
+  });
+  const [from, to] = [endOf(before), endOf(after)];
+  return from.path === to.path ? undefined : { kind: "move", from, to };
 }
 
 /** `sys/mounts/auth/token/tune` also refers to the auth method, as in Vault. Throws `LogicalError`. */

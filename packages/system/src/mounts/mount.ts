@@ -80,7 +80,6 @@ export function mountPath(services: Services, category: MountCategory): SystemPa
     object: auth ? { noun: "auth method", list: "auth" } : { noun: "secrets engine", list: "mounts" },
     effect: {
       class: auth ? "access" : "setting",
-      namedBy: ["mount"],
       sharesRows: "one row holds all mounts",
       touches: (_context, fields, operation) => otherSpelling(category, fields.get("path"), operation),
     },

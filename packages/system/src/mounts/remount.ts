@@ -5,6 +5,7 @@
 
 import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { recordMove } from "@strongroom/core/history";
 import { AUTH_PREFIX } from "@strongroom/core/mounts";
 import { invalid } from "@strongroom/logical";
 import { requireSharesRestricted } from "../shares/moved-mount.ts";
@@ -18,11 +19,13 @@ import {
 
 const OWN_NAMESPACE = ": a mount moves only within its namespace, by a request to that namespace";
 
-export function remountPath(services: Pick<CoreServices, "mounts" | "namespaces" | "policies" | "shares">): SystemPath {
+export function remountPath(
+  services: Pick<CoreServices, "identities" | "mounts" | "namespaces" | "policies" | "shares">,
+): SystemPath {
   const { mounts, namespaces } = services;
   return defineSystemPath({
     pattern: "remount",
-    effect: { class: "setting", renames: "mount" },
+    effect: "setting",
     access: "sudo",
     reply: "top-level",
     fields: {
@@ -40,7 +43,7 @@ export function remountPath(services: Pick<CoreServices, "mounts" | "namespaces"
     operations: {
       update: {
         summary: "Move a mount.",
-        handler: async ({ transaction, entropy }, fields) => {
+        handler: async ({ transaction, entropy, nowMs }, fields) => {
           const from = placeOf(fields.get("from"));
           const to = placeOf(fields.get("to"));
           if (from.category !== to.category) {
@@ -53,6 +56,11 @@ export function remountPath(services: Pick<CoreServices, "mounts" | "namespaces"
           const moved = mounts.table(transaction, "write").state.mounts.find(({ path }) => path === from.path);
           if (moved) await requireSharesRestricted({ services, tx: transaction }, { ...moved, path: to.path });
           mounts.change(transaction, (state) => withMountMoved(state, from.path, to.path));
+          if (moved && from.category === "secret") {
+            const endAt = (mountPath: string) => ({ mountPath, mountUuid: moved.uuid, path: "" });
+            const move = { kind: "move", from: endAt(from.path), to: endAt(to.path) } as const;
+            recordMove(services.identities.rows, transaction, move, nowMs);
+          }
           const id = randomUuid(entropy);
           mounts.recordMove(transaction, { id, from: from.path, to: to.path });
           return { kind: "data", data: { migration_id: id } };

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { authOf, bodyOf, leaseEngine, OutsideWorld, setClusterVersion, TestNode } from "../testing/index.ts";
 
-async function world() {
+async function world(clusterVersion = 12) {
   const outside = new OutsideWorld();
   const node = new TestNode([leaseEngine(outside)]);
   await node.initialize();
-  await setClusterVersion(node, 9);
+  await setClusterVersion(node, clusterVersion);
   const write = (path: string, body: object = {}, token = node.rootToken) => node.call("update", path, { body, token });
   await write("sys/mounts/db", { type: "lease-test" });
   for (const role of ["app", "other"]) await write(`db/roles/${role}`);
@@ -33,7 +33,7 @@ describe("the leases of an offboarded client", () => {
     await node.core.close();
   });
 
-  it("keep it from being clean until they are revoked, even when its token is gone", async () => {
+  it("keep its access from ending until they are revoked, even when its token is gone", async () => {
     const { node, outside, write, client, offboard } = await world();
     const [own, other] = [await client("app"), await client("other")];
     outside.failing = true;
@@ -48,6 +48,26 @@ describe("the leases of an offboarded client", () => {
     outside.failing = false;
     await write("sys/leases/revoke-prefix/db/creds/app");
     expect(await offboard(own.accessor)).toMatchObject({ clean: true });
+    await node.core.close();
+  });
+
+  it("are listed for review if an earlier release has stored no owner, and their token is gone", async () => {
+    const { node, outside, client, offboard } = await world(11);
+    const { accessor } = await client("app");
+    outside.failing = true;
+    expect(await offboard(accessor)).toMatchObject({ clean: false });
+    await node.core.background.run("token-sweep");
+    expect(await offboard(accessor)).toMatchObject({
+      review: expect.arrayContaining([expect.objectContaining({ kind: "lease" })]),
+    });
+    await node.core.close();
+  });
+
+  it("pass on the warnings of their revocation", async () => {
+    const { node, outside, write, client } = await world();
+    outside.warning = "the sessions could not be seen";
+    const { accessor } = await client("app");
+    expect(JSON.stringify(await write(`sys/offboard/${accessor}`))).toContain(outside.warning);
     await node.core.close();
   });
 });

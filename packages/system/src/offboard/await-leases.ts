@@ -1,16 +1,52 @@
 /** Waits for the leader to revoke a client's leases, and reports those that remain. */
 
+import { revocationWarnings } from "@strongroom/core/lease";
+import { ownerOfCredential } from "@strongroom/core/token";
 import { StrongroomError } from "@strongroom/runtime";
+import { type Client, isCreatorOf } from "../clients/client.ts";
 import { awaitRevocation } from "../leases/await-revocation.ts";
-import type { HeldLease } from "./held-leases.ts";
-import type { History } from "./history.ts";
+import { type HeldLease, strayLeases } from "./held-leases.ts";
+import type { Holdings } from "./holdings.ts";
 import type { Offboarding } from "./offboarding.ts";
 
-/** Each path costs a search of the whole audit trail. */
-const PATHS_SEARCHED = 8;
+interface Revoked {
+  /** The leases of the tokens that this run has ended. Those of an earlier run are found by their origins. */
+  readonly own: readonly HeldLease[];
+  readonly holdings: Holdings;
+  /** The log time at which the run began. */
+  readonly sinceMs: number;
+}
+
+export async function reportLeases(
+  run: Offboarding,
+  client: Client,
+  { own, holdings, sinceMs }: Revoked,
+): Promise<void> {
+  const { report, services } = run;
+  const strays = await run.review((review) => strayLeases(review, holdings.namespaces));
+  const isOwn = ({ entry, namespace }: HeldLease): boolean =>
+    isCreatorOf(services, client, ownerOfCredential(entry.origin), namespace.id);
+  const leases = new Map([...strays.filter(isOwn), ...own].map((each) => [each.id, each]));
+  const left = await awaitLeases(run, [...leases.values()]);
+  for (const lease of leases.values()) report.lease(lease, "revoked");
+  for (const lease of left) report.lease(lease);
+  const mountUuids = [...leases.values()].map(({ ref }) => ref.mountUuid);
+  for (const warning of await run.commands.read((tx) => revocationWarnings(services, tx, mountUuids, sinceMs)))
+    report.warnings.add(warning);
+  const [first] = left;
+  const more = left.length > 1 ? `, nor are ${left.length - 1} more` : "";
+  if (first !== undefined)
+    report.problems.add(
+      `the lease ${first.id} is not revoked yet${more}: ${first.entry.error || "repeat the request"}`,
+    );
+  for (const { id, entry } of strays) {
+    if (entry.origin?.creator !== undefined || entry.error === "" || leases.has(id)) continue;
+    report.review({ kind: "lease", name: id, detail: `has no owner, and could not be revoked: ${entry.error}` });
+  }
+}
 
 /** Returns the leases that still exist, once each has failed or half of the request's time has passed. */
-export async function awaitLeases(run: Offboarding, leases: readonly HeldLease[]): Promise<readonly HeldLease[]> {
+async function awaitLeases(run: Offboarding, leases: readonly HeldLease[]): Promise<readonly HeldLease[]> {
   const { dependencies, leases: store } = run.services;
   const pending = [...leases];
   const wait = { ...run.context.request, deadlineMs: run.halfwayMs() };
@@ -29,15 +65,4 @@ export async function awaitLeases(run: Offboarding, leases: readonly HeldLease[]
       return entry === undefined ? [] : { ...lease, entry };
     }),
   );
-}
-
-/** Leaves out the strays at paths where the audit trail proves that the client has made no request. */
-export async function suspectsAmong(strays: readonly HeldLease[], history?: History): Promise<readonly HeldLease[]> {
-  const pathOf = ({ id }: HeldLease): string => id.slice(0, id.lastIndexOf("/"));
-  const unused = new Set<string>();
-  for (const path of [...new Set(strays.map(pathOf))].slice(0, PATHS_SEARCHED)) {
-    // Another spelling of the path is recorded with this one too.
-    if ((await history?.firstRequests(path))?.length === 0 && history?.gaps.size === 0) unused.add(path);
-  }
-  return strays.filter((lease) => !unused.has(pathOf(lease)));
 }

@@ -4,6 +4,7 @@ import { recordSubject } from "@strongroom/core/token";
 import { asOffboarded, isOffboarded } from "@strongroom/logical/bridge";
 import type { Transaction } from "@strongroom/storage";
 import type { Client } from "../clients/client.ts";
+import type { Findings } from "./findings.ts";
 import { type HeldLease, ownLeases } from "./held-leases.ts";
 import { batchTokensIn, type HeldToken, type Holdings, holdingsOf, ownerTest } from "./holdings.ts";
 import type { Offboarding } from "./offboarding.ts";
@@ -44,14 +45,19 @@ export async function endLogins(run: Offboarding, target: Target): Promise<void>
   if (role !== undefined) await run.request("delete", run.report.pathOf(client.namespace, role));
 }
 
-/** Revokes and stops what the client holds, until a look finds nothing. Returns that look, and the leases that must end. */
-export async function endHoldings(run: Offboarding, target: Target, client: Client): Promise<Held> {
-  let leases: readonly HeldLease[] = [];
-  for (let round = 1; ; round++) {
-    const { holdings, leases: more } = await heldBy(run, target, client);
-    leases = [...leases, ...more];
-    if (round > ROUNDS || !(await endLive(run, holdings))) return { holdings, leases };
+/** Revokes and stops what the client holds, until a look finds nothing. Returns its tokens, and the leases that must end. */
+export async function endHoldings(
+  run: Offboarding,
+  target: Target,
+  client: Client,
+): Promise<Pick<Findings, "tokens" | "leases">> {
+  const looks: Held[] = [];
+  for (let round = 1; round <= ROUNDS; round++) {
+    const held = await heldBy(run, target, client);
+    looks.push(held);
+    if (!(await endLive(run, held.holdings))) break;
   }
+  return { tokens: looks.flatMap(({ holdings }) => holdings.tokens), leases: looks.flatMap(({ leases }) => leases) };
 }
 
 /** Revokes the valid tokens, and stops the standing access. Returns false if there was nothing to end. */

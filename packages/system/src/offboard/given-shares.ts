@@ -20,7 +20,7 @@ export async function reportShares({ report, within }: Offboarding, review: Revi
           const holder = currentHolder(review, share.holder);
           if (holder.state === "deleted") continue;
           const name = report.pathOf(namespace, SHARES_PATH + keyOfShare(place.mount, share, holder));
-          report.grant({ kind: "access", name, state: "stays", detail: `given to ${holder.name}` });
+          report.review({ kind: "access", name, detail: `given to ${holder.name}` }, "stays");
         }
       }
     });

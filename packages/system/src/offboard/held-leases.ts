@@ -1,9 +1,6 @@
-/**
- * Finds the leases of a client. A lease forgets its client when its token is deleted, so those that have ended without a
- * token count as strays, which may be the client's.
- */
+/** Finds the leases of a client, and the strays: those whose revocation has outlasted their token. */
 
-import { folderPages, type Namespace, ownedBy } from "@strongroom/core/common";
+import { type Namespace, ownedBy } from "@strongroom/core/common";
 import {
   batchHolder,
   DUE_LEASES,
@@ -12,22 +9,20 @@ import {
   type LeaseRef,
   leaseIdOf,
   leaseOwner,
-  refsOf,
   tokenRange,
 } from "@strongroom/core/lease";
 import { recordSubject } from "@strongroom/core/token";
-import { flatMapPaced } from "@strongroom/logical";
 import type { KeyRange } from "@strongroom/storage";
 import type { Review } from "../policies/review.ts";
 import type { Holdings } from "./holdings.ts";
 
 /** A lease that is being revoked is due again within this time, unless it is irrevocable or parked. */
 const RETRIES_WITHIN_MS = 600_000;
-const PAGE = 256;
 
 export interface HeldLease {
   /** The id begins with the path of its namespace below the request's. */
   readonly id: string;
+  readonly namespace: Namespace;
   readonly ref: LeaseRef;
   readonly entry: LeaseEntry;
 }
@@ -63,36 +58,6 @@ export async function strayLeases(review: Review, namespaces: readonly Namespace
   ];
 }
 
-/** The leases at these paths that batch tokens took before cluster version 9, when no lease recorded its batch token. */
-export async function unrecordedLeases(
-  review: Review,
-  namespaces: readonly Namespace[],
-  paths: readonly string[],
-): Promise<HeldLease[]> {
-  const { services, tx, nowMs, pacer } = review;
-  const { rows } = services.leases;
-  const [within] = namespaces;
-  if (within === undefined || services.tokens.batchLogins.unrecordedUntilMs(tx, nowMs) === 0) return [];
-  const found: HeldLease[] = [];
-  for (const given of new Set(paths)) {
-    await pacer.step();
-    const { namespace, path } = services.namespaces.tree(tx, "read").resolve(within, given);
-    const table = services.mounts.all(tx, "read").of(namespace.id);
-    for (const { mountUuid, path: below } of refsOf(table, path)) {
-      if (table.byUuid.get(mountUuid)?.backend.revoke === undefined || below.split("/").includes("")) continue;
-      for await (const page of folderPages(rows.view(tx, mountUuid), `${below}/`, PAGE)) {
-        const leases = await flatMapPaced(
-          pacer,
-          page,
-          (each) => heldLease(review, namespaces, { mountUuid, path: each.path }) ?? [],
-        );
-        found.push(...leases.filter(({ entry }) => entry.state === "live" && !entry.tokenHash && !entry.batch));
-      }
-    }
-  }
-  return found;
-}
-
 function batchRanges(namespaces: readonly Namespace[]): readonly KeyRange[] {
   return namespaces.map((each) => tokenRange(batchHolder(ownedBy(each))));
 }
@@ -121,5 +86,5 @@ function heldLease({ services, tx }: Review, namespaces: readonly Namespace[], r
   const entry = home?.path.startsWith(start) === true ? services.leases.rows.get(tx, ref) : undefined;
   if (home === undefined || entry === undefined) return undefined;
   const table = services.mounts.all(tx, "read").of(home.id);
-  return { id: home.path.slice(start.length) + leaseIdOf(table, ref), ref, entry };
+  return { id: home.path.slice(start.length) + leaseIdOf(table, ref), namespace: home, ref, entry };
 }

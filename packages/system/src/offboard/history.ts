@@ -1,82 +1,129 @@
-/** What the audit trail knows of a client. */
-import { type FoundRequest, NO_NAMES } from "@strongroom/audit";
+/** What the audit trail knows of a client. It fills the lists of a report, and has no part in its verdict. */
+import {
+  EVERY_REQUEST,
+  type FoundRequest,
+  mayHaveValue,
+  NO_NAMES,
+  type SearchGap,
+  type SearchQuery,
+} from "@strongroom/audit";
 import type { Namespace } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
 import type { Standing } from "@strongroom/core/standing";
+import { searchMembers, tenantOf } from "../audit/search-members.ts";
 import type { Client } from "../clients/client.ts";
 import { type ClientRead, readsOf } from "../clients/client-reads.ts";
-import { Trail } from "./trail.ts";
 
 /** The path of a link: its mount and its name. */
 const LINK_PATH = /^(.+\/)links\/([^/]+)$/;
 const LINK_WRITES_MAX = 1000;
+const REQUESTS_MAX = 50_000;
+/** A search for more paths than these takes all of the client's reads. */
+const PATHS_NAMED_MAX = 64;
 
-export class History extends Trail {
+type Services = Pick<CoreServices, "dependencies" | "namespaceKeys" | "namespaces">;
+
+export class History {
   /** The client with the tokens that only the trail can trace to it. */
   client: Client;
-  /** True if one of those is a batch token. */
-  tracedBatch = false;
   readonly reads: ClientRead[] = [];
-  #writes: Promise<readonly FoundRequest[]> | undefined;
+  /** Says what the searches could not see. */
+  readonly gaps: Set<string> = new Set();
+  readonly #services: Services;
+  readonly #within: Namespace;
+  readonly #since: string;
 
-  constructor(services: Trail["services"], within: Namespace, client: Client, since: string) {
-    super(services, within, since);
+  /** `since` is an ISO time, or empty for all records. */
+  constructor(services: Services, within: Namespace, client: Client, since: string) {
+    this.#services = services;
+    this.#within = within;
     this.client = client;
+    this.#since = since;
   }
 
-  /** Adds the client's reads from `since` on. */
-  async addReads(since: string = this.since): Promise<void> {
-    const { reads, gaps, names, tracedBatch } = await readsOf(this.services, this.within, this.client, { since });
-    this.tracedBatch ||= tracedBatch;
+  /** Adds the client's last read of each path and version, from `since` on. */
+  async addReads(since: string = this.#since): Promise<void> {
+    const { reads, gaps, names } = await readsOf(this.#services, this.#within, this.client, { since });
     this.client = { ...this.client, names };
     for (const read of reads) this.reads.push(read);
-    this.addGaps(gaps);
+    this.#addGaps(gaps);
+  }
+
+  /** Adds every read of these paths. Where a secret has left a path, the last read no longer stands for the earlier ones. */
+  async addEarlierReads(paths: ReadonlySet<string>): Promise<void> {
+    const [path, ...alsoAt] = paths;
+    if (path === undefined) return;
+    const asked = { operations: ["read"], limit: REQUESTS_MAX, ...(paths.size <= PATHS_NAMED_MAX && { path, alsoAt }) };
+    const found = await this.#own(asked);
+    if (found.length >= REQUESTS_MAX)
+      this.gaps.add("the client has read moved secrets more often than one search can list");
+    for (const { path: at, version, time, client } of found.filter(mayHaveValue))
+      if (paths.has(at)) this.reads.push({ path: at, version, time, isWebhook: client === "webhook" });
   }
 
   /** Adds the reads of the client's links from before cluster version 9, whose records name no owner. */
   async addReadsOf(standing: readonly Standing[]): Promise<void> {
     for (const { kind, owner, name, namespace, uses } of standing) {
       if (kind !== "link" || owner?.sinceMs !== undefined) continue;
-      const folders = uses.map((use) => namespace.path.slice(this.within.path.length) + use.path);
-      await this.#addLink(name, folders, this.since);
+      const folders = uses.map((use) => namespace.path.slice(this.#within.path.length) + use.path);
+      await this.#addLink(name, folders, this.#since);
     }
     await this.#addFormerLinks();
   }
 
+  /** Returns the client's last write of each path, and leaves out those that have failed. */
+  async writes(): Promise<readonly FoundRequest[]> {
+    // This selection keeps the last request of each path, whatever its operation.
+    const selection = { operations: ["create", "update", "patch"], only: "reads" } as const;
+    const writes = await this.#own({ ...selection, since: this.#since, limit: REQUESTS_MAX });
+    if (writes.length >= REQUESTS_MAX) this.gaps.add("the client has written more paths than one search can list");
+    return writes;
+  }
+
+  /** Returns the first request of the client that each member has. */
+  firstRequests(): Promise<readonly FoundRequest[]> {
+    return this.#own({ since: "", limit: 1 });
+  }
+
   /** A link that was deleted or has another owner now is found by the record of the client's write. */
   async #addFormerLinks(): Promise<void> {
-    const { name: client, names } = this.client;
-    const asked = { client, names, path: "*/links/*", operations: ["create", "update"], limit: LINK_WRITES_MAX };
-    const writes = await this.search(asked);
+    const asked = { path: "*/links/*", operations: ["create", "update"], since: "", limit: LINK_WRITES_MAX };
+    const writes = await this.#own(asked);
     if (writes.length >= LINK_WRITES_MAX) this.gaps.add("the client has written more links than one search can list");
     const done = new Set<string>();
     for (const { path, time, error } of writes) {
       const [, mount, name] = LINK_PATH.exec(path) ?? [];
       if (mount === undefined || name === undefined || error !== "" || done.has(path)) continue;
       done.add(path);
-      const [folder, since] = [`${mount}data/`, time > this.since ? time : this.since];
-      const [first] = await this.search({ client: `link-${name}`, path: folder, since, limit: 1 });
+      const [folder, since] = [`${mount}data/`, time > this.#since ? time : this.#since];
+      const [first] = await this.#search({ client: `link-${name}`, path: folder, since, limit: 1 });
       if (first?.parent === "") await this.#addLink(name, [folder], since);
     }
   }
 
   async #addLink(name: string, folders: readonly string[], since: string): Promise<void> {
     const names = { ...NO_NAMES, displayNames: [`link-${name}`] };
-    const link: Client = { kind: "unknown", name, namespace: this.within, names };
-    const { reads, gaps } = await readsOf(this.services, this.within, link, { since });
+    const link: Client = { kind: "unknown", name, namespace: this.#within, names };
+    const { reads, gaps } = await readsOf(this.#services, this.#within, link, { since });
     for (const read of reads) if (folders.some((folder) => read.path.startsWith(folder))) this.reads.push(read);
-    this.addGaps(gaps);
+    this.#addGaps(gaps);
   }
 
-  /** Returns the client's last write of each path, as of the first call. */
-  writes(): Promise<readonly FoundRequest[]> {
-    const { name: client, names } = this.client;
-    this.#writes ??= this.lastWrites({ client, names }, "the client has written more paths");
-    return this.#writes;
+  #own(conditions: Partial<SearchQuery>): Promise<readonly FoundRequest[]> {
+    return this.#search({ client: this.client.name, names: this.client.names, since: this.#since, ...conditions });
   }
 
-  /** Returns the first request of the client that each member has, at `path` or anywhere. */
-  firstRequests(path = ""): Promise<readonly FoundRequest[]> {
-    const { name, names } = this.client;
-    return this.search({ client: name, names, path, limit: 1 });
+  /** Returns the requests that all members have, oldest first. */
+  async #search(conditions: Partial<SearchQuery>): Promise<readonly FoundRequest[]> {
+    const tenant = tenantOf(this.#services, this.#within);
+    const pages = await searchMembers(this.#services, { ...EVERY_REQUEST, tenant, ...conditions });
+    // The search for reads reports expired and departed records, as far as they matter. Only refused requests are counted.
+    const ignored = ["expired", "departed", "counted"];
+    this.#addGaps(pages.flatMap(({ gaps }) => gaps.filter(({ kind }) => !ignored.includes(kind))));
+    return pages.flatMap(({ requests }) => requests).sort((a, b) => (a.time < b.time ? -1 : 1));
+  }
+
+  #addGaps(gaps: readonly SearchGap[]): void {
+    for (const { node, message } of gaps) this.gaps.add(node === "" ? message : `${node}: ${message}`);
   }
 }

@@ -1,7 +1,8 @@
-import { enclosingOwner, inNamespace, isBehindSeal, lockedBy, type Namespace, ownerId } from "@strongroom/core/common";
+import { enclosingOwner, inNamespace, isBehindSeal, type Namespace, ownerId } from "@strongroom/core/common";
 import type { Standing } from "@strongroom/core/standing";
 import { hasExpired, type TokenEntry, WRAPPING_POLICY } from "@strongroom/core/token";
 import type { Origin } from "@strongroom/logical";
+import { ROOT_POLICY } from "@strongroom/policy";
 import { toHex } from "@strongroom/runtime";
 import { KEY_KIND, type KeyRange, makeKey, prefixRange } from "@strongroom/storage";
 import { type Client, isCreatorOf, isOwnerOf, isTokenOf } from "../clients/client.ts";
@@ -31,8 +32,8 @@ export interface Holdings {
   readonly unownedWrappings: readonly TokenEntry[];
   /** True if the client has a valid token in a namespace above the request's. */
   readonly isAbove: boolean;
-  /** Says what could not be examined. */
-  readonly unseen: readonly string[];
+  /** The valid root tokens of others. No row says who has seen one. */
+  readonly rootTokens: readonly HeldToken[];
 }
 
 export async function holdingsOf(review: Review, within: Namespace, client: Client): Promise<Holdings> {
@@ -45,7 +46,7 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
   const issued: { tokens: HeldToken[]; standing: Standing[] } = { tokens: [], standing: [] };
   const isIssued = (origin: Origin | undefined, { id }: Namespace): boolean =>
     isCreatorOf(services, client, origin?.credentialOwner, id);
-  const unseen = new Set<string>();
+  const rootTokens: HeldToken[] = [];
   const unownedWrappings: TokenEntry[] = [];
   let isAbove = false;
   for await (const { key, row } of review.tx.rows(TOKEN_ROWS)) {
@@ -56,15 +57,11 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
     if (namespace === undefined) isAbove ||= isLive && isOwn(entry) && enclosingOwner(within, entry) !== undefined;
     else if (isOwn(entry)) tokens.push({ hash: key.slice(1), entry, namespace, isLive });
     else if (isIssued(entry.origin, namespace)) issued.tokens.push({ hash: key.slice(1), entry, namespace, isLive });
+    else if (isLive && entry.policies.includes(ROOT_POLICY))
+      rootTokens.push({ hash: key.slice(1), entry, namespace, isLive });
   }
   const [standing, ownerless]: [Standing[], Standing[]] = [[], []];
-  for (const namespace of namespaces) {
-    const path = namespace.path.slice(within.path.length);
-    if (isBehindSeal(namespace)) {
-      unseen.add(`the namespace ${path} is sealed, so only its service tokens were examined`);
-      continue;
-    }
-    if (lockedBy(namespace)) unseen.add(`the namespace ${path} is locked, so its secrets were not examined`);
+  for (const namespace of namespaces.filter((each) => !isBehindSeal(each))) {
     const isHeld = (entry: TokenEntry): boolean => isOwn(entry) || isIssued(entry.origin, namespace);
     for await (const token of batchTokensIn(review, namespace, isHeld))
       (isOwn(token.entry) ? tokens : issued.tokens).push(token);
@@ -74,7 +71,7 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
       else if (isIssued(each.owner, namespace)) issued.standing.push(each);
     }
   }
-  return { namespaces, tokens, standing, issued, ownerless, unownedWrappings, isAbove, unseen: [...unseen] };
+  return { namespaces, tokens, standing, issued, ownerless, unownedWrappings, isAbove, rootTokens };
 }
 
 export async function* batchTokensIn(

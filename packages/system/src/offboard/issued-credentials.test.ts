@@ -9,7 +9,7 @@ import { authOf, bodyOf, wrapOf } from "../testing/test-node.ts";
 const ROLE = "auth/approle/role/ci";
 const WEBHOOK = "sys/approvals/webhook";
 const ALL = 'path "*" { capabilities = ["create", "read", "update", "delete", "sudo"] }';
-const CLEAN = { clean: true, verdict: { answer: "yes" } };
+const ENDED = { clean: true, verdict: { answer: "yes" } };
 
 let world: MemoryCluster;
 
@@ -63,7 +63,7 @@ describe("the offboarding of Eve", () => {
     const hers = [await wrap("eve"), await rewrap("ann", await wrap("eve")), await rewrap("eve", await wrap("ann"))];
     const other = await wrap("ann");
     expect(await offboard()).toMatchObject({
-      ...CLEAN,
+      ...ENDED,
       standing: [{ path: WEBHOOK, state: "stopped" }],
       tokens: expect.arrayContaining([expect.objectContaining({ display_name: "wrapping token", origin: "orphan" })]),
     });
@@ -82,22 +82,20 @@ describe("the offboarding of Eve", () => {
     expect(await notify()).toBe(1);
   });
 
-  it("keeps her secret IDs, and is not clean until they are adopted", async () => {
+  it("keeps her secret IDs, and has not ended until they are adopted", async () => {
     const [hers, anns] = [await secretId(), await secretId(world.tokenOf("ann"))];
     await read(world.tokenOf("eve"));
     const grants = (state: string) => [{ kind: "secret ID", name: hers.secret_id_accessor, state, detail: ROLE }];
     expect(await world.read("sys/offboard/eve")).toMatchObject({ grants: grants("live") });
-    const reasons = [
-      expect.stringContaining("nothing was rotated"),
-      expect.stringContaining("accepts 1 secret ID that"),
-    ];
+    const reasons = [expect.stringContaining("accepts 1 secret ID that")];
     expect(await offboard({ rotate: true })).toMatchObject({
       verdict: { answer: "no", reasons },
       grants: grants("live"),
+      secrets: [{ state: "due" }],
     });
     await expect(offboard({ adopt_secret_ids: true, destroy_secret_ids: true })).rejects.toThrow("exclude each other");
     expect(await offboard({ adopt_secret_ids: true, rotate: true })).toMatchObject({
-      ...CLEAN,
+      ...ENDED,
       grants: grants("adopted"),
       secrets: [{ state: "rotated" }],
     });
@@ -114,7 +112,7 @@ describe("the offboarding of Eve", () => {
     await world.write(ROLE, { token_type: "batch" });
     const [batch, keptBatch] = [await logIn(derived), await logIn(anns)];
     const destroyed = { state: "destroyed" };
-    expect(await offboard({ destroy_secret_ids: true })).toMatchObject({ ...CLEAN, grants: [destroyed, destroyed] });
+    expect(await offboard({ destroy_secret_ids: true })).toMatchObject({ ...ENDED, grants: [destroyed, destroyed] });
     for (const each of [hers, derived]) await expect(logIn(each)).rejects.toThrow("invalid role or secret ID");
     for (const token of [service, orphan, batch]) await expect(read(token)).rejects.toThrow("permission denied");
     expect(await world.read("sys/standing")).toMatchObject({ items: [{ state: "stopped" }] });
@@ -135,7 +133,7 @@ describe("the offboarding of Eve", () => {
       tokens = { hers: await logIn(await secretId(first)), anns: await logIn(await secretId(world.tokenOf("ann"))) };
     });
 
-    it("is not clean, and rotates nothing, until all that descends from it has ended", async () => {
+    it("has not ended, and rotates nothing, until all that descends from it has ended", async () => {
       const derived = await secretId(tokens.hers);
       await as(tokens.hers, "secret/references/web", { keys: { pw: "secret/db#password" } });
       const left = { ...LEFT, standing: [{ state: "running" }], grants: [{ state: "live" }] };
@@ -143,8 +141,9 @@ describe("the offboarding of Eve", () => {
       expect(await offboard({ rotate: true })).toMatchObject({ ...left, secrets: [{ state: "due" }] });
       await read(tokens.hers);
       expect(await offboard({ destroy_secret_ids: true, rotate: true })).toMatchObject({
-        ...CLEAN,
-        secrets: [{ state: "rotated" }],
+        ...ENDED,
+        // The reference has stopped, so its follower keeps the old value.
+        secrets: [{ state: "rotated" }, { name: "secret/web", state: "due" }],
       });
       await expect(read(tokens.hers)).rejects.toThrow("permission denied");
       await expect(logIn(derived)).rejects.toThrow("invalid role or secret ID");
@@ -154,8 +153,8 @@ describe("the offboarding of Eve", () => {
 
     it("keeps the token, for good, if it is adopted", async () => {
       expect(await offboard({ rotate: true })).toMatchObject({ ...LEFT, secrets: [{ state: "due" }] });
-      expect(await offboard({ adopt_secret_ids: true })).toMatchObject(CLEAN);
-      expect(await offboard({ destroy_secret_ids: true })).toMatchObject(CLEAN);
+      expect(await offboard({ adopt_secret_ids: true })).toMatchObject(ENDED);
+      expect(await offboard({ destroy_secret_ids: true })).toMatchObject(ENDED);
       await read(tokens.hers);
       expect(await world.read("sys/offboard/cat")).toMatchObject(LEFT);
     });
@@ -164,7 +163,7 @@ describe("the offboarding of Eve", () => {
   it("leaves a reference running whose secret ID was adopted before", async () => {
     await as(await logIn(await secretId()), "secret/references/web", { keys: { pw: "secret/db#password" } });
     for (const wish of [{ adopt_secret_ids: true }, { destroy_secret_ids: true }])
-      expect(await offboard(wish)).toMatchObject(CLEAN);
+      expect(await offboard(wish)).toMatchObject(ENDED);
     expect(await world.read("sys/standing")).toMatchObject({ items: [{ state: "running" }] });
   });
 
@@ -172,7 +171,7 @@ describe("the offboarding of Eve", () => {
     const [hers, anns] = [await logIn(await secretId()), await logIn(await secretId(world.tokenOf("ann")))];
     const first = wrapOf(await world.node.call("read", "secret/data/db", { token: anns, wrapTtlSeconds: 600 }));
     const { token } = wrapOf(await as(hers, "sys/wrapping/rewrap", { token: first.token }));
-    expect(await offboard({ destroy_secret_ids: true })).toMatchObject(CLEAN);
+    expect(await offboard({ destroy_secret_ids: true })).toMatchObject(ENDED);
     await expect(world.write("sys/wrapping/unwrap", { token })).rejects.toThrow("not valid");
     await expect(read(hers)).rejects.toThrow("permission denied");
     await read(anns);
@@ -185,7 +184,7 @@ describe("the offboarding of Eve", () => {
     const batch = await logIn(hers);
     await offboard({ adopt_secret_ids: true });
     await world.node.call("read", "secret/data/db", { token: batch, wrapTtlSeconds: 600 });
-    expect(await offboard({ destroy_secret_ids: true })).toMatchObject(CLEAN);
+    expect(await offboard({ destroy_secret_ids: true })).toMatchObject(ENDED);
     await Promise.all([read(service), read(batch)]);
   });
 
@@ -205,7 +204,7 @@ describe("the offboarding of Eve", () => {
     await read(login);
   });
 
-  it("is not clean if the caller may not destroy them", async () => {
+  it("has not ended if the caller may not destroy them", async () => {
     await secretId();
     await world.policy("own", 'path "auth/approle/*" { capabilities = ["deny"] }');
     expect(await offboard({ destroy_secret_ids: true })).toMatchObject({
@@ -216,7 +215,7 @@ describe("the offboarding of Eve", () => {
     });
   });
 
-  it("doubts a batch token from a secret ID without an owner, also after that is used up", async () => {
+  it("lists a batch token from a secret ID without an owner, also after that is used up", async () => {
     await world.close();
     await open(9);
     await world.write(ROLE, { token_type: "batch", secret_id_num_uses: 1 });
@@ -225,7 +224,7 @@ describe("the offboarding of Eve", () => {
     const token = await logIn(secret);
     await world.write(ROLE, { bind_secret_id: false, token_bound_cidrs: "192.0.2.0/24" });
     expect(await offboard()).toMatchObject({
-      verdict: { answer: "unknown" },
+      ...ENDED,
       grants: [{ state: "stays", detail: expect.stringContaining("token revoke -mode=path auth/approle/login") }],
     });
     await world.write("sys/leases/revoke-prefix/auth/approle/login", { sync: false });
@@ -242,16 +241,18 @@ describe("the offboarding of Eve", () => {
     await expect(world.write("sys/standing/stop", { path: WEBHOOK })).rejects.toThrow("cluster version 10");
     await expect(offboard({ adopt_unowned_secret_ids: true })).rejects.toThrow("cluster version 10");
     await world.setVersion(10);
-    expect(await offboard({ rotate: true })).toMatchObject({ secrets: [{ state: "due" }] });
     expect(await offboard()).toMatchObject({
-      verdict: { answer: "unknown" },
+      ...ENDED,
+      review: ["role", "webhook", "wrapping token", "batch tokens", "root token", "key shares"].map((kind) => ({
+        kind,
+      })),
       standing: [{ path: WEBHOOK, state: "running", has_owner: false }],
       grants: [secret.secret_id_accessor, wrapping.accessor].map((name) => ({ name, state: "unowned" })),
     });
     await logIn(secret);
     await world.write("sys/wrapping/unwrap", { token: wrapping.token });
     await world.write(WEBHOOK, { adopt: true });
-    expect(await offboard({ adopt_unowned_secret_ids: true })).toMatchObject(CLEAN);
+    expect(await offboard({ adopt_unowned_secret_ids: true })).toMatchObject({ grants: [{ state: "adopted" }] });
   });
 
   it.each([false, true])(
@@ -266,11 +267,10 @@ describe("the offboarding of Eve", () => {
       expect(JSON.stringify(await offboard())).toContain(`unowned-tokens/${accessor}`);
       await world.write(`${ROLE}/secret-id/destroy`, secret);
       expect(await offboard()).toMatchObject({
-        clean: false,
         grants: [{ name: `unowned-tokens/${accessor}`, state: "stays" }],
       });
       await world.write(`sys/offboard/${accessor}`);
-      expect(await offboard()).toMatchObject(CLEAN);
+      expect(JSON.stringify(await offboard())).not.toContain("unowned-tokens/");
     },
   );
 });

@@ -1,13 +1,11 @@
 /**
  * The credentials that a client has made for others, such as secret IDs. Applications may depend on them, so they stay until the
- * operator destroys or adopts them. The client may have kept a copy, so until then the result is not clean.
+ * operator destroys or adopts them. The client may have kept a copy, so until then its access has not ended.
  */
 import { inNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
 import type { Mount } from "@strongroom/core/mounts";
-import { ORIGINS } from "@strongroom/core/node";
 import { creatorsWith, ownerOfCredential } from "@strongroom/core/token";
 import type { IssuedCredential } from "@strongroom/logical";
-import { clusterVersionOf } from "@strongroom/storage";
 import { type Client, isCreatorOf } from "../clients/client.ts";
 import type { Review } from "../policies/review.ts";
 import { inCommands } from "./end-access.ts";
@@ -37,41 +35,26 @@ interface Credentials {
   readonly valid: ReadonlySet<string>;
 }
 
-interface Settled {
-  /** False while the client may still get in with a credential, or with one of its logins. */
-  readonly isShutOut: boolean;
-  /** Those of the logins that have ended. */
-  readonly leases: readonly HeldLease[];
-}
-
-/** Destroys or adopts credentials, with their logins, as the caller wishes. */
+/** Destroys or adopts credentials, with their logins, as the caller wishes. Returns the leases that must end. */
 export async function settleCredentials(
   run: Offboarding,
   client: Client,
-  holdings: Holdings,
   wish: CredentialWish,
-): Promise<Settled> {
+): Promise<readonly HeldLease[]> {
+  if (wish.own === "keep" && !wish.adoptsUnowned) return [];
   const look = () => run.review((review) => holdingsOf(review, run.within, client));
-  let credentials = await credentialsOf(run, client);
-  if (wish.adoptsUnowned) await adopt(run, credentials.unowned);
-  const { own } = credentials;
-  const { tokens, standing } = holdings.issued;
-  const acts = wish.own !== "keep" && own.length + tokens.length + standing.length > 0;
-  let leases: readonly HeldLease[] = [];
-  if (acts && wish.own === "adopt") {
+  const credentials = await credentialsOf(run, client);
+  const { own, unowned } = credentials;
+  if (wish.adoptsUnowned) await adopt(run, unowned);
+  if (wish.own === "adopt") {
     await adopt(run, own);
     await adoptLogins(run, (await look()).issued.tokens);
-  } else if (acts) {
-    // The logins end first, since a repeated run could not find all of them, and again for those that came in between.
-    leases = await endLogins(run, withoutAdopted(holdings, credentials), own);
-    await destroy(run, own);
-    leases = [...leases, ...(await endLogins(run, withoutAdopted(await look(), credentials), own))];
   }
-  if (acts || wish.adoptsUnowned) credentials = await credentialsOf(run, client);
-  const left = loginsWithout(acts ? await look() : holdings, credentials.valid);
-  // Before cluster version 10 an operator cannot adopt them.
-  const hasUnowned = credentials.unowned.length > 0 && (await run.review(({ tx }) => clusterVersionOf(tx))) >= ORIGINS;
-  return { isShutOut: !hasUnowned && credentials.own.length + left.tokens.length + left.standing.length === 0, leases };
+  if (wish.own !== "destroy") return [];
+  // The logins end first, since a repeated run could not find all of them, and again for those that came in between.
+  const leases = await endLogins(run, withoutAdopted(await look(), credentials), own);
+  await destroy(run, own);
+  return [...leases, ...(await endLogins(run, withoutAdopted(await look(), credentials), own))];
 }
 
 /** Lists the credentials and logins that are left. `skipped` is the path of a role that the offboarding deletes, and reports itself. */
@@ -94,9 +77,8 @@ export async function reportCredentials(
   for (const [role, some] of Map.groupBy(unowned, (each) => roleOf(run, each))) {
     if (role === skipped) continue;
     for (const each of some) list(run, each, "unowned");
-    report.doubts.add(
-      `${role} accepts ${counted(some)} without an owner: destroy those that the client may know, and repeat with -adopt-unowned-secret-ids`,
-    );
+    const detail = `accepts ${counted(some)} without an owner: destroy those that the client may know, and take the others with -adopt-unowned-secret-ids`;
+    report.review({ kind: "role", name: role, detail });
   }
 }
 

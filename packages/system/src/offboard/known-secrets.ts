@@ -1,33 +1,23 @@
-/** Asks the engines which of the secrets that a client has read still have those values, and marks them as due. */
+/** Asks the engines which of the secrets that a client has read still have those values. */
 
-import { enterNamespace, isOpen, type Namespace, namespaceOf } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { refsOf } from "@strongroom/core/lease";
-import { resolveBelow } from "@strongroom/core/mounts";
+import type { Namespace } from "@strongroom/core/common";
 import type { Standing } from "@strongroom/core/standing";
-import type { Exposure, ExposureHooks, PastRead } from "@strongroom/logical";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Exposure, PastRead } from "@strongroom/logical";
 import type { ClientRead } from "../clients/client-reads.ts";
-import { Flows } from "../flows.ts";
 import type { Review } from "../policies/review.ts";
 import { nameOfPath } from "../policies/secret-names.ts";
 import type { Holdings } from "./holdings.ts";
+import { atPlace, type Place } from "./places.ts";
+import { type ReadAt, readPlaces } from "./read-places.ts";
 
-/** A path below a mount. */
-export interface Place {
-  readonly namespace: Namespace;
-  readonly mountUuid: string;
-  readonly path: string;
-}
-
-export interface KnownSecret extends Pick<Exposure, "keys" | "isCertain" | "isDue"> {
+export interface KnownSecret extends Pick<Exposure, "keys" | "isCertain" | "isDue" | "rotateFields"> {
   /** This path and `rotatePath` begin at the request's namespace. */
   readonly path: string;
   readonly name: string;
   readonly rotatePath: string | undefined;
   /** The reason why a rotation could hand the new value to the client; empty if it could not. */
   readonly obstacle: string;
-  /** The followers of it that the client has read. */
+  /** The other paths at which the client has read its values: of followers, of copies, and from before a move. */
   readonly via: readonly string[];
   readonly place: Place;
   readonly reads: readonly PastRead[];
@@ -35,16 +25,7 @@ export interface KnownSecret extends Pick<Exposure, "keys" | "isCertain" | "isDu
   readonly followers: readonly Pick<KnownSecret, "place" | "reads">[];
 }
 
-/** The reads of one secret, also through its followers. */
-interface ReadPlace {
-  readonly place: Place;
-  readonly flows: Flows;
-  readonly reads: ReadAt[];
-}
-
-type ReadAt = PastRead & { readonly path: string };
 type Receivers = Pick<Holdings, "standing" | "ownerless">;
-export type Use<T> = (hooks: ExposureHooks, context: Parameters<ExposureHooks["assess"]>[0]) => Promise<T> | T;
 
 export async function knownSecrets(
   review: Review,
@@ -77,8 +58,8 @@ export async function knownSecrets(
         obstacle: obstacleAt(holdings, place.namespace, own, open),
       };
     });
-    const via = new Set(past.flatMap(({ path, through }) => (through ? path : [])));
     if (secret === undefined) continue;
+    const via = new Set(past.map(({ path }) => path).filter((path) => path !== secret.path));
     const followers = (await flows.followersAt(place, secret.keys)).map(({ secret: follower, keys }) => ({
       place: { ...follower, namespace: place.namespace },
       reads: [{ timeMs: review.nowMs, version: 0, isWebhook: false, keys }],
@@ -88,84 +69,9 @@ export async function knownSecrets(
   return secrets.sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** A read of a follower is also one of each secret that it follows. */
-export async function readPlaces(
-  review: Review,
-  within: Namespace,
-  reads: readonly ReadAt[],
-): Promise<Iterable<ReadPlace>> {
-  const { services, tx, pacer } = review;
-  const flowsIn = new Map<string, Flows>();
-  const found = new Map<string, ReadPlace>();
-  for (const read of reads) {
-    await pacer.step();
-    const { namespace, path: below } = services.namespaces.tree(tx, "read").resolve(within, read.path);
-    if (!isOpen(namespace)) continue;
-    const flows = flowsIn.get(namespace.id) ?? (await Flows.of(review, namespace));
-    flowsIn.set(namespace.id, flows);
-    const entryOf = ({ mountUuid, path }: Omit<Place, "namespace">): ReadPlace => {
-      const key = `${mountUuid}/${path}`;
-      const entry = found.get(key) ?? { place: { namespace, mountUuid, path }, flows, reads: [] };
-      found.set(key, entry);
-      return entry;
-    };
-    const places = placesOf(services, tx, within, read.path);
-    for (const place of places) entryOf(place).reads.push(read);
-    // A webhook gets only the new values of its own secret.
-    for (const follower of read.isWebhook ? [] : [...places, ...flows.disabledAt(below)]) {
-      for (const { secret, keys, untilMs } of await flows.sourcesOf(follower))
-        entryOf(secret).reads.push({ ...read, through: { follower, keys, untilMs } });
-    }
-  }
-  return found.values();
-}
-
-/** The places that a path may stand for. A mount may have moved since the path was recorded. */
-export function placesOf(
-  services: Pick<CoreServices, "mounts" | "namespaces">,
-  tx: Transaction,
-  within: Namespace,
-  given: string,
-): readonly Place[] {
-  const { namespace, path } = services.namespaces.tree(tx, "read").resolve(within, given);
-  if (!isOpen(namespace)) return [];
-  const mounts = services.mounts.all(tx, "read");
-  return refsOf(mounts.of(namespace.id), path).flatMap(({ mountUuid, path: below }) => {
-    const backend = mounts.enabled(mountUuid)?.backend;
-    return backend?.exposures === undefined
-      ? []
-      : { namespace, mountUuid, path: resolveBelow("", backend, below).path };
-  });
-}
-
-/** Undefined if the mount is gone. The transaction is in the namespace of the place until the promise settles. */
-export async function atPlace<T>(
-  { mounts }: Pick<CoreServices, "mounts">,
-  { tx, nowMs }: Pick<Review, "tx" | "nowMs">,
-  { namespace, mountUuid }: Place,
-  use: Use<T>,
-): Promise<T | undefined> {
-  mounts.guard(tx, mountUuid);
-  const mount = mounts.all(tx, "read").enabled(mountUuid);
-  const hooks = mount?.backend.exposures;
-  if (mount === undefined || hooks === undefined) return undefined;
-  const before = namespaceOf(tx);
-  try {
-    return await use(hooks, {
-      storage: mounts.storage(enterNamespace(tx, namespace), mount),
-      mount: mount.info,
-      nowMs,
-      mountWith: mounts.finder(tx, namespace),
-      clusterVersion: () => clusterVersionOf(tx),
-    });
-  } finally {
-    enterNamespace(tx, before);
-  }
-}
-
 const EVERY_CALL: PastRead = { timeMs: Number.MAX_SAFE_INTEGER, version: 0, isWebhook: true };
 
-export function pastRead({ path, time, version, isWebhook }: ClientRead): ReadAt {
+function pastRead({ path, time, version, isWebhook }: ClientRead): ReadAt {
   return { path, timeMs: Date.parse(time), version, isWebhook };
 }
 

@@ -12,7 +12,7 @@ const VERSIONS_MAX = 1000;
 export function markPath(services: Offboarding["services"]): SystemPath {
   return defineSystemPath({
     pattern: "expiring/mark/*path",
-    effect: { class: "setting", loss: "mark" },
+    effect: "setting",
     access: "policy",
     mountedPath: "path",
     run: "effect",

@@ -6,9 +6,9 @@ import { dismissTimedChanges } from "@strongroom/core/expiring";
 import { invalidField, refused } from "@strongroom/logical";
 import { namedSecret } from "../policies/secret-names.ts";
 import type { CredentialWish } from "./issued-credentials.ts";
-import { atPlace, placesOf } from "./known-secrets.ts";
 import { markPath } from "./mark.ts";
 import { Offboarding } from "./offboarding.ts";
+import { atPlace, placesOf } from "./places.ts";
 import { offboard, plan } from "./steps.ts";
 
 type Services = Offboarding["services"] & Pick<CoreServices, "bounds">;
@@ -42,8 +42,7 @@ function offboardPath(services: Services, systems: () => readonly SystemBackend[
       accept: {
         type: "comma-string-slice",
         size: "medium",
-        description:
-          "Logins that the client has written and cannot use, moved or copied secrets that it has read, their former followers, and keys that it has seen: their paths, or folders that end in a slash. The word imports accepts its reads at another server, no-alias a login that no record shows, and unowned-tokens/ the tokens without a known creator.",
+        description: "Has no effect. Earlier releases took the doubts to dismiss.",
       },
       destroy_secret_ids: {
         type: "bool",
@@ -65,19 +64,17 @@ function offboardPath(services: Services, systems: () => readonly SystemBackend[
       read: {
         summary: "List what a client holds and knows.",
         handler: (context, fields) =>
-          plan(new Offboarding(services, context, fields.schemas), {
+          plan(new Offboarding(services, context, fields.schemas, systems()), {
             name: fields.get("client") ?? "",
             since: sinceOf(fields.get("since")),
-            setUp: { systems: systems(), accepted: fields.get("accept") ?? [] },
           }),
       },
       update: {
         summary: "End the access of a client.",
         handler: (context, fields) =>
-          offboard(new Offboarding(services, context, fields.schemas), {
+          offboard(new Offboarding(services, context, fields.schemas, systems()), {
             name: fields.get("client") ?? "",
             since: sinceOf(fields.get("since")),
-            setUp: { systems: systems(), accepted: fields.get("accept") ?? [] },
             rotates: fields.get("rotate"),
             includesSelf: fields.get("self"),
             credentials: {
@@ -90,8 +87,9 @@ function offboardPath(services: Services, systems: () => readonly SystemBackend[
     synopsis: "Offboard a person, a role or a token.",
     description:
       "It disables the entity or deletes the role, revokes tokens and leases, stops links and webhooks, and marks the " +
-      'secrets that the client knows as due. "verdict" answers whether nothing is left: yes, no or unknown. ' +
-      '"problems" has all reasons, and "unchecked" says what the verdict does not cover. It can be repeated.',
+      'secrets that the client knows as due. "verdict" and "clean" answer whether the client cannot log in and nothing ' +
+      'with its origin works, and "problems" has the reasons. "replace" and "review" are left to the operator, ' +
+      '"not_searched" names the gaps of these lists, and "open_items" counts all three. It can be repeated.',
   });
 }
 

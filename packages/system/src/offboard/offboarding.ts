@@ -1,6 +1,6 @@
 /** What the steps of one offboarding share, and their access to the cluster within the request's deadline. */
 import type { Namespace } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import type { CoreServices, SystemBackend, SystemContext } from "@strongroom/core/endpoint";
 import { requestCommands } from "@strongroom/core/pipeline";
 import { innerRequest, PermissionDeniedError } from "@strongroom/core/request";
 import type { Commands } from "@strongroom/core/token";
@@ -17,6 +17,7 @@ export class Offboarding {
   readonly services: Services;
   readonly context: Context;
   readonly fields: FieldSchemas;
+  readonly systems: readonly SystemBackend[];
   /** The request's namespace. */
   readonly within: Namespace;
   readonly commands: Commands;
@@ -25,10 +26,11 @@ export class Offboarding {
   readonly failures: Map<string, string> = new Map();
   #requests = 0;
 
-  constructor(services: Services, context: Context, fields: FieldSchemas) {
+  constructor(services: Services, context: Context, fields: FieldSchemas, systems: readonly SystemBackend[] = []) {
     this.services = services;
     this.context = context;
     this.fields = fields;
+    this.systems = systems;
     this.within = context.namespace;
     this.commands = requestCommands(services.dependencies.store, context.namespace, {
       ...context.request,
@@ -64,7 +66,9 @@ export class Offboarding {
     const id = `${shared.id}.${++this.#requests}`;
     try {
       const body = fields && { body: utf8(JSON.stringify(fields)), contentType: "application/json" };
-      await this.services.handle({ ...shared, id, operation, path, query: new Map(), ...body });
+      const result = await this.services.handle({ ...shared, id, operation, path, query: new Map(), ...body });
+      for (const warning of ("warnings" in result && result.warnings) || [])
+        this.report.warnings.add(`${path}: ${warning}`);
       return "";
     } catch (error) {
       if (!(error instanceof StrongroomError)) throw error;

@@ -41,10 +41,10 @@ async function approved(held: Parameters<typeof wrapOf>[0]) {
 }
 
 describe("an offboarding", () => {
-  it("is not clean, and rotates nothing, while a gate keeps it from deleting the role", async () => {
+  it("has not ended, and rotates nothing, while a gate keeps it from deleting the role", async () => {
     await world.policy("own", gated("auth/approle/role/*", "delete"));
     expect(await offboard()).toMatchObject({
-      ...not(/^nothing was rotated/, /still accepts logins.* needs 1 approval .*delete -approval-reason=REASON auth/),
+      ...not(/still accepts logins.* needs 1 approval .*delete -approval-reason=REASON auth/),
       logins: [{ state: "enabled" }],
     });
     expect([await version(), await identityRows(world, "approval")]).toEqual([1, []]);
@@ -53,16 +53,19 @@ describe("an offboarding", () => {
     expect(await version()).toBe(2);
   });
 
-  it("is not clean while a gate keeps it from rotating a secret", async () => {
+  it("says why a gate keeps it from rotating a secret, which has no part in its verdict", async () => {
     await world.policy("own", gated("secret/rotate/*", "update"));
     expect(await offboard()).toMatchObject({
-      ...not(/^secret\/data\/db could not be rotated: .* needs 1 approval .*write -f -approval-reason/),
+      clean: true,
       logins: [{ state: "deleted" }],
-      secrets: [{ state: "due" }],
+      secrets: [
+        { state: "due", detail: expect.stringMatching(/^not rotated: .* needs 1 approval .*write -f -approval/) },
+      ],
+      replace: [{ name: "secret/db" }],
     });
   });
 
-  it("is not clean if the role is created again while it runs", async () => {
+  it("has not ended if the role is created again while it runs", async () => {
     const { dependencies } = world.node;
     const members = await dependencies.auditMembers();
     const core = world.node.openCore({ auditMembers: () => createRole().then(() => members) });

@@ -1,14 +1,45 @@
-/** Marks the secrets that a client knows as due, and rotates them. The mark comes first, so an interruption loses none. */
+/**
+ * The list "Replace": the secrets whose current values a client has read. They are marked as due before any is rotated, so an
+ * interruption loses none.
+ */
 import { eachAtMost } from "@strongroom/core/background";
+import { lockedBy } from "@strongroom/core/common";
 import { inCommands } from "./end-access.ts";
-import { atPlace, type KnownSecret } from "./known-secrets.ts";
+import type { Findings } from "./findings.ts";
+import { type KnownSecret, knownSecrets } from "./known-secrets.ts";
 import type { Offboarding } from "./offboarding.ts";
+import { atPlace } from "./places.ts";
+import { pathsWithHistory } from "./read-places.ts";
+import { countReadable } from "./readable-secrets.ts";
 
 /** The digests of one secret can take a quarter of a megabyte. */
 const MARKS_PER_COMMAND = 8;
 const ROTATIONS_AT_A_TIME = 8;
 /** A static role with two users changes one password in each rotation. */
 const ROTATIONS_OF_A_SECRET = 2;
+
+/** `action` includes those before it: a rotation also marks. */
+export async function listToReplace(
+  run: Offboarding,
+  findings: Findings,
+  action: "list" | "mark" | "rotate",
+): Promise<void> {
+  const { report, within } = run;
+  const { history, holdings } = findings;
+  await history?.addReadsOf(holdings.standing);
+  await history?.addEarlierReads(await run.review((review) => pathsWithHistory(review, within, history.reads)));
+  const find = () => run.review((review) => knownSecrets(review, within, { reads: history?.reads ?? [], holdings }));
+  if (action !== "list") await markDue(run, await find());
+  const rotated = action === "rotate" ? await rotate(run, find) : undefined;
+  const secrets = await find();
+  for (const secret of secrets)
+    report.secret(secret, secret.isDue ? "due" : "current", secret.obstacle || whyNotRotated(run, secret, rotated));
+  const listed = new Set([...secrets.map(({ path }) => path), ...(rotated ?? [])]);
+  report.readable = await run.review((review) => countReadable(review, within, findings, listed));
+  if (history === undefined) report.gaps.add("the audit trail: this token needs read and sudo on sys/audit-tail");
+  for (const namespace of holdings.namespaces.filter((each) => lockedBy(each)))
+    report.gaps.add(`the namespace ${report.pathOf(namespace, "")} is locked`);
+}
 
 export function markDue(run: Offboarding, secrets: readonly KnownSecret[]): Promise<void> {
   return inCommands(
@@ -23,19 +54,25 @@ export function markDue(run: Offboarding, secrets: readonly KnownSecret[]): Prom
 }
 
 /** `find` returns the secrets that the client knows now. Returns the paths of those that were rotated. */
-export async function rotate(run: Offboarding, find: () => Promise<readonly KnownSecret[]>): Promise<Set<string>> {
+async function rotate(run: Offboarding, find: () => Promise<readonly KnownSecret[]>): Promise<Set<string>> {
   const { clock } = run.services.dependencies;
   const untilMs = run.halfwayMs();
   const rotated = new Set<string>();
   for (let round = 0; round < ROTATIONS_OF_A_SECRET; round++) {
-    const secrets = new Map((await find()).map((secret) => [secret.path, secret]));
-    await eachAtMost(ROTATIONS_AT_A_TIME, [...secrets.values()], async (secret) => {
-      const { path, rotatePath, obstacle } = secret;
+    await eachAtMost(ROTATIONS_AT_A_TIME, await find(), async (secret) => {
+      const { path, rotatePath, rotateFields, obstacle } = secret;
       if (rotatePath === undefined || obstacle !== "" || run.failures.has(rotatePath)) return;
-      if (clock.monotonicMs() > untilMs || (await run.request("update", rotatePath)) !== "") return;
+      if (clock.monotonicMs() > untilMs || (await run.request("update", rotatePath, rotateFields)) !== "") return;
       run.report.secret(secret, "rotated");
       rotated.add(path);
     });
   }
   return rotated;
+}
+
+/** Empty unless the secret was to be rotated. */
+function whyNotRotated(run: Offboarding, { path, rotatePath }: KnownSecret, rotated?: ReadonlySet<string>): string {
+  if (rotated?.has(path)) return "the rotation has not replaced these keys";
+  if (rotated === undefined || rotatePath === undefined) return "";
+  return `not rotated: ${run.failures.get(rotatePath) ?? "repeat the request"}`;
 }

@@ -3,27 +3,39 @@ import type { Namespace } from "@strongroom/core/common";
 import type { Standing } from "@strongroom/core/standing";
 import { WRAPPING_POLICY } from "@strongroom/core/token";
 import { formatTimestamp, type JsonValue, type LogicalResponse, withWarnings } from "@strongroom/logical";
-import { verdictOf } from "@strongroom/runtime";
+import { type Verdict, verdictOf } from "@strongroom/runtime";
 import type { HeldLease } from "./held-leases.ts";
 import type { HeldToken } from "./holdings.ts";
 import type { KnownSecret } from "./known-secrets.ts";
+import type { Readable } from "./readable-secrets.ts";
 import type { Target } from "./target.ts";
 
 const ITEMS_MAX = 10_000;
 /** The audit record of the response has an HMAC of each key, and is made without a pause. */
 const KEYS_MAX = 1000;
-const UNCHECKED = "values that the client knows without a read of their secret, and credentials without a lease";
+const UNCHECKED = "what the client has learned or was handed without a read, and what other systems still accept";
+
+/** No row says who holds a key share, so each report of the root namespace has this entry. */
+export const KEY_SHARES: Readonly<Record<"kind" | "name" | "detail", string>> = {
+  kind: "key shares",
+  name: "unseal or recovery key",
+  detail: "can make a root token: rekey if the client is a custodian",
+};
 
 type Item = { readonly [member: string]: JsonValue };
-type List = "logins" | "tokens" | "leases" | "standing" | "grants" | "secrets";
+type List = "logins" | "tokens" | "leases" | "standing" | "grants" | "secrets" | "replace" | "review";
 
 /** An item that is added again replaces the earlier one, so each has its last state. */
 export class Report {
-  /** What speaks against a clean result. */
+  /** What still works. */
   readonly problems: Set<string> = new Set();
-  /** What could not be examined, or may be the client's. */
+  /** The rows that the verdict would need, and that could not be examined. */
   readonly doubts: Set<string> = new Set();
+  /** What the lists "Replace" and "Review" could not search. */
+  readonly gaps: Set<string> = new Set();
   readonly warnings: Set<string> = new Set();
+  /** The secrets besides the listed ones that the client could read. */
+  readable: Readable = { count: 0, isComplete: true };
   readonly #within: Namespace;
   readonly #lists: Readonly<Record<List, Map<string, Item>>> = {
     logins: new Map(),
@@ -32,6 +44,8 @@ export class Report {
     standing: new Map(),
     grants: new Map(),
     secrets: new Map(),
+    replace: new Map(),
+    review: new Map(),
   };
 
   constructor(within: Namespace) {
@@ -77,6 +91,12 @@ export class Report {
     this.#lists.grants.set(item.name, item);
   }
 
+  /** Adds an entry to the list "Review". With a `state` it is among the grants too, where earlier releases have put it. */
+  review(item: typeof KEY_SHARES, state?: "stays" | "unowned"): void {
+    this.#lists.review.set(`${item.kind} ${item.name}`, item);
+    if (state !== undefined) this.grant({ ...item, state });
+  }
+
   secret(secret: KnownSecret, state: "current" | "due" | "rotated", detail = ""): void {
     const { path, name, isCertain, rotatePath, obstacle, via } = secret;
     const keys = secret.keys.slice(0, KEYS_MAX);
@@ -84,6 +104,12 @@ export class Report {
       this.warnings.add(`Only ${KEYS_MAX} of the known keys of ${path} are listed.`);
     const canRotate = rotatePath !== undefined && obstacle === "";
     this.#lists.secrets.set(path, { can_rotate: canRotate, certain: isCertain, detail, keys, name, path, state, via });
+    if (state === "rotated") this.#lists.replace.delete(path);
+    else this.#lists.replace.set(path, { name, path });
+  }
+
+  verdict(): Verdict {
+    return verdictOf({ against: [...this.problems], doubts: [...this.doubts] });
   }
 
   response(
@@ -91,7 +117,9 @@ export class Report {
     { isPlan, isSelf, since }: { readonly isPlan: boolean; readonly since: string; readonly isSelf?: boolean },
   ): LogicalResponse {
     const lists = Object.entries(this.#lists);
-    const verdict = verdictOf({ against: [...this.problems], doubts: [...this.doubts] });
+    const verdict = this.verdict();
+    const { replace, review } = this.#lists;
+    const toReview = [...review.values()].filter((item) => item !== KEY_SHARES);
     const data = {
       client: {
         id: this.pathOf(client.namespace, client.name),
@@ -101,6 +129,9 @@ export class Report {
       ...(!isPlan && { clean: verdict.answer === "yes" }),
       ...Object.fromEntries(lists.map(([name, items]) => [name, [...items.values()].slice(0, ITEMS_MAX)])),
       ...(isSelf && { needs_self: true }),
+      not_searched: [...this.gaps],
+      open_items: replace.size + toReview.length + this.gaps.size,
+      readable: { complete: this.readable.isComplete, count: this.readable.count },
       problems: [...this.problems, ...this.doubts],
       unchecked: since === "" ? UNCHECKED : `all before ${since}, ${UNCHECKED}`,
       verdict,

@@ -1,19 +1,19 @@
 /** Finds the requests that have revealed keys, such as exports. A key may still be trusted after its engine is gone. */
-import { isOpen, type Namespace } from "@strongroom/core/common";
+import { isOpen } from "@strongroom/core/common";
 import { targetOf } from "@strongroom/core/endpoint";
 import { type Backend, effectOf, LogicalError, type Operation } from "@strongroom/logical";
 import type { ClientRead } from "../clients/client-reads.ts";
 import type { Review } from "../policies/review.ts";
-import { pathsToday, type SetUpWish } from "./set-up-access.ts";
+import type { Offboarding } from "./offboarding.ts";
+import { pathsToday } from "./set-up-access.ts";
 
 type Recorded = Pick<ClientRead, "path" | "mount"> & { readonly operation?: string };
 
 /** Returns their recorded paths. A request without an operation is a read. */
 export async function keysSeen(
   { services, tx, pacer }: Review,
-  within: Namespace,
+  { within, systems }: Offboarding,
   requests: readonly Recorded[],
-  { systems }: SetUpWish,
 ): Promise<string[]> {
   const factories = services.dependencies.backends.filter(({ category }) => category === "secret");
   const engines = factories.map((each) => each.create({ type: each.type, options: new Map() }));

@@ -19,7 +19,7 @@ async function offboard(body: object = {}) {
 }
 
 describe("what a leaver has set up for others", () => {
-  it("is listed, and a login prevents a clean result and the rotation until it is deleted or accepted", async () => {
+  it("is listed while it exists, and changes neither the verdict nor the rotation", async () => {
     await cluster.write("secret/rotation/db", { period: "720h", key: "password" });
     await cluster.callAs("eve", "read", "secret/data/db");
     await asEve("auth/userpass/users/ann/password", { password: "known to eve" });
@@ -27,20 +27,18 @@ describe("what a leaver has set up for others", () => {
     await asEve("identity/group", { name: "friends" });
     await asEve("secret/data/note", { data: { a: "b" } });
     await expect(asEve("auth/userpass/users/bob", { token_ttl: "soon" })).rejects.toThrow();
-    const wish = { rotate: true, accept: "auth/userpass/users/ann" };
     expect(await offboard()).toMatchObject({
-      verdict: { answer: "unknown" },
+      clean: true,
       grants: [
         "access identity/group stays",
         "login auth/userpass/users/ann stays",
         "login auth/userpass/users/spare stays",
       ],
     });
-    expect(await offboard(wish)).toMatchObject({ clean: false, secrets: [{ state: "due" }] });
     await cluster.call("delete", "auth/userpass/users/spare");
-    expect(await offboard(wish)).toMatchObject({
+    expect(await offboard({ rotate: true })).toMatchObject({
       clean: true,
-      grants: ["access identity/group stays", "login auth/userpass/users/ann accepted"],
+      grants: ["access identity/group stays", "login auth/userpass/users/ann stays"],
       secrets: [{ state: "rotated" }],
     });
   });
@@ -54,10 +52,9 @@ describe("what a leaver has set up for others", () => {
     await asEve("identity/invitation/max", {});
     await cluster.call("delete", "identity/invitation/max");
     expect(await offboard()).toMatchObject({
-      verdict: { answer: "unknown" },
+      clean: true,
       grants: ["login auth/userpass/users/zoe stays"],
     });
-    expect(await offboard({ accept: "auth/userpass/users/zoe" })).toMatchObject({ clean: true });
   });
 
   it("does not include the leaver's own password", async () => {
@@ -71,7 +68,7 @@ describe("what a leaver has set up for others", () => {
     await cluster.node.call("update", "auth/userpass/login/Eve", { token: null, body: { password: "known to eve" } });
     const { aliases } = await cluster.read<{ aliases: { id: string }[] }>(`identity/entity/id/${cluster.id("eve")}`);
     await cluster.call("delete", `identity/entity-alias/id/${aliases[0]?.id}`);
-    expect(await offboard()).toMatchObject({ clean: false, grants: ["login auth/userpass/users/eve stays"] });
+    expect(await offboard()).toMatchObject({ grants: ["login auth/userpass/users/eve stays"] });
     await cluster.call("delete", "auth/userpass/users/eve");
     expect(await offboard()).toMatchObject({ clean: true, grants: [] });
   });
@@ -80,7 +77,6 @@ describe("what a leaver has set up for others", () => {
     await cluster.fill({ "sys/namespaces/team": {}, "team/sys/auth/old": { type: "userpass" } });
     await asEve("team/auth/old/users/spare", { password: "known to eve" });
     await cluster.write("team/sys/remount", { from: "auth/old", to: "auth/new" });
-    expect(await offboard()).toMatchObject({ clean: false, grants: ["login team/auth/new/users/spare stays"] });
-    expect(await offboard({ accept: "team/" })).toMatchObject({ clean: true });
+    expect(await offboard()).toMatchObject({ grants: ["login team/auth/new/users/spare stays"] });
   });
 });

@@ -1,95 +1,51 @@
 /**
- * The access that a client has set up for others. It stays, because they depend on it. The client may be able to use a login
- * that it has written, as with a password that it has chosen, so such a login is a doubt until the operator accepts it.
+ * The access that a client has set up for others, as the audit trail shows it. It stays, because they depend on it. The client
+ * may be able to use a login that it has written, as with a password that it has chosen.
  */
 import type { FoundRequest } from "@strongroom/audit";
-import { inNamespace, inNamespaceAsync, isOpen, ROOT_NAMESPACE } from "@strongroom/core/common";
-import { type SystemBackend, type Target, targetOf } from "@strongroom/core/endpoint";
+import { inNamespace, inNamespaceAsync, isOpen } from "@strongroom/core/common";
+import { type Target, targetOf } from "@strongroom/core/endpoint";
 import { refsOf } from "@strongroom/core/lease";
 import type { MountTable } from "@strongroom/core/mounts";
 import { atObject, setsUpAccess, storedObject } from "@strongroom/core/pipeline";
-import { joinOrigins } from "@strongroom/core/token";
 import { effectOf, formatTimestamp, type Operation } from "@strongroom/logical";
-import { type Client, isCreatorOf } from "../clients/client.ts";
+import type { Client } from "../clients/client.ts";
+import type { ClientRead } from "../clients/client-reads.ts";
 import { authMountsOf } from "../clients/login-names.ts";
-import { passwordLoginOf } from "../people/invitation-row.ts";
+import { INVITATION_PATH, passwordLoginOf } from "../people/invitation-row.ts";
 import type { Review } from "../policies/review.ts";
-import { reportShares, SHARES_PATH } from "./given-shares.ts";
-import type { History } from "./history.ts";
+import { SHARES_PATH } from "./given-shares.ts";
 import { acceptedUsers } from "./invitations.ts";
 import type { Offboarding } from "./offboarding.ts";
-import { Trail } from "./trail.ts";
 
-export interface SetUpWish {
-  readonly systems: readonly SystemBackend[];
-  /** The paths of logins that the client cannot use and of untraced reads, or folders of them with a slash at the end. */
-  readonly accepted: readonly string[];
+interface Recorded {
+  readonly client: Client;
+  readonly reads: readonly ClientRead[];
+  readonly writes: readonly FoundRequest[];
 }
 
-const NAMED_MAX = 10;
-const NO_ALIAS = "no alias or record shows how the client logs in: end its accounts, and repeat with -accept=no-alias";
-
-/** Lists the lasting writes of the client. Returns false if it may get in through one of them. */
-export async function reportSetUp(run: Offboarding, history: History, wish: SetUpWish): Promise<boolean> {
-  const { client, since } = history;
-  const written = await history.writes();
-  // A login from before the period counts too. The gaps of that search do not, because `since` has accepted them.
-  const anyRequest = { client: client.name, names: client.names, operations: [] };
-  const earlier = since === "" ? [] : await new Trail(run.services, run.within, "").lastWrites(anyRequest, "");
-  const logins = [...earlier, ...history.reads, ...written].flatMap(loginsOf);
-  const isUntraced = since !== "" && logins.length === 0 && client.kind === "entity" && !client.entity.aliases[0];
-  if (isUntraced && !accepts(wish, "no-alias")) run.report.doubts.add(NO_ALIAS);
-  const writes = new Map([...logins, ...written].map((write) => [write.path, write])).values();
-  const open = new Set<string>();
-  await run.review(async (review) => {
-    await reportShares(run, review, client);
-    const own = ownUsers(run, review, client);
-    for (const write of writes) {
-      await review.pacer.step();
-      for await (const { name, admits } of objectsOf(run, review, { ...wish, client }, write)) {
-        if (own.includes(name)) continue;
-        const isAccepted = accepts(wish, name);
-        if (admits && !isAccepted) open.add(name);
-        const detail = `written at ${formatTimestamp(Date.parse(write.time))}`;
-        run.report.grant({ kind: admits ? "login" : "access", name, state: isAccepted ? "accepted" : "stays", detail });
-      }
+/** Lists the lasting writes of the client, and its own logins that no longer lead to its entity. */
+export async function reportSetUp(
+  run: Offboarding,
+  review: Review,
+  { client, reads, writes }: Recorded,
+): Promise<void> {
+  const own = ownUsers(run, review, client);
+  const logins = [...reads, ...writes].flatMap(loginsOf);
+  for (const write of new Map([...logins, ...writes].map((each) => [each.path, each])).values()) {
+    await review.pacer.step();
+    const time = formatTimestamp(Date.parse(write.time));
+    for await (const { name, admits, verb = "written" } of objectsOf(run, review, client, write)) {
+      if (own.includes(name)) continue;
+      run.report.review({ kind: admits ? "login" : "access", name, detail: `${verb} at ${time}` }, "stays");
     }
-  });
-  if (open.size === 0) return !run.report.doubts.has(NO_ALIAS);
-  run.report.doubts.add(
-    `the client may still get in through ${someOf([...open])}: delete each, or replace its credentials and repeat with -accept=PATH`,
-  );
-  return false;
+  }
 }
 
 /** A login from before the period shows only in the role of later requests, such as `auth/ldap/users/mia`. */
 function loginsOf({ role = "", time }: { readonly role?: string; readonly time: string }) {
   const [, mount, name] = /^(.*auth\/.+)\/[^/]+\/([^/]+)$/.exec(role) ?? [];
   return mount ? [`${mount}/login`, `${mount}/login/${name}`].map((path) => ({ path, operation: "update", time })) : [];
-}
-
-export function accepts({ accepted }: SetUpWish, name: string): boolean {
-  return accepted.some((each) => (each.endsWith("/") ? name.startsWith(each) : name === each));
-}
-
-export function someOf(names: readonly string[]): string {
-  const rest = names.length - NAMED_MAX;
-  return names.slice(0, NAMED_MAX).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
-}
-
-/** Lists the client's join tokens that have not expired. Returns true if one of them has not ended. */
-export function reportJoinTokens(run: Offboarding, client: Client): Promise<boolean> {
-  return run.review(async ({ services, tx, nowMs }) => {
-    let isLive = false;
-    if (run.within.id !== ROOT_NAMESPACE.id) return isLive;
-    for await (const { origin, expiresAtMs, hasEnded } of joinOrigins(services, tx, nowMs)) {
-      if (!isCreatorOf(services, client, origin.creator, ROOT_NAMESPACE.id)) continue;
-      const [name, detail] = [`until ${formatTimestamp(expiresAtMs)}`, "a node that it has admitted stays a member"];
-      run.report.grant({ kind: "join token", name, state: hasEnded ? "ended" : "live", detail });
-      isLive ||= !hasEnded;
-    }
-    return isLive;
-  });
 }
 
 /** Returns the paths of a person's own users. Whatever their passwords are, they lead to the entity that is disabled. */
@@ -108,10 +64,10 @@ function ownUsers({ report }: Offboarding, review: Review, client: Client): read
 async function* objectsOf(
   run: Offboarding,
   { tx, nowMs }: Review,
-  { systems, client }: SetUpWish & { readonly client: Client },
+  client: Client,
   write: Pick<FoundRequest, "operation" | "path">,
-) {
-  const { services } = run;
+): AsyncGenerator<{ readonly name: string; readonly admits: boolean; readonly verb?: string }> {
+  const { services, systems } = run;
   const { bearer, request } = run.context;
   const { namespace, path } = services.namespaces.tree(tx, "read").resolve(run.within, write.path);
   if (!isOpen(namespace) || path.startsWith(SHARES_PATH)) return;
@@ -120,13 +76,15 @@ async function* objectsOf(
   for (const each of pathsToday(table, path)) {
     const target = targetOf(systems, table, each);
     const logins = target && inNamespace(tx, namespace, () => [...detachedLogin({ services, tx }, client, target)]);
-    for (const login of logins ?? []) yield { name: run.report.pathOf(namespace, login), admits: true };
+    for (const login of logins ?? []) yield { name: run.report.pathOf(namespace, login), admits: true, verb: "used" };
     const reach = target && reachOf(target, operation);
     if (target === undefined || reach === undefined) continue;
     yield* await inNamespaceAsync(tx, namespace, async () => {
       const asked = { services, tx, nowMs, target, bearer, request: { ...request, path: each } };
       const users = acceptedUsers({ services, tx }, namespace, each);
       if (users.length > 0) return users.map((user) => ({ name: run.report.pathOf(namespace, user), admits: true }));
+      // An invitation ends with its maker.
+      if (each.startsWith(INVITATION_PATH)) return [];
       // The trail does not show a name that was in the body.
       const object = target.match?.captures.size ? atObject(asked, operation, undefined) : asked;
       if (object.target.match?.captures.size && (await storedObject(object)) === "absent") return [];

@@ -1,4 +1,7 @@
-/** The steps of an offboarding and of its plan, in their order (ADR 43). */
+/**
+ * The steps of an offboarding and of its plan, in their order (ADR 43). The access has ended when the client cannot log in and
+ * nothing with its origin works. What to replace and to review is listed after that verdict, and never changes it.
+ */
 import { tokenIdOf } from "@strongroom/audit";
 import { inNamespace, isBehindSeal } from "@strongroom/core/common";
 import { ORIGINS } from "@strongroom/core/node";
@@ -8,21 +11,17 @@ import { StrongroomError } from "@strongroom/runtime";
 import { clusterVersionOf } from "@strongroom/storage";
 import { requireAuditAccess } from "../audit/audit-access.ts";
 import { unknownClient } from "../clients/resolve-client.ts";
-import { awaitLeases, suspectsAmong } from "./await-leases.ts";
-import { reportBridges } from "./bridged-logins.ts";
+import { reportLeases } from "./await-leases.ts";
 import { endHoldings, endLogins, heldBy } from "./end-access.ts";
-import { type HeldLease, strayLeases } from "./held-leases.ts";
 import { History } from "./history.ts";
-import { type Holdings, holdingsOf, ownerTest } from "./holdings.ts";
-import { reportInvitations } from "./invitations.ts";
+import { holdingsOf, ownerTest } from "./holdings.ts";
 import { type CredentialWish, settleCredentials } from "./issued-credentials.ts";
 import type { Offboarding } from "./offboarding.ts";
-import { mayLogIn, reportLimits, reportRemains, secretsOf } from "./remains.ts";
-import { markDue, rotate } from "./replace-secrets.ts";
-import { reportJoinTokens, reportSetUp, type SetUpWish } from "./set-up-access.ts";
+import { rolePoliciesOf } from "./readable-secrets.ts";
+import { reportPlanned, reportRemains, reportSealed } from "./remains.ts";
+import { listToReplace } from "./replace-secrets.ts";
+import { listToReview } from "./review-list.ts";
 import { targetOf } from "./target.ts";
-import { reportUnownedTokens } from "./unowned-tokens.ts";
-import { reportUntraced } from "./untraced-reads.ts";
 
 /** The second search reaches back this far before the end of the access, for the clocks of other nodes. */
 const OVERLAP_MS = 60_000;
@@ -36,82 +35,68 @@ export interface Wish {
   /** True if the caller accepts that its own token ends. */
   readonly includesSelf: boolean;
   readonly credentials: CredentialWish;
-  readonly setUp: SetUpWish;
 }
 
 /** Changes nothing. */
-export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since" | "setUp">): Promise<LogicalResponse> {
+export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since">): Promise<LogicalResponse> {
   const { report } = run;
-  const opened = await open(run, wish);
-  const { target, history, isSelf, isUpgraded } = opened;
+  const { target, history, isSelf, isUpgraded, rolePolicies } = await open(run, wish);
   await history?.addReads();
-  const { holdings, leases } = await heldBy(run, target, history?.client ?? target.client);
-  await history?.addReadsOf(holdings.standing);
-  const secrets = await secretsOf(run, history, holdings);
-  if (target.entity ?? target.role) report.login(target, target.entity?.disabled === true ? "disabled" : "enabled");
-  for (const token of holdings.tokens) if (token.isLive) report.token(token, "live");
-  for (const lease of leases) report.lease(lease);
-  for (const secret of secrets) report.secret(secret, secret.isDue ? "due" : "current", secret.obstacle);
+  const client = history?.client ?? target.client;
+  const { holdings, leases } = await heldBy(run, target, client);
   if (isSelf) report.problems.add("the client has the token of this request");
   if (!isUpgraded) report.problems.add(NEEDS_UPGRADE);
-  if (history) await reportUntraced(run, history, wish.setUp);
-  if (history) await reportSetUp(run, history, wish.setUp);
-  await reportBridges(run, wish.setUp);
-  await reportUnownedTokens(run, { ...holdings, client: target.client }, wish.setUp);
-  await reportJoinTokens(run, history?.client ?? target.client);
-  await reportInvitations(run, history?.client ?? target.client, holdings.namespaces);
-  await reportLimits(run, opened, holdings);
+  for (const lease of leases) report.lease(lease);
+  await reportPlanned(run, { ...target, client }, holdings);
+  reportSealed(run, holdings);
+  const found = { target, history, holdings, leases, tokens: holdings.tokens, rolePolicies };
+  await listToReplace(run, found, "list");
+  await listToReview(run, found);
   return report.response(target, { isPlan: true, isSelf, since: wish.since });
 }
 
 /** Throws `LogicalError` before it changes anything if the client is unknown, or is the caller. */
 export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalResponse> {
   const { report, services } = run;
-  const opened = await open(run, wish);
-  const { target, history } = opened;
-  if (!opened.isUpgraded) throw refused(NEEDS_UPGRADE);
-  if (opened.isSelf && !wish.includesSelf) {
+  const { target, history, isSelf, isUpgraded, rolePolicies } = await open(run, wish);
+  if (!isUpgraded) throw refused(NEEDS_UPGRADE);
+  if (isSelf && !wish.includesSelf) {
     throw invalid(
       'the client has the token of this request: use another token, or confirm with "self". If no other administrator is left, only the custodians can get back in, with "strongroom ceremony start generate-root -with-share"',
     );
   }
   if (wish.credentials.adoptsUnowned && (await run.review(({ tx }) => clusterVersionOf(tx))) < ORIGINS)
     throw refused("secret IDs have owners from cluster version 10 on: upgrade all members");
-  const startMs = services.dependencies.clock.wallMs();
+  const [startMs, sinceMs] = [services.dependencies.clock.wallMs(), run.nowMs()];
   await endLogins(run, target);
-  let { holdings, leases } = await endHoldings(run, target, target.client);
-  if (history !== undefined) {
-    await history.addReads();
-    if (history.client.names.tokens.length > target.client.names.tokens.length) {
-      const traced = await endHoldings(run, target, history.client);
-      [holdings, leases] = [traced.holdings, [...leases, ...traced.leases]];
-    }
-    // A request that was under way, or one of a traced token, may have been recorded during the search.
-    await history.addReads(new Date(Math.max(startMs - OVERLAP_MS, Date.parse(wish.since) || 0)).toISOString());
-    await history.addReadsOf(holdings.standing);
-  }
-  const settled = await settleCredentials(run, history?.client ?? target.client, holdings, wish.credentials);
-  await markDue(run, await secretsOf(run, history, holdings));
-  if (history) await reportUntraced(run, history, wish.setUp);
-  const hasNoLogin = history === undefined || (await reportSetUp(run, history, wish.setUp));
-  const isShutOut = hasNoLogin && !(await mayLogIn(run, target)) && !holdings.tokens.some(({ isLive }) => isLive);
-  const hasNoBridge = await reportBridges(run, wish.setUp);
-  const hasNoUnowned = await reportUnownedTokens(run, { ...holdings, client: target.client }, wish.setUp);
-  const rotates = wish.rotates && hasNoBridge && hasNoUnowned && isShutOut && settled.isShutOut && !target.doubt;
+  const ended = [await endHoldings(run, target, target.client)];
+  await history?.addReads();
+  const traced = history?.client ?? target.client;
+  if (traced.names.tokens.length > target.client.names.tokens.length)
+    ended.unshift(await endHoldings(run, target, traced));
+  // A request that was under way, or one of a traced token, may have been recorded during the search.
+  await history?.addReads(new Date(Math.max(startMs - OVERLAP_MS, Date.parse(wish.since) || 0)).toISOString());
+  const client = history?.client ?? target.client;
+  const issued = await settleCredentials(run, client, wish.credentials);
+  const holdings = await reportRemains(run, { ...target, client });
+  // A lease reads no secret, and a sealed namespace none outside of it. So neither holds a rotation back.
+  const rotates = wish.rotates && report.verdict().answer === "yes";
   if (wish.rotates && !rotates)
-    report.problems.add("nothing was rotated, because the client could read the new values");
-  const rotated = rotates ? await rotate(run, () => secretsOf(run, history, holdings)) : undefined;
-  await reportLeases(run, history, { own: [...leases, ...settled.leases], holdings });
-  await reportRemains(run, opened, rotated);
-  const { name } = target.client;
+    report.warnings.add("Nothing was rotated, because the client could read the new values.");
+  const leases = [...ended.flatMap((each) => each.leases), ...issued];
+  const found = { target, history, holdings, leases, tokens: ended.flatMap((each) => each.tokens), rolePolicies };
+  await listToReplace(run, found, rotates ? "rotate" : "mark");
+  await listToReview(run, found);
+  await reportLeases(run, client, { own: leases, holdings, sinceMs });
+  reportSealed(run, holdings);
   const problems = report.problems.size + report.doubts.size;
-  services.dependencies.logger.info("offboarded a client", { client: name, problems });
+  services.dependencies.logger.info("offboarded a client", { client: target.client.name, problems });
   return report.response(target, { isPlan: false, since: wish.since });
 }
 
 /** Throws `LogicalError` for a name of which neither the state nor the audit trail has a trace. */
 async function open(run: Offboarding, { name, since }: Pick<Wish, "name" | "since">) {
-  const { services, context, within, report } = run;
+  const { services, context, within } = run;
   const { isKnown, ...found } = await run.review(async (review) => {
     const { tx } = review;
     const target = await targetOf(review, within, name);
@@ -123,8 +108,14 @@ async function open(run: Offboarding, { name, since }: Pick<Wish, "name" | "sinc
       const { tokens, standing } = await holdingsOf(review, within, client);
       return tokens.length + standing.length > 0;
     };
-    const isSelf = ownerTest(review, client)(context.token);
-    return { target, isSelf, isUpgraded: hasCutoffs(tx), isKnown: client.kind !== "unknown" || (await hasTrace()) };
+    return {
+      target,
+      isSelf: ownerTest(review, client)(context.token),
+      isUpgraded: hasCutoffs(tx),
+      isKnown: client.kind !== "unknown" || (await hasTrace()),
+      // The role is gone when its readable secrets are counted.
+      rolePolicies: rolePoliciesOf(review, target),
+    };
   });
   const { client } = found.target;
   const history = maySearch(run) ? new History(services, within, client, since) : undefined;
@@ -137,11 +128,6 @@ async function open(run: Offboarding, { name, since }: Pick<Wish, "name" | "sinc
     const owner = batch.person_id || batch.role || batch.parent;
     throw invalid(`a batch token cannot be ended alone: offboard ${owner || "its login"}, or revoke its login path`);
   }
-  if (history === undefined) {
-    report.doubts.add(
-      "the secrets that the client has read are unknown: this token needs read and sudo on sys/audit-tail",
-    );
-  }
   return { ...found, history };
 }
 
@@ -152,28 +138,5 @@ function maySearch({ services, context, fields }: Offboarding): boolean {
   } catch (error) {
     if (error instanceof StrongroomError && error.code === "permission_denied") return false;
     throw error;
-  }
-}
-
-async function reportLeases(
-  run: Offboarding,
-  history: History | undefined,
-  { own, holdings }: { readonly own: readonly HeldLease[]; readonly holdings: Holdings },
-): Promise<void> {
-  const ids = new Set(own.map(({ id }) => id));
-  const strays = await run.review((review) => strayLeases(review, holdings.namespaces));
-  const left = await awaitLeases(run, [...new Map([...strays, ...own].map((each) => [each.id, each])).values()]);
-  const { remaining = [], others = [] } = Object.groupBy(left, ({ id }) => (ids.has(id) ? "remaining" : "others"));
-  const suspects = await suspectsAmong(others, history);
-  for (const lease of own) run.report.lease(lease, "revoked");
-  for (const [leases, reasons] of [
-    [remaining, run.report.problems],
-    [suspects, run.report.doubts],
-  ] as const) {
-    for (const lease of leases) run.report.lease(lease);
-    const [first] = leases;
-    if (first === undefined) continue;
-    const more = leases.length > 1 ? `, nor are ${leases.length - 1} more` : "";
-    reasons.add(`the lease ${first.id} is not revoked yet${more}: ${first.entry.error || "repeat the request"}`);
   }
 }

@@ -11,21 +11,12 @@ import type { Review } from "../policies/review.ts";
 import { batchTokensIn, type Holdings, ownerTest, TOKEN_ROWS } from "./holdings.ts";
 import { allCredentials } from "./issued-credentials.ts";
 import type { Offboarding } from "./offboarding.ts";
-import { accepts, type SetUpWish } from "./set-up-access.ts";
-
-const DOUBT =
-  "some tokens have no known creator: offboard those that the client may know by their accessors, and repeat with -accept=unowned-tokens/";
 
 type Scope = Pick<Holdings, "namespaces"> & { readonly client: Client };
 
-/** Returns false if the client may have one of these tokens. */
-export async function reportUnownedTokens(run: Offboarding, scope: Scope, wish: SetUpWish): Promise<boolean> {
-  for (const [accessor, detail] of await run.review((review) => unownedTokens(run, review, scope))) {
-    const name = `unowned-tokens/${accessor}`;
-    run.report.grant({ kind: "login", name, state: accepts(wish, name) ? "accepted" : "stays", detail });
-    if (!accepts(wish, name)) run.report.doubts.add(DOUBT);
-  }
-  return !run.report.doubts.has(DOUBT);
+export async function reportUnownedTokens(run: Offboarding, review: Review, scope: Scope): Promise<void> {
+  for (const [accessor, detail] of await unownedTokens(run, review, scope))
+    run.report.review({ kind: "login", name: `unowned-tokens/${accessor}`, detail }, "stays");
 }
 
 /** Returns a description of each, by its accessor or the ID of its record of batch tokens. */

@@ -63,7 +63,7 @@ export function acceptInvitationPaths(services: InvitationServices): readonly Sy
     defineSystemPath({
       pattern: "invitation/:name/accept",
       caseless: true,
-      effect: { class: "access", loss: "end" },
+      effect: "access",
       access: "login",
       fields: ACCEPT_FIELDS,
       operations: {

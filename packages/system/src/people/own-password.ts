@@ -22,7 +22,6 @@ export function ownPasswordPath(services: Services): SystemPath {
     pattern: "password",
     effect: {
       class: "access",
-      loss: "password",
       withoutObject: "no policy decides, so no gate can hold it",
       sharesRows: "an option of the user's mount and the old password decide, and no policy",
     },

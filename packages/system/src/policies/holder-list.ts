@@ -4,12 +4,19 @@ import type { SystemContext } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
 import type { Standing } from "@strongroom/core/standing";
 import { pathInMethod, type TokenEntry } from "@strongroom/core/token";
-import { formatTimestamp, type LogicalResponse, RawJson, refused, withWarnings } from "@strongroom/logical";
+import {
+  creatorEntities,
+  formatTimestamp,
+  type LogicalResponse,
+  RawJson,
+  refused,
+  withWarnings,
+} from "@strongroom/logical";
 import { utf8, type Verdict, verdictOf } from "@strongroom/runtime";
 import { auditIdOf, type Client, isOwnerOf, isTokenOf } from "../clients/client.ts";
 import { type AuthMounts, authMountsOf, loginNamesOf, personOf } from "../clients/login-names.ts";
 import { resolveClient, unknownClient } from "../clients/resolve-client.ts";
-import { type Holder, visitHolders } from "./holders.ts";
+import { type Even, type Holder, visitHolders } from "./holders.ts";
 import type { Review } from "./review.ts";
 
 export const CLIENT_FIELD = {
@@ -25,6 +32,7 @@ export class HolderList {
   readonly #review: Review;
   readonly #within: Namespace;
   readonly #client: Client | undefined;
+  readonly #even: Even;
   readonly #mounts = new Map<Namespace, AuthMounts>();
   /** Each holder is encoded when it is added, so that a long list does not block the worker at the end. */
   readonly #encoded: string[] = [];
@@ -33,31 +41,37 @@ export class HolderList {
   #characters = 0;
   #isClientKnown: boolean;
 
-  private constructor(review: Review, within: Namespace, client: Client | undefined) {
+  private constructor(review: Review, within: Namespace, client: Client | undefined, even: Even) {
     this.#review = review;
     this.#within = within;
     this.#client = client;
+    this.#even = even;
     this.#isClientKnown = client?.kind !== "unknown";
   }
 
   /** An empty `client` selects all holders. Throws `LogicalError` if it is ambiguous. */
-  static async open(review: Review, { namespace }: SystemContext, client: string): Promise<HolderList> {
+  static async open(review: Review, { namespace }: SystemContext, client: string, even?: Even): Promise<HolderList> {
     return new HolderList(
       review,
       namespace,
       client === "" ? undefined : await resolveClient(review, namespace, client),
+      even,
     );
   }
 
   /** Calls `describe` for each selected holder of a namespace, and lists those for which it returns members. */
   async addHolders(home: Namespace, describe: (holder: Holder) => Promise<object | undefined>): Promise<void> {
     const { services, tx, nowMs } = this.#review;
-    await visitHolders(this.#review, home, async (holder) => {
+    const visit = async (holder: Holder): Promise<void> => {
       const members = this.#selects(holder, home) ? await describe(holder) : undefined;
       const owners = members && holder.credentialOwners && (await holder.credentialOwners());
-      const more = owners && { credential_owners: [...owners] };
+      const more = owners && {
+        credential_owners: [...new Set(owners.map(({ displayName }) => displayName))],
+        credential_owner_ids: this.#presentIds(home, owners.flatMap(creatorEntities)),
+      };
       if (members !== undefined) this.#add(Object.assign(this.#namesOf(holder, home), members, more));
-    });
+    };
+    await visitHolders(this.#review, home, visit, this.#even);
     const untilMs = inNamespace(tx, home, () => services.tokens.batchLogins.unrecordedUntilMs(tx, nowMs));
     if (untilMs === 0) return;
     const place = this.placeOf(home);
@@ -78,7 +92,7 @@ export class HolderList {
       await pacer.step();
       const members = standing.state !== "stopped" && this.#isOwned(standing) ? await describe(standing) : undefined;
       if (members === undefined) continue;
-      const { kind, path, name, destination, state } = standing;
+      const { kind, path, name, destination, state, owner } = standing;
       this.#add({
         kind,
         namespace: this.placeOf(home),
@@ -87,6 +101,8 @@ export class HolderList {
         destination,
         state,
         owner: this.#ownerOf(standing),
+        entity_ids: this.#presentIds(home, [owner?.entityId ?? "", ...creatorEntities(owner?.creator)]),
+        credential_owner_ids: owner?.credentialOwner && this.#presentIds(home, creatorEntities(owner.credentialOwner)),
         ...members,
       });
     }
@@ -176,6 +192,13 @@ export class HolderList {
     return entity === undefined ? "" : this.placeOf(home) + personOf(this.#mountsOf(home), entity);
   }
 
+  /** An origin keeps the ID that an entity had before a merge. */
+  #presentIds(home: Namespace, ids: readonly string[]): readonly string[] {
+    const { services, tx } = this.#review;
+    const present = (id: string): string => services.identities.entities.mergedInto(tx, id) ?? id;
+    return inNamespace(tx, home, () => [...new Set(ids.filter((id) => id !== "").map(present))]);
+  }
+
   #mountsOf(home: Namespace): AuthMounts {
     const mounts = this.#mounts.get(home) ?? authMountsOf(this.#review, home);
     this.#mounts.set(home, mounts);
@@ -189,9 +212,10 @@ export class HolderList {
     return method && below ? method.path + below : path;
   }
 
-  #namesOf({ kind, id, name, entity, entry }: Holder, home: Namespace): object {
+  #namesOf({ kind, id, name, entity, entry, authAccessor }: Holder, home: Namespace): object {
     const names = { kind, namespace: this.placeOf(home), id, name };
-    if (kind === "group" || kind === "role") return names;
+    if (kind === "group") return { ...names, auth_path: this.#mountsOf(home).get(authAccessor ?? "")?.entry.path };
+    if (kind === "role") return { ...names, entity_ids: entity ? [entity.id] : [] };
     const logins = entity === undefined ? [] : loginNamesOf(this.#mountsOf(home), entity);
     if (entry === undefined) return Object.assign(names, { logins });
     const { role = "", creator, credentialOwner } = entry.origin ?? {};
@@ -202,6 +226,8 @@ export class HolderList {
       role: roles[0]?.slice(this.#within.path.length) ?? "",
       created_by: creator?.displayName ?? "",
       credential_owners: credentialOwner && [credentialOwner.displayName],
+      credential_owner_ids: credentialOwner && this.#presentIds(home, creatorEntities(credentialOwner)),
+      entity_ids: this.#presentIds(home, [entry.entityId, ...creatorEntities(creator)]),
       ...(kind === "batch"
         ? { login_path: this.#loginPathOf(entry, home), expire_time: formatTimestamp(entry.expireTimeMs) }
         : { token: auditIdOf(this.#review.services, id) }),

@@ -21,7 +21,7 @@ import {
   type TokenEntry,
   WRAPPING_POLICY,
 } from "@strongroom/core/token";
-import { canonicalPolicyName, type LoginRole } from "@strongroom/logical";
+import { canonicalPolicyName, creatorEntities, type LoginRole, type TokenCreators } from "@strongroom/logical";
 import { NO_IDENTITY, ROOT_POLICY, type TemplateContext } from "@strongroom/policy";
 import type { Review } from "./review.ts";
 
@@ -40,11 +40,16 @@ export interface Holder {
   /** True if its tokens belong to many entities, so that `templates` lacks values that they have. */
   readonly isShared: boolean;
   readonly computesPolicies?: true | undefined;
-  /** Returns the logins that have made the valid secret IDs of a role. */
-  credentialOwners?(): Promise<Iterable<string> | undefined>;
+  /** Returns the tokens that have made the valid secret IDs of a role. */
+  credentialOwners?(): Promise<readonly TokenCreators[] | undefined>;
+  /** The accessor of the auth method whose logins decide about the members of a group. */
+  readonly authAccessor?: string | undefined;
   /** Returns where it has a policy from, such as `group admins`; empty if the policy is its own. */
   sourceOf(policy: string): string;
 }
+
+/** Set to judge a disabled entity, its tokens and its roles as if it were enabled. */
+export type Even = "disabled" | undefined;
 
 const KNOWN_GROUP_SETS = 10_000;
 
@@ -53,9 +58,10 @@ export async function visitHolders(
   review: Review,
   home: Namespace,
   visit: (holder: Holder) => Promise<void>,
+  even?: Even,
 ): Promise<void> {
   for (const kind of [entities, groups, tokens, batchTokens, loginRoles, tokenRoles]) {
-    for await (const found of kind(review, home)) {
+    for await (const found of kind(review, home, even)) {
       for (const holder of "kind" in found ? [found] : found) {
         await visit(holder);
         const turn = review.pacer.step();
@@ -97,14 +103,14 @@ class EntityHolder implements Holder {
 }
 
 /** Yields a page at a time, since there are more entities than holders of any other kind. */
-async function* entities(review: Review, home: Namespace): AsyncGenerator<readonly Holder[]> {
+async function* entities(review: Review, home: Namespace, even: Even): AsyncGenerator<readonly Holder[]> {
   const { services, tx, pacer } = review;
   // Most entities have the same groups as many others.
   const known = new Map<string, readonly Group[]>();
   for await (const page of inNamespace(tx, home, () => services.identities.entities.pages(tx))) {
     await pacer.step(page.length);
     yield page
-      .filter(({ disabled }) => !disabled)
+      .filter(({ disabled }) => even || !disabled)
       .map((entity): Holder => {
         const key = entity.groupIds.join() + (entity.groupEndsMs === undefined ? "" : entity.id);
         const all = known.get(key) ?? groupsOf(review, home, entity);
@@ -126,6 +132,7 @@ async function* groups({ services, tx }: Review, home: Namespace): AsyncGenerato
       kind: "group",
       id,
       name: group.name,
+      authAccessor: group.alias?.mountAccessor,
       policySets: [assignable(names, true)],
       templates: { groups: all.map((each) => ({ ...each, metadata: new Map(Object.entries(each.metadata)) })) },
       isShared: true,
@@ -134,7 +141,7 @@ async function* groups({ services, tx }: Review, home: Namespace): AsyncGenerato
   }
 }
 
-async function* tokens(review: Review, home: Namespace): AsyncGenerator<Holder> {
+async function* tokens(review: Review, home: Namespace, even: Even): AsyncGenerator<Holder> {
   const { services, tx, nowMs } = review;
   for await (const { accessor, entry } of liveTokens(services.tokens.store, tx, nowMs)) {
     await review.pacer.step();
@@ -143,7 +150,7 @@ async function* tokens(review: Review, home: Namespace): AsyncGenerator<Holder> 
       (entry.loginMountUuid !== "" && !services.mounts.isEnabled(tx, entry.loginMountUuid))
     )
       continue;
-    const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry));
+    const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry, even));
     if (identity === undefined || entry.isLoggedOut) continue;
     yield {
       kind: "token",
@@ -156,11 +163,11 @@ async function* tokens(review: Review, home: Namespace): AsyncGenerator<Holder> 
 }
 
 /** Batch tokens keep the policies of their login, also when its role has changed or is gone. */
-async function* batchTokens(review: Review, home: Namespace): AsyncGenerator<Holder> {
+async function* batchTokens(review: Review, home: Namespace, even: Even): AsyncGenerator<Holder> {
   const { services, tx, nowMs } = review;
   const records = inNamespace(tx, home, () => services.tokens.batchLogins.live(tx, nowMs));
   for await (const entry of within(tx, home, records)) {
-    const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry));
+    const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry, even));
     if (identity === undefined) continue;
     const id = entry.record?.id ?? "";
     yield {
@@ -188,16 +195,19 @@ async function* within<T>(tx: Review["tx"], home: Namespace, values: AsyncGenera
   }
 }
 
-async function* loginRoles(review: Review, home: Namespace): AsyncGenerator<Holder> {
+async function* loginRoles(review: Review, home: Namespace, even: Even): AsyncGenerator<Holder> {
   const { services, tx, nowMs } = review;
   const table = services.mounts.all(tx, "read").of(home.id);
   for (const uuid of table.uuids) {
     const mount = table.byUuid.get(uuid);
     if (mount?.backend.loginRoles === undefined) continue;
     const storage = inNamespace(tx, home, () => services.mounts.storage(tx, mount));
-    const [issued, owners] = [mount.backend.credentials?.list(storage, nowMs), new Map<string, Set<string>>()];
+    const [issued, owners] = [
+      mount.backend.credentials?.list(storage, nowMs),
+      new Map<string, Map<string, TokenCreators>>(),
+    ];
     for (const role of await mount.backend.loginRoles(storage)) {
-      const identity = inNamespace(tx, home, () => identityOfRole(review, mount, role));
+      const identity = inNamespace(tx, home, () => identityOfRole(review, mount, role, even));
       const own = assignable(role.policies, !role.noDefaultPolicy);
       // No login gets a root token, or a token of a disabled entity.
       if (identity === undefined || own.includes(ROOT_POLICY)) continue;
@@ -205,10 +215,12 @@ async function* loginRoles(review: Review, home: Namespace): AsyncGenerator<Hold
       // The first call walks the credentials of all roles, and so exhausts their generator.
       const credentialOwners = async () => {
         for await (const { rolePath, origin } of issued ?? []) {
-          const owner = ownerOfCredential(origin)?.displayName;
-          if (owner !== undefined) owners.set(rolePath, (owners.get(rolePath) ?? new Set<string>()).add(owner));
+          const owner = ownerOfCredential(origin);
+          const key = JSON.stringify([owner?.displayName, creatorEntities(owner)]);
+          if (owner !== undefined) owners.set(rolePath, (owners.get(rolePath) ?? new Map()).set(key, owner));
         }
-        return owners.get(role.path);
+        const made = owners.get(role.path);
+        return made && [...made.values()];
       };
       const holder = { ...withIdentity(review, home, own, identity), credentialOwners };
       const { alias, computesPolicies } = role;
@@ -253,11 +265,12 @@ function identityOfRole(
   { services: { identities }, tx }: Review,
   { entry }: Mount,
   { alias, aliasCustomMetadata }: LoginRole,
+  even: Even,
 ): Identity | undefined {
   if (alias === undefined && aliasCustomMetadata === undefined) return EMPTY_IDENTITY;
   const name = alias && { mountAccessor: entry.accessor, name: alias.name, aliasCase: undefined };
   const known = name && identities.entities.byAliasName(tx, name);
-  if (known !== undefined) return identities.of(tx, known.id);
+  if (known !== undefined) return identities.of(tx, known.id, even);
   if (name && identities.entities.isLockedOut(tx, name)) return undefined;
   // The first login creates an entity with a random id and name.
   const customMetadata = new Map(Object.entries(aliasCustomMetadata ?? {}));

@@ -38,6 +38,7 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
       },
       operation: { type: "string", description: `One of ${ASKED_OPERATIONS.join(", ")}.`, default: "read" },
       client: CLIENT_FIELD,
+      with_disabled: { type: "bool", description: "Judge disabled entities as if they were enabled.", default: false },
     },
     operations: {
       update: {
@@ -46,7 +47,8 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
         prepare: async (context, fields) => {
           const given = askedOf(fields.get("path"), fields.get("operation"));
           return await queuedReview(services, context, async (review) => {
-            const list = await HolderList.open(review, context, fields.get("client"));
+            const even = fields.get("with_disabled") ? "disabled" : undefined;
+            const list = await HolderList.open(review, context, fields.get("client"), even);
             const secret = namedSecret(review, context.namespace, given.path, given.operation);
             if (secret?.isEndpoint)
               list.warn(`this is an endpoint of the engine: for a secret of this name, ask about ${secret.path}`);

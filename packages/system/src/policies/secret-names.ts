@@ -83,7 +83,12 @@ export function otherPathsOf(scope: Scope, within: Namespace, path: string): rea
   return [...sections.filter((each) => each !== section), ...former].map((each) => mount + each + name);
 }
 
-function secretAt(scope: Scope, within: Namespace, path: string) {
+/** Divides a path of a versioned KV mount. `hasValues` is true in the section that reads the secret. */
+export function secretAt(
+  scope: Scope,
+  within: Namespace,
+  path: string,
+): (StorePath & { readonly section: string; readonly name: string; readonly hasValues: boolean }) | undefined {
   const found = storePathOf(scope, within, path);
   const section = found?.sections.find((each) => found.target.below.startsWith(each));
   if (found === undefined || section === undefined) return undefined;

@@ -62,7 +62,7 @@ describe("the endpoints of a reconciliation", () => {
 });
 
 describe("the tasks of a restore", () => {
-  const task = (path: string, kind = "write", time = "") => ({ kind, path, remedy: "", time });
+  const task = (path: string, kind = "write", time = "2030-01-01T00:00:00Z") => ({ kind, path, remedy: "", time });
   const report = (world: MemoryCluster, body: object) => world.write(`${HOLD}/tasks`, { ...body });
   const done = (world: MemoryCluster, ...paths: string[]) => world.write(`${HOLD}/done`, { paths });
   const open = async (world: MemoryCluster) =>
@@ -87,16 +87,18 @@ describe("the tasks of a restore", () => {
     expect(await world.read(HOLD)).toMatchObject({
       tasks: [task("c")],
       task_count: 3,
-      access_reconciled: true,
+      access_reconciled: false,
     });
   });
 
-  it("add up, and end only when a reconciliation settles them", async () => {
+  it("add up in the order of their times, and end only when a reconciliation settles them", async () => {
     const world = await held();
-    const failed = ["1", "2"].map((time) => task("pki/revoke", "revocation", time));
-    await report(world, { tasks: [task("a"), task("gone", "withdrawn"), ...failed] });
-    await report(world, { tasks: [task("b"), task("a")], settled: failed.slice(1) });
-    expect(await open(world)).toEqual(["revocation pki/revoke", "withdrawn gone", "write b", "write a"]);
+    const at = (second: number) => `2030-01-01T00:00:0${second}Z`;
+    const failed = [5, 6].map((second) => task("pki/revoke", "revocation", at(second)));
+    await report(world, { tasks: [task("a", "write", at(1)), task("gone", "withdrawn", at(3)), ...failed] });
+    const later = [task("b", "write", at(2)), task("a", "write", at(1)), task("a", "write", at(4))];
+    await report(world, { tasks: later, settled: failed.slice(1) });
+    expect(await open(world)).toEqual(["revocation pki/revoke", "write a", "write b", "withdrawn gone", "write a"]);
   });
 
   it("list withdrawn access that is found below a folder after it was marked as done", async () => {
@@ -121,11 +123,14 @@ describe("the tasks of a restore", () => {
     await report(world, { all_records: true });
     expect(await open(world)).toEqual([]);
     await report(world, { unlisted: 2 });
+    expect(await world.read(HOLD)).toMatchObject({
+      tasks: [{ remedy: expect.stringContaining(`run: strongroom operator raft hold done ${HOLD}/tasks`) }],
+    });
     await done(world, `${HOLD}/tasks`);
     expect(await open(world)).toEqual([]);
   });
 
-  it("that did not fit count as unreconciled access if all listed ones were about access", async () => {
+  it("that did not fit count as unreconciled access", async () => {
     const world = await held();
     const tasks = Array.from({ length: MAX_TASKS + 1 }, (_, at) => task(`team/${at}`, "withdrawn"));
     await report(world, { tasks, all_records: true });

@@ -31,7 +31,7 @@ function tokensPath(services: ReviewServices): SystemPath {
   const { store, revoker } = services.tokens;
   return defineSystemPath({
     pattern: "storage/raft/hold/tokens",
-    effect: { class: "revocation", loss: "lock" },
+    effect: "revocation",
     access: "sudo",
     run: "effect",
     fields: {

@@ -6,16 +6,7 @@ import { formatTimestamp, invalid, type JsonNode, refused } from "@strongroom/lo
 import { UNKNOWN_MEMBER } from "@strongroom/storage";
 import { RESTORE_TASKS, RESTORE_UNRECONCILED } from "./restore-conditions.ts";
 import { findRestore, type Restore, requireLatestRestore, writeRestore } from "./restore-row.ts";
-import {
-  concernsAccess,
-  listedTasks,
-  MAX_TASKS,
-  mayHideAccess,
-  openTasks,
-  type Task,
-  withDone,
-  withFindings,
-} from "./task-list.ts";
+import { concernsAccess, listedTasks, MAX_TASKS, openTasks, type Task, withDone, withFindings } from "./task-list.ts";
 
 type Services = Pick<CoreServices, "namespaceKeys">;
 
@@ -30,12 +21,13 @@ export function tasksBody({ list, isLatest, members }: Restore, found: readonly 
     ...(isLatest && {
       snapshot_time: formatTimestamp(list.snapshotMs),
       restore_time: formatTimestamp(list.restoredMs),
+      reached_archive_end: list.reachedArchiveEnd === true,
       reconcile_time: list.reconciledMs === 0 ? "" : formatTimestamp(list.reconciledMs),
       repeated: list.repeated,
       ...(members && { snapshot_members: members.filter((id) => Number(id) !== UNKNOWN_MEMBER) }),
       ...(members?.includes(String(UNKNOWN_MEMBER)) && { snapshot_had_join_token: true }),
     }),
-    access_reconciled: !tasks.some(concernsAccess) && !mayHideAccess(list),
+    access_reconciled: !tasks.some(concernsAccess) && list.unlisted === 0,
     task_count: listedTasks(list, found).length + list.unlisted,
     tasks: tasks.map((task) => ({ ...task })),
   };
@@ -51,7 +43,7 @@ function tasksPath(services: Services): SystemPath {
       tasks: {
         type: "json",
         size: "body",
-        description: "Objects with kind, path, time and remedy, the most urgent first.",
+        description: "Objects with kind, path, time and remedy.",
       },
       settled: { type: "json", size: "body", description: "Tasks on the list that need nothing more." },
       unlisted: { type: "int", description: "The number of further tasks.", default: 0 },
@@ -84,7 +76,7 @@ function tasksPath(services: Services): SystemPath {
       },
     },
     synopsis: "Store what `operator raft hold reconcile` has left to do.",
-    description: `The tasks are added to the earlier ones. The status of the hold lists the ${MAX_TASKS} most urgent, also after the release.`,
+    description: `The tasks are added to the earlier ones. The status of the hold lists the first ${MAX_TASKS}, also after the release.`,
   });
 }
 
@@ -130,7 +122,8 @@ function restoreConditions(services: Services): ConditionSource {
       if (list === undefined) return;
       for (const task of openTasks(list)) {
         const subject = { name: task.path, detail: task.remedy, sinceMs: list.restoredMs };
-        survey.add(concernsAccess(task) || mayHideAccess(list) ? RESTORE_UNRECONCILED : RESTORE_TASKS, subject);
+        // The tasks that did not fit may concern access.
+        survey.add(concernsAccess(task) || list.unlisted > 0 ? RESTORE_UNRECONCILED : RESTORE_TASKS, subject);
       }
     },
   };

@@ -37,7 +37,7 @@ export function raftBootstrapPaths({ dependencies }: Pick<CoreServices, "depende
   });
   const answer = defineSystemPath({
     pattern: "storage/raft/bootstrap/answer",
-    effect: { class: "session", loss: "node" },
+    effect: "session",
     access: "open",
     run: "effect",
     fields: {

@@ -17,8 +17,8 @@ type Services = Pick<CoreServices, "jobs" | "leases" | "mounts" | "namespaceKeys
 
 const MAX_LISTED = 1000;
 const MAX_COUNTED = 100_000;
-/** The paths of the static roles of the database, LDAP and AWS engines. */
-const STATIC_ROLE = /^static-roles?\/(.+)$/;
+/** The archived log can lack the writes of this time before the old cluster's end. */
+const ARCHIVE_LAG_MS = 10_000;
 
 export function raftHoldPath(services: Services): SystemPath {
   return defineSystemPath({
@@ -32,7 +32,8 @@ export function raftHoldPath(services: Services): SystemPath {
         handler: async ({ transaction: tx, nowMs }) => {
           const restore = findRestore(services, tx);
           if (!restore?.isHeld) return { kind: "data", data: { held: false, ...(restore && tasksBody(restore, [])) } };
-          const { restoredMs } = restore.list;
+          const { snapshotMs, restoredMs, reachedArchiveEnd } = restore.list;
+          const oldEndMs = reachedArchiveEnd ? snapshotMs + ARCHIVE_LAG_MS : restoredMs;
           const jobs = await firstOf(tx, DUE_JOBS.until(nowMs), ({ key }) => isHeldJob(DUE_JOBS.idOf(key)));
           // The leader parks each lease that it may not revoke.
           const leases = await firstOf(tx, DUE_LEASES.parked, () => true);
@@ -48,7 +49,7 @@ export function raftHoldPath(services: Services): SystemPath {
             })),
             lease_count: leases.count,
             leases: leases.rows.map((each) => leaseBody(services, tx, each)),
-            ...tasksBody(restore, due.filter(({ dueMs }) => dueMs <= restoredMs).flatMap(passwordTask)),
+            ...tasksBody(restore, due.filter(({ dueMs }) => dueMs <= oldEndMs).flatMap(passwordTask)),
           };
           return { kind: "data", data };
         },
@@ -94,17 +95,15 @@ interface DueJob {
   readonly subject: JobSubject | undefined;
 }
 
-/** The old cluster has probably made a rotation that was due before the restore. */
+/** The old cluster has probably made a rotation that was due before its end. */
 function passwordTask({ namespace, mount, subject, dueMs }: DueJob): readonly Task[] {
   const [at = ""] = subject?.paths ?? [];
   if (subject?.rotatesRoot) {
     const remedy = "Its rotation was due, so its root credential may be dead: replace it in that system and here";
     return [{ kind: "password", path: namespace + mount + at, remedy, time: formatTimestamp(dueMs) }];
   }
-  const role = STATIC_ROLE.exec(at)?.[1];
-  const isRotatedSecret = subject?.paths.at(-1)?.startsWith("rotation/") === true && subject.dueMs === undefined;
-  if (role === undefined && !isRotatedSecret) return [];
-  const path = namespace + mount + (role === undefined ? at.replace(/^data/, "rotate") : `rotate-role/${role}`);
+  if (subject?.rotatedAt === undefined) return [];
+  const path = namespace + mount + subject.rotatedAt;
   const remedy = `Its rotation was due, so it may hand out a dead password: strongroom write -f ${shellQuoted(path)}`;
   return [{ kind: "password", path, remedy, time: formatTimestamp(dueMs) }];
 }

@@ -11,7 +11,7 @@ const MAX_TTL_SECONDS = 86_400;
 export function raftJoinTokenPath(services: Pick<CoreServices, "dependencies" | "tokens">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/join-token",
-    effect: { class: "credential", loss: "node", withoutObject: "no other route lets a token admit a node" },
+    effect: { class: "credential", withoutObject: "no other route lets a token admit a node" },
     access: "sudo",
     run: "effect",
     fields: {

@@ -71,7 +71,7 @@ function memberPath(parts: {
   return defineSystemPath<MemberFields, "effect">({
     pattern,
     // A restored cluster has new members, often under the old names. A repeated change would hit one of those.
-    effect: { class: "setting", loss: "none" },
+    effect: "setting",
     access: "sudo",
     run: "effect",
     fields: parts.fields ?? FIELDS,

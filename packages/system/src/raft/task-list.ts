@@ -20,7 +20,7 @@ export interface TaskList extends Hold {
   readonly unlisted: number;
   /** The paths, and the folders of paths, that were marked as done. */
   readonly done: readonly string[];
-  /** The IDs of the urgent tasks and the missing records that were listed when their paths were marked. */
+  /** The IDs of the tasks about access and passwords that were listed when their paths were marked. */
   readonly closed: readonly string[];
   /** The IDs of the revocations that a reconciliation must not apply again. */
   readonly repeated: readonly string[];
@@ -42,11 +42,9 @@ const MAX_TASK_BYTES = 480_000;
 const NOT_RECONCILED = "not reconciled";
 const OVERFLOW = "sys/storage/raft/hold/tasks";
 const ACCESS = [NOT_RECONCILED, "revocation", "withdrawn", "access"];
-/** These come first. */
-const URGENT = [...ACCESS, "password"];
 
-export function emptyList({ snapshotMs, restoredMs }: Hold): TaskList {
-  return { snapshotMs, restoredMs, reconciledMs: 0, tasks: [], unlisted: 0, done: [], closed: [], repeated: [] };
+export function emptyList(hold: Hold): TaskList {
+  return { ...hold, reconciledMs: 0, tasks: [], unlisted: 0, done: [], closed: [], repeated: [] };
 }
 
 /** Returns the list of a new restore, whose backup had the list `earlier`. What was open there is still undone. */
@@ -59,11 +57,11 @@ export function listAfter(earlier: TaskList, hold: Hold): TaskList {
   return { ...emptyList(hold), tasks, unlisted: earlier.unlisted };
 }
 
-/** Returns the open tasks, the most urgent first. `found` are those that follow from the state itself. */
+/** Returns the open tasks in their order. `found` are those that follow from the state itself. */
 export function openTasks(list: TaskList, found: readonly Task[] = []): readonly Task[] {
   const tasks = listedTasks(list, found);
   if (tasks.length > 0 || list.unlisted === 0) return tasks;
-  const remedy = `${list.unlisted} more tasks did not fit: reconcile again with the same files to list them`;
+  const remedy = `${list.unlisted} later tasks did not fit. Reconcile with -plan and the same files to see all. When you have done them, run: strongroom operator raft hold done ${OVERFLOW}`;
   return [{ kind: "unlisted", path: OVERFLOW, time: formatTimestamp(list.reconciledMs), remedy }];
 }
 
@@ -73,13 +71,15 @@ export function listedTasks(list: TaskList, found: readonly Task[] = []): readon
     kind: NOT_RECONCILED,
     path: "sys/storage/raft/hold",
     time: formatTimestamp(list.snapshotMs),
-    remedy: "What was revoked since the backup works again: strongroom operator raft hold reconcile AUDIT_FILES",
+    remedy: list.reachedArchiveEnd
+      ? "Only the writes after the end of the archived log are lost: strongroom operator raft hold reconcile"
+      : "What was revoked since the backup works again: strongroom operator raft hold reconcile AUDIT_FILES",
   };
   const isNamed = matcherOf(list.done);
   return [
     ...notDone([...(list.reconciledMs === 0 ? [first] : []), ...list.tasks], list),
     ...found.filter(({ path }) => !stored.has(path) && !isNamed(path)),
-  ].sort(byUrgency);
+  ].sort(inOrder);
 }
 
 /** Says whether a client may have access that it had lost, for as long as the task is open. */
@@ -87,24 +87,17 @@ export function concernsAccess({ kind, loss }: Task): boolean {
   return ACCESS.includes(kind) || loss === true;
 }
 
-/** The list keeps the most urgent tasks. So those that did not fit may concern access, unless its last one does not. */
-export function mayHideAccess({ tasks, unlisted }: TaskList): boolean {
-  const last = tasks.at(-1);
-  return unlisted > 0 && (last === undefined || concernsAccess(last));
-}
-
-/** Says whether an offboarding may be lost, or a password is still to be replaced. A reconciliation restores no due dates. */
+/** Says whether an offboarding, a due date or the replacement of a secret may be lost. */
 export function mayHideDueSecrets(list: TaskList): boolean {
-  return mayHideAccess(list) || listedTasks(list).some((task) => isUrgent(task) || concernsAccess(task));
+  return openTasks(list).length > 0;
 }
 
 export function withFindings(list: TaskList, findings: Findings): TaskList {
-  const gone = new Set([...findings.settled, ...findings.tasks].map(keyOf));
-  const found = new Map(findings.tasks.map((task) => [keyOf(task), task]));
-  const open = notDone([...found.values(), ...list.tasks.filter((task) => !gone.has(keyOf(task)))], list);
+  const gone = new Set([...findings.settled, ...findings.tasks].map(idOf));
+  const open = notDone([...list.tasks.filter((task) => !gone.has(idOf(task))), ...findings.tasks], list);
   let bytes = 0;
   const tasks = open
-    .sort((a, b) => byUrgency(a, b) || (isUrgent(a) ? a.time.localeCompare(b.time) : 0))
+    .sort(inOrder)
     .slice(0, MAX_TASKS)
     .filter((task) => {
       bytes += Buffer.byteLength(JSON.stringify(task));
@@ -114,10 +107,13 @@ export function withFindings(list: TaskList, findings: Findings): TaskList {
   return { ...list, tasks, unlisted: findings.sawAll ? unlisted : Math.max(unlisted, list.unlisted) };
 }
 
-/** Marks paths as done. That covers an urgent task only if it is listed now, since the operator cannot have done one that is found later. */
+/**
+ * Marks paths as done. That covers a task about access or a password only if it is listed now, since the operator cannot have
+ * done one that is found later.
+ */
 export function withDone(list: TaskList, paths: readonly string[]): TaskList {
   const isNamed = matcherOf(paths);
-  const closed = listedTasks(list).filter((task) => (isUrgent(task) || task.loss) && isNamed(task.path));
+  const closed = listedTasks(list).filter((task) => needsOwnMark(task) && isNamed(task.path));
   // Each reconciliation numbers its gaps from 1, so only their IDs are kept.
   const lasting = paths.filter((path) => !closed.some((task) => task.loss && task.path === path));
   return {
@@ -133,7 +129,7 @@ function notDone(tasks: readonly Task[], { done, closed }: TaskList): Task[] {
   // Up to release 0.5.0, only the ID of a revocation had its time.
   const isClosed = (task: Task): boolean => ids.has(idOf(task)) || ids.has(idOf({ ...task, time: "" }));
   return tasks.filter((task) =>
-    isNamed(task.path) ? isUrgent(task) && !isClosed(task) : !(task.loss && isClosed(task)),
+    isNamed(task.path) ? needsOwnMark(task) && !isClosed(task) : !(task.loss && isClosed(task)),
   );
 }
 
@@ -142,22 +138,17 @@ function matcherOf(marked: readonly string[]): (path: string) => boolean {
   return (path) => paths.has(path) || folders.some((folder) => path.startsWith(folder));
 }
 
-/** Many revocations have one path, such as `pki/revoke`. Only its remedy says which records a gap lacks. */
-function keyOf({ kind, path, time, remedy, loss }: Task): string {
-  return JSON.stringify([kind, path, kind === "revocation" ? time : "", loss && remedy]);
-}
-
+/** Only its remedy says which records a gap lacks. */
 function idOf({ kind, path, time, remedy, loss }: Task): string {
   return hash("sha256", JSON.stringify([kind, path, loss ? remedy : time]), "base64url").slice(0, 12);
 }
 
-function isUrgent({ kind }: Task): boolean {
-  return URGENT.includes(kind);
+function needsOwnMark(task: Task): boolean {
+  return concernsAccess(task) || task.kind === "password";
 }
 
-/** All changes of access rank alike, and so keep their order: a new approver must come before the old one goes. */
-function byUrgency(a: Task, b: Task): number {
-  const rank = (task: Task): number =>
-    isUrgent(task) ? URGENT.indexOf(task.kind === "access" ? "withdrawn" : task.kind) : URGENT.length;
-  return rank(a) - rank(b);
+/** What a reconciliation could not do comes first, so that it always fits. All other tasks keep the order of their times. */
+function inOrder(a: Task, b: Task): number {
+  const isFault = ({ kind, loss }: Task): boolean => kind === NOT_RECONCILED || kind === "revocation" || loss === true;
+  return Number(isFault(b)) - Number(isFault(a)) || Date.parse(a.time) - Date.parse(b.time);
 }

@@ -46,6 +46,7 @@ const TURN_FIELDS = {
   turn: { type: "string", description: "A random ID that the instance has chosen for its turn.", default: "" },
   secrets: {
     type: "json",
+    secret: false,
     members: VERSION_FIELDS,
     description: "The KV versions that the instance has after its turn: objects with path, version and time.",
   },

@@ -60,6 +60,10 @@ export function noteFormerShare(services: HistoryServices, tx: Transaction, poli
   NOTE.write(services.identities.rows.view(tx), notePath(policy.name), { name: policy.name, reason });
 }
 
+export function noteOf({ services, tx }: Scope, name: string): Note | undefined {
+  return NOTE.read(services.identities.rows.view(tx), notePath(name));
+}
+
 export function forgetFormerShare({ services, tx }: Scope, name: string): void {
   services.identities.rows.view(tx).delete(notePath(name));
 }

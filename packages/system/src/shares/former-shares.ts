@@ -7,7 +7,15 @@ import type { ShareHolder } from "@strongroom/policy";
 import { HeldRequests } from "../approvals/held-requests.ts";
 import { VersionedPolicy } from "../policies/policy-history.ts";
 import type { Review } from "../policies/review.ts";
-import { FORMER_PREFIX, type FormerShare, forgetFormerShare, formerShareOf, notedShares } from "./former-share.ts";
+import {
+  FORMER_PREFIX,
+  type FormerShare,
+  forgetFormerShare,
+  formerShareOf,
+  notedShares,
+  noteFormerShare,
+  noteOf,
+} from "./former-share.ts";
 import { formerShareConditions } from "./share-conditions.ts";
 import { currentHolder, type Scope, type ShareServices } from "./share-holders.ts";
 import { folderAt } from "./share-list.ts";
@@ -16,6 +24,7 @@ import { requireShares } from "./shares.ts";
 export type Conversion = Pick<Review, "tx" | "nowMs"> & { readonly services: ShareServices };
 
 const MEMBERS_MAX = 100;
+/** The note on an approver that is stored as a row. Release 0.6.0 has written this text, so it must not change. */
 export const STILL_NAMED = "the gate of another former share names its group: convert or end that one first";
 
 export function formerSharesPath(services: ShareServices): SystemPath {
@@ -62,9 +71,9 @@ export function formerSharesPath(services: ShareServices): SystemPath {
           const [conversion, former] = open(context, fields.get("name"));
           const origin = context.origin("sudo");
           const shares = (await sharesFor(conversion, former)).map((share) => ({ ...share, origin }));
-          return (await convert(conversion, former, shares))
-            ? { kind: "empty" }
-            : { kind: "empty", warnings: [`The approver is stored, but the policy stays, because ${STILL_NAMED}.`] };
+          if (await convert(conversion, former, shares)) return { kind: "empty" };
+          noteFormerShare(services, conversion.tx, former.policy, STILL_NAMED);
+          return { kind: "empty", warnings: [`The approver is stored, but the policy stays, because ${STILL_NAMED}.`] };
         },
       },
       delete: {
@@ -100,6 +109,7 @@ export async function sharesFor(scope: Scope, former: FormerShare): Promise<read
       folder: place.folder,
       role,
       holder: { kind, id, name },
+      incarnation: kind === "policy" ? services.policies.lifeOf(tx, id)?.incarnation : undefined,
       ...(endMs < Infinity && { endMs }),
     };
   };
@@ -121,7 +131,9 @@ export async function convert(conversion: Conversion, former: FormerShare, share
   const { services, tx, nowMs } = conversion;
   const { name, rules } = former.policy;
   const stays = former.role === "approver" && (await isNamedByGate(conversion, name));
-  for (const share of shares) services.shares.add(tx, share);
+  // An approver that was stored earlier may have been replaced since, and must not come back.
+  const isStored = noteOf(conversion, name)?.reason === STILL_NAMED;
+  for (const share of isStored ? [] : shares) services.shares.add(tx, share);
   if (stays) return false;
   if (former.role === "approver") {
     const ids = (kind: string): string[] => shares.flatMap(({ holder }) => (holder.kind === kind ? holder.id : []));

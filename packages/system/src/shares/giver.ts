@@ -1,6 +1,6 @@
 /** A client gives no more than it has, and for no longer. */
 
-import { enclosingOwner } from "@strongroom/core/common";
+import { enclosingOwner, inNamespace, ownedBy } from "@strongroom/core/common";
 import type { SystemContext } from "@strongroom/core/endpoint";
 import { allPolicies, type Identity } from "@strongroom/core/identity";
 import {
@@ -12,21 +12,23 @@ import {
   rulesOfRole,
   type Share,
   type SharedFolder,
+  type Term,
 } from "@strongroom/core/shares";
 import { denied, type Origin } from "@strongroom/logical";
 import { includesGate } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
+import type { Named } from "./named-share.ts";
 import { type CurrentHolder, holdersNamed, type Scope } from "./share-holders.ts";
 
 /**
  * Returns the origin of a share if the client's policies have all rights of a role; its own shares do not count. `sudo` stands in
- * for a missing capability, but not for a deny or a limit. A policy that it may need ends at `untilMs`. Throws `LogicalError`.
+ * for a missing capability, but not for a deny or a limit. `term` ends with the timed access that it may need. Throws `LogicalError`.
  */
 export async function requireGiver(
   { identities, policies }: Scope["services"],
   context: SystemContext,
   given: SharedFolder & Pick<Share, "role">,
-): Promise<Origin & { readonly untilMs?: number }> {
+): Promise<{ readonly origin: Origin; readonly term: Term }> {
   const { transaction: tx, namespace } = context;
   const { entry, identity } = context.bearer;
   const home = present(enclosingOwner(namespace, entry), "a token works in its namespace and below");
@@ -42,10 +44,36 @@ export async function requireGiver(
     throw denied(`a share gives only what the policies of this token allow without limits, and that is not ${right}`);
   }
   const lasting = lastingIdentity(identities, tx, home, identity);
-  const untilMs = Math.min(...allPolicies(entry.policies, identity).map(endOf));
-  if ((lasting === identity && untilMs === Infinity) || !(await lackingFor(lasting, false))) return context.origin();
+  const givenWith = ({ bounds, ...origin }: Origin, names: readonly string[]) => {
+    const endMs = Math.min(...names.map(endOf), ...(bounds ?? []).map((bound) => bound.endMs));
+    const needed = names.map((name) => {
+      const { incarnation } = inNamespace(tx, home, () => policies.lifeOf(tx, name)) ?? {};
+      return { ...ownedBy(home), name, incarnation };
+    });
+    return {
+      origin,
+      term: endMs === Infinity ? {} : { endMs, bounds, policies: names.length > 0 ? needed : undefined },
+    };
+  };
+  const expiring = allPolicies(entry.policies, identity).filter((name) => endOf(name) < Infinity);
+  if ((lasting === identity && expiring.length === 0) || !(await lackingFor(lasting, false)))
+    return givenWith(context.origin(), []);
   const needs = context.sudo && !(await lackingFor(lasting, true)) ? "sudo" : "memberships";
-  return { ...context.origin(lasting === identity ? undefined : needs), untilMs };
+  return givenWith(context.origin(lasting === identity ? undefined : needs), expiring);
+}
+
+/** A write that replaces a role needs the right to delete that one. Throws `LogicalError` permission_denied. */
+export async function requireRemoval(
+  services: Scope["services"],
+  context: SystemContext,
+  replaced: Named,
+  holder: CurrentHolder,
+): Promise<void> {
+  const path = `sys/shares/${pathOfFolder(replaced)}${replaced.role}:${replaced.name}`;
+  const acl = services.policies.aclOf(context.transaction, context.token, "write");
+  if (acl.check({ path, operation: "delete" }).outcome !== "allowed")
+    throw denied(`the holder is ${replaced.role} of this folder, and this token may not delete that share`);
+  await requireOtherNames(services, context, replaced, { holder, operation: "delete" });
 }
 
 /** A deny or a gate that names a holder holds for all its names. Throws `LogicalError` permission_denied. */

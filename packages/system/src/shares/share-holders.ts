@@ -3,6 +3,7 @@
 import { namespaceOf } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { idsOf } from "@strongroom/core/identity";
+import { pathOfFolder, type SharedFolder } from "@strongroom/core/shares";
 import { canonicalPolicyName, refused } from "@strongroom/logical";
 import { ROOT_POLICY, type ShareHolder } from "@strongroom/policy";
 import { authMountsOf, displayPrefixOf, personOf } from "../clients/login-names.ts";
@@ -26,6 +27,9 @@ export interface CurrentHolder extends ShareHolder {
 }
 
 const KIND = /^(person|entity|group|policy):(.+)$/s;
+const APPLICATION = /^application:([a-z0-9-]{1,64})$/i;
+/** Follows `share/NAME-` in the name of an application's policy. */
+const APPLICATION_SUFFIX = /^(?:viewer|editor)-[0-9a-z]{1,32}$/;
 const ID = /^\w[\w.-]{0,63}$/;
 const GENERATED_GROUP = /^group_[0-9a-f]{8}/;
 
@@ -57,6 +61,38 @@ export function findHolder(scope: Scope, given: string): CurrentHolder | undefin
   const found = holdersNamed(scope, given);
   if (found.length < 2) return found[0];
   throw refused(`${JSON.stringify(given)} has several meanings: give one of ${found.map(({ key }) => key).join(", ")}`);
+}
+
+/**
+ * Works like `findHolder`, and also takes `application:NAME` for the policy of an application that has a share. Of several,
+ * it takes the one that has `place`.
+ */
+export async function searchHolder(
+  scope: Scope,
+  given: string,
+  place: SharedFolder | undefined,
+): Promise<CurrentHolder | undefined> {
+  const { services, tx } = scope;
+  const name = APPLICATION.exec(given)?.[1]?.toLowerCase();
+  if (name === undefined) return findHolder(scope, given);
+  const prefix = `share/${name}-`;
+  const folders = new Map<string, readonly string[]>();
+  for (const id of await services.policies.namesBelow(tx, prefix)) {
+    await tx.pacer.step();
+    if (!APPLICATION_SUFFIX.test(id.slice(prefix.length)) || !services.policies.exists(tx, id)) continue;
+    const paths = services.shares.of(tx, { kind: "policy", id }).flatMap(({ mountUuid, folder }) => {
+      const mount = services.mounts.all(tx, "read").enabled(mountUuid);
+      return mount === undefined ? [] : pathOfFolder({ mount, folder });
+    });
+    if (paths.length > 0) folders.set(id, paths);
+  }
+  const here = place && [...folders].find(([, paths]) => paths.includes(pathOfFolder(place)));
+  const [id, ...others] = here ? [here[0]] : folders.keys();
+  if (others.length === 0) return id === undefined ? undefined : findHolder(scope, `policy:${id}`);
+  // The folders are not named, because the client may have no right to them.
+  throw refused(
+    `several applications are named ${JSON.stringify(name)}: give one of ${[id, ...others].map((each) => `policy:${each}`).join(", ")}`,
+  );
 }
 
 /** Returns all meanings of a name. */

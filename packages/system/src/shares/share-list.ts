@@ -1,7 +1,7 @@
 /** The response to a list of `sys/shares`. */
 import { findMount } from "@strongroom/core/mounts";
 import type { JsonMembers } from "@strongroom/core/request";
-import { pathOfFolder, type Share, type SharedFolder, whyUnshareable } from "@strongroom/core/shares";
+import { byEnd, pathOfFolder, type Share, type SharedFolder, whyUnshareable } from "@strongroom/core/shares";
 import { formatTimestamp } from "@strongroom/logical";
 import { type CurrentHolder, currentHolder, type Scope } from "./share-holders.ts";
 
@@ -35,35 +35,37 @@ export async function shareList(scope: Scope, path: string): Promise<JsonMembers
     for (const share of (await services.shares.reaching(tx, { mount, folder })).toSorted(byEnd)) {
       await tx.pacer.step();
       const holder = currentHolder(scope, share.holder);
-      // A deleted approver still protects its folder, and a policy can come back.
+      // A deleted approver still protects its folder, and an application that has ended can still be taken back.
       if (holder.state === "deleted" && share.role !== "approver" && holder.kind !== "policy") continue;
       const key = keyOfShare(mount, share, holder);
-      if (key.startsWith(start)) below.set(key.slice(start.length), shareBody(mount, share, holder));
-      else enclosing.set(key, shareBody(mount, share, holder));
+      const body = shareBody(scope, mount, share, holder);
+      if (key.startsWith(start)) below.set(key.slice(start.length), body);
+      else enclosing.set(key, body);
     }
   }
   const refusal = (place && whyUnshareable(place)) ?? "";
   return { keys: [...below.keys()].sort(), key_info: below, enclosing: [...enclosing.values()], refusal };
 }
 
+/** `expiration` is the share's own end, and `end_time` also counts those of its policy and of its giver's access. */
 export function shareBody(
+  { services, tx }: Scope,
   mount: SharedFolder["mount"],
-  { folder, role, endMs, endText = "", origin }: Share,
+  share: Share,
   holder: CurrentHolder,
 ): JsonMembers {
+  const { folder, role, endMs, endText = "", origin } = share;
+  const lastMs = services.shares.endOf(tx, share);
   return {
     folder: pathOfFolder({ mount, folder }),
     role,
     holder: holderBody(holder),
     expiration: endMs === undefined ? "" : Date.parse(endText) === endMs ? endText : formatTimestamp(endMs),
+    end_time: lastMs === Infinity ? "" : formatTimestamp(lastMs),
     created_by: origin?.creator?.displayName ?? "",
   };
 }
 
 export function holderBody({ kind, id, name, label, state }: CurrentHolder): JsonMembers {
   return { kind, id, name, state, ...(label && { label }) };
-}
-
-export function byEnd(a: Share, b: Share): number {
-  return (a.endMs ?? Number.MAX_SAFE_INTEGER) - (b.endMs ?? Number.MAX_SAFE_INTEGER);
 }

@@ -1,32 +1,22 @@
 /** `sys/shares/FOLDER/ROLE:HOLDER`: the folder comes first, so that one rule can let a team lead share it. */
 import { defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
-import {
-  escapedPolicies,
-  judgeMove,
-  lastingAcl,
-  ROLE_SEGMENT,
-  SHARES,
-  type Share,
-  type SharedFolder,
-  sectionsOf,
-  whyUnshareable,
-} from "@strongroom/core/shares";
+import { escapedPolicies, judgeMove, lastingAcl, SHARES, sectionsOf } from "@strongroom/core/shares";
 import {
   type Fields,
-  formatTimestamp,
-  invalid,
   type LogicalResponse,
   type Operation,
-  refused,
   requireClusterVersion,
   type Touch,
   withWarnings,
 } from "@strongroom/logical";
 import { expiryOf, SETTING_FIELDS } from "../policies/policy-settings.ts";
+import { formerApprovers } from "./former-approvers.ts";
 import { requireGiver, requireOtherNames } from "./giver.ts";
+import { lookUp, type Named, namedBy, noHolder, requireNamed } from "./named-share.ts";
+import { putShare } from "./put-share.ts";
 import { approverConditions } from "./share-conditions.ts";
-import { type CurrentHolder, findHolder, type Scope, type ShareServices } from "./share-holders.ts";
-import { byEnd, folderAt, holderBody, shareBody, shareList } from "./share-list.ts";
+import { type Scope, type ShareServices, searchHolder } from "./share-holders.ts";
+import { folderAt, holderBody, shareBody, shareList } from "./share-list.ts";
 
 const FIELDS = {
   path: {
@@ -37,9 +27,16 @@ const FIELDS = {
   },
   ttl: { type: "duration", description: "The time after which the share ends. By default it lasts." },
   expiration: SETTING_FIELDS.expiration,
+  merge: {
+    type: "bool",
+    description:
+      "Keep a later end that the holder has. A share without an end also replaces the holder's other role, which needs delete on that one.",
+    default: false,
+  },
   find: {
     type: "string",
-    description: "For a list: also return the holder that this name stands for, as found.",
+    description:
+      "For a list: also return the holder that this name stands for, as found. It also takes application:NAME.",
     default: "",
   },
   destination: {
@@ -51,22 +48,14 @@ const FIELDS = {
   name: { type: "string", description: "With destination: only this secret of the folder moves.", default: "" },
 } as const;
 
-type End = Pick<Share, "endMs" | "bounds">;
-
-/** The share that a path names. */
-interface Named extends SharedFolder, Pick<Share, "role"> {
-  readonly name: string;
-}
-
 export function sharesPath(services: ShareServices): SystemPath {
   const scopeOf = ({ transaction: tx }: Pick<SystemContext, "transaction">): Scope => ({ services, tx });
   return defineSystemPath({
     pattern: "shares/*path",
-    object: { noun: "share", list: "shares/*path", computed: ["folder", "role", "holder", "created_by"] },
+    object: { noun: "share", list: "shares/*path", computed: ["folder", "role", "holder", "created_by", "end_time"] },
     effect: {
       class: "access",
       rehearses: true,
-      namedBy: ["mount", "folder", "identity"],
       sharesRows: "one row lists the shares of a holder",
       touches: (context, fields, operation) => touchesOf(namedBy(scopeOf(context), fields.get("path")), operation),
     },
@@ -81,7 +70,7 @@ export function sharesPath(services: ShareServices): SystemPath {
           const { holder, stored } = lookUp(scopeOf(context), named);
           const share = stored.at(-1);
           return named && holder && share
-            ? { kind: "data", data: shareBody(named.mount, share, holder) }
+            ? { kind: "data", data: shareBody(scopeOf(context), named.mount, share, holder) }
             : { kind: "not-found" };
         },
       },
@@ -91,7 +80,14 @@ export function sharesPath(services: ShareServices): SystemPath {
       },
       update: {
         summary: "Share a folder, or name an approver of its changes.",
-        handler: (context, fields) => putShare(services, context, fields),
+        handler: (context, fields) => {
+          requireShares(services, context);
+          return putShare(services, context, requireNamed(scopeOf(context), fields.get("path")), {
+            askedMs: expiryOf(fields, context.nowMs, "share")?.atMs,
+            endText: fields.get("expiration")?.asString(),
+            merges: fields.get("merge"),
+          });
+        },
       },
       delete: {
         summary: "End a share.",
@@ -121,8 +117,8 @@ async function listShares(
   const { transaction: tx } = context;
   if (services.clusterVersion.of(tx) < SHARES) return { kind: "not-found" };
   const scope = { services, tx };
-  const holder = fields.get("find") === "" ? undefined : findHolder(scope, fields.get("find"));
   const [from, to] = [folderAt(scope, fields.get("path")), folderAt(scope, fields.get("destination"))];
+  const holder = fields.get("find") === "" ? undefined : await searchHolder(scope, fields.get("find"), from);
   const name = fields.get("name");
   const mover = (only?: "lasting") =>
     only ? lastingAcl(services, tx, context.bearer) : services.policies.aclOf(tx, context.token, "read");
@@ -130,6 +126,7 @@ async function listShares(
     to && { from: { ...from, folder: from.folder + name }, to: name ? { ...to, folder: to.folder.slice(0, -1) } : to };
   const data = {
     ...(await shareList(scope, fields.get("path"))),
+    former_approvers: await formerApprovers(scope, fields.get("path")),
     ...(holder && { found: { ...holderBody(holder), shares: services.shares.of(tx, holder).length } }),
     ...(ends && {
       obstacles: (await judgeMove(services, tx, mover, ends)).obstacles.map(({ text }) => text),
@@ -140,76 +137,9 @@ async function listShares(
   return { kind: "data", data };
 }
 
-async function putShare(
-  services: ShareServices,
-  context: SystemContext,
-  fields: Fields<typeof FIELDS>,
-): Promise<LogicalResponse> {
-  const { transaction: tx, nowMs } = context;
-  requireShares(services, context);
-  const named = requireNamed({ services, tx }, fields.get("path"));
-  const { mount, folder, role } = named;
-  const refusal = whyUnshareable(named);
-  if (refusal !== undefined) throw invalid(`the folder cannot be shared: ${refusal}`);
-  const askedMs = expiryOf(fields, nowMs, "share")?.atMs;
-  const { bounds, untilMs = Infinity, ...origin } = await requireGiver(services, context, named);
-  const { holder, stored } = lookUp({ services, tx }, named);
-  if (holder === undefined || holder.state === "deleted") throw refused(noHolder(named));
-  await requireOtherNames(services, context, named, { holder, operation: "update" });
-  const { kind, id, name } = holder;
-  if (role === "approver" && (askedMs !== undefined || kind === "policy"))
-    throw invalid("an approver is a person or a group, and has no end");
-  const end = role === "approver" ? {} : endOf(askedMs, { bounds, endMs: untilMs }, stored.at(-1));
-  const share = { mountUuid: mount.entry.uuid, folder, role, holder: { kind, id, name }, origin };
-  for (const each of stored) services.shares.delete(tx, each);
-  services.shares.put(tx, { ...share, ...end, endText: fields.get("expiration")?.asString() });
-  if (end.endMs === undefined || end.endMs === askedMs) return { kind: "empty" };
-  const warning = `The share ends at ${formatTimestamp(end.endMs)}, because the access of this token has an end.`;
-  return { kind: "empty", warnings: [warning] };
-}
-
-/** A share ends with the timed access of its giver, unless the holder has had it for at least as long. */
-function endOf(askedMs: number | undefined, { bounds, endMs = Infinity }: End, stored?: Share): End {
-  if (bounds === undefined && endMs === Infinity) return { endMs: askedMs };
-  const ownMs = Math.min(askedMs ?? Infinity, endMs, ...(bounds ?? []).map((bound) => bound.endMs));
-  if (stored === undefined || (stored.endMs ?? Infinity) < ownMs) return { endMs: ownMs, bounds };
-  return { endMs: (stored.endMs ?? Infinity) < (askedMs ?? Infinity) ? stored.endMs : askedMs, bounds: stored.bounds };
-}
-
 /** Throws `LogicalError` while a member would ignore shares. */
 export function requireShares({ clusterVersion }: ShareServices, { transaction }: SystemContext): void {
   requireClusterVersion({ clusterVersion: () => clusterVersion.of(transaction) }, SHARES, "a share");
-}
-
-/** The first segment with a role ends the folder, so no name of a holder leads out of the folder that a rule has granted. */
-function namedBy(scope: Scope, path: string): Named | undefined {
-  const match = ROLE_SEGMENT.exec(path);
-  const place = match && folderAt(scope, path.slice(0, match.index));
-  return place
-    ? { ...place, role: match[1] as Share["role"], name: path.slice(match.index + match[0].length) }
-    : undefined;
-}
-
-function requireNamed(scope: Scope, path: string): Named {
-  const named = namedBy(scope, path);
-  if (named !== undefined) return named;
-  throw refused(
-    "the path must have a folder of a KV engine, a role and a holder, as sys/shares/secret/shop/viewer:ann has",
-  );
-}
-
-/** Returns the rows of a share, the one that ends last at the end. */
-function lookUp(
-  scope: Scope,
-  named: Named | undefined,
-): { holder: CurrentHolder | undefined; stored: readonly Share[] } {
-  const holder = named && findHolder(scope, named.name);
-  const all = holder?.ids.flatMap((id) => scope.services.shares.of(scope.tx, { kind: holder.kind, id })) ?? [];
-  const own = all.filter(
-    ({ mountUuid, folder, role }) =>
-      mountUuid === named?.mount.entry.uuid && folder === named.folder && role === named.role,
-  );
-  return { holder, stored: own.map((share) => scope.services.shares.withOrigin(scope.tx, share)).sort(byEnd) };
 }
 
 /** A client meets its own gates on all that it gives. */
@@ -218,8 +148,4 @@ function touchesOf(named: Named | undefined, asked: Operation): readonly Touch[]
   return (named && gives ? sectionsOf(named, named.role) : []).flatMap(({ path, operations }) =>
     operations.map((operation) => ({ operation, path: `${path}*` })),
   );
-}
-
-function noHolder({ name }: Named): string {
-  return `no person, group or policy of this namespace is named ${JSON.stringify(name)}`;
 }

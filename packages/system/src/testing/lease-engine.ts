@@ -9,6 +9,7 @@ import {
   definePath,
   type HeldLease,
   type JobKind,
+  type RevokeContext,
   type RowReader,
   refused,
 } from "@strongroom/logical";
@@ -26,6 +27,8 @@ export class OutsideWorld {
   readonly asked: string[] = [];
   /** While true, removals fail. */
   failing = false;
+  /** While set, each removal warns with this text. */
+  warning: string | undefined;
   /** While set, removals wait for it. */
   hold: Promise<void> | undefined;
   /** The highest number of concurrent removals. */
@@ -118,7 +121,10 @@ export function leaseEngine(world: OutsideWorld): BackendFactory {
         ...(options.get("effect") === "none"
           ? {}
           : {
-              revoke: (_context: unknown, lease: HeldLease) => world.undo(lease.internal["credential"] as string),
+              revoke(context: RevokeContext, lease: HeldLease) {
+                if (world.warning !== undefined) context.warn(world.warning);
+                return world.undo(lease.internal["credential"] as string);
+              },
               laneOf: (lease: HeldLease) => lease.path,
             }),
       }),

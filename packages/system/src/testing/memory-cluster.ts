@@ -105,13 +105,13 @@ export class MemoryCluster {
       kdf: PLAIN_KDF,
       background: false,
       ...rest,
-      ...(backups && { backups: backups(this.store) }),
       store: this.store,
       workers: this.workers,
       members: () => this.nodes,
     };
-    this.leader = new TestNode(all, { ...options, seed });
-    const follower = role && new TestNode(all, { ...options, seed: seed + 1, background: false });
+    const host = () => backups && { backups: backups(this.store) };
+    this.leader = new TestNode(all, { ...options, ...host(), seed });
+    const follower = role && new TestNode(all, { ...options, ...host(), seed: seed + 1, background: false });
     if (follower === undefined) this.nodes = [this.leader];
     else this.nodes = role === "leader" ? [this.leader, follower] : [follower, this.leader];
     [this.node] = this.nodes;

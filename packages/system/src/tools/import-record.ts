@@ -52,7 +52,7 @@ export function importRecordPaths({ namespaceKeys }: Pick<CoreServices, "namespa
     }),
     defineSystemPath({
       pattern: "import-record/:part",
-      effect: { class: "setting", loss: "none" },
+      effect: "setting",
       access: "sudo",
       fields: {
         part: { type: "string", description: "The name of the part." },

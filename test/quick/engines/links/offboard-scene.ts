@@ -14,9 +14,10 @@ const STAFF =
   rule("plain/*", "read");
 
 export type List = readonly Body[];
-interface Report extends Record<"logins" | "tokens" | "leases" | "standing" | "secrets", List> {
+interface Report extends Record<"logins" | "tokens" | "leases" | "standing" | "secrets" | "review", List> {
   readonly clean?: boolean;
   readonly problems: readonly string[];
+  readonly not_searched: readonly string[];
   readonly verdict: Body;
 }
 

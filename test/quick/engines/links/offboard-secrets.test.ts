@@ -93,7 +93,7 @@ describe("the secrets that a client knows", () => {
     expect(await due()).toEqual(paths);
   });
 
-  it("are never rotated through its webhook, nor through one without an owner, which is not clean", async () => {
+  it("are never rotated through its webhook, nor through one without an owner", async () => {
     await start(8);
     const rotation = { period: "720h", key: "password", webhook_url };
     await world.put("old", { password: "old" });
@@ -110,6 +110,6 @@ describe("the secrets that a client knows", () => {
       "secret/data/db due its webhook is the client's",
       "secret/data/old due the webhook secret/rotation/old has no owner",
     ]);
-    expect(report).toMatchObject({ clean: false, problems: [expect.stringContaining("rotation/old has no owner")] });
+    expect(column(report.review, "kind", "name")).toContain("webhook secret/rotation/old");
   });
 });

@@ -95,7 +95,7 @@ describe("offboarding a person", () => {
     const report = await offboard("mia");
     expect(await Promise.all([child, orphan, second].map((each) => works(each ?? {})))).toEqual([false, false, false]);
     expect(await due()).toEqual(["secret/data/app/a", "secret/data/db"]);
-    expect(report).toMatchObject({ clean: false, problems: [expect.stringMatching(/^batch tokens .* may be valid/)] });
+    expect(column(report.review, "kind")).toContain("batch tokens");
   });
 
   it("knows what her link of an earlier release has sent, also after it is deleted", async () => {
@@ -138,7 +138,7 @@ describe("offboarding a person", () => {
     expect(outcome).toBe("true permission_denied: permission denied");
   });
 
-  it("is not clean while a member's audit records cannot be searched", async () => {
+  it("ends the access while a member's audit records cannot be searched, and names that gap", async () => {
     await start();
     const mia = await login("mia");
     const { dependencies } = world.node;
@@ -147,11 +147,9 @@ describe("offboarding a person", () => {
     const page = { requests: [], more: false, gaps, namesTokens: true } as const;
     const away = members.map((member) => ({ ...member, search: async () => page }));
     const core = world.node.openCore({ auditMembers: async () => [...members, ...away] });
-    const problems = ["the audit search is incomplete: node-2: it does not answer"];
     expect(await offboard("mia", {}, { core })).toMatchObject({
-      clean: false,
-      problems,
-      verdict: { answer: "unknown", reasons: problems },
+      verdict: { answer: "yes" },
+      not_searched: ["node-2: it does not answer"],
     });
     expect(await works(mia)).toBe(false);
   });
@@ -174,7 +172,7 @@ describe("a client that is partly deleted", () => {
     return column(requests, "person");
   }
 
-  it("is not clean while its user can log in with a new entity", async () => {
+  it("has not ended while its user can log in with a new entity", async () => {
     await start();
     const mia = await login("mia");
     await read(mia, "secret/data/db");
@@ -239,9 +237,7 @@ describe("offboarding a role or a token", () => {
     expect(logins).toEqual([{ kind: "role", name: "auth/approle/role/ci", state: "deleted" }]);
     expect(await Promise.all(tokens.map(works))).toEqual([false, true, false, true]);
     expect(await world.read("auth/approle/role/ci")).toBeUndefined();
-    // The other role may have required a secret ID at its logins.
-    expect((await offboard("auth/approle/role/ci")).verdict["answer"]).toBe("unknown");
-    expect((await offboard("auth/approle/role/ci", { accept: "unowned-tokens/" })).clean).toBe(true);
+    expect((await offboard("auth/approle/role/ci")).clean).toBe(true);
   });
 
   it("finds the orphans, the webhook and the reads of a token that is already gone", async () => {
@@ -283,7 +279,7 @@ describe("offboarding a role or a token", () => {
     expect(await works(first)).toBe(true);
   });
 
-  it("is clean when it is repeated after a failure of any commit", async () => {
+  it("ends the access when it is repeated after a failure of any commit", async () => {
     for (let failing = 1, isDone = false; !isDone; failing++) {
       await start();
       await world.write("secret/rotation/db", { period: "720h", key: "password" });
@@ -299,7 +295,7 @@ describe("offboarding a role or a token", () => {
           ? Promise.reject(new Error("the node has died"))
           : commit(draft, options);
       isDone = await offboard(mia.accessor, { rotate: true }).then(
-        ({ clean }) => clean === true,
+        ({ clean, secrets }) => clean === true && secrets.some(({ state }) => state === "rotated"),
         () => false,
       );
       store.commit = commit;
@@ -329,11 +325,11 @@ describe("offboarding in a namespace", () => {
     await grant("sys/offboard/*", "update");
     await expect(offboard("mia", {}, admin)).rejects.toThrow("permission denied");
     await grant("sys/offboard/*", "sudo");
-    expect((await offboard("mia", {}, admin)).problems).toEqual([expect.stringContaining("sys/audit-tail")]);
+    expect((await offboard("mia", {}, admin)).not_searched).toEqual([expect.stringContaining("sys/audit-tail")]);
     expect(await works(mia)).toBe(false);
     await grant("sys/audit-tail", "read", "sudo");
-    expect((await offboard("mia", { rotate: true }, admin)).problems).toEqual([
-      expect.stringMatching(/^secret\/data\/db could not be rotated: permission denied/),
+    expect(column((await offboard("mia", { rotate: true }, admin)).secrets, "detail")).toEqual([
+      expect.stringMatching(/^not rotated: permission denied/),
     ]);
     expect(await due()).toEqual(["team/secret/data/db"]);
     await grant("secret/*", "update");
@@ -350,7 +346,7 @@ describe("offboarding in a namespace", () => {
     expect(await works(above)).toBe(true);
   });
 
-  it("is not clean while a namespace below is sealed", async () => {
+  it("has not ended while a namespace below is sealed", async () => {
     await start();
     await login("mia");
     await world.write("sys/namespaces/team", { seal: 'seal "shamir" { shares = 1\n threshold = 1 }' });
@@ -358,11 +354,11 @@ describe("offboarding in a namespace", () => {
     await expect(offboard("team/userpass-mia")).rejects.toThrow("sealed");
   });
 
-  it("ends the access in a locked namespace, and is not clean", async () => {
+  it("ends the access in a locked namespace, whose secrets it cannot search", async () => {
     await start(9, team);
     const mia = await login("mia", team);
     const locked = await world.write("sys/namespaces/api-lock/lock/team");
-    expect((await offboard("team/userpass-mia")).problems).toEqual([expect.stringContaining("team/ is locked")]);
+    expect((await offboard("team/userpass-mia")).not_searched).toEqual([expect.stringContaining("team/ is locked")]);
     await world.write("sys/namespaces/api-lock/unlock/team", { unlock_key: locked?.["unlock_key"] });
     expect(await works(mia)).toBe(false);
   });

@@ -14,6 +14,7 @@ import { INVITATION_STEPS } from "./invitations.ts";
 import { LEASE_STEPS } from "./leases.ts";
 import { MEMBERSHIP_STEPS } from "./memberships.ts";
 import { MERGE_STEPS } from "./merges.ts";
+import { MOVE_STEPS } from "./moves.ts";
 import { NOTICE_STEPS } from "./notices.ts";
 import { OFFBOARDING_STEPS } from "./offboarding.ts";
 import { ENABLE_ENTITY, PEOPLE_STEPS } from "./people.ts";
@@ -72,8 +73,9 @@ const SHARING: readonly (readonly Group[])[] = [
   [SHARING_STEPS, PEOPLE_STEPS, MERGE_STEPS, MEMBERSHIP_STEPS, READ_STEPS, MORE_TIME],
 ];
 
-/** Consecutive seeds take the themes in turn. Those that end in 5 share folders. */
+/** Consecutive seeds take the themes in turn. Those that end in 5 share folders, and one in twenty moves secrets. */
 export function mixOf(seed: number): Mix {
+  if (seed % 20 === 17) return { theme: [MOVE_STEPS], groups: [MOVE_STEPS], kinds: [...CLUSTER_STEPS, ...MOVE_STEPS] };
   const sharing = seed % 10 === 5 ? SHARING[Math.floor(seed / 10) % SHARING.length] : undefined;
   if (sharing) return { theme: sharing, groups: sharing, kinds: [...ALWAYS, ...sharing.flat()] };
   const random = new SeededRandom(seed);

@@ -1,6 +1,7 @@
 /** Steps that offboard a person or a role. */
 
 import fc from "fast-check";
+import { judgeEnded } from "../oracles/ended.ts";
 import { judgeExposure } from "../oracles/traced.ts";
 import { endOfLife, refusalOf } from "../rules/access.ts";
 import { lineOf, sponsorsOf } from "../rules/origin.ts";
@@ -9,8 +10,8 @@ import { Violation } from "../violation.ts";
 import type { World } from "../world.ts";
 import { gateOfficer } from "./administration.ts";
 import { Deliveries } from "./deliveries.ts";
-import { APP_ROLE, logInWith } from "./secret-ids.ts";
-import { defineStep, KEYS, PERSON, placeIsOpen, type StepKind } from "./step.ts";
+import { APP_ROLE } from "./secret-ids.ts";
+import { defineStep, KEYS, PERSON, placeIsOpen, type StepKind, USERS } from "./step.ts";
 import { endAccess, tokenIn } from "./tokens.ts";
 
 interface Offboarding {
@@ -26,7 +27,8 @@ interface Offboarding {
 interface Report {
   readonly clean: boolean;
   readonly problems: readonly string[];
-  readonly secrets: readonly { readonly path: string; readonly state: string }[];
+  readonly secrets: readonly { readonly path: string; readonly state: string; readonly detail: string }[];
+  readonly review: readonly { readonly kind: string; readonly name: string }[];
 }
 
 export const OFFBOARDING_STEPS: readonly StepKind[] = [
@@ -54,7 +56,8 @@ async function offboard(world: World, offboarding: Offboarding): Promise<void> {
     lineOf(token).some((each) => (isRole ? each.role === client : each.entity === entity));
   const fate = isRole ? "keep" : offboarding.fate;
   const report = await send(world, isRole ? client : (entity?.id ?? ""), { ...offboarding, fate });
-  const hasOtherLogin = judgeOtherLogins(state, { report, client, isLeavers });
+  if (state.inviters.some(isLeavers) && !report.review.some(({ name }) => name.includes("auth/userpass/users/")))
+    throw new Violation("the leaver may know the password of a guest, but the report lists no user");
 
   // The logins with a leaver's secret ID outlast that secret ID.
   const isSponsored = (token: Token): boolean => sponsorsOf(token).some(isLeavers);
@@ -78,39 +81,18 @@ async function offboard(world: World, offboarding: Offboarding): Promise<void> {
   if (isRole && !keepsRole) deleteRole(world, client);
 
   if (report.clean) {
-    if (fate === "keep" && logins.length > 0)
-      throw new Violation("the offboarding is clean, but a login with a secret ID of the leaver works");
-    for (const secretId of secretIds) {
-      if ((await logInWith(world, secretId)).result === undefined) continue;
-      throw new Violation(
-        `the offboarding is clean, but a secret ID ${isRole ? "of the role" : "of the leaver"} logs in`,
-      );
-    }
-    if (isRole && (await world.ask("read", world.home + client)).result?.kind === "data")
-      throw new Violation("the offboarding is clean, but the role exists");
-    tally.reached("an offboarding is clean");
-  } else if (keepsRole) tally.reached("a gate prevents a clean offboarding");
+    const owns = (token: Token): boolean => ends(token) || (fate !== "adopt" && isSponsored(token));
+    const users = isRole ? [] : USERS.filter((user) => state.entities.get(user) === entity);
+    await judgeEnded(world, { owns, secretIds, users, role: isRole ? client : undefined });
+    tally.reached("an offboarding ends the access");
+  } else if (keepsRole) tally.reached("a gate keeps the access from ending");
   else if (secretIds.some((each) => state.secretIds.includes(each)))
-    tally.reached("a secret ID prevents a clean offboarding");
-  // A rotation can fail, a namespace below can be closed, and a login can have left a wrapping token.
-  else if (!rotate && !hasOtherLogin && state.locked.size + state.sealed.size + leftOver.length === 0)
-    throw new Violation(`nothing is left, but the offboarding is not clean: ${report.problems.join("; ")}`);
+    tally.reached("a secret ID keeps the access from ending");
+  // A namespace below can be sealed, and a login can have left a wrapping token.
+  else if (state.sealed.size + leftOver.length === 0)
+    throw new Violation(`nothing is left, but the offboarding has not ended: ${report.problems.join("; ")}`);
 
   await judgeSecrets(world, { report, rotate, isLeavers });
-}
-
-/** Returns true if the leaver may be able to log in as another entity. */
-function judgeOtherLogins(
-  state: State,
-  { report, client, isLeavers }: { report: Report; client: string; isLeavers: (token: Token) => boolean },
-): boolean {
-  const hasInvited = state.inviters.some(isLeavers);
-  if (hasInvited && report.clean)
-    throw new Violation("the offboarding is clean, but the leaver may know the password of a guest");
-  // A merge keeps one alias of an auth method, so the other user now logs in as a new entity.
-  const isDetached = ({ user }: Token): boolean =>
-    user !== undefined && state.entities.get(user) !== state.entities.get(client);
-  return hasInvited || (!state.roles.has(client) && state.tokens.filter(isLeavers).some(isDetached));
 }
 
 async function send(world: World, client: string, { rotate, gated, fate }: Offboarding): Promise<Report> {
@@ -118,9 +100,7 @@ async function send(world: World, client: string, { rotate, gated, fate }: Offbo
   const gate = gated && (gated === "deletion" ? home + client : world.secret("*", "rotate"));
   // This caller waits at gates, so the server could hold a step.
   const caller = gate && { token: (await gateOfficer(world, gate)).officer, headers: {} };
-  // Each step that moves a secret deletes it at its new path. After a copy and a move, a follower is doubted too.
-  const accept = ["secret/", "followers/"].map((mount) => (world.place + mount).slice(home.length)).join();
-  const body = { rotate, accept, destroy_secret_ids: fate === "destroy", adopt_secret_ids: fate === "adopt" };
+  const body = { rotate, destroy_secret_ids: fate === "destroy", adopt_secret_ids: fate === "adopt" };
   const request = world.ask("update", `${home}sys/offboard/${client}`, { ...caller, body });
   const { result, data, text } = await cluster.sweepDuring(request);
   if (result === undefined) throw new Violation(`the offboarding fails: ${text}`);
@@ -154,9 +134,9 @@ async function judgeSecrets(
   for (const key of known.length === 0 ? [] : KEYS) {
     const [path, recipient] = [world.secret(key), state.standing.get(world.secret(key, "rotation"))];
     if ((await judgeExposure(world, path, known)) === undefined) continue;
-    const reported = report.secrets.find((each) => world.home + each.path === path)?.state;
+    const { state: reported, detail } = report.secrets.find((each) => world.home + each.path === path) ?? {};
     if (reported !== "due") throw new Violation(`a leaver knows ${path}, but the report says ${reported ?? "nothing"}`);
-    if (rotate && report.clean && recipient && !refusalOf(state, { way: "webhook", recipient, path }))
-      throw new Violation(`the offboarding is clean, but has not rotated ${path}`);
+    if (rotate && report.clean && detail === "" && recipient && !refusalOf(state, { way: "webhook", recipient, path }))
+      throw new Violation(`the offboarding has not rotated ${path}, and gives no reason`);
   }
 }

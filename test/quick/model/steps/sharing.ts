@@ -149,7 +149,7 @@ export const SHARING_STEPS: readonly StepKind[] = [
       };
       state.tokens.push(token);
       world.part(Slots).tokens.set(slot, token);
-      replace(world, [], { folder: at, role: "viewer", holder: policies[0] ?? "", endMs: expiresMs });
+      replace(world, [], { folder: at, role: "viewer", holder: policies[0] ?? "", endMs: Infinity });
     },
   }),
   defineStep("switch approval", {

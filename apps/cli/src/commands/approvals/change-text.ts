@@ -1,16 +1,27 @@
 /** What a held write would change, as text. The requester chose its words, so control characters are escaped. */
-import type { Change, ChangeEntry, PolicyChange } from "@strongroom/sharing/responses";
+import type { Change, ChangeEntry, HeldRequest, PolicyChange } from "@strongroom/sharing/responses";
 import { escapedTable } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 import { changesText } from "../policy/holders.ts";
 import { changedLines, printable } from "../policy/version-diff.ts";
+import { effectText } from "./effect-text.ts";
 
-/** Returns paragraphs, each after an empty line. */
+const OUTDATED = "The object has changed since the approval. The request needs new approvals.\n";
+
+/** Returns paragraphs, each after an empty line. The secrets of a request replace the entries of its change. */
+export function requestText({ change, effect, request_operation: operation = "" }: HeldRequest): string {
+  if (!change) return effect?.secrets.length ? effectText(effect) : "";
+  const hasSecrets = effect?.secrets.some(({ keys }) => keys !== null || change.entries === null);
+  if (effect === undefined || !hasSecrets) return changeText(change, operation);
+  return `${change.outdated ? `\n${OUTDATED}` : ""}${effectText(effect)}\nChange ID: ${change.id}\n`;
+}
+
+/** Describes a write by its fields. A server of release 0.6.0 describes the keys of a secret in this way too. */
 export function changeText(change: Change, operation: string): string {
   const { id, outdated, entries, has_values: hasValues, policy } = change;
   const showsValues = entries?.some((entry) => "before" in entry || "after" in entry) === true;
   const paragraphs = [
-    outdated ? "The object has changed since the approval. The request needs new approvals.\n" : "",
+    outdated ? OUTDATED : "",
     summaryOf(change, operation),
     entries?.length ? entriesTable(entries, showsValues) : "",
     entries?.some(({ kind }) => kind === "written")

@@ -3,7 +3,7 @@ import type { Commands } from "../../command.ts";
 export const APPROVAL_COMMANDS: Commands = {
   "approvals approve": {
     summary: "Approve a request",
-    load: async () => (await import("./one-request.ts")).approvalsApprove,
+    load: async () => (await import("./approve.ts")).approvalsApprove,
   },
   "approvals list": {
     summary: "List the requests that wait for approval",

@@ -5,7 +5,7 @@ import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { COLUMNS, rowOf } from "./request-text.ts";
 
 export const approvalsList: Command = defineApiCommand({
-  description: `Lists the requests that wait for your approval, oldest first, with every parameter that is not a secret.
+  description: `Lists the requests that wait for your approval, oldest first. It shows the secrets and keys that a request changes, or every parameter that is not a secret.
 
   strongroom approvals list
   strongroom approvals list -mine`,

@@ -12,11 +12,6 @@ const OWN_FLAGS = {
     kind: "switch",
     help: "Print the old and new values of a secret that you may read. This is audited as a read.",
   },
-  "change-id": {
-    kind: "string",
-    value: "ID",
-    help: "The change ID that approvals show has printed. The approval fails if the object has changed since.",
-  },
 } as const;
 
 function command(path: string, description: string, own?: keyof typeof OWN_FLAGS): Command {
@@ -26,11 +21,10 @@ function command(path: string, description: string, own?: keyof typeof OWN_FLAGS
     flags: { ...FORMAT_FLAG, ...((own ? { [own]: OWN_FLAGS[own] } : {}) as typeof OWN_FLAGS) },
     async run(context, { connect, flags, format, positional: [id = ""] }) {
       const api = connect({ wrapTtl: undefined });
-      const fields = { reason: flags.reason, values: flags.values || undefined, change_id: flags["change-id"] };
+      const fields = { reason: flags.reason, values: flags.values || undefined };
       const response = await api.call(about(path, id, fields));
       const held = heldRequestOf(response);
-      const { change, request_operation: operation = "" } = held;
-      const changes = change ? (await import("./change-text.ts")).changeText(change, operation) : "";
+      const changes = held.ended ? "" : (await import("./change-text.ts")).requestText(held);
       return print(context, format, { body: response.json ?? {}, table: () => detailsOf(held) + changes });
     },
   });
@@ -38,18 +32,10 @@ function command(path: string, description: string, own?: keyof typeof OWN_FLAGS
 
 export const approvalsShow: Command = command(
   "sys/control-group/request",
-  `Shows a request to its requester and its approvers: its state, its approvals, and every parameter that is not a secret. For a write it lists the keys or fields that change, and for a policy who gains and loses.
+  `Shows a request to its requester and its approvers: its state, its approvals, and every parameter that is not a secret. For a write it lists the secrets and keys, or the fields, that change, and for a policy who gains and loses. For a change that was applied it lists the new versions.
 
   strongroom approvals show ID`,
   "values",
-);
-
-export const approvalsApprove: Command = command(
-  "sys/control-group/authorize",
-  `Approves a request. Your entity must be in a group that the request names, and your token needs update on sys/control-group/authorize.
-
-  strongroom approvals approve ID`,
-  "change-id",
 );
 
 export const approvalsRefuse: Command = command(

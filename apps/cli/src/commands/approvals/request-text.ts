@@ -1,28 +1,30 @@
 /** Requests for approval as text. Other clients chose their words, so control characters are escaped. */
 import { formatDuration } from "@strongroom/runtime";
-import type { HeldRequest } from "@strongroom/sharing/responses";
+import type { AppliedSecret, HeldRequest } from "@strongroom/sharing/responses";
 import { nameOf } from "../../http/held-request.ts";
 import { table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
+import { effectLine } from "./effect-text.ts";
 
 export const COLUMNS: readonly string[] = ["ID", "State", "Requester", "Request", "Reason", "Details"];
 
 export function rowOf(held: HeldRequest): readonly string[] {
   const { id, reason, obstacle, ended } = held;
   const why = obstacle ?? (ended?.entity_id === "" ? ended.reason : undefined);
-  const state = (held.outdated ?? held.change?.outdated) ? "needs new approvals" : held.state;
-  return [id, why ? "cannot run" : state, requesterOf(held), subjectOf(held), reason, why ?? parametersOf(held)].map(
-    withoutControls,
-  );
+  const state = why ? "cannot run" : stateOf(held);
+  return [id, state, requesterOf(held), subjectOf(held), reason, why ?? summaryOf(held)].map(withoutControls);
 }
 
 export function detailsOf(held: HeldRequest): string {
   const { ended } = held;
-  const cells = rowOf(held);
+  // A table of its own has the secrets.
+  const hasKeys = ended === null && held.effect?.secrets.some(({ keys }) => keys !== null) === true;
+  const cells = rowOf(held).slice(0, hasKeys ? -1 : undefined);
   const more = [
     ["Approved by", held.authorizations.map(nameOf).join(", ")],
     ["Needs", held.needs],
     ["Waits for", held.waits_for ?? ""],
+    ["Applied by", held.apply_on_approval && ended === null ? "the last approval" : ""],
     ended === null
       ? ["Expires", held.expire_time]
       : ["Ended by", ended.entity_id && [nameOf(ended), ended.reason].filter(Boolean).join(": ")],
@@ -34,12 +36,17 @@ export function detailsOf(held: HeldRequest): string {
   );
 }
 
+function stateOf({ state, outdated, change, applied }: HeldRequest): string {
+  if (applied !== undefined) return "applied";
+  return (outdated ?? change?.outdated) ? "needs new approvals" : state;
+}
+
 function requesterOf({ request_entity: { id, name, alias_names, created_by } }: HeldRequest): string {
   const requester = nameOf({ entity_id: id, entity_name: name, alias_names });
   return created_by ? `${requester}, with a token from ${created_by.join(", ")}` : requester;
 }
 
-function subjectOf({
+export function subjectOf({
   group,
   secret,
   request_operation: operation,
@@ -51,7 +58,13 @@ function subjectOf({
     : `join ${group.name} for ${formatDuration(Number(data?.["ttl"]))}`;
 }
 
-function parametersOf({ group, secret, request_data: data }: HeldRequest): string {
+function summaryOf({ group, secret, effect, applied, request_data: data }: HeldRequest): string {
+  if (applied !== undefined) return applied.map(appliedText).join("; ");
+  if (effect?.secrets.some(({ keys }) => keys !== null)) return effectLine(effect, secret?.name ?? "");
   if (secret?.keys?.length) return `keys: ${secret.keys.join(", ")}`;
   return group !== undefined || data === null || Object.keys(data).length === 0 ? "" : JSON.stringify(data);
+}
+
+function appliedText({ name, version, warnings = [] }: AppliedSecret): string {
+  return [`${name} version ${version}`, ...warnings.map((warning) => `(${warning})`)].join(" ");
 }

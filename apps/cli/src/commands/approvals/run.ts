@@ -1,4 +1,4 @@
-import { about, heldRequestOf, waitForDecision } from "../../http/held-request.ts";
+import { about, appliedBody, heldRequestOf, waitForDecision } from "../../http/held-request.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { printDone } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
@@ -19,7 +19,8 @@ export const approvalsRun: Command = defineApiCommand({
     const api = connect();
     if (flags.wait) {
       const held = heldRequestOf(await api.call({ ...about("sys/control-group/request", id), preflight: true }));
-      await waitForDecision(api, held, (line) => context.terminal.error(`${line}\n`));
+      const { applied } = await waitForDecision(api, held, (line) => context.terminal.error(`${line}\n`));
+      if (applied && held.apply_on_approval) return printSecret(context, format, appliedBody(applied), flags.field);
     }
     const { json, text } = await api.call({ ...about("sys/approvals/run", id), anyContent: true });
     if (json !== undefined) return printSecret(context, format, json, flags.field);

@@ -13,9 +13,11 @@ type Message =
 export const approvalsWatch: Command = defineApiCommand({
   description: `Prints the open requests that you may approve, and then each new and each ended one. It reconnects by itself, and then prints the open requests again.
 
-  strongroom approvals watch`,
+  strongroom approvals watch
+  strongroom approvals watch -mine`,
   flags: {
     ...STREAM_FORMAT_FLAG,
+    mine: { kind: "switch", help: "Follow your own requests instead, and print each with its result." },
     count: { kind: "integer", value: "N", help: "Exit after this many messages." },
   },
   async run(context, { flags, readConnection }) {
@@ -23,7 +25,11 @@ export const approvalsWatch: Command = defineApiCommand({
     let left = flags.count ?? Number.POSITIVE_INFINITY;
     if (left < 1) throw new LocalError("-count must be at least 1.");
     const output = new StreamOutput(context.terminal);
-    const request = { method: "GET", path: "sys/approvals/watch" } as const;
+    const request = {
+      method: "GET",
+      path: "sys/approvals/watch",
+      ...(flags.mine && { query: { mine: "true" } }),
+    } as const;
     for await (const line of reconnectingLines(readConnection(), () => request, output.progress)) {
       const message = parseMessage<Message>(line);
       if (message.type === "bookmark") continue;

@@ -11,7 +11,13 @@ export interface SearchPrinter {
   end(result: SearchEnd): string;
 }
 
+/** Another path of the one secret that was searched for. */
+export interface RelatedPath extends Readonly<Record<"path" | "name" | "time", string>> {
+  readonly kind: keyof typeof RELATIONS;
+}
+
 export interface SearchEnd {
+  readonly related?: readonly RelatedPath[];
   readonly isEmpty: boolean;
   readonly more: boolean;
   readonly gaps: readonly SearchGap[];
@@ -38,8 +44,15 @@ const CSV_COLUMNS = [
   "person",
   "person_id",
   "created",
+  "recorded_path",
 ] as const;
 const TABLE_HEADER = ["Time", "Client", "Token", "Parent", "Role", "Person", "Address", "Operation", "Path", "Result"];
+const RELATIONS = {
+  moved_from: "The secret was moved from",
+  copied_from: "The secret was copied from",
+  copied_to: "The secret was copied to",
+  moved_to: "A secret at this path was moved to",
+};
 const JSON_START = '{"requests":[';
 
 export const SEARCH_PRINTERS: ReadonlyMap<string, SearchPrinter> = new Map<string, SearchPrinter>([
@@ -58,8 +71,8 @@ export const SEARCH_PRINTERS: ReadonlyMap<string, SearchPrinter> = new Map<strin
     {
       page: (requests, isFirst) =>
         `${isFirst ? JSON_START : ","}\n${requests.map((found) => jsonOf({ ...found, name: undefined })).join(",\n")}`,
-      end: ({ isEmpty, more, gaps, verdict }) =>
-        `${isEmpty ? JSON_START : "\n"}],"more":${more},"complete":${verdict.answer === "yes"},"gaps":${jsonOf(gaps)},"verdict":${jsonOf(verdict)}}\n`,
+      end: ({ isEmpty, more, gaps, verdict, related }) =>
+        `${isEmpty ? JSON_START : "\n"}],"more":${more},"complete":${verdict.answer === "yes"},"gaps":${jsonOf(gaps)},"verdict":${jsonOf(verdict)}${related ? `,"related":${jsonOf(related)}` : ""}}\n`,
     },
   ],
   [
@@ -71,6 +84,10 @@ export const SEARCH_PRINTERS: ReadonlyMap<string, SearchPrinter> = new Map<strin
   ],
 ]);
 
+export function relatedLine({ kind, name, time }: RelatedPath): string {
+  return `${withoutControls(`${RELATIONS[kind]} ${name} at ${time}`)}.\n`;
+}
+
 function jsonOf(value: object): string {
   return withoutControls(JSON.stringify(value));
 }
@@ -80,6 +97,7 @@ function tableRow(found: FoundRequest): string[] {
   const outcome = [
     result === "error" ? `error: ${error}` : result,
     version > 0 && `version ${version}`,
+    found.recorded_path && `at ${found.recorded_path}`,
     via && `via ${via}`,
     found.created && `created ${found.created}`,
   ];
@@ -101,5 +119,5 @@ function tableRow(found: FoundRequest): string[] {
 /** A quoted cell keeps its line breaks and tabs. Other controls could command a terminal. */
 function csvRow(found: FoundRequest): string {
   const shown = (text: string): string => text.replaceAll(/[^\t\r\n]+/g, withoutControls);
-  return csvLine(CSV_COLUMNS.map((name) => (name === "version" ? found.version || "" : shown(found[name]))));
+  return csvLine(CSV_COLUMNS.map((name) => (name === "version" ? found.version || "" : shown(found[name] ?? ""))));
 }

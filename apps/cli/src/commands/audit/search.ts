@@ -21,10 +21,13 @@ import { withoutControls } from "../../output/stream-output.ts";
 import { exitCodeOf } from "../../output/verdict.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { gapWarning, queryOf } from "./records.ts";
-import { SEARCH_PRINTERS, type SearchEnd, type SearchPrinter } from "./search-output.ts";
+import { relatedLine, SEARCH_PRINTERS, type SearchEnd, type SearchPrinter } from "./search-output.ts";
 
 /** Returns the page after a position, with at most `limit` requests. `isUnknown`: nothing has the client's name. */
-type Source = (after: string, limit: number) => Promise<SearchPage & { readonly isUnknown: boolean }>;
+type Source = (
+  after: string,
+  limit: number,
+) => Promise<SearchPage & Pick<SearchEnd, "related"> & { readonly isUnknown: boolean }>;
 
 /** A server of an earlier release leaves these out. */
 const UNNAMED = { token: "", parent: "", role: "", person: "", person_id: "", created: "" };
@@ -39,9 +42,9 @@ const FOLLOWED: SearchGap = {
 
 export const auditSearch: Command = defineApiCommand({
   usage: "[options] [FILE|DIRECTORY…]",
-  description: `Lists the requests that the whole cluster has recorded, the oldest first. Watches, copies, exports, unwraps and reads of a secret's followers count as reads of the secret. A client includes the tokens that it has created. The token needs read and sudo on sys/audit-tail. In a namespace it finds only the requests to that namespace and those below it.
+  description: `Lists the requests that the whole cluster has recorded, the oldest first. Watches, copies, exports, unwraps and reads of a secret's followers count as reads of the secret. The search follows moves and copies. A client includes the tokens that it has created. The token needs read and sudo on sys/audit-tail. In a namespace it finds only the requests to that namespace and those below it.
 
-With files or directories it needs no server: it searches what a file device wrote, also rotated and gzipped, in any order. Only a server knows the followers of a secret.
+With files or directories it needs no server: it searches what a file device wrote, also rotated and gzipped, in any order. Only a server knows the followers, moves and copies of a secret.
 
 Exit codes: 0 if all records of the period were searched, 3 if a node did not answer or records are missing, 1 and 2 for errors, such as an unknown or ambiguous client.
 
@@ -98,7 +101,14 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
     };
     const source =
       positional.length > 0 ? fileSource(positional, query) : serverSource(readConnection(), query, format === "table");
-    const { isEmpty, gaps, verdict, isUnknown } = await printPages(context.terminal, printer, source, limit);
+    const {
+      isEmpty,
+      gaps,
+      verdict,
+      isUnknown,
+      related = [],
+    } = await printPages(context.terminal, printer, source, limit);
+    for (const each of related) context.terminal.error(relatedLine(each));
     for (const gap of gaps) context.terminal.error(gapWarning(gap));
     if (isUnknown) throw unknownClient(client, positional.length > 0);
     if (isEmpty) {
@@ -127,13 +137,15 @@ async function printPages(
 ): Promise<SearchEnd & { readonly isUnknown: boolean }> {
   const named = new Map<string, SearchGap>();
   let [count, after, more] = [0, "", true];
+  let found: Pick<SearchEnd, "related"> = {};
   const result = (): SearchEnd => {
     const gaps = [...named.values()];
-    return { isEmpty: count === 0, more, gaps, verdict: verdictOf({ doubts: gaps.map(describeGap) }) };
+    return { ...found, isEmpty: count === 0, more, gaps, verdict: verdictOf({ doubts: gaps.map(describeGap) }) };
   };
   while (more && count < limit) {
     const page = await source(after, limit - count);
     for (const gap of page.gaps) named.set(gapWarning(gap), gap);
+    if (page.related) found = { related: page.related };
     if (page.isUnknown) return { ...result(), isUnknown: true };
     const last = page.requests.at(-1);
     more = page.more && last !== undefined;
@@ -149,7 +161,11 @@ async function printPages(
 
 function serverSource(
   connection: Connection,
-  { addresses, requestId, ...query }: Omit<SearchQuery, "tenant" | "names" | "only" | "alsoAt" | "alsoRead">,
+  {
+    addresses,
+    requestId,
+    ...query
+  }: Omit<SearchQuery, "tenant" | "names" | "only" | "alsoAt" | "alsoRead" | "otherNames">,
   isTable: boolean,
 ): Source {
   const [api, names] = [new ServerApi(connection), new SecretNames(connection)];
@@ -159,7 +175,9 @@ function serverSource(
     const limit = Math.min(wanted, SERVER_PAGE);
     const parameters = queryOf({ ...query, address: addresses, request_id: requestId, since, until, after, limit });
     const { json } = await api.call({ method: "GET", path: "sys/audit-search", query: parameters });
-    const page = (json?.data ?? {}) as Partial<SearchPage & { next: string; until: string; client_kind: string }>;
+    const page = (json?.data ?? {}) as Partial<
+      SearchPage & SearchEnd & { next: string; until: string; client_kind: string }
+    >;
     if (!Array.isArray(page.requests) || !Array.isArray(page.gaps))
       throw new RemoteError("The response is not the result of a search. Is this the address of a node?", 200);
     [since, until] = ["", page.until ?? until];
@@ -168,9 +186,17 @@ function serverSource(
         ...found,
         ...(found.token === undefined && UNNAMED),
         ...(isTable && { via: await names.of(found.via) }),
+        ...(isTable && found.recorded_path && { recorded_path: await names.of(found.recorded_path) }),
       })),
     );
-    return { requests, gaps: page.gaps, more: page.next !== "", isUnknown: page.client_kind === "unknown" };
+    const { gaps, related } = page;
+    return {
+      requests,
+      gaps,
+      ...(related && { related }),
+      more: page.next !== "",
+      isUnknown: page.client_kind === "unknown",
+    };
   };
 }
 

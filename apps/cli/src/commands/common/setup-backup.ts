@@ -4,30 +4,43 @@ import { decodeSealRecord } from "@strongroom/seal";
 import { LocalError } from "../../errors.ts";
 import type { Context } from "../../input/context.ts";
 import type { Backup } from "../../setup/restored-machine.ts";
-import { readSnapshot } from "../operator/raft/snapshot-file.ts";
-import { type BucketFlags, snapshotSource } from "../operator/raft/snapshot-source.ts";
+import { readRestoreSource, restoreSource } from "../operator/raft/restore-source.ts";
+import type { BucketFlags } from "../operator/raft/snapshot-source.ts";
 
-type Flags = BucketFlags & { readonly "accept-unsigned": boolean; readonly unseal: string | undefined };
+type Flags = BucketFlags & {
+  readonly "accept-unsigned": boolean;
+  readonly unseal: string | undefined;
+  readonly until: string | undefined;
+};
 
-/** Reads the whole file, and changes nothing. Throws if it cannot be restored. */
-export async function readBackup(context: Context, place: string, flags: Flags): Promise<Backup> {
+/** Reads the whole file and replays the log of a folder, but changes nothing. Throws if it cannot be restored. */
+export async function readBackup(
+  context: Context,
+  place: string,
+  flags: Flags,
+  dataDirectory: string,
+): Promise<Backup> {
   if (place === "-" || place === "")
     throw new LocalError("-restore needs a file, a folder or an s3:// address. Standard input is for the shares.");
   const { requireSignature, restoreDataDirectory } = await import("@strongroom/server/offline");
-  const { name, open } = await snapshotSource(context, place, flags);
-  const { header, trailer, sealRecord } = await readSnapshot({ name, open });
+  await using cleanup = new AsyncDisposableStack();
+  const source = cleanup.use(await restoreSource(context, place, flags, dataDirectory));
+  const { name, open, replay } = source;
+  const { header, trailer, sealRecord } = await readRestoreSource(source);
   const acceptUnsigned = flags["accept-unsigned"];
   if (!acceptUnsigned) requireSignature(trailer, "-accept-unsigned");
   if (sealRecord === undefined) throw new LocalError(`${name} is of a cluster that was never initialized.`);
   const record = decodeSealRecord(sealRecord);
   const types = record.type === "auto" ? record.sealedKeys.map(({ type }) => type) : [];
+  const kept = cleanup.move();
   return {
     name,
     time: new Date(header.logTimeMs).toISOString(),
-    sha256: toHex(trailer.contentHash),
+    sha256: toHex(replay?.header.chain ?? trailer.contentHash),
     keyService: types.find((type) => type === flags.unseal) ?? types[0],
     threshold: record.threshold,
-    restoreInto: (dataDirectory) =>
-      restoreDataDirectory({ dataDirectory, open, acceptUnsigned, hold: true, replacesEmptyNode: true }),
+    [Symbol.asyncDispose]: () => kept.disposeAsync(),
+    restore: () =>
+      restoreDataDirectory({ dataDirectory, open, replay, acceptUnsigned, hold: true, replacesEmptyNode: true }),
   };
 }

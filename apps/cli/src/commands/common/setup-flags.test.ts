@@ -28,6 +28,7 @@ describe("askSetupPlan", () => {
       ["Shares", "3 of 5"],
       ["Audit records", "/logs/audit.log"],
       ["Backups", "/backups, every 1h, the last 48"],
+      ["Archived log", "the last 24h"],
       ["Administrator", "admin"],
     ]);
     expect(setupPlanRows(made, { ...DEFAULTS, hasShares: true })).toEqual(setupPlanRows(made, DEFAULTS).slice(1));
@@ -61,12 +62,17 @@ describe("askSetupPlan", () => {
     });
   });
 
+  it("archives no log for a window of 0", async () => {
+    expect((await plan("-backup-log-window=0")).backups).not.toHaveProperty("log_window");
+  });
+
   it("gives the settings of a bucket the names of the API", async () => {
     const bucket = "-backups=s3://safe/a/b -s3-endpoint=https://s3.test -s3-region=eu -s3-path-style -s3-key-id=id";
     const made = await plan(`${bucket} -backup-interval=6h -backup-retain=1`, { hidden: ["key", PASSWORD] });
     expect(made.backups).toEqual({
       interval: "6h",
       retain: 1,
+      log_window: "24h",
       storage_type: "aws-s3",
       aws_s3_bucket: "safe",
       path_prefix: "a/b",
@@ -89,6 +95,7 @@ describe("askSetupPlan", () => {
     ["-backup-interval=0s", "from 1s to a year"],
     ["-backup-interval=367d", "from 1s to a year"],
     ["-backup-retain=0", "1 or more"],
+    ["-backup-log-window=soon", "from 0 to a year"],
     ["-backups=backups", "an absolute path without .."],
     ["-backups=/a/../b", "an absolute path without .."],
     ["-backups=s3:///a", "an absolute path without .."],

@@ -35,6 +35,12 @@ const OWN_FLAGS = {
   },
   "backup-interval": { kind: "string", value: "DURATION", help: "Time between two backups.", default: "1h" },
   "backup-retain": { kind: "integer", help: "Number of backups to keep.", default: 48 },
+  "backup-log-window": {
+    kind: "string",
+    value: "DURATION",
+    help: "How far back a restore can stop at any moment; 0 archives no log.",
+    default: "24h",
+  },
   "s3-endpoint": { kind: "string", value: "URL", help: "Address of the bucket's store, if it is not AWS." },
   "s3-region": { kind: "string", value: "NAME", help: "Region of the bucket." },
   "s3-path-style": { kind: "switch", help: "Name the bucket in the path, not in the host name." },
@@ -100,6 +106,7 @@ export function setupPlanRows(plan: SetupPlan, { hasShares }: SetupDefaults): re
     ...(hasShares ? [] : [["Shares", split] as const]),
     ["Audit records", plan.auditFile],
     ["Backups", `${bucket}${backups["path_prefix"]}, every ${backups["interval"]}, the last ${backups["retain"]}`],
+    ["Archived log", backups["log_window"] === undefined ? "none" : `the last ${backups["log_window"]}`],
     ["Administrator", administrator.name],
   ];
 }
@@ -157,6 +164,7 @@ export async function askBackups(
   if (seconds < 1 || seconds > 366 * 86_400)
     throw new LocalError("-backup-interval needs a duration from 1s to a year, such as 6h.");
   if (retain < 1) throw new LocalError("-backup-retain must be 1 or more.");
+  const schedule = { interval, retain, ...logWindowOf(flags) };
   const [bucket = "", ...folder] = place.slice(BUCKET.length).split("/");
   const isBucket = place.startsWith(BUCKET);
   if ((isBucket ? bucket === "" : !isAbsolute(place)) || /\/\.\.?(?:\/|$)/.test(place))
@@ -166,13 +174,12 @@ export async function askBackups(
   if (!isBucket) {
     const [stray] = Object.entries(flags).find(([name, value]) => name.startsWith("s3-") && value) ?? [];
     if (stray !== undefined) throw new LocalError(`-${stray} needs -backups=s3://BUCKET/FOLDER.`);
-    return { interval, retain, storage_type: "local", path_prefix: place };
+    return { ...schedule, storage_type: "local", path_prefix: place };
   }
   await checkBucket(context, place, flags);
   const { "s3-endpoint": endpoint, "s3-region": region, "s3-ca-cert": ca, "s3-key-id": keyId } = flags;
   return {
-    interval,
-    retain,
+    ...schedule,
     storage_type: "aws-s3",
     aws_s3_bucket: bucket,
     path_prefix: folder.join("/"),
@@ -185,6 +192,14 @@ export async function askBackups(
       aws_secret_access_key: await readSecret(context, flags["s3-secret-key-file"], "Secret of the access key"),
     }),
   };
+}
+
+function logWindowOf(flags: SetupFlags): SetupPlan["backups"] {
+  const window = flags["backup-log-window"] ?? OWN_FLAGS["backup-log-window"].default;
+  const seconds = parseDuration(window) ?? -1;
+  if (seconds < 0 || seconds > 366 * 86_400)
+    throw new LocalError("-backup-log-window needs a duration from 0 to a year, such as 72h.");
+  return seconds === 0 ? {} : { log_window: window };
 }
 
 /** Checks only the form of the address, since the nodes may reach a store that this machine does not. */

@@ -1,10 +1,19 @@
 /** Connects `@strongroom/sharing` to the server, and prints what it has done. */
 import { toHex } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
-import { type Api, type Folder, folderOf, type Outcome, type Reply, SharingError } from "@strongroom/sharing";
+import {
+  type Api,
+  contentsOf,
+  type Folder,
+  folderOf,
+  type Outcome,
+  type Reply,
+  SharingError,
+  sharesOfEmptyFolders,
+} from "@strongroom/sharing";
 import { LocalError, RemoteError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
-import { kvPath, namespaceOf } from "../../http/kv-path.ts";
+import { type KvPath, kvPath, namespaceOf } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import { withoutControls } from "../../output/stream-output.ts";
@@ -34,7 +43,16 @@ export function openFolder(connection: Connection, path: string, mountFlag: stri
 /** Throws `RemoteError` or `LocalError` if no KV engine is at the path. */
 async function findFolder(connection: Connection, path: string, mountFlag?: string): Promise<OpenFolder> {
   const server = new ServerApi({ ...connection, approval: undefined, keepAlive: true });
-  const { mount, name, versioned } = await kvPath(server, path, mountFlag);
+  const found = await kvPath(server, path, mountFlag);
+  const { api, folder, below } = await folderAt(server, found);
+  return { api, folder, namespace: `${connection.namespace ?? ""}/${below}`.split("/").filter(Boolean).join("/") };
+}
+
+/** `below` is the part of the mount's path that names a namespace. */
+async function folderAt(
+  server: ServerApi,
+  { mount, name, versioned }: KvPath,
+): Promise<Omit<OpenFolder, "namespace"> & { readonly below: string }> {
   const below = mount.split("/").length > 2 ? ((await namespaceOf(server, mount)) ?? "") : "";
   const api: Api = {
     randomId: () => toHex(nodeEntropy.bytes(8)),
@@ -47,8 +65,25 @@ async function findFolder(connection: Connection, path: string, mountFlag?: stri
       return status === 404 ? undefined : ((json ?? {}) as Reply);
     },
   };
-  const namespace = `${connection.namespace ?? ""}/${below}`.split("/").filter(Boolean).join("/");
-  return { api, folder: folderOf({ mount: mount.slice(below.length), hasVersions: versioned }, name), namespace };
+  return { api, folder: folderOf({ mount: mount.slice(below.length), hasVersions: versioned }, name), below };
+}
+
+/** Works like `contentsOf`, for a path of the `kv` commands. */
+export async function contentsAt(server: ServerApi, path: KvPath): ReturnType<typeof contentsOf> {
+  const { api, folder } = await folderAt(server, path);
+  return contentsOf(api, folder);
+}
+
+/** Names the shares of the folders that the deletion of a secret has left empty. The deletion has succeeded, so it never fails. */
+export async function leftShares(server: ServerApi, secret: KvPath): Promise<readonly string[]> {
+  try {
+    const name = secret.name.slice(0, secret.name.lastIndexOf("/") + 1);
+    const { api, folder } = await folderAt(server, { ...secret, name });
+    return await sharesOfEmptyFolders(api, folder);
+  } catch (error) {
+    if (error instanceof RemoteError) return [];
+    throw error;
+  }
 }
 
 /** Works like `findFolder`, for a command that goes on without a KV engine, or leaves the refusal to the server. */

@@ -13,6 +13,8 @@ export interface Listing {
       expired: boolean;
       process?: string;
       turn?: string;
+      /** Empty if the token may not know it. */
+      former_path?: string;
     }
   >[];
   readonly counts: Readonly<Record<State, number>>;
@@ -103,7 +105,12 @@ export function consumersText(path: string, listing: Listing, { all }: { readonl
     nameOf(each) + (shared.has(nameOf(each)) ? `#${each.process}` : ""),
     each.identity,
     each.version || "-",
-    [each.state, each.state === "current" && each.expired && "silent", each.turn && `turn ${each.turn}`]
+    [
+      each.state,
+      each.state === "current" && each.expired && "silent",
+      each.turn && `turn ${each.turn}`,
+      each.former_path !== undefined && `still uses ${each.former_path || "a former path"}`,
+    ]
       .filter(Boolean)
       .join(", "),
     seconds(each.last_report),

@@ -1,4 +1,4 @@
-import { canonicalJson } from "@strongroom/runtime";
+import { changesOf, kindOf } from "@strongroom/runtime/secret-change";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { MOUNT_FLAG, versionsFrom } from "../../http/kv-path.ts";
 import { type KvSecret, readSecret } from "../../http/kv-secret.ts";
@@ -7,8 +7,6 @@ import { display, print, table } from "../../output/output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 const MASK = "********";
-
-type Change = "added" | "changed" | "removed";
 
 export const kvDiff: Command = defineApiCommand({
   usage: "[options] PATH [OTHER_PATH]",
@@ -35,7 +33,9 @@ export const kvDiff: Command = defineApiCommand({
       other === undefined && versions.length === 0
         ? await newest(read, path)
         : await Promise.all([read(path, versions[0]), read(other ?? path, versions[1])]);
-    const changes = changesBetween(before.data, after.data);
+    const changes = changesOf(before.data, after.data)
+      .sort((a, b) => (a.key < b.key ? -1 : 1))
+      .map((change) => [change.key, kindOf(change)] as const);
     const shown = (data: KvSecret["data"], key: string): string =>
       !Object.hasOwn(data, key) ? "" : flags["show-values"] ? display(data[key]) : MASK;
     const rows = changes.map(([key, change]) => [key, change, shown(before.data, key), shown(after.data, key)]);
@@ -61,13 +61,4 @@ async function newest(
     throw new LocalError("The secret has no versions. Give another one to compare it with.");
   if (after.version < 2) throw new RemoteError(`${after.path} has only one version.`, 404);
   return [await read(path, after.version - 1), after];
-}
-
-function changesBetween(before: KvSecret["data"], after: KvSecret["data"]): [key: string, change: Change][] {
-  const keys = [...new Set([...Object.keys(before), ...Object.keys(after)])].sort();
-  return keys.flatMap((key): [string, Change][] => {
-    if (!Object.hasOwn(before, key)) return [[key, "added"]];
-    if (!Object.hasOwn(after, key)) return [[key, "removed"]];
-    return canonicalJson(before[key]) === canonicalJson(after[key]) ? [] : [[key, "changed"]];
-  });
 }

@@ -71,6 +71,10 @@ export const KV_COMMANDS: Commands = {
     summary: "Change some keys of a secret",
     load: async () => (await import("./patch.ts")).kvPatch,
   },
+  "kv promote": {
+    summary: "Bring keys to another environment",
+    load: async () => (await import("./promote.ts")).kvPromote,
+  },
   "kv protect": {
     summary: "Require approval for changes in a folder",
     load: async () => (await import("./protect.ts")).kvProtect,

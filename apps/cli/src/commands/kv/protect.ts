@@ -17,7 +17,7 @@ function switchCommand(isOn: boolean): Command {
     description: isOn
       ? `Requires approval for changes in a folder and its subfolders. That holds each change that only a share allows, also a later share. The command names those who can still write without approval.
 
-One APPROVER must approve each change. Each is a person or a group, and together they replace the present approvers. The first approver is by default the caller.
+One APPROVER must approve each change. Each is a person or a group, and together they replace the present approvers. The first approver is by default the caller. An approver who cannot read the folder sees which keys change, but no values.
 
   strongroom kv protect secret/shop/prod
   strongroom kv protect secret/shop/prod ann security`
@@ -30,7 +30,7 @@ One APPROVER must approve each change. Each is a person or a group, and together
       const { api, folder } = await openFolder(readConnection(), path, flags.mount);
       const wish = { folder, approvers, plans: flags.plan };
       const outcome = await explained(isOn ? requireApproval(api, wish) : endApproval(api, wish));
-      const access = flags.plan ? undefined : await explained(accessTo(api, folder));
+      const access = flags.plan ? undefined : await explained(accessTo(api, folder, "checked"));
       const { verdict } = access ?? {};
       const doubts = verdict === undefined || verdict.answer === "yes" ? [] : verdict.reasons;
       warn(context, [...new Set([...outcome.notes, ...(access?.notes ?? []), ...doubts])]);

@@ -6,6 +6,7 @@ import type { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import type { Format } from "../../output/format.ts";
 import { printDone, printWarnings } from "../../output/output.ts";
+import { leftShares, warn } from "../common/shared-folder.ts";
 
 interface Removal {
   readonly target: KvPath;
@@ -39,6 +40,9 @@ export async function remove(context: Context, api: ServerApi, removal: Removal)
     versions.length === 0 ? { method: "DELETE", path } : { method: "PUT", path, body: JSON.stringify({ versions }) },
   );
   printWarnings(context, json);
+  // A secret with versions stays in its folder until its metadata goes.
+  if (done !== "" && !target.isCounted && (section === "metadata" || !target.versioned))
+    warn(context, await leftShares(api, target));
   if (left !== "") context.terminal.error(`${done === "" ? "Nothing was changed" : "Left unchanged"}: ${left}\n`);
   return done === "" ? EXIT.ok : printDone(context, format, `Success! ${VERBS[section]} ${done}`);
 }

@@ -6,6 +6,7 @@ import {
   METHODS,
   type Method,
   named,
+  roleText,
   share,
   shareWithApplication,
   sourceText,
@@ -27,19 +28,24 @@ export const kvShare: Command = defineApiCommand({
   usage: "[options] FOLDER [NAME viewer|editor]",
   description: `Shares a folder with a person or a group. To share it with an application, add -app. A viewer finds, reads and watches its secrets. An editor also changes and deletes them. With only FOLDER, the command lists who has access, also through other policies.
 
-Sharing never removes access. If a policy denies this person the folder, or requires approval there, that still applies. The command can be repeated. If a person and a group have the same NAME, give person:NAME or group:NAME.
+Sharing never shortens other access. Without -for, it replaces the other role. If a policy denies this person the folder, or requires approval there, that still applies. The command can be repeated. If a person and a group have the same NAME, give person:NAME or group:NAME. With application:NAME, an existing application gets a further folder.
 
   strongroom kv share secret/shop ann editor
   strongroom kv share -for=8h secret/shop support viewer
   strongroom kv share -app=token secret/shop web viewer
   strongroom kv share -app=kubernetes -subject=shop/web secret/shop web viewer
+  strongroom kv share secret/common application:web viewer
   strongroom kv share secret/shop`,
   flags: {
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
     ...MOUNT_FLAG,
     ...PLAN_FLAG,
-    for: { kind: "string", value: "DURATION", help: "End the share after this time, such as 8h." },
+    for: {
+      kind: "string",
+      value: "DURATION",
+      help: "End the share, or the credential of an application, after this time, such as 8h.",
+    },
     app: {
       kind: "string",
       value: "METHOD",
@@ -118,12 +124,12 @@ Sharing never removes access. If a policy denies this person the folder, or requ
 
 function accessText(access: Access): string {
   const rows = [
-    ...access.shares.map(({ name, label, kind, role, folder, method, end }) => [
-      label ?? name,
-      method === undefined ? kind : `${kind} (${method})`,
-      role,
-      `share of ${folder}`,
-      { never: "", over: "ended" }[end] ?? end.replace(/\.\d+/, ""),
+    ...access.shares.map((each) => [
+      each.label ?? each.name,
+      each.method === undefined ? each.kind : `${each.kind} (${each.method})`,
+      roleText(each),
+      `share of ${each.folder}`,
+      { never: "", over: "ended" }[each.end] ?? each.end.replace(/\.\d+/, ""),
     ]),
     ...access.others.map((other) => [
       other.name,

@@ -1,5 +1,14 @@
 /** The command `kv unshare`. */
-import { markDue, named, type Reads, readsBy, UNCHECKED_WAYS, type Unshared, unshare } from "@strongroom/sharing";
+import {
+  endedText,
+  markDue,
+  named,
+  type Reads,
+  readsBy,
+  UNCHECKED_WAYS,
+  type Unshared,
+  unshare,
+} from "@strongroom/sharing";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
@@ -11,9 +20,9 @@ import { explained, linesOf, openFolder, outcomeText, PLAN_FLAG, warn } from "..
 
 export const kvUnshare: Command = defineCommand({
   usage: "[options] FOLDER NAME",
-  description: `Takes back the share of a folder with a person, a group or an application, whose credentials end. The command says whether another way to the folder remains. It names the secrets that NAME has read, and offers to mark them as due in \`strongroom expiring\`. It can be repeated.
+  description: `Takes back the share of a folder with a person, a group or an application, whose credentials end. The command names the shares, policies and credentials by which NAME still reaches the folder, and lists the roles and external groups by which a next login could. It names the secrets that NAME has read, and offers to mark them as due in \`strongroom expiring\`. It can be repeated.
 
-Exit codes: 0 if no way remains, 3 if one does or that is unknown, 1 and 2 for errors. With -mark-due, it is also 3 if the reads are not all known.
+Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors. The lists do not change the code.
 
   strongroom kv unshare secret/shop ann
   strongroom kv unshare -mark-due secret/shop application:web`,
@@ -35,7 +44,7 @@ Exit codes: 0 if no way remains, 3 if one does or that is unknown, 1 and 2 for e
     warn(context, ended.notes);
     // The result is printed before the search, which may be slow or fail.
     if (format === "table")
-      terminal.out(outcomeText(ended, flags.plan, resultOf(ended, folder.path)) + waysText(ended));
+      terminal.out(outcomeText(ended, flags.plan, resultOf(ended, folder.path)) + waysText(ended, folder.path));
     const reads = await readsBy(api, folder, from);
     const read = [...reads.versions.keys()].sort();
     if (format === "table") terminal.out(readsText(reads, named(from)));
@@ -51,34 +60,38 @@ Exit codes: 0 if no way remains, 3 if one does or that is unknown, 1 and 2 for e
     const data = { ...ended, read, read_verdict: reads.verdict, due };
     await print(context, format, {
       body: { data },
-      table: () => linesOf(due === undefined ? offer : [dueText(due.length, reads)]),
+      table: () => linesOf(due === undefined ? offer : [dueText(due.length)]),
     });
-    const code = verdict === undefined ? EXIT.ok : exitCodeOf(verdict);
-    return code === EXIT.ok && flags["mark-due"] ? exitCodeOf(reads.verdict) : code;
+    return verdict === undefined ? EXIT.ok : exitCodeOf(verdict);
   },
 });
 
 function resultOf({ from, steps }: Unshared, folder: string): string {
-  return steps.length === 0 ? "Nothing was changed." : `Success! Took back the share of ${folder} with ${named(from)}.`;
+  return steps.length === 0
+    ? "No share was changed."
+    : `Success! Took back the share of ${folder} with ${named(from)}.`;
 }
 
-function waysText({ verdict }: Unshared): string {
+function waysText({ from, verdict, review }: Unshared, path: string): string {
   if (verdict === undefined) return "";
-  if (verdict.answer === "yes") return `No other way to the folder remains.\n${UNCHECKED_WAYS}\n`;
-  const head = verdict.answer === "no" ? "Another way remains:" : "It is unknown whether another way remains:";
-  return linesOf([head, ...verdict.reasons.map((reason) => `  ${reason}`)]);
+  return linesOf([
+    ...(verdict.answer === "yes" ? [endedText(from, { path })] : listed("Not ended:", verdict.reasons)),
+    ...listed("Review, because a next login could get these:", review),
+    UNCHECKED_WAYS,
+  ]);
 }
 
 function readsText({ names, verdict }: Reads, whom: string): string {
-  const read = names.map((name) => `  ${name}`);
-  const doubts =
-    verdict.answer === "yes" ? [] : [`The reads of ${whom} are not all known: ${verdict.reasons.join("; ")}.`];
-  const none = doubts.length === 0 ? [`The audit trail has no read by ${whom} here.`] : [];
-  return linesOf([...(read.length === 0 ? none : [`Read by ${whom}:`, ...read]), ...doubts]);
+  const read = listed(`Replace, because ${whom} has read these:`, names);
+  const gaps = verdict.answer === "yes" ? [] : verdict.reasons.map((reason) => `Not searched: ${reason}.`);
+  return linesOf([...(read.length > 0 ? read : [`Replace: the records show no read by ${whom} here.`]), ...gaps]);
 }
 
-function dueText(count: number, { verdict }: Reads): string {
-  if (count === 0)
-    return verdict.answer === "yes" ? "None of them still has a value that was read." : "No secret was marked.";
+function listed(heading: string, items: readonly string[]): readonly string[] {
+  return items.length === 0 ? [] : [heading, ...items.map((item) => `  ${item}`)];
+}
+
+function dueText(count: number): string {
+  if (count === 0) return "None of them still has a value that was read.";
   return `${count} ${count === 1 ? "secret needs" : "secrets need"} new values: see \`strongroom expiring\`.`;
 }

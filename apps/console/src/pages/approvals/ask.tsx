@@ -50,8 +50,10 @@ function AskDialog({ call, onClose }: { readonly call: Call; readonly onClose: (
     <Dialog title="Ask for approval" onClose={onClose}>
       <Form onSubmit={asking.mutate}>
         <p>
-          The approvers see your name, your reason and what you ask for. Once they agree, open the request on your start
-          page to finish it.
+          The approvers see your name, your reason and what you ask for.{" "}
+          {call.body && "apply_on_approval" in call.body
+            ? "The last approval applies the change. Your start page shows the result."
+            : "Once they agree, open the request on your start page to finish it."}
         </p>
         <TextField label="Reason" required maxLength={REASON_LENGTH} value={reason} onChange={setReason} />
         {asking.error && <Notice tone="bad">{asking.error.message}</Notice>}

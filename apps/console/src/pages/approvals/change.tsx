@@ -1,5 +1,5 @@
 /** What a held write would change, as the server has compared it with the stored object. */
-import type { Change, ChangeEntry } from "@strongroom/sharing/responses";
+import type { Change, ChangeEntry, SecretsEffect } from "@strongroom/sharing/responses";
 import { Eye } from "lucide-react";
 import type { ReactNode } from "react";
 import type { HeldRequest } from "../../api/approvals.ts";
@@ -13,9 +13,9 @@ import { Badge, Card } from "../../components/layout.tsx";
 import { Failure, Loaded, Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import { HolderChanges, TextChanges } from "../access/policy-effects.tsx";
+import { EffectList, TONES } from "./effect.tsx";
 
 const SHOW = "sys/control-group/request";
-const TONES = { added: "good", changed: "warn", written: "warn", removed: "bad" } as const;
 
 interface ChangeProps {
   readonly request: HeldRequest;
@@ -23,31 +23,40 @@ interface ChangeProps {
 }
 
 /** Give it the change's ID as its key, so that values do not outlast the state that they belong to. */
-export function ChangeCard({ request, change }: ChangeProps): ReactNode {
-  const { has_values: hasValues, policy } = change;
-  const values = useAction(() => write<HeldRequest>(SHOW, { accessor: request.id, values: true }));
-  const entries = values.data?.change?.entries ?? change.entries ?? [];
-  const summary = summaryOf({ request, change });
-  const button = hasValues && entries.length > 0 && !values.isSuccess && (
+export function ChangeCard({ request }: { readonly request: HeldRequest }): ReactNode {
+  const values = useAction(() => write<HeldRequest>(SHOW, { accessor: request.id, values: true }, { exact: true }));
+  const { change } = request;
+  const effect = listedEffect(values.data ?? request);
+  // The fields of a secret's settings are no keys, so the effect does not have them.
+  const hasKeys = effect?.secrets.some(({ keys }) => keys !== null) === true;
+  const entries = hasKeys ? [] : ((values.data ?? request).change?.entries ?? []);
+  const hasValues = hasKeys ? request.effect?.has_values : change?.has_values && entries.length > 0;
+  if (!effect && !change) return null;
+  const summary = !effect && change && summaryOf({ request, change });
+  const button = hasValues && !values.isSuccess && (
     <Button icon={Eye} busy={values.isPending} onClick={() => values.mutate()}>
       Read the values
     </Button>
   );
   return (
     <Card title="What changes" actions={button}>
-      <div className="stack padded">
-        {summary && <p>{summary}</p>}
-        {entries.length > 0 && <Entries entries={entries} masked={hasValues} />}
-        {entries.some(({ kind }) => kind === "written") && (
-          <p className="muted small">“Written” means that it gets a value, which may be the same as before.</p>
-        )}
-        {button && <p className="muted small">Reading the values is audited as a read of the secret.</p>}
-        <Failure error={values.error} />
-        {policy && <TextChanges before={policy.before} after={policy.after} />}
-        {policy && <PolicyHolders request={request} change={change} />}
-      </div>
+      {summary && <p>{summary}</p>}
+      {effect && <EffectList effect={effect} />}
+      {entries.length > 0 && <Entries entries={entries} masked={change?.has_values === true} />}
+      {entries.some(({ kind }) => kind === "written") && (
+        <p className="muted small">“Written” means that it gets a value, which may be the same as before.</p>
+      )}
+      {button && <p className="muted small">Reading the values is audited as a read of each secret.</p>}
+      <Failure error={values.error} />
+      {change?.policy && <TextChanges before={change.policy.before} after={change.policy.after} />}
+      {change?.policy && <PolicyHolders request={request} change={change} />}
     </Card>
   );
+}
+
+/** Returns the effect of a request on secrets, unless it has nothing to list, as for a read. */
+export function listedEffect({ effect }: HeldRequest): SecretsEffect<Json> | undefined {
+  return effect && effect.secrets.length + effect.notes.length > 0 ? effect : undefined;
 }
 
 function summaryOf({ request, change: { exists, entries, policy } }: ChangeProps): string {

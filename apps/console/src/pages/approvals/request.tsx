@@ -21,7 +21,8 @@ import { Failure, Loaded, Notice } from "../../components/states.tsx";
 import { Ago } from "../../components/time.tsx";
 import { durationText } from "../../forms/values.ts";
 import { useSession } from "../../session/store.ts";
-import { ChangeCard } from "./change.tsx";
+import { ChangeCard, listedEffect } from "./change.tsx";
+import { EffectList } from "./effect.tsx";
 import { isOutdated, StateBadge } from "./request-list.tsx";
 
 const CRUMBS = [{ text: "Approvals", href: "/approvals" }];
@@ -68,6 +69,7 @@ export function RequestPage({ id }: { readonly id: string }): ReactNode {
   return (
     <Page title={data ? subjectOf(data) : "Request"} crumbs={CRUMBS}>
       {run.isSuccess &&
+        !data?.applied &&
         (data?.secret && !isRead && !Object(run.data).wrap_info ? (
           <Saved name={data.secret.name} response={run.data} />
         ) : (
@@ -78,8 +80,9 @@ export function RequestPage({ id }: { readonly id: string }): ReactNode {
       <Loaded query={query}>
         {(request) => (
           <>
+            <Outcome request={request} />
             <Details request={request} />
-            {request.change && <ChangeCard key={request.change.id} request={request} change={request.change} />}
+            <ChangeCard key={request.change?.id} request={request} />
             {isOutdated(request) && (
               <Notice tone="warn">
                 Someone has changed the same values since the approval, so the request needs new approvals.
@@ -121,10 +124,33 @@ function Saved({ name, response }: { readonly name: string; readonly response: J
   );
 }
 
+/** What has become of a change, for its author and its approvers alike. */
+function Outcome({ request: { applied, apply_on_approval: applies, ended } }: { request: HeldRequest }): ReactNode {
+  const query = queryString({ namespace: useSession()?.namespace });
+  if (applies && ended?.entity_id === "") {
+    return <Notice tone="bad">Nothing was changed, because {ended.reason}.</Notice>;
+  }
+  if (!applied) return null;
+  return (
+    <Notice tone="good">
+      <p>The change was applied.</p>
+      {applied.map(({ name, version, warnings = [] }) => (
+        <p key={name}>
+          <Link href={`/secrets/${encodePath(name)}${query}`}>
+            <Visible text={name} />
+          </Link>{" "}
+          <span className="nowrap">was saved as version {version}.</span> {warnings.join(" ")}
+        </p>
+      ))}
+    </Notice>
+  );
+}
+
 function Details({ request }: { readonly request: HeldRequest }): ReactNode {
   const { group, request_data: data, authorizations, ended, state } = request;
   const keys = request.secret?.keys;
-  const parameters = group || keys ? [] : Object.entries(data ?? {});
+  const isDescribed = request.apply_on_approval === true || request.effect?.secrets.some((each) => each.keys !== null);
+  const parameters = group || keys || isDescribed ? [] : Object.entries(data ?? {});
   return (
     <Card title="Request" actions={<StateBadge request={request} />}>
       <Facts
@@ -136,7 +162,7 @@ function Details({ request }: { readonly request: HeldRequest }): ReactNode {
           ),
           Reason: request.reason || <span className="muted">None was given</span>,
           Membership: group && `${durationText(Number(data?.["ttl"]))} from the last approval`,
-          Keys: keys && !request.change?.entries && <Visible text={keys.join(", ")} />,
+          Keys: keys && !isDescribed && !request.change?.entries && <Visible text={keys.join(", ")} />,
           Parameters:
             parameters.length > 0 &&
             parameters.map(([name, value]) => (
@@ -154,7 +180,7 @@ function Details({ request }: { readonly request: HeldRequest }): ReactNode {
           "Still needs": request.needs,
           "Waits for": request.waits_for,
           "Refused by": state === "refused" && ended && <Decider decision={ended} />,
-          Because: ended?.reason,
+          Because: !(request.apply_on_approval && ended?.entity_id === "") && ended?.reason,
           Expires: isOpen(request) && <Ago time={request.expire_time} />,
         }}
       />
@@ -177,7 +203,12 @@ function RequesterSteps({ request, children }: { request: HeldRequest; children:
   return (
     <>
       {state === "pending" ? (
-        <Notice>The approvers find this request on their start page. This page shows their decision.</Notice>
+        <Notice>
+          The approvers find this request on their start page.{" "}
+          {request.apply_on_approval
+            ? "The last approval applies it, so you need not return. Your start page shows the result."
+            : "This page shows their decision."}
+        </Notice>
       ) : (
         <Notice tone="good">The request is approved. Nothing happens until you finish it with the button below.</Notice>
       )}
@@ -198,7 +229,7 @@ function RequesterSteps({ request, children }: { request: HeldRequest; children:
 }
 
 function ApproverSteps({ request }: { readonly request: HeldRequest }): ReactNode {
-  const { id, group, state, authorizations, change } = request;
+  const { id, state, authorizations, change } = request;
   const session = useSession();
   const { isKnown, may } = useRules(session?.namespace);
   const [reason, setReason] = useState("");
@@ -235,21 +266,35 @@ function ApproverSteps({ request }: { readonly request: HeldRequest }): ReactNod
             look="primary"
             verb="Approve"
             icon={Check}
-            title="Approve the request?"
+            title={request.effect ? `Approve: ${subjectOf(request)}?` : "Approve the request?"}
             command={[]}
             run={() => write(AUTHORIZE, { accessor: id, ...(change && { change_id: change.id }) })}
           >
-            <p>
-              With all approvals, <strong>{requesterOf(request)}</strong>{" "}
-              {group ? (
-                `becomes a member of ${group.name} for ${durationText(Number(request.request_data?.["ttl"]))}.`
-              ) : (
-                <>may do this once: {subjectOf(request)}</>
-              )}
-            </p>
+            <Consequence request={request} />
           </ActionButton>
         )}
       </div>
+    </>
+  );
+}
+
+function Consequence({ request }: { readonly request: HeldRequest }): ReactNode {
+  const { group, request_data: data } = request;
+  const effect = listedEffect(request);
+  const requester = <strong>{requesterOf(request)}</strong>;
+  const right = group
+    ? `becomes a member of ${group.name} for ${durationText(Number(data?.["ttl"]))}.`
+    : `may do this once${effect ? "." : `: ${subjectOf(request)}`}`;
+  return (
+    <>
+      {request.apply_on_approval ? (
+        <p>{requester} asks for this change. The last approval applies it at once.</p>
+      ) : (
+        <p>
+          With all approvals, {requester} {right}
+        </p>
+      )}
+      {effect && <EffectList effect={effect} />}
     </>
   );
 }

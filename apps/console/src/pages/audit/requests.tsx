@@ -48,10 +48,15 @@ export function Requests({ requests, onSearch }: RequestsProps): ReactNode {
         Time: ({ time }) => <Moment time={time} />,
         Client: (request) => <Client {...request} />,
         Operation: ({ operation }) => operation,
-        Path: ({ path, name, via, version }) => (
+        Path: ({ path, name, via, version, recorded_path: recorded }) => (
           <>
             <code>{name ?? <SecretName path={path} />}</code>
             {Boolean(version) && <span className="muted small nowrap"> version {version}</span>}
+            {recorded && (
+              <div className="muted small">
+                at <SecretName path={recorded} />
+              </div>
+            )}
             {via && (
               <div className="muted small">
                 via <SecretName path={via} />

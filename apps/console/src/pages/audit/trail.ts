@@ -21,6 +21,8 @@ export interface AuditedRequest {
   readonly person_id?: string;
   readonly name?: string;
   readonly via?: string;
+  /** Set if the request was made at an earlier path of the secret, or at a copy. */
+  readonly recorded_path?: string;
   readonly version?: number;
 }
 
@@ -30,7 +32,12 @@ export interface Gap {
   readonly message: string;
 }
 
+export interface RelatedPath extends Readonly<Record<"path" | "name" | "time", string>> {
+  readonly kind: "moved_from" | "copied_from" | "moved_to" | "copied_to";
+}
+
 export interface TrailPage {
+  readonly related?: readonly RelatedPath[];
   readonly requests: readonly AuditedRequest[];
   readonly next: string;
   readonly until: string;

@@ -1,4 +1,5 @@
 /** The page that offboards a client: its plan, the run and the result, as `strongroom offboard` has them. */
+import { offboardedText } from "@strongroom/sharing";
 import type { OffboardingReport as Report } from "@strongroom/sharing/responses";
 import { useQuery } from "@tanstack/react-query";
 import { UserX } from "lucide-react";
@@ -42,9 +43,9 @@ export function Offboarding({ client, crumbs }: OffboardingProps): ReactNode {
   const content = ({ data: report, warnings }: Envelope<Report>): ReactNode => (
     <>
       <Verdict report={report} />
-      {report.clean && report.unchecked && <p className="muted small">Not checked: {report.unchecked}.</p>}
       <Warnings warnings={warnings} />
       <ReportTables report={report} />
+      {report.unchecked && <p className="muted small">Not checked: {report.unchecked}.</p>}
     </>
   );
   return (
@@ -58,7 +59,7 @@ export function Offboarding({ client, crumbs }: OffboardingProps): ReactNode {
         <span className="muted">Reads searched:</span>
         <PeriodSelect since={since} onChange={setSince} />
         <div className="row end grow">
-          {shown && shown.data.clean !== true && (
+          {shown && (shown.data.clean !== true || rotatableIn(shown.data) > 0) && (
             <Run client={client} since={since} report={shown.data} onResult={setResult} />
           )}
           {result && back && (
@@ -71,18 +72,16 @@ export function Offboarding({ client, crumbs }: OffboardingProps): ReactNode {
   );
 }
 
-function Verdict({ report: { client, clean, problems, secrets, verdict } }: { readonly report: Report }): ReactNode {
-  const isUnknown = verdict?.answer === "unknown";
-  const planned = `The result would ${isUnknown ? "be unknown" : "not be clean"}.`;
-  const reached = `${isUnknown ? "Unknown whether anything is left" : "Not clean"}. Remove each cause, and repeat.`;
+function Verdict({ report }: { readonly report: Report }): ReactNode {
+  const { clean, problems, secrets } = report;
   const due = secrets.filter(({ state }) => state === "due").length;
   return (
     <>
       {clean === undefined && <Notice>This is the plan. Nothing has been changed.</Notice>}
-      {clean === true && <Notice tone="good">Clean: {client.name} has no access left.</Notice>}
+      {clean === true && <Notice tone="good">{offboardedText(report)}</Notice>}
       {problems.length > 0 && (
-        <Notice tone={clean === undefined || isUnknown ? "warn" : "bad"}>
-          <strong>{clean === undefined ? planned : reached}</strong>
+        <Notice tone={clean === undefined ? "warn" : "bad"}>
+          <strong>{clean === undefined ? "This would not end:" : "Not ended. Remove each cause, and repeat."}</strong>
           {problems.map((problem) => (
             <p key={problem}>{problem}</p>
           ))}
@@ -97,6 +96,10 @@ function Verdict({ report: { client, clean, problems, secrets, verdict } }: { re
   );
 }
 
+function rotatableIn({ secrets }: Report): number {
+  return secrets.filter((each) => each.can_rotate && each.state !== "rotated").length;
+}
+
 interface RunProps {
   readonly client: string;
   readonly since: string;
@@ -107,19 +110,12 @@ interface RunProps {
 function Run({ client, since, report, onResult }: RunProps): ReactNode {
   const [rotate, setRotate] = useState(false);
   const [self, setSelf] = useState(false);
-  const [accepted, setAccepted] = useState<Readonly<Record<string, boolean>>>({});
-  const { grants = [] } = report;
-  const accept = grants.flatMap((each) => (accepted[each.kind] ? each.name : []));
-  const acceptance = (kind: string, label: string): ReactNode =>
-    grants.some((each) => each.kind === kind) && (
-      <Checkbox label={label} checked={!!accepted[kind]} onChange={(on) => setAccepted({ ...accepted, [kind]: on })} />
-    );
   const path = `sys/offboard/${client}`;
   const { name } = report.client;
-  const rotatable = report.secrets.filter((each) => each.can_rotate && each.state !== "rotated").length;
+  const rotatable = rotatableIn(report);
   const isSelf = report.needs_self === true;
   if (!useRules().may(path, "update")) return null;
-  const body = { since, rotate, self, ...(accept.length > 0 && { accept }) };
+  const body = { since, rotate, self };
   const flags = [since && `-since=${since}`, rotate ? "-rotate" : "", self ? "-self" : ""].filter(Boolean);
   return (
     <ActionButton
@@ -129,7 +125,7 @@ function Run({ client, since, report, onResult }: RunProps): ReactNode {
       verb="Offboard"
       text={report.clean === undefined ? "Offboard now" : "Repeat"}
       title={`Offboard ${name}?`}
-      command={["offboard", ...flags, ...accept.map((each) => `-accept=${each}`), client]}
+      command={["offboard", ...flags, client]}
       run={async () => onResult(await request({ operation: "update", path, body }))}
     >
       <p>
@@ -144,8 +140,6 @@ function Run({ client, since, report, onResult }: RunProps): ReactNode {
           onChange={setRotate}
         />
       )}
-      {acceptance("login", `${name} cannot use the listed logins of others`)}
-      {acceptance("reads", "The values of the untraced reads are replaced")}
       {isSelf && <LastAdministrator />}
       {isSelf && <Checkbox label="Go on, although this ends my own login" checked={self} onChange={setSelf} />}
     </ActionButton>

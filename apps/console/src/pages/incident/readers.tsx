@@ -13,9 +13,10 @@ import { Empty, Loaded } from "../../components/states.tsx";
 import { Ago } from "../../components/time.tsx";
 import { Gaps, PeriodSelect, searchHref } from "../audit/coverage.tsx";
 import { newestFirst } from "../audit/newest-first.ts";
-import { type Gap, maySearchTrail, searchTrail } from "../audit/trail.ts";
+import { maySearchTrail, searchTrail } from "../audit/trail.ts";
 import { OffboardLink } from "./links.tsx";
 import { type Reader, readersOf } from "./reader-list.ts";
+import { RelatedPaths } from "./related-paths.tsx";
 
 const PAGE_SIZE = 10_000;
 const NAMED = 3;
@@ -37,12 +38,13 @@ export function Readers({ path }: { readonly path: string }): ReactNode {
   const gaps = query.data?.gaps ?? [];
   const columns = {
     Client: (reader: Reader) => <Client {...reader} />,
-    "Last read": ({ last: { time, version, via }, paths }: Reader) => (
+    "Last read": ({ last: { time, version, via, recorded_path: recorded }, paths }: Reader) => (
       <>
         <Ago time={time} />
         <div className="muted small">
           {[
             version && `version ${version}`,
+            recorded && `at ${secretName(recorded)}`,
             via && `via ${secretName(via)}`,
             some([...paths].filter((each) => each !== path).map(secretName)),
           ]
@@ -69,6 +71,7 @@ export function Readers({ path }: { readonly path: string }): ReactNode {
   return (
     <>
       <Gaps gaps={gaps} />
+      <RelatedPaths related={query.data?.related ?? []} />
       <Card flush title="Readers" actions={<PeriodSelect since={since} onChange={setSince} />}>
         <Loaded query={query}>
           {({ readers }) => (
@@ -93,12 +96,13 @@ export function Readers({ path }: { readonly path: string }): ReactNode {
   );
 }
 
-async function load(path: string, since: string, signal: AbortSignal): Promise<{ readers: Reader[]; gaps: Gap[] }> {
+async function load(path: string, since: string, signal: AbortSignal) {
   const search = (period: object) => searchTrail({ path, readers: true, limit: PAGE_SIZE, ...period }, signal);
   const pages = [];
   for await (const page of newestFirst(search, { since })) pages.push(page);
   return {
     readers: readersOf(pages.flatMap(({ requests }) => requests)),
+    related: pages[0]?.related,
     gaps: pages.flatMap(({ gaps }) => gaps),
   };
 }

@@ -1,10 +1,12 @@
 /** The plan or the result of an offboarding. */
+import { coverageLines, ownAccess } from "@strongroom/sharing";
 import type { OffboardingReport as Report } from "@strongroom/sharing/responses";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { Badge, Card, type Tone } from "../../components/layout.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { useSecretName } from "../../components/secret-name.tsx";
+import { Notes } from "../../components/states.tsx";
 import { Moment } from "../../components/time.tsx";
 import { incidentHref } from "./links.tsx";
 
@@ -54,7 +56,7 @@ export function ReportTables({ report }: { readonly report: Report }): ReactNode
           }}
         />
       </Card>
-      <Card flush title="Secrets that the client knows">
+      <Card flush title="Replace: secrets that the client knows">
         <SearchTable
           label="Secrets"
           rows={report.secrets}
@@ -72,11 +74,32 @@ export function ReportTables({ report }: { readonly report: Report }): ReactNode
           }}
         />
       </Card>
+      <Notes tone="info" lines={coverageLines(report)} />
+      <Card flush title="Review: what only you can judge">
+        <SearchTable
+          label="Review"
+          rows={report.review ?? []}
+          empty="There is nothing to review."
+          keyOf={({ kind, name }) => `${kind} ${name}`}
+          textOf={(row) => Object.values(row).join(" ")}
+          columns={{
+            Name: ({ name, detail }) => (
+              <>
+                {name}
+                <div className="muted small">{detail}</div>
+              </>
+            ),
+            Kind: ({ kind }) => kind,
+          }}
+        />
+      </Card>
     </>
   );
 }
 
-function heldIn({ logins, tokens, leases, standing, grants = [] }: Report): Held[] {
+function heldIn(report: Report): Held[] {
+  const { logins, tokens, leases } = report;
+  const { standing, grants } = ownAccess(report);
   return [
     ...logins.map(({ kind, name, state }) => ({ kind: kind === "entity" ? "person" : kind, name, state })),
     ...tokens.map(({ type, display_name: name, state, origin, path, expire_time: until }) => ({

@@ -62,7 +62,11 @@ export async function readSecrets(entries: readonly Entry[], rules: Rules): Prom
  * Writes all secrets in one transaction and returns the warnings. Writes none, and returns undefined, if one of them is no
  * longer as in its snapshot. Secrets without versions can only be compared just before.
  */
-export async function writeAll(planned: readonly PlannedWrite[], rules: Rules): Promise<string[] | undefined> {
+export async function writeAll(
+  planned: readonly PlannedWrite[],
+  rules: Rules,
+  copied?: { readonly source: Entry; readonly target: Entry },
+): Promise<string[] | undefined> {
   const plain = planned.filter(({ entry }) => !entry.hasVersions);
   const now = await readSecrets(
     plain.map(({ entry }) => entry),
@@ -71,7 +75,8 @@ export async function writeAll(planned: readonly PlannedWrite[], rules: Rules): 
   if (plain.some(({ snapshot }, index) => !isSame(snapshot, now[index]?.snapshot ?? snapshot))) return undefined;
   const writes = planned.map(({ entry, snapshot, data }) => [apiPath(entry, "data"), bodyFor(entry, snapshot, data)]);
   try {
-    const body = { writes: Object.fromEntries(writes) };
+    const copy = copied && { copied_from: apiPath(copied.source, "data"), copied_to: apiPath(copied.target, "data") };
+    const body = { writes: Object.fromEntries(writes), ...copy };
     const { results } = await write<{ results: { warnings?: string[] }[] }>("sys/batch-write", body);
     return results.flatMap(({ warnings = [] }, index) =>
       warnings.map((text) => `${planned[index]?.entry.path}: ${text}`),

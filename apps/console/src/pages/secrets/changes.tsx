@@ -1,3 +1,4 @@
+import { kindOf } from "@strongroom/runtime/secret-change";
 import { type ReactNode, useState } from "react";
 import { invisibleIn } from "../../api/invisible.ts";
 import { isObject, type Json, textOf } from "../../api/json.ts";
@@ -14,8 +15,13 @@ interface ChangesProps {
 
 /** Shows the keys that differ, and their values on request. */
 export function Changes({ changes, isBlind = false }: ChangesProps): ReactNode {
+  return <ChangesBySecret secrets={changes.length === 0 ? [] : [{ name: "", changes, isBlind }]} />;
+}
+
+/** Shows such keys of several secrets, each after the name of its secret. */
+export function ChangesBySecret({ secrets }: { secrets: readonly (ChangesProps & { name: string })[] }): ReactNode {
   const [isRevealed, setRevealed] = useState(false);
-  if (changes.length === 0) return <p className="muted">No key differs.</p>;
+  if (secrets.length === 0) return <p className="muted">No key differs.</p>;
   const line = (sign: "−" | "+", value: Json | undefined): ReactNode =>
     value !== undefined && (
       <>
@@ -28,19 +34,25 @@ export function Changes({ changes, isBlind = false }: ChangesProps): ReactNode {
         <ValueNote label={sign === "+" ? "The new value" : "The old value"} value={value} />
       </>
     );
-  const added = isBlind ? "set" : "added";
   return (
     <div className="stack">
-      {changes.map(({ key, before, after }) => (
-        <div key={key} className="stack tight">
-          <div className="row">
-            <KeyName name={key} />
-            <Badge>{after === undefined ? "removed" : before === undefined ? added : "changed"}</Badge>
+      {secrets.flatMap(({ name, changes, isBlind }) =>
+        changes.map((change) => (
+          <div key={JSON.stringify([name, change.key])} className="stack tight">
+            <div className="row">
+              {name !== "" && (
+                <strong>
+                  <Visible text={name} />
+                </strong>
+              )}{" "}
+              <KeyName name={change.key} />
+              <Badge>{isBlind && kindOf(change) === "added" ? "set" : kindOf(change)}</Badge>
+            </div>
+            {line("−", change.before)}
+            {line("+", change.after)}
           </div>
-          {line("−", before)}
-          {line("+", after)}
-        </div>
-      ))}
+        )),
+      )}
       <Checkbox label="Show values" checked={isRevealed} onChange={setRevealed} />
     </div>
   );

@@ -12,9 +12,9 @@ import { Card, Page } from "../../components/layout.tsx";
 import { Empty, Failure, Loaded, Loading, Notice } from "../../components/states.tsx";
 import { Moment } from "../../components/time.tsx";
 import { byStage } from "./comparison.ts";
-import { ComparisonTable } from "./comparison-table.tsx";
 import { placesTo } from "./crumbs.ts";
 import { useNames } from "./names.ts";
+import { Promotion } from "./promotion.tsx";
 import { readComparison } from "./read-comparison.ts";
 import { type Entry, entryAt, folderOf, hrefOf, isCubbyhole } from "./store.ts";
 
@@ -60,7 +60,7 @@ export function Compare({ folder }: { readonly folder: Entry }): ReactNode {
   return (
     <Page
       title="Compare"
-      lead="Which secrets and keys are missing or differ. No value is shown. Reload the page to see later changes."
+      lead="See which keys are missing or differ, and choose those to promote. No value is shown."
       crumbs={placesTo(folder)}
     >
       <Card>
@@ -87,7 +87,7 @@ export function Compare({ folder }: { readonly folder: Entry }): ReactNode {
           They may be in different engines. Single secrets can be compared too.
         </Empty>
       ) : (
-        <Result columns={columns} />
+        <Result key={paths.join()} columns={columns} />
       )}
     </Page>
   );
@@ -116,17 +116,17 @@ function Result({ columns }: { readonly columns: readonly Entry[] }): ReactNode 
   const query = useLoad(["folders", columns.map(({ path }) => path)], () => readComparison(columns, rules));
   return (
     <Loaded query={query}>
-      {({ rows, unlisted, time }) => (
+      {(comparison) => (
         <>
-          {unlisted.length > 0 && (
+          {comparison.unlisted.length > 0 && (
             <Notice tone="warn">
-              Your token may not list all of {unlisted.join(", ")}, so there may be more secrets.
+              Your token may not list all of {comparison.unlisted.join(", ")}, so there may be more secrets.
             </Notice>
           )}
-          <ComparisonTable columns={columns} rows={rows} />
+          <Promotion columns={columns} comparison={comparison} />
           <div className="row">
             <p className="muted small grow">
-              Equal letters in a row stand for equal values. Read on <Moment time={time} />.
+              Equal letters in a row stand for equal values. Read on <Moment time={comparison.time} />.
             </p>
             <Button icon={RefreshCw} busy={query.isFetching} onClick={() => void query.refetch()}>
               Read again

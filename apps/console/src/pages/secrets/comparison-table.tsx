@@ -8,7 +8,7 @@ import { MayLink } from "../../components/may-link.tsx";
 import { matcher } from "../../components/name-list.tsx";
 import { Empty } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
-import type { Cell, Row } from "./comparison.ts";
+import { type Cell, type Direction, offerOf, type Row, rowId } from "./comparison.ts";
 import { apiPath, type Entry, entryAt, folderOf, hrefOf } from "./store.ts";
 
 const FILTERS = { all: "All", missing: "Missing", differs: "Different", equal: "Equal" };
@@ -20,7 +20,21 @@ const TESTS: Readonly<Record<keyof typeof FILTERS, (row: Row) => boolean>> = {
   equal: ({ key, verdict }) => key !== undefined && verdict === "equal",
 };
 
-export function ComparisonTable({ columns, rows }: { columns: readonly Entry[]; rows: readonly Row[] }): ReactNode {
+interface ComparisonTableProps {
+  readonly columns: readonly Entry[];
+  readonly rows: readonly Row[];
+  readonly choosing: Choosing;
+}
+
+/** The rows whose keys can be promoted get a checkbox in the column of the destination. */
+interface Choosing {
+  readonly direction: Direction;
+  readonly offered: ReadonlySet<Row>;
+  readonly chosen: ReadonlySet<Row>;
+  readonly onChoose: (rows: readonly Row[], isChosen: boolean) => void;
+}
+
+export function ComparisonTable({ columns, rows, choosing }: ComparisonTableProps): ReactNode {
   const [filter, setFilter] = useState("");
   const [wanted, setWanted] = useState<keyof typeof FILTERS>("all");
   const matches = matcher(useDeferredValue(filter));
@@ -31,11 +45,15 @@ export function ComparisonTable({ columns, rows }: { columns: readonly Entry[]; 
   const count = (test: keyof typeof FILTERS): number => keys.filter(TESTS[test]).length;
   const unknown = keys.filter(({ verdict }) => verdict === "unknown").length;
 
-  const parents = new Set(columns.map((column) => column.name && folderOf(column).path));
-  const prefix = parents.size === 1 ? ([...parents][0] ?? "") : "";
+  const headings = headingsOf(columns);
   const cells = columns.map((column, index): [string, (row: Row) => ReactNode] => [
-    column.path.slice(prefix.length),
-    (row) => cellOf(row, row.cells[index], entryAt(column.mount, column.name + row.name)),
+    headings[index] ?? "",
+    (row) => (
+      <div className="cell">
+        {cellOf(row, row.cells[index], entryAt(column.mount, column.name + row.name))}
+        {index === choosing.direction.to && choosing.offered.has(row) && <Choice row={row} choosing={choosing} />}
+      </div>
+    ),
   ]);
   return (
     <Card flush>
@@ -54,12 +72,34 @@ export function ComparisonTable({ columns, rows }: { columns: readonly Entry[]; 
           <Table
             label="Comparison"
             rows={shown}
-            keyOf={({ name, key }) => JSON.stringify([name, key])}
+            keyOf={rowId}
             columns={{ "Secret and key": headingOf, ...Object.fromEntries(cells) }}
           />
         </div>
       )}
     </Card>
+  );
+}
+
+/** Returns the paths of the columns, without a folder that holds all of them. */
+export function headingsOf(columns: readonly Entry[]): string[] {
+  const parents = new Set(columns.map((column) => column.name && folderOf(column).path));
+  const prefix = parents.size === 1 ? ([...parents][0] ?? "") : "";
+  return columns.map(({ path }) => path.slice(prefix.length));
+}
+
+function Choice({ row, choosing }: { readonly row: Row; readonly choosing: Choosing }): ReactNode {
+  const verb = offerOf(row, choosing.direction);
+  return (
+    <label className="check">
+      <input
+        type="checkbox"
+        aria-label={`${verb} ${row.key}${row.name && ` in ${row.name}`}`}
+        checked={choosing.chosen.has(row)}
+        onChange={({ target }) => choosing.onChoose([row], target.checked)}
+      />
+      {verb}
+    </label>
   );
 }
 

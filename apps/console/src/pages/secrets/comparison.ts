@@ -1,6 +1,6 @@
 /** Compares the secrets of several folders. The result tells which values are equal, and holds none of them. */
+import { canonicalJson } from "@strongroom/runtime/secret-change";
 import type { JsonObject } from "../../api/json.ts";
-import { canonicalOf } from "./fields.ts";
 
 /** What a folder has under a name. Only the keys of an outline are known. */
 export type Held =
@@ -21,6 +21,12 @@ export interface Row {
   readonly verdict: "missing" | "differs" | "unknown" | "equal";
 }
 
+/** The columns between which keys are promoted. */
+export interface Direction {
+  readonly from: number;
+  readonly to: number;
+}
+
 const STAGES = ["local", "dev", "test", "qa", "stag", "preprod", "prod"];
 
 /** Returns the row of a secret, followed by one for each key that it has in any folder. */
@@ -32,7 +38,7 @@ export function rowsOf(name: string, held: readonly Held[]): Row[] {
       if (!("data" in each)) return each;
       if (!Object.hasOwn(each.data, key)) return { state: "missing" };
       if (each.state === "outline") return { state: "unreadable" };
-      const text = canonicalOf(each.data[key] ?? null);
+      const text = canonicalJson(each.data[key] ?? null);
       if (!seen.includes(text)) seen.push(text);
       return { state: "value", letter: String.fromCodePoint(65 + seen.indexOf(text)), isEmpty: text === '""' };
     });
@@ -40,6 +46,18 @@ export function rowsOf(name: string, held: readonly Held[]): Row[] {
   });
   const cells = held.map((each): Cell => ("data" in each ? { state: "present" } : each));
   return [{ name, cells, verdict: verdictOf(cells, false) }, ...rows];
+}
+
+export function rowId({ name, key }: Row): string {
+  return JSON.stringify([name, key]);
+}
+
+/** Says what a promotion of the row's key would do. Undefined if it would do nothing, or a value is unknown. */
+export function offerOf({ cells }: Row, { from, to }: Direction): "Add" | "Replace" | undefined {
+  const [source, target] = [cells[from], cells[to]];
+  if (source?.state !== "value" || target === undefined) return undefined;
+  if (target.state === "missing" || target.state === "deleted") return "Add";
+  return target.state === "value" && target.letter !== source.letter ? "Replace" : undefined;
 }
 
 /** Sorts names such as `dev/`, `staging/` and `production/` in the order in which a change passes them. */

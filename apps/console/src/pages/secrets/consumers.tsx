@@ -17,7 +17,10 @@ import type { Entry } from "./store.ts";
 import { OldReaders } from "./unreported-readers.tsx";
 
 type Consumer = Readonly<
-  Record<"path" | "host" | "instance" | "identity" | "state" | "version" | "last_report", string> & { process?: string }
+  Record<"path" | "host" | "instance" | "identity" | "state" | "version" | "last_report", string> & {
+    process?: string;
+    former_path?: string;
+  }
 >;
 
 interface Reports {
@@ -73,7 +76,12 @@ export function Consumers({ entry }: { readonly entry: Entry }): ReactNode {
           Secret: (each) => <SecretLink path={each.path} />,
         }),
         Version: ({ version }) => version,
-        State: ({ state }) => <Badge tone={TONES[state] ?? "neutral"}>{state}</Badge>,
+        State: ({ state, former_path: former }) => (
+          <>
+            <Badge tone={TONES[state] ?? "neutral"}>{state}</Badge>
+            {former !== undefined && <div className="muted small">still uses {former || "a former path"}</div>}
+          </>
+        ),
         "Last report": (each) => <Ago time={each.last_report} />,
         Actions: (each) => ["outdated", "silent"].includes(each.state) && may(path, "delete") && forget(nameOf(each)),
       }}

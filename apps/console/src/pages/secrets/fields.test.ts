@@ -1,8 +1,9 @@
+import { canonicalJson, changesOf } from "@strongroom/runtime/secret-change";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { withBreaksOf } from "../../api/invisible.ts";
 import { isObject, type Json, type JsonObject, parseJson } from "../../api/json.ts";
-import { canonicalOf, changesOf, dataOf, dataOfJson, fieldsOf, patchOf, withChanges } from "./fields.ts";
+import { dataOf, dataOfJson, fieldsOf, patchOf, withChanges } from "./fields.ts";
 
 const keys = fc.oneof(fc.constantFrom("a", "b", "", "__proto__", "constructor"), fc.string());
 const secrets = fc
@@ -68,7 +69,7 @@ describe("the patch of an edit", () => {
     const nested = objects(fc.oneof(leaves, objects(fc.oneof(leaves, objects(leaves)))));
     fc.assert(
       fc.property(nested, nested, (before, after) => {
-        expect(canonicalOf(merged(before, patchOf(before, after)))).toBe(canonicalOf(after));
+        expect(canonicalJson(merged(before, patchOf(before, after)))).toBe(canonicalJson(after));
       }),
     );
   });

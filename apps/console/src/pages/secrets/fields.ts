@@ -1,4 +1,5 @@
-/** A secret as a list of editable fields, and the comparison of two of its states. */
+/** A secret as a list of editable fields, and the changes between two of its states. */
+import { changesOf, type KeyChange } from "@strongroom/runtime/secret-change";
 import { isObject, type Json, type JsonObject, parseJson, textOf } from "../../api/json.ts";
 
 export interface SecretField {
@@ -9,11 +10,7 @@ export interface SecretField {
   readonly isJson: boolean;
 }
 
-export interface Change {
-  readonly key: string;
-  readonly before: Json | undefined;
-  readonly after: Json | undefined;
-}
+export type Change = KeyChange<Json>;
 
 export function fieldsOf(data: JsonObject): SecretField[] {
   return Object.entries(data).map(([key, value], id) => ({
@@ -43,13 +40,6 @@ export function dataOfJson(text: string): JsonObject {
   return data;
 }
 
-export function changesOf(before: JsonObject, after: JsonObject): Change[] {
-  const [old, now] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
-  return [...new Set([...old.keys(), ...now.keys()])]
-    .map((key) => ({ key, before: old.get(key), after: now.get(key) }))
-    .filter((change) => JSON.stringify(change.before) !== JSON.stringify(change.after));
-}
-
 /** Applies changes to another state of the secret, and keeps all its other keys. */
 export function withChanges(data: JsonObject, changes: readonly Change[]): JsonObject {
   const merged = new Map(Object.entries(data));
@@ -73,13 +63,6 @@ export function patchOf(before: JsonObject, after: JsonObject): JsonObject {
 /** Returns the changes that a patch makes to a secret whose values are unknown. */
 export function changesOfPatch(patch: JsonObject): Change[] {
   return Object.entries(patch).map(([key, value]) => ({ key, before: undefined, after: value ?? undefined }));
-}
-
-/** Returns a text that is equal for equal values, whatever the order of their members. */
-export function canonicalOf(value: Json): string {
-  return JSON.stringify(value, (_key, each: Json) =>
-    isObject(each) ? Object.fromEntries(Object.entries(each).sort(([a], [b]) => (a < b ? -1 : 1))) : each,
-  );
 }
 
 /** The browser's own message quotes the text, which may be masked, so only its position is passed on. */

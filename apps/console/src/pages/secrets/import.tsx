@@ -10,10 +10,11 @@ import { Checkbox, Form, Segments, TextField } from "../../components/form.tsx";
 import { Page } from "../../components/layout.tsx";
 import { Failure, Notes } from "../../components/states.tsx";
 import { useDraft } from "../../session/drafts.ts";
-import { BatchReview } from "./batch-review.tsx";
 import { placesTo } from "./crumbs.ts";
 import { dataOfJson } from "./fields.ts";
 import { FileText } from "./file-text.tsx";
+import { KeysReview } from "./keys-review.tsx";
+import { report } from "./report.tsx";
 import { counted } from "./retention.ts";
 import { Review } from "./review.tsx";
 import {
@@ -38,7 +39,7 @@ export function Import({ entry }: { readonly entry: Entry }): ReactNode {
   const rules = useRules();
   const [text = "", setText] = useDraft<string>(`/import/${entry.path}`);
   const [layout, setLayout] = useState<"one" | "many">("one");
-  const [name, setName] = useState("");
+  const [name, setName] = useState("env");
   const [removesOthers, setRemovesOthers] = useState(false);
   const [edit, setEdit] = useState<{ base: Snapshot; data: JsonObject; isPatch: boolean }>();
   const [isBatchOpen, setBatchOpen] = useState(false);
@@ -77,13 +78,14 @@ export function Import({ entry }: { readonly entry: Entry }): ReactNode {
         )}
         {layout === "many" && (
           <p className="muted">
-            Each variable becomes a secret in {entry.path}, with the key <code>value</code>.
+            Each variable becomes a secret in {entry.path}, with the key <code>value</code>. Choose this only if your
+            programs expect it: one secret keeps the versions of an environment together.
           </p>
         )}
         {layout === "one" && isFolder && (
           <TextField
             label="Name"
-            hint={`A new or existing secret below ${entry.path}. Each variable becomes a key.`}
+            hint={`A new or existing secret below ${entry.path}. Each variable becomes a key. Keep one secret for each environment.`}
             required
             {...NAME_RULE}
             value={name}
@@ -111,7 +113,18 @@ export function Import({ entry }: { readonly entry: Entry }): ReactNode {
         />
       )}
       {isBatchOpen && data && (
-        <BatchReview folder={entry} values={data} onSaved={() => leaveTo(entry)} onClose={() => setBatchOpen(false)} />
+        <KeysReview
+          place={entry}
+          wanted={Object.entries(data).map(([key, value]) => ({
+            entry: entryAt(entry.mount, entry.name + key),
+            set: { value },
+          }))}
+          onSaved={(saved, problems) => {
+            report(entry, saved, problems);
+            leaveTo(entry);
+          }}
+          onClose={() => setBatchOpen(false)}
+        />
       )}
     </Page>
   );

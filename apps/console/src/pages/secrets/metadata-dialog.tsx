@@ -1,4 +1,5 @@
 /** Edits a secret's settings and custom metadata. Only the changed ones are sent. */
+import { changesOf } from "@strongroom/runtime/secret-change";
 import { Plus, X } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { fieldWords } from "../../api/command-line.ts";
@@ -9,7 +10,7 @@ import { ActionDialog } from "../../components/dialog.tsx";
 import { Checkbox, TextField } from "../../components/form.tsx";
 import { Notice } from "../../components/states.tsx";
 import { withBlank } from "./field-rows.tsx";
-import { type Change, changesOf, dataOf, fieldsOf, type SecretField, withChanges } from "./fields.ts";
+import { type Change, dataOf, fieldsOf, type SecretField, withChanges } from "./fields.ts";
 import { report } from "./report.tsx";
 import { erasedByWrite, secondsOf, versionsKept, versionsText } from "./retention.ts";
 import { apiPath, type Entry, type Metadata, type Settings, useMayOn } from "./store.ts";

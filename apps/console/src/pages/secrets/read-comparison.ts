@@ -1,17 +1,19 @@
 /** Reads folders, or single secrets, for a comparison. */
-import { isObject } from "../../api/json.ts";
+import { isObject, type JsonObject } from "../../api/json.ts";
 import type { Rules } from "../../api/rules.ts";
-import { readPaths } from "./batch.ts";
+import { type Found, readPaths } from "./batch.ts";
 import { type Held, type Row, rowsOf } from "./comparison.ts";
 import { type Names, secretsBelow } from "./names.ts";
 import { isDeleted } from "./retention.ts";
-import { apiPath, dataIn, type Entry, entryAt, snapshotOf, type Version } from "./store.ts";
+import { apiPath, dataIn, type Entry, entryAt, snapshotOf, type VersionRead } from "./store.ts";
 
 /** Each read is audited, so a whole engine is not read for one click. */
 const MAX_SECRETS = 2000;
 
 export interface Comparison {
   readonly rows: readonly Row[];
+  /** What each column has under a name. A promotion sends these values and versions. */
+  readonly secrets: ReadonlyMap<string, readonly Found[]>;
   /** The folders that may have secrets which no row shows. */
   readonly unlisted: readonly string[];
   readonly time: string;
@@ -48,15 +50,27 @@ export async function readComparison(columns: readonly Entry[], rules: Rules): P
     if (body === null) return { state: exists ? "deleted" : "missing" };
     if (entry.hasVersions && body[showsKeysOnly ? "subkeys" : "data"] === null) {
       // A client may also have stored null as a whole secret.
-      const version = body["metadata"] as unknown as Version;
+      const version = body["metadata"] as unknown as VersionRead;
       if (version.destroyed || isDeleted(version, Date.now())) return { state: "deleted" };
     }
     if (showsKeysOnly) return { state: "outline", data: isObject(body["subkeys"]) ? body["subkeys"] : {} };
     return { state: "present", data: dataIn(snapshotOf(entry, body)) };
   };
+  const foundAt = (cell: (typeof wanted)[number]): Found => {
+    const { entry, path } = cell;
+    const { state } = heldAt(cell);
+    if (state === "present") return { entry, snapshot: snapshotOf(entry, bodies.get(path) ?? {}) };
+    if (state === "outline" || state === "unreadable") return { entry, snapshot: { state: "unreadable" } };
+    return { entry, snapshot: { state, ...(entry.hasVersions && { version: versionIn(bodies.get(path)) }) } };
+  };
   return {
+    secrets: new Map(grid.map((cells, index) => [names[index] ?? "", cells.map(foundAt)])),
     rows: grid.flatMap((cells, index) => rowsOf(names[index] ?? "", cells.map(heldAt))),
     unlisted: columns.filter((_each, index) => areFolders[index] && !lists[index]?.isListed).map(({ path }) => path),
     time: new Date().toISOString(),
   };
+}
+
+function versionIn(body: JsonObject | null | undefined): number {
+  return (body?.["metadata"] as unknown as VersionRead | undefined)?.version ?? 0;
 }

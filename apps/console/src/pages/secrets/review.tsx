@@ -1,4 +1,4 @@
-import { orUndefined } from "@strongroom/runtime/errors";
+import { changesOf } from "@strongroom/runtime/secret-change";
 import { type ReactNode, useState } from "react";
 import { secretWords } from "../../api/command-line.ts";
 import { isObject, type JsonObject } from "../../api/json.ts";
@@ -12,11 +12,12 @@ import { TextField } from "../../components/form.tsx";
 import { InvisibleNote } from "../../components/invisible.tsx";
 import { Failure, Loaded, Notice } from "../../components/states.tsx";
 import { Changes } from "./changes.tsx";
-import { type Change, changesOf, changesOfPatch, patchOf, withChanges } from "./fields.ts";
+import { type Change, changesOfPatch, withChanges } from "./fields.ts";
 import { FollowedKeys } from "./references.tsx";
 import { report } from "./report.tsx";
-import { apiPath, commandFor, dataIn, type Entry, type Snapshot, writeIfUnchanged } from "./store.ts";
-import { Effects, readStored, type Stored } from "./write-effects.tsx";
+import { needsPatch, save } from "./save.ts";
+import { commandFor, dataIn, type Entry, readSecret, type Snapshot } from "./store.ts";
+import { Effects, readStored } from "./write-effects.tsx";
 
 interface ReviewProps {
   readonly entry: Entry;
@@ -30,7 +31,7 @@ interface ReviewProps {
   readonly onClose: () => void;
 }
 
-/** Shows an edit and saves it. If another client wrote first, nothing is saved and the merged edit is shown instead. */
+/** Shows an edit and saves it. If another client has changed the same keys, nothing is saved and the merged edit is shown instead. */
 export function Review({ entry, base: known, data, isPatch, onRebase, onSaved, onClose }: ReviewProps): ReactNode {
   const [conflict, setConflict] = useState("");
   const [typedVersion, setTypedVersion] = useState<string>();
@@ -38,18 +39,19 @@ export function Review({ entry, base: known, data, isPatch, onRebase, onSaved, o
   const stored = useLoad(["secret", "review", entry.path, known.version], () => readStored(entry, rules));
   const base = typedVersion ? { ...known, version: Number(typedVersion) } : known;
   const changes = isPatch ? changesOfPatch(data) : changesOf(dataIn(base), data);
-  const path = apiPath(entry, "data");
-  const patches = isPatch || (base.state === "present" && !rules.may(path, "update") && rules.may(path, "patch"));
-  const save = useAction(
-    async () => {
-      const sent = patches && !isPatch ? patchOf(dataIn(base), data) : data;
+  const edit = { entry, snapshot: base, data, isPatch };
+  const patches = needsPatch(edit, rules);
+  const saving = useAction(
+    async (): Promise<{ newer?: Snapshot; warnings?: readonly string[] }> => {
+      // A change would add its keys to a secret that the user does not know of.
+      const existing = base.state === "missing" && entry.hasVersions ? await readSecret(entry, rules) : undefined;
+      if (existing?.state === "present") return { newer: existing };
       try {
-        return await writeIfUnchanged(entry, rules, { base, data: sent, operation: patches ? "patch" : "update" });
+        const warnings = await save([edit], rules);
+        return warnings === undefined ? { newer: await readSecret(entry, rules) } : { warnings };
       } catch (error) {
         if (hasCode(error, ["check_and_set_required"], /parameter required/)) setTypedVersion("");
-        throw error instanceof GatedError && rules.may(path, "patch")
-          ? heldAsPatch(error, { base, data, isPatch }, stored.data)
-          : error;
+        throw error;
       }
     },
     ({ newer, warnings }) => {
@@ -85,19 +87,19 @@ export function Review({ entry, base: known, data, isPatch, onRebase, onSaved, o
         />
       )}
       <FoldedCommand words={commandOf(entry, base, { data, changes, patches, isPatch })} />
-      {save.error instanceof GatedError && base.version === undefined && !isPatch && (
+      {saving.error instanceof GatedError && base.version === undefined && !isPatch && (
         <Notice tone="warn">This replaces the whole secret, also what others write before the approval.</Notice>
       )}
-      <Failure error={save.error} />
+      <Failure error={saving.error} />
       <div className="row end">
         <Button onClick={onClose}>Back</Button>
         {/* The new key takes the focus away, so that a second press of Enter does not confirm the merge unread. */}
-        {!(save.error instanceof GatedError) && (
+        {!(saving.error instanceof GatedError) && (
           <Button
             key={conflict}
             look={conflict ? "danger" : "primary"}
-            busy={save.isPending || stored.isPending}
-            onClick={(event) => event.detail < 2 && save.mutate()}
+            busy={saving.isPending || stored.isPending}
+            onClick={(event) => event.detail < 2 && saving.mutate()}
           >
             {conflict ? "Save anyway" : "Save"}
           </Button>
@@ -105,21 +107,6 @@ export function Review({ entry, base: known, data, isPatch, onRebase, onSaved, o
       </div>
     </Dialog>
   );
-}
-
-/**
- * Makes the gate hold only the changed keys, so that edits of other keys can run first. The approval then guards these keys
- * in place of the version. The call stays as it is where a version may be required, or a patch cannot express the edit.
- */
-function heldAsPatch(
-  error: GatedError,
-  { base, data, isPatch }: Pick<ReviewProps, "base" | "data" | "isPatch">,
-  stored: Stored | undefined,
-): GatedError {
-  const needsVersion = stored?.config?.cas_required !== false || stored.metadata?.cas_required !== false;
-  if (needsVersion || (base.state !== "present" && !isPatch)) return error;
-  const patch = isPatch ? data : orUndefined(() => patchOf(dataIn(base), data));
-  return patch ? new GatedError(error.message, { ...error.gated, operation: "patch", body: { data: patch } }) : error;
 }
 
 /** Where the engine can keep the other keys, the command asks only for the changed ones. */

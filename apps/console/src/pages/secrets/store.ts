@@ -2,7 +2,7 @@
 import { isObject, type JsonObject } from "../../api/json.ts";
 import type { Mount } from "../../api/node.ts";
 import { encodePath } from "../../api/paths.ts";
-import { type Call, type Envelope, hasCode, hasStatus, orMissing, read, request } from "../../api/request.ts";
+import { type Envelope, hasCode, hasStatus, orMissing, read, request } from "../../api/request.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
 
 /** A secret or a folder. */
@@ -22,6 +22,11 @@ export interface Version {
   readonly created_by?: { readonly actor: string; readonly operation: string };
 }
 
+/** The metadata in the response to a read. */
+export interface VersionRead extends Version {
+  readonly version: number;
+}
+
 /** The settings that an engine and each of its secrets have. 0 and `0s` mean that a setting is not made. */
 export interface Settings {
   readonly max_versions: number;
@@ -39,7 +44,7 @@ export interface Metadata extends Settings {
 
 /** What a token can learn of a secret. The version is 0 if there is none, and undefined if it is unknown or not kept. */
 export type Snapshot =
-  | { readonly state: "present"; readonly data: JsonObject; readonly version?: number; readonly times?: Version }
+  | { readonly state: "present"; readonly data: JsonObject; readonly version?: number; readonly times?: VersionRead }
   | { readonly state: "missing" | "deleted" | "destroyed"; readonly version?: number }
   | {
       readonly state: "unreadable";
@@ -48,7 +53,7 @@ export type Snapshot =
       readonly refusal?: Error;
     };
 
-/** The result of a change. `newer` is set if nothing was changed, because another client was first. */
+/** The result of a delete. `newer` is set if nothing was deleted, because another client was first. */
 interface Outcome {
   readonly newer?: Snapshot;
   readonly warnings?: readonly string[];
@@ -57,7 +62,7 @@ interface Outcome {
 interface VersionedBody {
   readonly data: JsonObject | null;
   readonly subkeys?: JsonObject | null;
-  readonly metadata: Version & { readonly version: number };
+  readonly metadata: VersionRead;
 }
 
 /** The attributes of an input for the name of a secret. */
@@ -129,20 +134,17 @@ export async function readSecret(entry: Entry, rules: Rules, version?: number): 
   }
 }
 
-/** Writes or patches the secret if it is still as in `base`. */
-export function writeIfUnchanged(
-  entry: Entry,
-  rules: Rules,
-  { base, data, operation }: { base: Snapshot; data: JsonObject; operation: "update" | "patch" },
-): Promise<Outcome> {
-  const body = bodyFor(entry, base, data);
-  return ifUnchanged(entry, rules, { base, call: { operation, body }, compares: !entry.hasVersions });
-}
-
 /** Deletes the secret if it is still as in `base`. A node before 0.4.0 ignores the version, so it is also compared here. */
-export function deleteIfUnchanged(entry: Entry, rules: Rules, base: Snapshot): Promise<Outcome> {
-  const call = { operation: "delete", query: { version: base.version } } as const;
-  return ifUnchanged(entry, rules, { base, call, compares: true });
+export async function deleteIfUnchanged(entry: Entry, rules: Rules, base: Snapshot): Promise<Outcome> {
+  const newer = await readSecret(entry, rules);
+  if (!isSame(newer, base)) return { newer };
+  try {
+    const call = { operation: "delete", path: apiPath(entry, "data"), query: { version: base.version } } as const;
+    return { warnings: (await request<Envelope<unknown> | null>(call))?.warnings ?? [] };
+  } catch (error) {
+    if (isConflict(error)) return { newer: await readSecret(entry, rules) };
+    throw error;
+  }
 }
 
 /** Returns the body of a write that succeeds only on top of `base`, if the engine can check that. */
@@ -157,23 +159,6 @@ export function isSame(first: Snapshot, second: Snapshot): boolean {
 
 export function isConflict(error: unknown): boolean {
   return hasCode(error, ["check_and_set_mismatch"], /did not match/);
-}
-
-/** An engine without versions has no check-and-set, so there a write between the comparison and the call is lost. */
-async function ifUnchanged(
-  entry: Entry,
-  rules: Rules,
-  { base, call, compares }: { base: Snapshot; call: Omit<Call, "path">; compares: boolean },
-): Promise<Outcome> {
-  const newer = compares ? await readSecret(entry, rules) : base;
-  if (!isSame(newer, base)) return { newer };
-  try {
-    const response = await request<Envelope<unknown> | null>({ ...call, path: apiPath(entry, "data") });
-    return { warnings: response?.warnings ?? [] };
-  } catch (error) {
-    if (isConflict(error)) return { newer: await readSecret(entry, rules) };
-    throw error;
-  }
 }
 
 /** Reads what other endpoints tell of a secret whose values the token may not read. */

@@ -4,7 +4,7 @@ import type { Rules } from "../../api/rules.ts";
 import { MAX_WRITES, type PlannedWrite, readSecrets, writeAll } from "./batch.ts";
 import { secretsBelow } from "./names.ts";
 import { counted } from "./retention.ts";
-import { apiPath, dataIn, deleteIfUnchanged, type Entry, entryAt } from "./store.ts";
+import { apiPath, dataIn, deleteIfUnchanged, type Entry, entryAt, isCubbyhole } from "./store.ts";
 
 export type TransferKind = "copy" | "move";
 
@@ -104,6 +104,7 @@ async function transferNewest({ kind, source, target, skipsExisting }: Transfer,
       : await writeAll(
           steps.map(({ write }) => write),
           rules,
+          isCubbyhole(source.mount) ? undefined : { source, target },
         );
   if (warnings === undefined) throw new Error("A secret exists at the destination, so nothing was changed.");
   if (deleted > 0) warnings.push(`Left out ${counted(deleted, "secret")} whose newest version is deleted.`);

@@ -1,3 +1,4 @@
+import { changesOf } from "@strongroom/runtime/secret-change";
 import { Trash2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { JsonObject } from "../../api/json.ts";
@@ -14,7 +15,6 @@ import { Empty, Loaded } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import { Ago, Moment } from "../../components/time.tsx";
 import { Changes } from "./changes.tsx";
-import { changesOf } from "./fields.ts";
 import { erasedByWrite, isDeleted, versionsKept } from "./retention.ts";
 import { Settings } from "./settings.tsx";
 import { apiPath, type Entry, folderOf, hrefOf, readSecret, type Version } from "./store.ts";

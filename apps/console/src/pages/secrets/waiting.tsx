@@ -11,7 +11,10 @@ export function Waiting({ path }: { readonly path: string }): ReactNode {
   const name = `${useNamespace()}/${path}`.slice(useSession()?.namespace.length).replace(/^\//, "");
   const requests = [useHeldRequests("own"), useHeldRequests("waiting")]
     .flatMap(({ data }) => data?.requests ?? [])
-    .filter((request) => isOpen(request) && request.secret?.name === name);
+    .filter(
+      (request) =>
+        isOpen(request) && [request.secret, ...(request.effect?.secrets ?? [])].some((each) => each?.name === name),
+    );
   if (requests.length === 0) return null;
   return (
     <Card flush title="Open requests">

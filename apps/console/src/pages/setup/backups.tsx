@@ -2,18 +2,21 @@
 import { Archive, Trash2 } from "lucide-react";
 import type { ReactNode } from "react";
 import { useList, useRead } from "../../api/queries.ts";
+import { write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { Command } from "../../components/copy.tsx";
-import { DeleteButton } from "../../components/dialog.tsx";
+import { ActionButton, DeleteButton } from "../../components/dialog.tsx";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
 import { Empty, Failure, Loaded, Notice } from "../../components/states.tsx";
-import { Ago } from "../../components/time.tsx";
+import { Ago, Moment } from "../../components/time.tsx";
 import { durationText } from "../../forms/values.ts";
 import { sizeText } from "../cluster/size.ts";
 import { SCHEDULES } from "./catalog.ts";
 import { SetupLink } from "./setup-link.tsx";
 
 export interface ScheduleStatus {
+  readonly archive_behind_since: string;
+  readonly archive_error: string;
   readonly consecutive_errors: number;
   readonly last_removal_error: string;
   readonly last_snapshot_error: string;
@@ -21,6 +24,8 @@ export interface ScheduleStatus {
   readonly last_success_bytes: number;
   readonly last_success_start: string;
   readonly next_snapshot_start: string;
+  readonly restorable_from: string;
+  readonly restorable_to: string;
   readonly shares_data_disk: boolean;
 }
 
@@ -52,16 +57,38 @@ function Schedule({ name }: { readonly name: string }): ReactNode {
   const allows = (at: string, capability: string): boolean => may(at, capability) && may(at, "sudo");
   const settings = useRead<{ interval: number; retain: number }>(path, { enabled: allows(path, "read") }).data;
   const status = useRead<ScheduleStatus>(statusPath, { enabled: allows(statusPath, "read"), everyMs: REFRESH_MS });
-  const actions = allows(path, "delete") && (
-    <DeleteButton path={path} icon={Trash2} title={`Delete the schedule ${name}?`} typed={name}>
-      <p>It takes no more backups. Its files stay.</p>
-    </DeleteButton>
+  const takePath = `${SCHEDULES}take/${name}`;
+  const actions = (
+    <>
+      {allows(takePath, "update") && (
+        <ActionButton
+          verb="Back up now"
+          icon={Archive}
+          title={`Take a backup of ${name} now?`}
+          command={["operator", "raft", "snapshot", "take", name]}
+          run={() => write(takePath)}
+        >
+          <p>The backup counts towards those that the schedule keeps. This page shows it once it is verified.</p>
+        </ActionButton>
+      )}
+      {allows(path, "delete") && (
+        <DeleteButton path={path} icon={Trash2} title={`Delete the schedule ${name}?`} typed={name}>
+          <p>It takes no more backups. Its files stay.</p>
+        </DeleteButton>
+      )}
+    </>
   );
   const problem = status.data?.last_snapshot_error || status.data?.last_removal_error;
   return (
     <Card title={name} actions={actions}>
       <Failure error={status.error} />
       {problem && <Notice tone="bad">{problem}</Notice>}
+      {status.data?.archive_behind_since && (
+        <Notice tone="warn">
+          The archived log lacks the writes since <Moment time={status.data.archive_behind_since} />.{" "}
+          {status.data.archive_error}
+        </Notice>
+      )}
       {status.data?.shares_data_disk && <Notice tone="warn">{SHARED_DISK}</Notice>}
       <Facts
         facts={{
@@ -79,8 +106,13 @@ export function scheduleFacts(status: ScheduleStatus): Record<string, ReactNode>
   return {
     State: errors > 0 ? <Badge tone="bad">failing</Badge> : state,
     "Last backup": last && <Ago time={last} />,
+    Restorable: status.restorable_from && (
+      <>
+        from <Moment time={status.restorable_from} /> to <Moment time={status.restorable_to} />
+      </>
+    ),
     File: last && <code>{status.last_snapshot_url}</code>,
     Size: last && sizeText(status.last_success_bytes),
-    "Next run": next && <Ago time={next} />,
+    "Next run": next && (Date.parse(next) > Date.now() ? <Ago time={next} /> : "due now"),
   };
 }

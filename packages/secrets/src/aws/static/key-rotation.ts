@@ -51,7 +51,10 @@ const CLAIM_MS = WORK_MS + WAIT_LIMIT_MS;
 export const staticRoleJob: JobKind = {
   rows: STATIC_ROLES.folder,
   limitMs: CLAIM_MS,
-  subject: (_storage, name) => ({ paths: [`static-roles/${name}`, `static-creds/${name}`] }),
+  subject: (_storage, name) => ({
+    paths: [`static-roles/${name}`, `static-creds/${name}`],
+    rotatedAt: `rotate-role/${name}`,
+  }),
   plan(storage, name) {
     const role = STATIC_ROLES.read(storage, name);
     const dueMs = role === undefined ? Infinity : rotationDueMs(role);

@@ -50,6 +50,7 @@ export const pathRotateRole: PathDefinition = definePath({
 /** Finds whether the key that a past read has returned is still valid. A key's ID stands for its secret. */
 export const EXPOSED_KEY: ExposedKind = {
   prefix: "static-creds/",
+  folders: [STATIC_ROLES.folder],
   current: ({ storage, name }) => [keysIn(storage, name).map(secretOf)],
   seen({ storage, name }, read) {
     const { key, previous } = STATIC_ROLES.require(storage, name);

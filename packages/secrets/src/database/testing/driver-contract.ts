@@ -182,6 +182,24 @@ export function driverContract(suite: DriverSuite): void {
       await database.dropUser({ username: "v-change" }, [], LONG);
     });
 
+    it("ends the sessions of one user on request, if the driver can", async () => {
+      const database = await open();
+      // The contract of the engine expects a warning then.
+      if (database.endSessions === undefined) return;
+      const names = [suite.oddName, "v-stays"];
+      for (const name of names) await database.createUser(user(name), { ...NONE, creation }, LONG);
+      const [ended, kept] = await Promise.all(
+        names.map((username) => suite.logIn({ username, password: "s3cret-Passw0rd" })),
+      );
+      const warn = vi.fn();
+      await database.endSessions?.({ username: suite.oddName }, { ...LONG, warn });
+      await vi.waitFor(() => expect(ended?.ask()).rejects.toThrow(), 10_000);
+      await kept?.ask();
+      expect([warn.mock.calls, await works(suite.oddName)]).toEqual([[], true]);
+      for (const session of [ended, kept]) await session?.close().catch(() => undefined);
+      for (const username of names) await database.dropUser({ username }, [], LONG);
+    });
+
     it("may end twice, or before it began", async () => {
       const database = await open();
       await database.createUser(user("v-twice"), { ...NONE, creation }, LONG);

@@ -65,6 +65,11 @@ export function engineContract({ connection, creation, addUser, use }: EngineSui
     expect((await mount.ask("POST static-roles/own", own)).error).toContain("use rotate-root/main");
   });
 
+  it("warns that it cannot end the sessions of a static role", async () => {
+    const { status, warnings } = await mount.ask("POST rotate-role/nightly", { end_sessions: true });
+    expect([status < 300, warnings]).toEqual([true, [expect.stringContaining("no command that ends them")]]);
+  });
+
   it("keeps the previous password of a static role with two users", async () => {
     for (const username of ["blue", "green"]) await addUser({ username, password: "first" }, "reader");
     const role = { db_name: "main", username: "blue", alternate_username: "green", rotation_period: "1h" };

@@ -29,7 +29,7 @@ const pathLink: PathDefinition = definePath({
     list: "links",
     stays: "Both servers would write to the other store. Create them at the cut-over",
   },
-  effect: { asksPolicies: true, loss: "owner" },
+  effect: { asksPolicies: true },
   form: LINK_FORM,
   fields: LINK_FIELDS,
   operations: {

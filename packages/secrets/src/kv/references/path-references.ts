@@ -72,7 +72,6 @@ export const pathReferences: PathDefinition = definePath({
   },
   effect: {
     asksPolicies: true,
-    loss: "owner",
     touches: touchesOf,
     sharesRows: "a write of the secret wakes its reference",
   },

@@ -7,6 +7,7 @@ import { STATIC_ROLES } from "./role-row.ts";
 
 export const EXPOSED_PASSWORD: ExposedKind = {
   prefix: "static-cred/",
+  folders: [STATIC_ROLES.folder],
   current: ({ storage, name }) => versionsOf(accountOf(storage, name)).map(valuesOf),
   seen({ storage, name }, read) {
     const versions = versionsOf(accountOf(storage, name));

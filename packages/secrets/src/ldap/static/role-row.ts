@@ -20,9 +20,14 @@ export function roleBody({
   return { dn, last_vault_rotation: rotation, rotation_period: periodSeconds, username, ...(paused && { paused }) };
 }
 
-/** Notifies watchers if the account belongs to a static role. */
-export function announceRotation(storage: LogicalStorage, { owner }: AccountRow, nowMs: number): void {
+/** Returns the name of the static role that owns an account, if one does. */
+export function staticRoleOf({ owner }: AccountRow): string | undefined {
   const { folder } = STATIC_ROLES;
-  if (!owner.startsWith(folder)) return;
-  storage.announce?.([{ name: owner.slice(folder.length), kind: "put", operation: "rotate" }], nowMs);
+  return owner.startsWith(folder) ? owner.slice(folder.length) : undefined;
+}
+
+/** Notifies watchers if the account belongs to a static role. */
+export function announceRotation(storage: LogicalStorage, account: AccountRow, nowMs: number): void {
+  const name = staticRoleOf(account);
+  if (name !== undefined) storage.announce?.([{ name, kind: "put", operation: "rotate" }], nowMs);
 }

@@ -35,8 +35,8 @@ export class SignedCrls {
     const known = this.#latest.get(key);
     if (known?.number === number) return known.crl;
     const crl = signCrl(context, issuer, kind);
-    // If the shared commit fails, an edition with other entries gets this number.
-    if (storage.isTentative === true) return crl;
+    // If the commit fails, an edition with other entries gets this number.
+    if (storage.seesUncommitted === true) return crl;
     this.#latest.set(key, { number, crl });
     try {
       return await crl;

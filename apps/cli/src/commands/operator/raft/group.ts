@@ -89,6 +89,10 @@ export const RAFT_COMMANDS: Commands = {
     summary: "Save a snapshot of the cluster",
     load: async () => (await import("./snapshot-save.ts")).operatorRaftSnapshotSave,
   },
+  "operator raft snapshot take": {
+    summary: "Take a scheduled backup now",
+    load: async () => (await import("./snapshot-take.ts")).operatorRaftSnapshotTake,
+  },
   "operator raft snapshot unload": {
     summary: "Remove a loaded backup",
     load: async () => (await import("./snapshot-unload.ts")).operatorRaftSnapshotUnload,

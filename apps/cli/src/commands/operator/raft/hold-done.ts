@@ -4,7 +4,7 @@ import { type Command, defineApiCommand } from "../../common/api-command.ts";
 
 export const operatorRaftHoldDone: Command = defineApiCommand({
   usage: "[options] PATH...",
-  description: `Takes tasks off the list that "operator raft hold status" shows. A PATH with a slash at the end stands for all tasks below it.
+  description: `Takes tasks off the list that "operator raft hold status" shows. A PATH stands for all its tasks, and with a slash at the end for all below it.
 
   strongroom operator raft hold done sys/policies/acl/ci secret/data/app/`,
   positional: { min: 1, max: Number.POSITIVE_INFINITY },

@@ -4,6 +4,7 @@ import { rereadable } from "../../../input/piped-file.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { print } from "../../../output/output.ts";
 import { ProgressBar } from "../../../output/progress-bar.ts";
+import { withoutControls } from "../../../output/stream-output.ts";
 import { reconcile } from "../../../reconcile/reconcile.ts";
 import type { Revocation } from "../../../reconcile/revocations.ts";
 import { type Command, defineApiCommand } from "../../common/api-command.ts";
@@ -25,12 +26,15 @@ const NOUNS: Readonly<Record<Revocation["kind"], string>> = {
 
 export const operatorRaftHoldReconcile: Command = defineApiCommand({
   usage: "[options] [PATH...]",
-  description: `Reads the audit records that the old cluster wrote after the backup, and brings this restored cluster in line with them. Each PATH is an audit directory of an old node, a file of an audit device, a directory of such files, a pipe, or - for standard input. Give those of all nodes. It works with and without a hold. The token needs sudo in the root namespace.
+  description: `Brings this restored cluster in line with what the old one did after the restored moment. It works with and without a hold. The token needs sudo in the root namespace.
 
-It repeats offboardings, logouts and the revocations of tokens, secret IDs, leases and certificates, and spends what was unwrapped. It raises the numbers of CRLs, and skips the lost versions of transit keys. It compares bridged auth methods with the old server. It lists the other lost writes, withdrawn access first, and the periods without records. "operator raft hold status" shows that list again.
+After a restore to the end of the archived log, run it without a PATH. Otherwise give it the audit records of all old nodes. Each PATH is an audit directory, a file of an audit device, a directory of such files, a pipe, or - for standard input.
+
+It repeats offboardings, logouts and the revocations of tokens, secret IDs, leases and certificates, and spends what was unwrapped. It raises the numbers of CRLs, and skips the lost versions of transit keys. It lists the other lost writes in their order. "operator raft hold status" shows that list again.
 
 The command can be repeated: it applies each revocation once, and adds its tasks to those of earlier runs. The exit code is 2 if a revocation could not be repeated, or if records are missing.
 
+  strongroom operator raft hold reconcile
   strongroom operator raft hold reconcile -plan old/*/audit
   strongroom operator raft hold reconcile /var/log/strongroom/audit.log*`,
   flags: { ...FORMAT_FLAG, plan: { kind: "switch", help: "Show what would be done, and do nothing." } },
@@ -41,20 +45,31 @@ The command can be repeated: it applies each revocation once, and adds its tasks
     const api = transferApi({ ...readConnection(), namespace: undefined }, 0);
     const progress = (label: string, total: number): ProgressBar => new ProgressBar(context.terminal, label, total);
     const result = await reconcile(api, { files, isPlan: flags.plan }, progress);
-    const { backupTime, repeated, advanced, tasks, open, taskCount, isComplete } = result;
+    const { backupTime, reachedArchiveEnd, lastRecords, repeated, advanced, tasks, open, taskCount, isComplete } =
+      result;
     const data = {
       complete: isComplete,
       snapshot_time: backupTime,
+      reached_archive_end: reachedArchiveEnd,
+      last_records: Object.fromEntries(lastRecords),
       revoked: repeated.map(({ kind, name, path, time }) => ({ kind, name, path, time })),
       crls: advanced,
       tasks,
     };
     const counts = [...Map.groupBy(repeated, ({ kind }) => kind)].map(([kind, all]) => `${NOUNS[kind]}: ${all.length}`);
+    const moment = reachedArchiveEnd
+      ? `The cluster has all writes up to ${backupTime}, the end of the archived log. Later ones are lost.`
+      : `The restored moment is ${backupTime}.`;
+    const hasNone = counts.length === 0 && files.length > 0;
     const table = (): string =>
-      `The backup is from ${backupTime}.${counts.length === 0 ? " The records show nothing to revoke again." : ""}\n` +
+      `${moment}${hasNone ? " The records show nothing to revoke again." : ""}\n` +
+      listed(
+        "Last records",
+        [...lastRecords].map(([node, time]) => withoutControls(`${node}: ${time}`)),
+      ) +
       listed(flags.plan ? "Will revoke again" : "Revoked again", counts) +
       listed(flags.plan ? "Will publish CRLs with higher numbers" : "Published CRLs with higher numbers", advanced) +
-      tasksText(open, taskCount);
+      (taskCount === 0 && !flags.plan ? "\nNothing is left to do.\n" : tasksText(open, taskCount));
     await print(context, format, { body: { data }, table });
     return isComplete || flags.plan ? EXIT.ok : EXIT.remote;
   },

@@ -5,7 +5,9 @@ import type { Task } from "../../../reconcile/recorded-request.ts";
 export function tasksText(tasks: readonly Task[], count: number): string {
   if (count === 0) return "";
   const lines = tasks.flatMap(({ kind, path, time, remedy }) => [`  ${kind}: ${path} (${time})`, `      ${remedy}`]);
-  const more = count > tasks.length ? [`  and ${count - tasks.length} more`] : [];
+  // A task of the kind "unlisted" stands for all the others, and has their number in its remedy.
+  const hasMore = count > tasks.length && tasks.every(({ kind }) => kind !== "unlisted");
+  const more = hasMore ? [`  and ${count - tasks.length} more`] : [];
   return `\nStill to do:\n${[...lines, ...more].map((line) => `${withoutControls(line)}\n`).join("")}`;
 }
 

@@ -6,31 +6,35 @@ import { FORMAT_FLAG } from "../../../output/format.ts";
 import { keyValueTable, print, table } from "../../../output/output.ts";
 import { configOverrides } from "../../common/config-overrides.ts";
 import { readShare } from "../../common/read-share.ts";
+import { RESTORE_SOURCE_HELP, replayFacts, restoreSource, UNTIL_FLAG } from "./restore-source.ts";
 import { snapshotFacts, unreadable } from "./snapshot-file.ts";
-import { BUCKET_FLAGS, SOURCE_HELP, snapshotSource } from "./snapshot-source.ts";
+import { BUCKET_FLAGS } from "./snapshot-source.ts";
 
 export const operatorRaftSnapshotDrill: Command = defineCommand({
-  usage: "[options] FILE [SHARE…]",
-  description: `Proves that a backup can be restored: opens it with its seal, verifies its signature, decrypts every row and reports what it holds. Namespaces with a seal of their own are listed as unopened. It starts no node, stores nothing, revokes and rotates nothing, and calls nothing but the key service and the store.
+  usage: "[options] FOLDER|FILE [SHARE…]",
+  description: `Proves that a backup can be restored: opens it with its seal, verifies its signature, decrypts every row and reports what it holds. Namespaces with a seal of their own are listed as unopened. A replay needs room for the encrypted state in TMPDIR. It starts no node, keeps nothing, revokes and rotates nothing, and calls nothing but the key service and the store.
 
-It prompts for the key shares that were valid when FILE was saved, or reads them from standard input, one on each line. For a backup with a key service, -config names a server configuration with its seal block. The exit code is 0 only if no row fails.
+It prompts for the key shares that were valid at the drilled moment, or reads them from standard input, one on each line. For a backup with a key service, -config names a server configuration with its seal block. The exit code is 0 only if no row fails.
 
-${SOURCE_HELP}
+${RESTORE_SOURCE_HELP}
 
   strongroom operator raft snapshot drill backup.snap
-  strongroom operator raft snapshot drill -config=/etc/strongroom backup.snap`,
+  strongroom operator raft snapshot drill -config=/etc/strongroom s3://backups/`,
   flags: {
     config: { kind: "list", value: "FILE", help: "A server's configuration file or directory, for its key service." },
+    ...UNTIL_FLAG,
     ...BUCKET_FLAGS,
     ...FORMAT_FLAG,
   },
   positional: { min: 1, max: 256 },
   async run(context, { flags, format, positional }) {
     const [file = "", ...shares] = positional;
-    const { name, open } = await snapshotSource(context, file, flags);
+    await using source = await restoreSource(context, file, flags);
+    const { name, open, replay } = source;
     const { drillSnapshot } = await import("@strongroom/server/drill");
     const drilled = await drillSnapshot({
       open,
+      replay,
       configFiles: flags.config,
       overrides: configOverrides(context.environment),
       readShares: (threshold) => {
@@ -45,6 +49,7 @@ ${SOURCE_HELP}
     const { rows, tokens, namespaces, unopenedNamespaces, mounts } = drilled.report;
     const facts = {
       ...snapshotFacts(drilled),
+      ...replayFacts(replay),
       rows_decrypted: rows.decrypted,
       rows_clear: rows.clear,
       rows_unopened: rows.unopened,
@@ -83,6 +88,6 @@ async function readShares(context: Context, given: readonly string[], threshold:
   const distinct = [...new Set(shares)];
   if (distinct.length >= threshold) return distinct.slice(0, threshold);
   throw new LocalError(
-    `The snapshot needs ${threshold} different key shares, and got ${distinct.length}. After a rekey, give the shares that were valid when it was saved.`,
+    `The snapshot needs ${threshold} different key shares, and got ${distinct.length}. After a rekey, give the shares that were valid at its last moment.`,
   );
 }

@@ -1,28 +1,35 @@
-import { dirname } from "node:path";
+import { abandonRestore, requireRestorable } from "@strongroom/cluster";
 import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
 import { unsupported } from "../../../input/flags.ts";
+import { onInterrupt } from "../../../interrupt.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { keyValueTable, print } from "../../../output/output.ts";
 import { RECONCILE_NEXT } from "./hold-tasks-text.ts";
-import { readSnapshot, sealFacts, snapshotFacts } from "./snapshot-file.ts";
-import { BUCKET_FLAGS, SOURCE_HELP, snapshotSource } from "./snapshot-source.ts";
+import { RESTORE_SOURCE_HELP, readRestoreSource, replayFacts, restoreSource, UNTIL_FLAG } from "./restore-source.ts";
+import { sealFacts, snapshotFacts } from "./snapshot-file.ts";
+import { BUCKET_FLAGS } from "./snapshot-source.ts";
 
 const OFFLINE_ONLY =
   "No data directory given. A restore does not change a running cluster: it works offline and creates a new cluster. Stop all nodes, then run this command with -data-dir=DIR on the first node's machine, where DIR is missing or empty. See -help.";
+
+const RECONCILE_AT_END =
+  "Only the last seconds before the loss can be missing. Once the cluster is unsealed, run: strongroom operator raft hold reconcile";
 
 const TEMPORARY_CA =
   "If the listener has no certificate files, the node uses a temporary CA until it is unsealed: connect with -ca-fingerprint and the fingerprint that it prints at its start. Afterwards it has the old cluster's HTTPS CA again, which clients already trust.";
 
 export const operatorRaftSnapshotRestore: Command = defineCommand({
-  usage: "[options] -data-dir=DIR FILE",
-  description: `Creates the data directory of a new cluster's first node from the snapshot in FILE. Run it on that node's machine; it contacts no server. DIR must be missing or empty. If root runs the command, the files get the owner of DIR, or of the directory above a missing one.
+  usage: "[options] -data-dir=DIR SOURCE",
+  description: `Creates the data directory of a new cluster's first node from SOURCE, a folder of backups or the file of a snapshot, and prints the restored moment. Run it on that node's machine; it contacts no server. DIR must be missing or empty. If root runs the command, the files get the owner of DIR, or of the directory above a missing one.
 
-${SOURCE_HELP}
+${RESTORE_SOURCE_HELP}
 
-Then start the server with DIR, unseal it with the key shares or the key service's key of the time when FILE was saved, and let the other nodes join with empty directories. Never start nodes of the old cluster again: the new cluster does not accept them.
+Then start the server with DIR, unseal it with the key shares or the key service's key of that moment, and let the other nodes join with empty directories. Never start nodes of the old cluster again: the new cluster does not accept them.
 
-  strongroom operator raft snapshot restore -data-dir=/srv/node-0 backup.snap`,
+  strongroom operator raft snapshot restore -data-dir=/srv/node-0 backup.snap
+  strongroom operator raft snapshot restore -hold -data-dir=/srv/node-0 \\
+    -until=2026-01-02T14:02:30Z s3://backups/strongroom/`,
   flags: {
     "data-dir": {
       kind: "string",
@@ -35,8 +42,9 @@ Then start the server with DIR, unseal it with the key shares or the key service
     },
     hold: {
       kind: "switch",
-      help: "Hold revocations, rotations and backups until `operator raft hold release`. Use it for a test copy, and whenever leases may have been renewed since FILE was saved.",
+      help: "Hold revocations, rotations and backups until `operator raft hold release`. Use it for a test copy, and whenever leases may have been renewed since the restored moment.",
     },
+    ...UNTIL_FLAG,
     ...BUCKET_FLAGS,
     ...FORMAT_FLAG,
     ...unsupported(
@@ -48,12 +56,16 @@ Then start the server with DIR, unseal it with the key shares or the key service
     const [file = ""] = positional;
     const { "data-dir": dataDirectory, "accept-unsigned": acceptUnsigned } = flags;
     if (dataDirectory === undefined) throw new LocalError(OFFLINE_ONLY);
-    const source = await snapshotSource(context, file, flags, { copyFolders: [dataDirectory, dirname(dataDirectory)] });
+    // A replay can take minutes.
+    requireRestorable(dataDirectory);
+    await using source = await restoreSource(context, file, flags, dataDirectory);
+    const { open, replay } = source;
     // Report an unreadable file first.
-    const { sealRecord } = await readSnapshot(source);
+    const { sealRecord } = await readRestoreSource(source);
     const seal = sealRecord && sealFacts(sealRecord);
     const { restoreDataDirectory } = await import("@strongroom/server/offline");
-    const restored = await restoreDataDirectory({ dataDirectory, open: source.open, acceptUnsigned, hold: flags.hold });
+    using _abandoning = onInterrupt(() => abandonRestore(dataDirectory, { replacesEmptyNode: false }));
+    const restored = await restoreDataDirectory({ dataDirectory, open, replay, acceptUnsigned, hold: flags.hold });
     const { index, log_time, rows, signed } = snapshotFacts(restored);
     const facts = {
       cluster_id: restored.clusterId,
@@ -62,17 +74,19 @@ Then start the server with DIR, unseal it with the key shares or the key service
       log_time,
       rows,
       signed,
+      ...replayFacts(replay),
       ...(restored.held ? { held: true } : {}),
       ...seal,
     };
     const next =
       seal?.["seal_key"] === undefined
-        ? "Start the server with this directory, and unseal it with the key shares that were valid when the file was saved."
+        ? "Start the server with this directory, and unseal it with the key shares that were valid at that moment."
         : "Start the server with this directory and the seal above. It unseals itself if that key is still available.";
+    const reconcile = replay?.reachedEnd === true ? RECONCILE_AT_END : RECONCILE_NEXT;
     return print(context, format, {
       body: facts,
       table: () =>
-        `Restored: ${dataDirectory}\n\n${keyValueTable(facts)}\n${next}\n\n${TEMPORARY_CA}\n\n${RECONCILE_NEXT}\n`,
+        `Restored: ${dataDirectory}\n\n${keyValueTable(facts)}\nIt has the state of ${log_time}. ${next}\n\n${TEMPORARY_CA}\n\n${reconcile}\n`,
     });
   },
 });

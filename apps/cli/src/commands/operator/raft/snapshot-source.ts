@@ -1,7 +1,7 @@
 /** The place of a snapshot on a command line: a file, a folder of scheduled backups, or either of them in a bucket. */
 import { readFileSync, statSync } from "node:fs";
 import { orUndefined } from "@strongroom/runtime";
-import type { BackupStore } from "@strongroom/server/backups";
+import type { BackupSeries, BackupStore } from "@strongroom/server/backups";
 import { attempt, LocalError } from "../../../errors.ts";
 import type { Context } from "../../../input/context.ts";
 import type { FlagValues } from "../../../input/flags.ts";
@@ -20,19 +20,36 @@ export const BUCKET_FLAGS = {
   "s3-ca-cert": { kind: "string", value: "FILE", help: "PEM file with the store's CA.", variable: "AWS_CA_BUNDLE" },
 } as const;
 
-export const SOURCE_HELP =
-  "FILE can also be a pipe, - for standard input, or s3://BUCKET/FOLDER/NAME, with the credentials of the environment, a profile or the machine's role. A folder, also one in a bucket, stands for its newest scheduled backup.";
+export const FILE_HELP =
+  "FILE can also be a pipe, - for standard input, or s3://BUCKET/FOLDER/NAME, with the credentials of the environment, a profile or the machine's role.";
 
 export type BucketFlags = FlagValues<typeof BUCKET_FLAGS>;
 
+/** A folder whose backups are those of one cluster, and of the clusters that it has replaced. */
+interface BackupFolder {
+  readonly store: BackupStore;
+  readonly history: readonly BackupSeries[];
+  /** The name of the newest backup. */
+  readonly newest: string;
+}
+
 const SCHEME = "s3://";
 const NEVER: AbortSignal = new AbortController().signal;
+
+/** Returns a file, or the newest backup of a folder, to be opened once. Throws like `locate`. */
+export async function snapshotSource(context: Context, place: string, flags: BucketFlags): Promise<SnapshotSource> {
+  const found = await locate(context, place, flags, { opensOnce: true });
+  if (!("history" in found)) return found;
+  const { store, newest } = found;
+  context.terminal.error(`The newest backup is ${newest}.\n`);
+  return { name: store.url(newest), open: () => store.read(newest, NEVER) };
+}
 
 /**
  * Throws a `StrongroomError` if a folder has no backup, or those of unrelated clusters. A pipe is copied, preferably into one of
  * `copyFolders`, unless the caller opens the source only once.
  */
-export async function snapshotSource(
+export async function locate(
   context: Context,
   place: string,
   flags: BucketFlags,
@@ -40,7 +57,7 @@ export async function snapshotSource(
     opensOnce = false,
     copyFolders = [],
   }: { readonly opensOnce?: boolean; readonly copyFolders?: readonly string[] } = {},
-): Promise<SnapshotSource> {
+): Promise<SnapshotSource | BackupFolder> {
   if (isPiped(place)) {
     const name = place === "-" ? "standard input" : place;
     if (opensOnce) return { name, open: () => bytesAt(context.terminal, place) };
@@ -50,19 +67,17 @@ export async function snapshotSource(
   if (!isInBucket && !isFolder(place)) return fileSource(place);
   const nameAt = isInBucket && place.includes("/", SCHEME.length) ? place.lastIndexOf("/") + 1 : place.length;
   const store = await folderStore(context, place.slice(0, nameAt), flags);
-  let name = place.slice(nameAt);
+  const name = place.slice(nameAt);
   if (
     name !== "" &&
     !name.endsWith(".snap") &&
     (await isFolderIn(store, name, await folderStore(context, place, flags)))
   )
-    return await snapshotSource(context, `${place}/`, flags);
-  if (name === "") {
-    const { newestOfOneHistory, surveyBackups } = await import("@strongroom/server/backups");
-    name = newestOfOneHistory(await surveyBackups(store, ""), place, "Name one of the files.");
-    context.terminal.error(`The newest backup is ${name}.\n`);
-  }
-  return { name: store.url(name), open: () => store.read(name, NEVER) };
+    return await locate(context, `${place}/`, flags);
+  if (name !== "") return { name: store.url(name), open: () => store.read(name, NEVER) };
+  const { newestOfOneHistory, surveyBackups } = await import("@strongroom/server/backups");
+  const history = await surveyBackups(store, "");
+  return { store, history, newest: newestOfOneHistory(history, place, "Name one of the files.") };
 }
 
 /** Opens a folder of this machine or of a bucket. Contacts nothing. */

@@ -1,6 +1,7 @@
 /** Lists who has access to a folder, and takes a share back. */
 import {
   type Access,
+  endedText,
   type Folder,
   type ListedShare,
   markDue,
@@ -8,6 +9,7 @@ import {
   type OtherAccess,
   type Reads,
   readsBy,
+  roleText,
   sourceText,
   UNCHECKED_WAYS,
   type Unshared,
@@ -88,37 +90,40 @@ export function AccessList({ folder, access }: { readonly folder: Folder; readon
           </p>
         </ActionDialog>
       )}
-      {ended && !ending && <EndResult ended={ended} />}
+      {ended && !ending && <EndResult ended={ended} folder={folder} />}
     </>
   );
 }
 
 function accessOf(row: Row): ReactNode {
   if (!("role" in row)) return [row.reads && "read", row.writes && "write"].filter(Boolean).join(", ");
-  if (row.end === "never" || row.end === "over") return row.end === "over" ? `${row.role}, ended` : row.role;
+  if (row.end === "never" || row.end === "over") return row.end === "over" ? `${row.role}, ended` : roleText(row);
   return (
     <>
-      {row.role}, ends <Ago time={row.end} />
+      {roleText(row)}, ends <Ago time={row.end} />
     </>
   );
 }
 
-function EndResult({ ended }: { readonly ended: Ended }): ReactNode {
-  const { from, notes, verdict, reads } = ended;
+function EndResult({ ended, folder }: { readonly ended: Ended; readonly folder: Folder }): ReactNode {
+  const { from, notes, verdict, review, reads } = ended;
   const marking = useAction(() => markDue(api, reads));
   const ways = verdict === undefined || verdict.answer === "yes" ? [] : verdict.reasons;
-  const lead = verdict?.answer === "no" ? "Another way remains" : "It is unknown whether another way remains";
-  const unknown =
-    reads.verdict.answer === "yes" ? [] : [`Not all reads are known: ${reads.verdict.reasons.join("; ")}.`];
+  const gaps = reads.verdict.answer === "yes" ? [] : reads.verdict.reasons;
   return (
     <Result
-      text={`Ended the access of ${named(from)}.${ways.length === 0 ? ` No other way to the folder remains. ${UNCHECKED_WAYS}` : ""}`}
-      notes={[...notes, ...ways.map((way) => `${lead}: ${way}.`), ...unknown]}
+      text={`${ways.length === 0 ? endedText(from, folder) : `Took back the share with ${named(from)}.`} ${UNCHECKED_WAYS}`}
+      notes={[
+        ...notes,
+        ...ways.map((way) => `Not ended: ${way}.`),
+        ...review.map((way) => `Review, because a next login could get this: ${way}.`),
+        ...gaps.map((gap) => `Not searched: ${gap}.`),
+      ]}
     >
       {reads.versions.size > 0 && (
         <>
           <p>
-            Read by {named(from)}: {reads.names.join(", ")}
+            Replace, because {named(from)} has read these: {reads.names.join(", ")}
           </p>
           <div>
             <Button busy={marking.isPending} onClick={() => marking.mutate()}>

@@ -15,7 +15,9 @@ export function ApprovalSwitch({ folder, access }: { readonly folder: Folder; re
     () => setTyped(""),
   );
   const isOn = access.approvers.some((each) => each.folder === folder.path);
-  const lines = [...approvalLines(access), ...(action.data?.notes ?? [])];
+  // The list above has its own notes.
+  const notes = (action.data?.notes ?? []).filter((note) => !access.notes.includes(note));
+  const lines = [...approvalLines(access), ...notes];
   return (
     <Form onSubmit={() => action.isPending || action.mutate(true)}>
       <Checkbox

@@ -134,7 +134,10 @@ export function ApplicationForm({ folder }: { readonly folder: Folder }): ReactN
   const hasSecret = Object.keys(made?.credential ?? {}).length > 0;
   return (
     <Form onSubmit={action.mutate}>
-      <p className="muted">The application gets exactly this folder, and keeps it after you log out.</p>
+      <p className="muted">
+        A new application gets exactly this folder, and keeps it after you log out. To add the folder to an existing
+        one, share it with <code>application:NAME</code> as with a person.
+      </p>
       <div className="row">
         <TextField label="Name" grow required placeholder="shop-web" value={name} onChange={setName} />
         {fields}

@@ -17,6 +17,7 @@ const INITIAL = {
   folder: "",
   interval: "1h",
   retain: "48",
+  window: "24h",
   prefix: "strongroom",
   endpoint: "",
   ca: "",
@@ -24,6 +25,8 @@ const INITIAL = {
 };
 
 const INTERVALS: Readonly<Record<string, string>> = { "1h": "Every hour", "6h": "Every 6 hours", "24h": "Every day" };
+
+const WINDOWS: Readonly<Record<string, string>> = { "24h": "The last day", "168h": "The last week", "0s": "Off" };
 
 export const backup: Recipe<Name> = {
   lead: "The leader saves the encrypted state at an interval, and verifies each file. Opening one needs the key shares.",
@@ -49,6 +52,7 @@ export const backup: Recipe<Name> = {
       isBucket && keyId !== "" && { name: "key", label: "Secret access key", kind: "secret" },
       { name: "interval", label: "How often", options: INTERVALS },
       { name: "retain", label: "Backups to keep", format: { pattern: String.raw`[1-9]\d*`, title: "A number" } },
+      { name: "window", label: "Restore to any moment of", options: WINDOWS },
       isBucket && { name: "prefix", label: "Folder in the bucket", isFolded: true },
       isBucket && { name: "endpoint", label: "Endpoint", hint: "The address of a store other than AWS.", ...MORE },
       isBucket && { name: "ca", label: "CA certificate of the store", kind: "lines", ...MORE },
@@ -56,13 +60,13 @@ export const backup: Recipe<Name> = {
     ];
   },
   steps(answers) {
-    const { name, interval, retain, store } = answers;
+    const { name, interval, retain, window, store } = answers;
     const { body, secrets = {} } = destinationOf(answers);
     return [
       {
         title: `Create the schedule ${name}: ${INTERVALS[interval]?.toLowerCase()}, keeping the last ${retain}`,
         path: `${SCHEDULES}config/${name}`,
-        body: { interval, retain, storage_type: store, ...body },
+        body: { interval, retain, log_window: window, storage_type: store, ...body },
         secrets,
         needsSudo: true,
         // An empty text does not clear all of these, and the test must not count a backup in the former place.

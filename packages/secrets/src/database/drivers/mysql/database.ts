@@ -5,9 +5,18 @@
 import { createHash } from "node:crypto";
 import { invalid, LogicalError, type Wait } from "@strongroom/logical";
 import { DatabaseError, type Progress } from "../../database-error.ts";
-import type { ConnectionSettings, CreationStatements, Database, DatabaseUser, Login, NewUser } from "../../driver.ts";
-import { fillStatement, readStatements, statementValues } from "../../statements.ts";
+import type {
+  Change,
+  ConnectionSettings,
+  CreationStatements,
+  Database,
+  DatabaseUser,
+  Login,
+  NewUser,
+} from "../../driver.ts";
+import { readStatements } from "../../statements.ts";
 import { SessionPool } from "../session-pool.ts";
+import { accountsOf, discardOldPassword, endSessions, ownHost, unlessLost, withValues } from "./accounts.ts";
 import { readConnectionUrl } from "./connection-url.ts";
 import { isReadOnly, isRefused, MysqlError, serverErrorOf } from "./errors.ts";
 import type { MysqlSession, MysqlSessions } from "./sessions.ts";
@@ -74,51 +83,64 @@ export class MysqlDatabase implements Database {
     });
   }
 
-  async renewUser(user: DatabaseUser, statements: readonly string[], wait: Wait): Promise<void> {
-    await this.#change(user, wait, async (session) => prepare(session, user, statements));
-  }
-
-  async changeCredential(user: NewUser, statements: readonly string[], wait: Wait): Promise<void> {
-    const isOwn = user.username === readConnectionUrl(this.#settings).user;
-    await this.#change(user, wait, async (session) => {
-      const host = isOwn ? await ownHost(session) : "'%'";
-      return prepare(session, user, statements, `ALTER USER '{{username}}'@${host} IDENTIFIED BY '{{password}}'`);
+  async renewUser(user: DatabaseUser, given: readonly string[], wait: Wait): Promise<void> {
+    const progress = { unchanged: true };
+    await this.#use(wait, progress, async (session) => {
+      const statements = prepare(session, user, given);
+      if (statements.length > 0) await this.#locked(session, user, () => runAll(session, statements, progress));
     });
   }
 
-  dropUser(user: DatabaseUser, statements: readonly string[], wait: Wait): Promise<boolean> {
+  async changeCredential(user: NewUser, given: readonly string[], change: Change): Promise<void> {
+    const isOwn = user.username === readConnectionUrl(this.#settings).user;
+    const progress = { unchanged: true };
+    await this.#use(change, progress, async (session) => {
+      const account = `'{{username}}'@${isOwn ? await ownHost(session) : "'%'"}`;
+      const own = prepare(session, user, given);
+      const statements = prepare(session, user, given, `ALTER USER ${account} IDENTIFIED BY '{{password}}'`);
+      await this.#locked(session, user, async () => {
+        await runAll(session, statements, progress);
+        // A role's own statements may keep the previous password on purpose.
+        if (own.length === 0) this.#warn(change, await discardOldPassword(session, withValues(session, user, account)));
+      });
+    });
+  }
+
+  dropUser(user: DatabaseUser, statements: readonly string[], change: Change): Promise<boolean> {
     // A revocation can always be repeated.
-    return this.#use(wait, { unchanged: true }, (session) =>
+    return this.#use(change, { unchanged: true }, (session) =>
       this.#locked(session, user, async () => {
         const accounts = await accountsOf(session, user);
         try {
           await this.#remove(session, user, prepare(session, user, statements), accounts);
         } catch (error) {
-          for (const account of accounts ?? []) await session.query(`ALTER USER ${account} ACCOUNT LOCK`).catch(noRows);
-          await endSessions(session, user);
+          for (const account of accounts ?? [])
+            await session.query(`ALTER USER ${account} ACCOUNT LOCK`).catch(unlessLost);
+          this.#warn(change, await endSessions(session, user));
           throw error;
         }
         // The role's own statements may keep the user for its next lease.
-        if (!(await accountsOf(session, user))?.length) await endSessions(session, user);
+        if (!(await accountsOf(session, user))?.length) this.#warn(change, await endSessions(session, user));
         return accounts?.length !== 0;
       }),
     );
+  }
+
+  endSessions(user: DatabaseUser, change: Change): Promise<void> {
+    return this.#use(change, { unchanged: true }, async (session) => {
+      // First, or a client could log in again with the second password.
+      for (const account of (await accountsOf(session, user)) ?? [withValues(session, user, "'{{name}}'@'%'")])
+        this.#warn(change, await discardOldPassword(session, account));
+      this.#warn(change, await endSessions(session, user));
+    });
   }
 
   async close(): Promise<void> {
     this.#pool.close();
   }
 
-  async #change(
-    user: DatabaseUser,
-    wait: Wait,
-    statementsFor: (session: MysqlSession) => Promise<readonly string[]>,
-  ): Promise<void> {
-    const progress = { unchanged: true };
-    await this.#use(wait, progress, async (session) => {
-      const statements = await statementsFor(session);
-      if (statements.length > 0) await this.#locked(session, user, () => runAll(session, statements, progress));
-    });
+  #warn({ warn }: Change, text: string | undefined): void {
+    if (text !== undefined) warn?.(`database connection "${this.#settings.name}": ${text}`);
   }
 
   /** Throws `DatabaseError`, and `LogicalError` for statements that cannot be filled. */
@@ -141,7 +163,8 @@ export class MysqlDatabase implements Database {
   async #locked<T>(session: MysqlSession, user: DatabaseUser, work: () => Promise<T>): Promise<T> {
     const name = createHash("sha256").update(user.username).digest("hex").slice(0, 40);
     // Some clusters forbid these locks.
-    const [[taken] = []] = await session.query(`SELECT GET_LOCK('strongroom/${name}', ${LOCK_SECONDS})`).catch(noRows);
+    const rows = await session.query(`SELECT GET_LOCK('strongroom/${name}', ${LOCK_SECONDS})`).catch(unlessLost);
+    const taken = rows?.[0]?.[0];
     if (taken === 0) throw this.#error("another change to the same user has not ended yet", { unchanged: true });
     const result = await work();
     if (taken === 1) await session.query(`DO RELEASE_LOCK('strongroom/${name}')`);
@@ -178,32 +201,6 @@ function prepare(session: MysqlSession, user: DatabaseUser, given: readonly stri
   return readStatements(given, session.dialect, ...fallback).map((statement) => withValues(session, user, statement));
 }
 
-function withValues({ dialect }: MysqlSession, user: DatabaseUser, statement: string): string {
-  return fillStatement(statement, statementValues(user), dialect);
-}
-
-/** Returns each `'name'@'host'` of the user, or undefined if the connection's user may not read them. */
-async function accountsOf(session: MysqlSession, user: DatabaseUser): Promise<readonly string[] | undefined> {
-  const withHost = (host: unknown) => new Map([...statementValues(user), ["host", String(host)]]);
-  try {
-    const rows = await session.query(withValues(session, user, "SELECT Host FROM mysql.user WHERE User = '{{name}}'"));
-    return rows.map(([host]) => fillStatement("'{{name}}'@'{{host}}'", withHost(host), session.dialect));
-  } catch (error) {
-    if (serverErrorOf(error) === 0) throw error;
-    return undefined;
-  }
-}
-
-/**
- * The host of the account that the session uses, quoted. MariaDB 10.11 accepts `ALTER USER CURRENT_USER()` with a password, and
- * does not change it.
- */
-async function ownHost(session: MysqlSession): Promise<string> {
-  const [[account] = []] = await session.query("SELECT CURRENT_USER()");
-  const host = String(account).slice(String(account).lastIndexOf("@") + 1);
-  return fillStatement("'{{host}}'", new Map([["host", host]]), session.dialect);
-}
-
 /** Undoes changes to tables if a statement fails. Those to users stay. */
 async function runAll(session: MysqlSession, statements: readonly string[], progress: Progress): Promise<void> {
   await session.query("START TRANSACTION");
@@ -217,18 +214,4 @@ async function runAll(session: MysqlSession, statements: readonly string[], prog
     }
   }
   await session.query("COMMIT");
-}
-
-/** The server lets open sessions of a dropped user go on. Without the privilege to end them, they do. */
-async function endSessions(session: MysqlSession, user: DatabaseUser): Promise<void> {
-  const sessions = "SELECT ID FROM information_schema.PROCESSLIST WHERE BINARY USER = '{{name}}'";
-  for (const [id] of await session.query(withValues(session, user, sessions)).catch(noRows)) {
-    await session.query(`KILL ${Number(id)}`).catch(noRows);
-  }
-}
-
-/** Ignores an error that the server reports. */
-function noRows(error: unknown): readonly (readonly unknown[])[] {
-  if (serverErrorOf(error) === 0) throw error;
-  return [];
 }

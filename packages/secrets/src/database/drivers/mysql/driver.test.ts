@@ -2,7 +2,9 @@ import { makeServerCertificates } from "@strongroom/cluster";
 import { SERVICE_PASSWORD, Service } from "@strongroom/network/testing";
 import { nodeEntropy } from "@strongroom/runtime/node";
 import { createConnection } from "mysql2/promise";
-import { describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { EffectMount } from "../../../testing/effect-mount.ts";
+import { databaseFactory } from "../../backend.ts";
 import type { ConnectionSettings } from "../../driver.ts";
 import { driverContract } from "../../testing/driver-contract.ts";
 import { mysqlDriver } from "./driver.ts";
@@ -71,6 +73,101 @@ describe.each([
     const [[, cipher] = []] = await session.query("SHOW STATUS LIKE 'Ssl_cipher'");
     expect(cipher !== "").toBe(encrypted);
     session.end();
+  });
+
+  describe("an account that is no superuser", () => {
+    const mount = new EffectMount(databaseFactory);
+    const asRoot = async (...statements: string[]): Promise<void> => {
+      const root = await logIn();
+      for (const sql of statements) await root.ask(sql);
+      await root.close();
+    };
+    const read = async (path: string) =>
+      JSON.parse((await mount.ask(`GET ${path}`)).text) as Parameters<typeof logIn>[0];
+    const works = (login: Parameters<typeof logIn>[0]) =>
+      logIn(login).then(
+        (session) => session.close().then(() => true),
+        () => false,
+      );
+    const configure = (name: string, username: string) =>
+      mount.ask(`POST config/${name}`, {
+        plugin_name: "mysql-database-plugin",
+        connection_url: settings().connectionUrl,
+        allowed_roles: "*",
+        username,
+        password: "first",
+      });
+    const grant = async (privilege: string): Promise<void> => {
+      await asRoot(`GRANT ${privilege} ON *.* TO manager`);
+      // Open sessions keep their global privileges.
+      mount.restart();
+    };
+    beforeAll(async () => {
+      const users = ["manager", "batch", "plain"].map((name) => `CREATE USER ${name} IDENTIFIED BY 'first'`);
+      await asRoot(...users, "GRANT CREATE USER ON *.* TO manager", "GRANT SELECT ON mysql.user TO manager");
+      await configure("main", "manager");
+      await mount.ask("POST roles/app", { db_name: "main", creation_statements: CREATION });
+      await mount.ask("POST static-roles/batch", { db_name: "main", username: "batch", rotation_period: "1h" });
+    });
+    afterAll(() => mount.close());
+
+    it("warns of sessions that it cannot see or end, and ends them once it may", async () => {
+      const session = await logIn(await read("static-creds/batch"));
+      const warnings = async () => {
+        const leased = await logIn(await read("creds/app"));
+        await mount.revoke(mount.lease);
+        await leased.close().catch(() => undefined);
+        const rotation = await mount.ask("POST rotate-role/batch", { end_sessions: true });
+        return [...mount.logged.splice(0), ...(rotation.warnings ?? [])];
+      };
+      expect(await warnings()).toEqual(Array(2).fill(expect.stringMatching(/cannot be seen: .* PROCESS$/)));
+      await grant("PROCESS");
+      expect(await warnings()).toEqual(Array(2).fill(expect.stringContaining("cannot be ended")));
+      await grant(service === "mysql" ? "CONNECTION_ADMIN" : "CONNECTION ADMIN");
+      await mount.ask("POST rotate-role/batch");
+      await session.ask();
+      expect(await warnings()).toEqual([]);
+      await expect.poll(() => session.ask().catch(() => "ended")).toBe("ended");
+    });
+
+    it.runIf(service === "mysql")(
+      "discards a second password, unless the role's own statements retain it",
+      async () => {
+        const retain = (name: string, password: string) =>
+          `ALTER USER ${name} IDENTIFIED BY '${password}' RETAIN CURRENT PASSWORD`;
+        await asRoot(
+          retain("manager", "other"),
+          retain("manager", "first"),
+          retain("batch", "other"),
+          retain("batch", "next"),
+        );
+        for (const [username, path] of [
+          ["manager", "rotate-root/main"],
+          ["batch", "rotate-role/batch"],
+        ]) {
+          expect(await works({ username, password: "other" })).toBe(true);
+          expect((await mount.ask(`POST ${path}`)).warnings).toEqual([]);
+          expect(await works({ username, password: "other" })).toBe(false);
+        }
+        await mount.ask("POST static-roles/batch", { rotation_statements: retain("batch", "{{password}}") });
+        for (const endsSessions of [false, true]) {
+          const known = await read("static-creds/batch");
+          await mount.ask("POST rotate-role/batch", { end_sessions: endsSessions });
+          expect([await works(known), await works(await read("static-creds/batch"))]).toEqual([!endsSessions, true]);
+        }
+      },
+    );
+
+    it.runIf(service === "mysql")(
+      "rotates its own password without any privilege, and warns of a second one",
+      async () => {
+        await configure("plain", "plain");
+        expect((await mount.ask("POST rotate-root/plain")).warnings).toEqual([
+          expect.stringContaining("second password"),
+        ]);
+        expect(await works({ username: "plain", password: "first" })).toBe(false);
+      },
+    );
   });
 
   describe("statements", () => {

@@ -47,6 +47,8 @@ const UNDEFINED_OBJECT = "42704";
 const PRIVILEGE_NOT_GRANTED = "01007";
 const NOT_GRANTED =
   "the user did not get all privileges of the statements: the connection's account needs them WITH GRANT OPTION";
+const NOT_ENDED =
+  "open sessions of the user go on, because they cannot be ended: grant the user to the connection's account WITH ADMIN OPTION";
 
 export class PostgresqlDatabase implements Database {
   readonly #settings: ConnectionSettings;
@@ -103,10 +105,13 @@ export class PostgresqlDatabase implements Database {
   }
 
   async changeCredential(user: NewUser, statements: readonly string[], change: Change): Promise<void> {
+    // A session can hold a lock on its own role. A failure is left to the call after the change, which warns of it.
+    if (change.endsSessions)
+      await this.endSessions({ username: user.username }, { ...change, warn: () => undefined }).catch(() => undefined);
     await this.#alter(await this.#encoded(user), readStatements(statements, POSTGRESQL, ROTATION), change);
   }
 
-  async dropUser(user: DatabaseUser, statements: readonly string[], wait: Wait): Promise<boolean> {
+  async dropUser(user: DatabaseUser, statements: readonly string[], wait: Change): Promise<boolean> {
     const own = readStatements(statements, POSTGRESQL);
     if (own.length > 0) return this.#dropBy(own, user, wait);
     const role =
@@ -122,12 +127,19 @@ export class PostgresqlDatabase implements Database {
     return true;
   }
 
+  async endSessions(user: DatabaseUser, change: Change): Promise<void> {
+    const role = await this.#use(change, (session) => findRole(session, user.username));
+    await this.#endSessionsOf(user, role, change).catch((error: unknown) => {
+      if (!isUnprivileged(error)) throw error;
+    });
+  }
+
   async close(): Promise<void> {
     this.#pool.close();
   }
 
   /** Runs the role's own statements. The lockout around them may fail: they can have privileges that it lacks. */
-  async #dropBy(statements: readonly string[], user: DatabaseUser, wait: Wait): Promise<boolean> {
+  async #dropBy(statements: readonly string[], user: DatabaseUser, wait: Change): Promise<boolean> {
     const existed = await this.#exists(user, wait);
     const locksFirst = statements.some((statement) => ENDS_LOGIN.test(statement));
     const lockOut = (): Promise<unknown> => this.#lockOut(user, wait).catch(() => undefined);
@@ -142,15 +154,26 @@ export class PostgresqlDatabase implements Database {
   }
 
   /** Forbids new logins and ends the open sessions, each whether or not the other works. Undefined without such a user. */
-  async #lockOut(user: DatabaseUser, wait: Wait): Promise<Role | undefined> {
+  async #lockOut(user: DatabaseUser, wait: Change): Promise<Role | undefined> {
     for (let attempt = 1; ; attempt++) {
       const failure = await this.#transaction(user, [...LOCKOUT, "COMMIT"], wait).catch((error: Error) => error);
       if (failure instanceof PostgresqlError && failure.sqlState === UNDEFINED_OBJECT) return undefined;
       if (failure instanceof PostgresqlError && (failure.sqlState === "" || failure.loginRefused)) throw failure;
       const role = await this.#use(wait, (session) => findRole(session, user.username));
-      if (role?.hasSessions) await this.#transaction(user, [...role.borrow, END_SESSIONS, "ROLLBACK"], wait);
+      await this.#endSessionsOf(user, role, wait);
       if (failure === undefined) return role;
       if (!role?.hasSessions || attempt === MAX_ATTEMPTS) throw failure;
+    }
+  }
+
+  /** Warns before it throws for a missing privilege, because some callers go on. */
+  async #endSessionsOf(user: DatabaseUser, role: Role | undefined, change: Change): Promise<void> {
+    if (!role?.hasSessions) return;
+    try {
+      await this.#transaction(user, [...role.borrow, END_SESSIONS, "ROLLBACK"], change);
+    } catch (error) {
+      if (isUnprivileged(error)) change.warn?.(`database connection "${this.#settings.name}": ${NOT_ENDED}`);
+      throw error;
     }
   }
 
@@ -189,7 +212,7 @@ export class PostgresqlDatabase implements Database {
     try {
       await this.#change(user, [...before, ...DISOWN, ...after], wait);
     } catch (error) {
-      if (!(error instanceof PostgresqlError) || error.sqlState !== INSUFFICIENT_PRIVILEGE) throw error;
+      if (!isUnprivileged(error)) throw error;
       await this.#change(user, [...before, ...REVOKE_GRANTED, ...DISOWN, ...after], wait);
     }
   }
@@ -254,4 +277,8 @@ export class PostgresqlDatabase implements Database {
     const value = await scramVerifier(user.credential.value, this.#entropy);
     return { ...user, credential: { ...user.credential, value } };
   }
+}
+
+function isUnprivileged(error: unknown): boolean {
+  return error instanceof PostgresqlError && error.sqlState === INSUFFICIENT_PRIVILEGE;
 }

@@ -23,6 +23,8 @@ const DEFAULT_RULES = ["~*", "+@read"];
 /** The hash of no password. It marks a user whose creation did not reach the ACL file. */
 const UNSAVED = "0".repeat(64);
 const NOT_SAVED = "the server cannot save its ACL file: make the file and its folder writable, and allow ACL SAVE";
+const NOT_ENDED =
+  "open sessions of the user go on, because they cannot be ended: allow the user of the connection the command CLIENT KILL";
 
 const ADVICE: ReadonlyMap<string, string> = new Map([
   ["WRONGPASS", "the server refused the username or password of the connection"],
@@ -110,6 +112,15 @@ export class RedisDatabase implements Database {
       await session.call("ACL", "SETUSER", username, "reset");
       throw this.#error(`the user is locked out until the server restarts, but ${NOT_SAVED}`, { unchanged: false });
     });
+  }
+
+  async endSessions({ username }: DatabaseUser, change: Change): Promise<void> {
+    await this.#use(change, { harmless: true }, (session) =>
+      session.call("CLIENT", "KILL", "USER", username).catch((error: unknown) => {
+        if (replyCode(error) !== "NOPERM") throw error;
+        change.warn?.(`database connection "${this.#name}": ${NOT_ENDED}`);
+      }),
+    );
   }
 
   async close(): Promise<void> {

@@ -1,0 +1,140 @@
+/** Shows what an import or a promotion changes in several secrets, and saves all of them or none. */
+import { CHANGE_SECRETS_MAX, changesOf } from "@strongroom/runtime/secret-change";
+import { type ReactNode, useState } from "react";
+import type { JsonObject } from "../../api/json.ts";
+import { useAction, useLoad } from "../../api/queries.ts";
+import { GatedError } from "../../api/request.ts";
+import { type Rules, useRules } from "../../api/rules.ts";
+import { Button } from "../../components/button.tsx";
+import { FoldedCommand } from "../../components/copy.tsx";
+import { Dialog } from "../../components/dialog.tsx";
+import { Failure, Loaded, Notice, Warnings } from "../../components/states.tsx";
+import { type Found, type PlannedWrite, readPaths, readSecrets } from "./batch.ts";
+import { ChangesBySecret } from "./changes.tsx";
+import { counted, durationText, erasedByWrite, lifetimeSeconds, versionsKept, versionsText } from "./retention.ts";
+import { save } from "./save.ts";
+import { apiPath, dataIn, type Entry, folderOf } from "./store.ts";
+import { readConfig, type Stored } from "./write-effects.tsx";
+
+/** The keys to set in a secret. Its other keys stay. */
+interface Wanted {
+  readonly entry: Entry;
+  readonly set: JsonObject;
+}
+
+interface KeysReviewProps {
+  /** The folder of the secrets, or the only secret. */
+  readonly place: Entry;
+  readonly wanted: readonly Wanted[];
+  /** The secrets as the user saw them when choosing, in the same order. By default they are read. */
+  readonly seen?: readonly Found[];
+  readonly command?: readonly string[];
+  readonly onSaved: (text: string, warnings: readonly string[]) => void;
+  readonly onClose: () => void;
+}
+
+interface Plan {
+  readonly writes: readonly PlannedWrite[];
+  /** What is lost, each with the secrets that it concerns. */
+  readonly losses: readonly string[];
+}
+
+export function KeysReview({ place, wanted, seen, command, onSaved, onClose }: KeysReviewProps): ReactNode {
+  const rules = useRules();
+  const [conflicts, setConflicts] = useState(0);
+  const folder = place.path.endsWith("/") ? place : folderOf(place);
+  // The watch does not refresh this key: only what the user has reviewed may be saved.
+  const query = useLoad(["keys-review", place.path, conflicts], () =>
+    planOf(folder, { wanted, seen: conflicts === 0 ? seen : undefined }, rules),
+  );
+  const saving = useAction(
+    (writes: Plan["writes"]) => save(writes, rules),
+    (warnings, writes) => {
+      if (warnings === undefined) return setConflicts(conflicts + 1);
+      return onSaved(`Saved ${counted(writes.length, "secret")}.`, warnings);
+    },
+  );
+  const writes = query.data?.writes ?? [];
+  const unchanged = wanted.length - writes.length;
+  const secrets = writes.map(({ entry, snapshot, data }) => ({
+    name: entry.name.slice(folder.name.length),
+    changes: changesOf(dataIn(snapshot), data),
+  }));
+  return (
+    <Dialog title={`Save in ${place.path}?`} onClose={onClose}>
+      {conflicts > 0 && (
+        <Notice tone="warn">
+          Nothing was saved: another client has changed one of these secrets. Below is what you would change now.
+        </Notice>
+      )}
+      <Loaded query={query}>
+        {({ losses }) => (
+          <>
+            <p>
+              This writes {counted(writes.length, "secret")}
+              {writes.length > 1 && ", all or none"}.
+              {unchanged > 0 && ` It leaves out ${counted(unchanged, "secret")} with the same value.`}
+            </p>
+            <ChangesBySecret secrets={secrets} />
+            <Warnings warnings={losses} />
+            {command && <FoldedCommand words={command} />}
+          </>
+        )}
+      </Loaded>
+      <Failure error={saving.error} />
+      <div className="row end">
+        <Button onClick={onClose}>Back</Button>
+        {!(saving.error instanceof GatedError) && (
+          <Button
+            key={conflicts}
+            look={conflicts > 0 ? "danger" : "primary"}
+            busy={saving.isPending || query.isFetching}
+            disabled={writes.length === 0}
+            onClick={(event) => event.detail < 2 && saving.mutate(writes)}
+          >
+            {conflicts > 0 ? "Save anyway" : "Save"}
+          </Button>
+        )}
+      </div>
+    </Dialog>
+  );
+}
+
+async function planOf(
+  folder: Entry,
+  { wanted, seen }: { wanted: readonly Wanted[]; seen: readonly Found[] | undefined },
+  rules: Rules,
+): Promise<Plan> {
+  if (wanted.length > CHANGE_SECRETS_MAX) throw new Error(`One change writes at most ${CHANGE_SECRETS_MAX} secrets.`);
+  const entries = wanted.map(({ entry }) => entry);
+  const writes = (seen ?? (await readSecrets(entries, rules)))
+    .map((found, index) => ({ ...found, data: { ...dataIn(found.snapshot), ...wanted[index]?.set } }))
+    .filter(({ snapshot, data }) => changesOf(dataIn(snapshot), data).length > 0);
+  const config = await readConfig(folder, rules);
+  const paths = folder.hasVersions ? writes.map(({ entry }) => apiPath(entry, "metadata")) : [];
+  const stored = await readPaths(paths, rules);
+  const each = writes.flatMap((write) => {
+    const metadata = stored.get(apiPath(write.entry, "metadata")) as Stored["metadata"];
+    const name = write.entry.name.slice(folder.name.length);
+    return lossesOf(write, { metadata, config }).map((text) => ({ text, name }));
+  });
+  const losses = [...Map.groupBy(each, ({ text }) => text)].map(
+    ([text, secrets]) => `${text} (${secrets.map(({ name }) => name).join(", ")}).`,
+  );
+  return { writes, losses };
+}
+
+function lossesOf({ entry, snapshot }: PlannedWrite, { metadata, config }: Stored): string[] {
+  const isNew = snapshot.state === "missing" || snapshot.version === 0;
+  const replaced =
+    snapshot.state === "unreadable" && !isNew && "Your token may not read these, so all their keys are replaced";
+  if (!entry.hasVersions) return [replaced, !isNew && "The old value is erased"].filter((text) => text !== false);
+  const kept = versionsKept(metadata ?? undefined, config);
+  const erased = metadata && kept ? erasedByWrite(metadata, kept) : [];
+  const seconds = lifetimeSeconds(metadata ?? undefined, config);
+  return [
+    replaced,
+    erased.length > 0 && `This erases ${versionsText(erased)} for good`,
+    seconds > 0 && `The new version is deleted automatically after ${durationText(seconds)}`,
+  ].filter((text) => text !== false);
+}

@@ -1,0 +1,38 @@
+/** What the pipeline offers to an endpoint that declares `batch: "writes"`. */
+import type { AuditRequest } from "@strongroom/audit";
+import type { JsonObject, LogicalError } from "@strongroom/logical";
+import type { Gate } from "@strongroom/policy";
+import type { CoreRequest, CoreResult } from "../request/request.ts";
+import type { Bearer } from "../token/authenticator.ts";
+
+export interface BatchWrite {
+  readonly path: string;
+  readonly operation: "update" | "patch";
+  readonly body: JsonObject;
+  /** Refuses the write once its policies have allowed it, so that no other client learns the reason. */
+  readonly refusal?: LogicalError | undefined;
+}
+
+/** The requester of approved writes. */
+export interface ApprovedAuthor {
+  /** Replaces the client's token, if the requester is not the client. */
+  readonly bearer: Bearer | undefined;
+  /** The namespace in which the paths begin. */
+  readonly namespace: string;
+  readonly approvedBy: NonNullable<AuditRequest["approvedBy"]>;
+}
+
+/** The writes of one request. The methods throw the error of the first write that is refused. */
+export interface WriteBatch {
+  /** Authorizes the writes without making them, and returns their gates as one. */
+  gate(): Promise<Gate | undefined>;
+  /** Makes the writes in the request's transaction. `passed` is the gate whose approvals they have. */
+  write(passed?: Gate): Promise<CoreResult[]>;
+  /**
+   * Audits the writes as held, with the response that `store` returns. It gets the batch's own request, with
+   * its headers. Throws `PermissionDeniedError` if the client cannot wait.
+   */
+  hold<T extends { readonly result: CoreResult }>(gate: Gate, store: (request: CoreRequest) => T): Promise<T>;
+}
+
+export type BatchWriter = (writes: readonly BatchWrite[], author?: ApprovedAuthor) => WriteBatch;

@@ -1,0 +1,26 @@
+/** How a route of a KV engine describes its writes to approvers. */
+import type { RequestContext } from "./request.ts";
+
+export interface SecretAction {
+  /** The words before the name, such as "Copy" or "Destroy version 2 of". */
+  readonly verb: string;
+  /** The secret below the mount, or the folder with a slash at its end. */
+  readonly name: string;
+  /** The new name with its mount. */
+  readonly destination?: string | undefined;
+  /** Set for a move: whether it asks to take the shares of a folder along. */
+  readonly shares?: "move" | "stay" | undefined;
+  /** Answers whether a folder of the destination's mount has secrets, which keeps shares from moving there. */
+  isOccupied?(mount: Pick<RequestContext, "storage" | "mount">, folder: string): Promise<boolean>;
+}
+
+export interface AffectedSecret {
+  /** The path of the secret's values, with its mount. */
+  readonly path: string;
+  /** `added` and `removed` refer to what a read of the current version returns. */
+  readonly kind: "added" | "changed" | "removed";
+  /** The path of the secret whose values it gets. */
+  readonly from?: string;
+  /** The key that gets a generated value. */
+  readonly key?: string;
+}

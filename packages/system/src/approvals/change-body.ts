@@ -1,0 +1,53 @@
+/** The secrets of a change, parsed from the body of `sys/change`. */
+import { invalid, type JsonNode } from "@strongroom/logical";
+import { checkWritePath, MAX_WRITES } from "../batch-write.ts";
+
+export interface SecretEdit {
+  /** The path of the secret's values, as the author has sent it. */
+  readonly path: string;
+  /** The version that the author saw; 0 if she saw no secret. */
+  readonly version: number;
+  /** Tells that version from one of the same number in a later secret of the same name. */
+  readonly createdTime: string;
+  /** The new value of each key; undefined removes it. */
+  readonly keys: ReadonlyMap<string, JsonNode | undefined>;
+}
+
+const MEMBERS = ["path", "version", "created_time", "set", "remove"];
+
+/** Throws `LogicalError`. */
+export function editsOf(secrets: JsonNode | undefined): readonly SecretEdit[] {
+  const entries = secrets?.kind === "array" ? secrets.elements() : [];
+  if (entries.length === 0 || entries.length > MAX_WRITES)
+    throw invalid(`secrets must be a list of 1 to ${MAX_WRITES} secrets`);
+  const paths = new Set<string>();
+  return entries.map((entry, index) => {
+    const edit = editOf(entry, (problem) => invalid(`${problem} (write ${index + 1})`));
+    checkWritePath(edit.path, index);
+    if (paths.has(edit.path)) throw invalid(`a change names each secret once (write ${index + 1}: ${edit.path})`);
+    paths.add(edit.path);
+    return edit;
+  });
+}
+
+function editOf(entry: JsonNode, malformed: (problem: string) => Error): SecretEdit {
+  if (!entry.isObject() || entry.members().some(({ key }) => !MEMBERS.includes(key)))
+    throw malformed(`a secret must be an object with the members ${MEMBERS.join(", ")}`);
+  const path = entry.get("path")?.asString() ?? "";
+  if (path === "" || path.endsWith("/")) throw malformed("path must be that of a secret, such as secret/data/app");
+  const version = entry.get("version")?.asInteger() ?? -1;
+  if (version < 0) throw malformed("version must be the version that you have read, or 0 if there was no secret");
+  const createdTime = entry.get("created_time")?.asString() ?? "";
+  if (version > 0 && createdTime === "") throw malformed("created_time must be that of the version that you have read");
+  const [set, remove] = [entry.get("set"), entry.get("remove")];
+  if (set !== undefined && !set.isObject()) throw malformed("set must be an object that maps keys to their values");
+  if (remove !== undefined && remove.kind !== "array") throw malformed("remove must be a list of keys");
+  const keys = new Map<string, JsonNode | undefined>(set?.members().map(({ key, value }) => [key, value]));
+  for (const element of remove?.elements() ?? []) {
+    const key = element.asString();
+    if (key === undefined) throw malformed("remove must be a list of keys");
+    if (keys.get(key) !== undefined) throw malformed("a key cannot be both set and removed");
+    keys.set(key, undefined);
+  }
+  return { path, version, createdTime, keys };
+}

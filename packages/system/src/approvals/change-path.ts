@@ -1,0 +1,135 @@
+/** `sys/change`: sets and removes keys of many secrets, whole or not at all, and undoes no other client's write (ADR 114). */
+import { isWithin, type Namespace } from "@strongroom/core/common";
+import { defineSystemPath, type SystemBackend, type SystemPath, targetOf } from "@strongroom/core/endpoint";
+import { HELD_CHANGES } from "@strongroom/core/node";
+import { encodeTokenEntry } from "@strongroom/core/token";
+import { LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
+import { MAX_WRITES, requireBatchClient } from "../batch-write.ts";
+import { editsOf } from "./change-body.ts";
+import { conflictsOf, type PlannedSecret, planChange } from "./change-plan.ts";
+import { requireApproved, requireRequest } from "./checks.ts";
+import { ended, type HoldServices, hold } from "./gatekeeper.ts";
+import { type Applier, appliedOf, prepareChange } from "./held-change.ts";
+import { HeldRequests } from "./held-requests.ts";
+import { predatesRestore, RESTORED } from "./obstacle.ts";
+import type { HeldChange, SecretsSubject } from "./request-rows.ts";
+
+export function changePath(
+  services: Applier["services"] & HoldServices,
+  systems: () => readonly SystemBackend[],
+): SystemPath {
+  return defineSystemPath({
+    pattern: "change",
+    effect: "session",
+    access: "authenticated",
+    follows: "token",
+    batch: "writes",
+    omitsAuditedBody: true,
+    fields: {
+      secrets: {
+        type: "json",
+        secret: true,
+        size: "body",
+        description:
+          `A list of up to ${MAX_WRITES} secrets. Each has its path, such as secret/data/app, and the version and the ` +
+          "created_time that you have read, or version 0 if there was no secret. set maps keys to their new values, and " +
+          "remove lists keys.",
+      },
+      apply_on_approval: {
+        type: "bool",
+        description: "If a gate holds the change, the last approval applies it, with your rights of that moment.",
+        default: false,
+      },
+    },
+    operations: {
+      update: {
+        summary: "Change keys of many secrets, all or nothing.",
+        handler: async (context, fields, asked) => {
+          requireBatchClient(context);
+          const { transaction: tx, nowMs, bearer, request, namespace: home } = context;
+          const applier = { services, systems: systems(), context };
+          if (request.approved !== undefined) return await runApproved(applier, request.approved);
+          const requester = { services, tx, nowMs, bearer };
+          const scope = { ...requester, systems: applier.systems, request, home };
+          const plan = await planChange(scope, editsOf(fields.get("secrets")));
+          const batch = context.batchOf(plan.map(({ write }) => write));
+          const gate = await batch.gate();
+          requireNoConflict(plan);
+          if (gate === undefined) return { kind: "data", data: { secrets: appliedOf(plan, await batch.write(gate)) } };
+          requireHoldable(applier, plan);
+          const author = fields.get("apply_on_approval") ? await authorOf(applier) : undefined;
+          const held = await batch.hold(gate, (sent) => {
+            const target = present(
+              targetOf(applier.systems, services.mounts.table(tx, "read"), request.path),
+              "it is served",
+            );
+            const change = { secrets: subjectOf(plan), change: { seen: plan.map(({ seen }) => seen), author } };
+            return hold({ ...requester, gate, request: sent, target, asked }, change);
+          });
+          context.answerWrap(held.result.wrap);
+          context.doAfterCommit(held.afterCommit);
+          return { kind: "empty", warnings: held.result.warnings };
+        },
+      },
+    },
+    synopsis: "A change of many secrets that undoes no other client's write.",
+    description:
+      "It needs no rule of its own. Each secret is authorized, limited and audited like a single write, and one that exists " +
+      "needs read too. The change is refused if one of its keys no longer has the value that you have read. Other keys may " +
+      "have changed. If a gate stops any secret, the whole change is held for the approvers of all gates.",
+  });
+}
+
+/** The pipeline ends the request, in the same transaction. */
+async function runApproved(applier: Applier, id: string): Promise<LogicalResponse> {
+  const { services, context } = applier;
+  const found = requireRequest(new HeldRequests(services, context, context.namespace), id);
+  requireApproved(found);
+  if (predatesRestore(services, found)) return { kind: "refusal", error: ended(found, RESTORED) };
+  const payload = present(found.requests.payloadOf(found.request), "an open change has its payload");
+  const change = present(payload.change, "the request is a change");
+  const readiness = await prepareChange(applier, found, { ...payload, change });
+  if ("obstacle" in readiness) return { kind: "refusal", error: ended(found, readiness.obstacle) };
+  const request = await readiness.apply();
+  found.requests.save(request);
+  return { kind: "data", data: { secrets: request.applied ?? [] } };
+}
+
+function requireNoConflict(plan: readonly PlannedSecret[]): void {
+  const conflicts = conflictsOf(plan);
+  if (conflicts === undefined) return;
+  const options = { fromState: true, subcode: "change_conflict" };
+  throw new LogicalError("check_and_set_mismatch", `nothing was changed, because ${conflicts}`, options);
+}
+
+function requireHoldable({ services, context }: Applier, plan: readonly PlannedSecret[]): void {
+  if (services.clusterVersion.of(context.transaction) < HELD_CHANGES) {
+    const text = `this change needs approval, and holding it needs cluster version ${HELD_CHANGES}: upgrade all members`;
+    throw refused(text, "older_cluster");
+  }
+  // The new values would wait in the token's namespace, outside of that seal.
+  const hasOwnSeal = (namespace: Namespace | undefined): boolean =>
+    namespace !== undefined &&
+    !isWithin(context.namespace, namespace) &&
+    (namespace.seal !== undefined || hasOwnSeal(namespace.parent));
+  if (plan.some(({ place }) => hasOwnSeal(place?.namespace)))
+    throw refused("this change needs approval in a namespace with a seal of its own: log in to that namespace");
+}
+
+/** The delegation outlasts the token, so that the author need not stay logged in. */
+async function authorOf({ services, context }: Applier): Promise<HeldChange["author"]> {
+  const { transaction, token } = context;
+  const delegation = await services.standing.delegate(transaction, token, context.origin());
+  return delegation && { delegation, token: Buffer.from(encodeTokenEntry(token)).toString("base64") };
+}
+
+function subjectOf(plan: readonly PlannedSecret[]): SecretsSubject {
+  const [first = "", ...others] = plan.map(({ edit, place }) => place?.name ?? edit.path);
+  if (others.length === 0)
+    return { name: first, title: `${plan[0]?.edit.version === 0 ? "Create" : "Change"} ${first}` };
+  const segments = first.split("/").slice(0, -1);
+  const folders = segments.map((_segment, index) => `${segments.slice(0, index + 1).join("/")}/`);
+  const name = folders.findLast((folder) => others.every((each) => each.startsWith(folder))) ?? "";
+  return { name, title: `Change ${plan.length} secrets in ${name || "several engines"}` };
+}

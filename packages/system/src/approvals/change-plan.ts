@@ -1,0 +1,203 @@
+/** Compares a change with the stored secrets, and turns it into ordinary writes (ADR 114). */
+import { inNamespace } from "@strongroom/core/common";
+import type { BatchWrite } from "@strongroom/core/endpoint";
+import {
+  DEFAULT_JSON_LIMITS,
+  denied,
+  encodeJson,
+  type JsonNode,
+  type JsonObject,
+  type JsonValue,
+  LogicalError,
+  parseJson,
+  RawJson,
+} from "@strongroom/logical";
+import { present, toHex, utf8 } from "@strongroom/runtime";
+import { LIMITS } from "@strongroom/storage";
+import type { SecretEdit } from "./change-body.ts";
+import { canonical, membersOf } from "./compared-write.ts";
+import type { SeenValues } from "./request-rows.ts";
+import {
+  mayReadSecret,
+  readSecret,
+  type SecretPlace,
+  type SecretScope,
+  type StoredVersion,
+  secretAt,
+} from "./secret-place.ts";
+
+export interface PlannedSecret {
+  readonly edit: SecretEdit;
+  /** Undefined if no KV engine serves the path. */
+  readonly place: SecretPlace | undefined;
+  readonly write: BatchWrite;
+  readonly seen: SeenValues;
+  readonly conflict: string | undefined;
+}
+
+type Values = ReadonlyMap<string, JsonNode | undefined>;
+
+const DIGEST_BYTES = 12;
+/** Bounds the text of a conflict, for secrets and for the keys of each. */
+const MAX_NAMED = 10;
+
+/**
+ * Plans the change for its author. `seen` is from the time when it was held, and replaces the versions that it names. A
+ * conflict must not reach the author before its writes are authorized. Throws `LogicalError` if the writes are too large.
+ */
+export async function planChange(
+  scope: SecretScope,
+  edits: readonly SecretEdit[],
+  seen?: readonly SeenValues[],
+): Promise<readonly PlannedSecret[]> {
+  const plan: PlannedSecret[] = [];
+  let bytes = 0;
+  for (const [index, edit] of edits.entries()) {
+    await scope.tx.pacer.step();
+    const planned = await planSecret(scope, edit, seen?.[index]);
+    plan.push(planned);
+    bytes += planned.write.body.bytes().length;
+    if (bytes > LIMITS.commandBytes) {
+      const text = "the secrets are too large for one change: change fewer at a time";
+      throw new LogicalError("value_too_large", text, { fromState: true });
+    }
+  }
+  return plan;
+}
+
+/** Returns the reason why a held change can no longer be applied, whoever its author is. */
+export async function obstacleOfChange(
+  scope: SecretScope,
+  edits: readonly SecretEdit[],
+  seen: readonly SeenValues[],
+): Promise<string | undefined> {
+  const compared: Pick<PlannedSecret, "conflict">[] = [];
+  for (const [index, edit] of edits.entries()) {
+    await scope.tx.pacer.step();
+    const place = secretAt(scope, edit.path);
+    if (place !== undefined)
+      compared.push({ conflict: conflictOf(scope, place, edit, await readSecret(place), seen[index]) });
+  }
+  return conflictsOf(compared);
+}
+
+/** Returns the conflicts as the rest of a sentence after "because". */
+export function conflictsOf(plan: readonly Pick<PlannedSecret, "conflict">[]): string | undefined {
+  const conflicts = plan.flatMap(({ conflict }) => conflict ?? []);
+  if (conflicts.length === 0) return undefined;
+  return `others have written since the secrets were read: ${firstOf(conflicts).join("; ")}`;
+}
+
+async function planSecret(scope: SecretScope, edit: SecretEdit, known: SeenValues | undefined): Promise<PlannedSecret> {
+  const { path } = edit;
+  const place = secretAt(scope, path);
+  const refuse = (refusal: LogicalError): PlannedSecret => {
+    const write = { path, operation: "update", body: bodyOf(valuesOf(edit.keys), edit.version), refusal } as const;
+    return { edit, place, write, seen: null, conflict: undefined };
+  };
+  if (!place?.hasVersions) {
+    const text = "a change writes only the secrets of KV engines with versions, at paths such as secret/data/app";
+    return refuse(new LogicalError("unsupported_path", text, { fromState: true }));
+  }
+  const current = await readSecret(place);
+  // The outcome of a comparison tells of the stored values.
+  if ((edit.version > 0 || current.version > 0) && !mayReadSecret(scope, place))
+    return refuse(denied("to change a secret, its author must be able to read it without an approval"));
+  const seen = known === undefined ? await seenValues(scope, place, edit, current) : known;
+  const write = writeOf(scope, place, edit, current);
+  return { edit, place, write, seen: seen ?? null, conflict: conflictOf(scope, place, edit, current, seen) };
+}
+
+/** Undefined if the version that the author saw is no longer there for her to read. */
+async function seenValues(
+  scope: SecretScope,
+  place: SecretPlace,
+  { version, createdTime, keys }: SecretEdit,
+  current: StoredVersion,
+): Promise<SeenValues | undefined> {
+  if (version === 0) return mayReadSecret(scope, place) ? digestsOf(scope, keys, new Map()) : null;
+  const isCurrent = version === current.version;
+  if (!isCurrent && !mayReadSecret(scope, place, version)) return undefined;
+  const base = isCurrent ? current : await readSecret(place, version);
+  return base.createdTime === createdTime ? base.values && digestsOf(scope, keys, base.values) : undefined;
+}
+
+function conflictOf(
+  scope: SecretScope,
+  { name }: SecretPlace,
+  { version, keys }: SecretEdit,
+  { values, version: newest }: StoredVersion,
+  seen: SeenValues | undefined,
+): string | undefined {
+  if (version > 0 && values === undefined) return `${name}: it was deleted`;
+  if (seen === null) return newest > 0 ? `${name}: it was created` : undefined;
+  if (seen === undefined) return `${name}: version ${version} is no longer kept`;
+  const now = digestsOf(scope, keys, values ?? new Map());
+  const changed = [...keys.keys()]
+    .filter((_key, index) => now[index] !== seen[index])
+    .map((key) => JSON.stringify(key));
+  if (changed.length === 0) return undefined;
+  const names = firstOf(changed).join(", ");
+  return changed.length === 1 ? `${name}: the key ${names} has changed` : `${name}: the keys ${names} have changed`;
+}
+
+/** The hash is keyed, so a held change keeps nothing of a value that is destroyed while it waits. */
+function digestsOf({ services, tx }: SecretScope, keys: Values, values: Values): readonly string[] {
+  tx.pacer.charge(keys.size * DIGEST_BYTES);
+  return [...keys.keys()].map((key) => {
+    const value = values.get(key);
+    if (value === undefined) return "";
+    return toHex(services.tokens.store.hash(utf8(`value in a change ${canonical(value)}`)).subarray(0, DIGEST_BYTES));
+  });
+}
+
+/** Only a whole write keeps each value byte for byte, so a patch is for an author who may do nothing else. */
+function writeOf(
+  scope: SecretScope,
+  place: SecretPlace,
+  { path, keys }: SecretEdit,
+  current: StoredVersion,
+): BatchWrite {
+  const { services, tx, bearer } = scope;
+  const { values, version } = current;
+  const acl = inNamespace(tx, place.namespace, () =>
+    services.policies.aclWith(tx, bearer.entry, bearer.identity, "read"),
+  );
+  const granted = acl.capabilities(place.object.target.path);
+  const patch = values && granted.includes("patch") && !granted.includes("update") ? patchOf(values, keys) : undefined;
+  if (patch !== undefined) return { path, operation: "patch", body: bodyOf(patch, version) };
+  return { path, operation: "update", body: bodyOf(valuesOf(new Map([...(values ?? []), ...keys])), version) };
+}
+
+/** Returns the merge patch (RFC 7386) that gives keys these values. Undefined if one has a null, which a patch cannot store. */
+function patchOf(stored: Values, keys: Values): JsonValue | undefined {
+  const patch = new Map<string, JsonValue>();
+  for (const [key, value] of keys) {
+    if (value?.isNull()) return undefined;
+    const before = membersOf(stored.get(key));
+    const removals = [...before.keys()].map((name) => [name, undefined] as const);
+    const member = value?.isObject()
+      ? patchOf(before, new Map<string, JsonNode | undefined>([...removals, ...membersOf(value)]))
+      : value === undefined
+        ? null
+        : new RawJson(value.bytes());
+    if (member === undefined) return undefined;
+    patch.set(key, member);
+  }
+  return patch;
+}
+
+function valuesOf(values: Values): JsonValue {
+  return new Map([...values].flatMap(([key, value]) => (value ? [[key, new RawJson(value.bytes())] as const] : [])));
+}
+
+function bodyOf(data: JsonValue, cas: number): JsonObject {
+  return present(
+    parseJson(encodeJson({ data, options: { cas } }), DEFAULT_JSON_LIMITS).object(),
+    "a body is an object",
+  );
+}
+
+function firstOf(texts: readonly string[]): readonly string[] {
+  return texts.length <= MAX_NAMED ? texts : [...texts.slice(0, MAX_NAMED), `and ${texts.length - MAX_NAMED} more`];
+}

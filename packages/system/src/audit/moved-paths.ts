@@ -1,0 +1,123 @@
+/** Extends a search to the paths that its secrets have had, and to their copies. */
+import { type OtherNames, pathMatcher, type SearchGap, type SearchQuery } from "@strongroom/audit";
+import { isBehindSeal, type Namespace } from "@strongroom/core/common";
+import { SecretHistory, type Stay } from "@strongroom/core/history";
+import { secretAt } from "../policies/secret-names.ts";
+import { type SearchScope, searchedNamespaces } from "./searched-namespaces.ts";
+
+export interface MovedPaths {
+  readonly otherNames: SearchQuery["otherNames"];
+  readonly gaps: readonly SearchGap[];
+}
+
+/** Another path of the one secret that a search names. */
+export interface RelatedPath {
+  /** `moved_to` is about a secret that has left the path. The last two kinds name present paths. */
+  readonly kind: "moved_from" | "copied_from" | "moved_to" | "copied_to";
+  readonly path: string;
+  readonly timeMs: number;
+}
+
+/** The routes that serve a secret or a folder: `secret/`, its `data/` and `metadata/`, and `shop/db`. */
+interface Routes {
+  readonly mount: string;
+  /** That of the values is first. */
+  readonly sections: readonly [string, ...string[]];
+  readonly name: string;
+}
+
+const PERIODS_MAX = 20_000;
+
+export async function movedPaths(scope: SearchScope, within: Namespace, query: SearchQuery): Promise<MovedPaths> {
+  const names = new NameGroups();
+  const gaps: SearchGap[] = [];
+  const addGap = (message: string): unknown => gaps.push({ node: "", kind: "untraced", message });
+  const asked = [query.path, ...(query.alsoAt ?? [])].map(pathMatcher);
+  for await (const { namespace, prefix } of searchedNamespaces(scope, within, query.path)) {
+    if (isBehindSeal(namespace)) {
+      if (query.operations.length === 0 || query.operations.includes("read"))
+        addGap(`the namespace ${prefix} is sealed, so the moves and the followers of its secrets are unknown`);
+      continue;
+    }
+    const history = new SecretHistory(scope.services, scope.tx, namespace);
+    for await (const path of candidatesOf(history, query.path, prefix)) {
+      if (!path.endsWith("/") && !asked.some((matches) => matches(prefix + path))) continue;
+      const routes = routesOf(scope, within, prefix + path);
+      const [, ...earlier] = await history.pathsOf(path);
+      for (const stay of [...earlier, ...(await history.copiesOf(path))]) names.add(prefix, stay, routes);
+      if (names.count < PERIODS_MAX) continue;
+      addGap(`only ${PERIODS_MAX} earlier paths and copies were searched: search each subfolder`);
+      return { otherNames: names.groups, gaps };
+    }
+  }
+  return { otherNames: names.count === 0 ? undefined : names.groups, gaps };
+}
+
+/** Returns nothing for a folder or a pattern. */
+export async function relatedPaths(
+  scope: SearchScope,
+  within: Namespace,
+  asked: string,
+): Promise<readonly RelatedPath[]> {
+  const { namespace, path } = scope.services.namespaces.tree(scope.tx, "read").resolve(within, asked);
+  if (/^$|\*|\/$/.test(path) || namespace.closing || isBehindSeal(namespace)) return [];
+  const history = new SecretHistory(scope.services, scope.tx, namespace);
+  const [, ...earlier] = await history.pathsOf(path);
+  const [left, copies] = [await history.pathsAfter(path), await history.copiesOf(path)];
+  const isPresent = (stay: Stay): boolean => stay.untilMs === Infinity && stay.path !== path;
+  const prefix = namespace.path.slice(within.path.length);
+  const related = (kind: RelatedPath["kind"], stay: Stay, timeMs: number) => ({
+    kind,
+    path: prefix + stay.path,
+    timeMs,
+  });
+  return [
+    ...earlier.map((stay) => related(stay.leftBy === "copy" ? "copied_from" : "moved_from", stay, stay.untilMs)),
+    ...left.filter((stay) => isPresent(stay) && !stay.isCopy).map((stay) => related("moved_to", stay, stay.sinceMs)),
+    ...copies.filter(isPresent).map((stay) => related("copied_to", stay, stay.sinceMs)),
+  ];
+}
+
+/** Yields the paths of a namespace that a query may select, and that may have a history. */
+async function* candidatesOf(history: SecretHistory, asked: string, prefix: string): AsyncGenerator<string> {
+  const [start = ""] = asked.slice(asked.startsWith(prefix) ? prefix.length : asked.length).split("*");
+  if (/\*|\/$/.test(asked)) yield* history.movedBelow(start.slice(0, start.lastIndexOf("/") + 1));
+  else yield start;
+}
+
+function routesOf(scope: SearchScope, within: Namespace, path: string): Routes {
+  const secret = secretAt(scope, within, path);
+  if (!secret?.hasValues) return { mount: "", sections: [""], name: path };
+  const { mount, section, sections, name } = secret;
+  return { mount, name, sections: [section, ...new Set(sections.filter((each) => each !== section))] };
+}
+
+/** Groups the periods by their mounts, so that the query names each route of a mount only once. */
+class NameGroups {
+  count = 0;
+  readonly #groups = new Map<string, OtherNames & { readonly periods: OtherNames["periods"][number][] }>();
+
+  get groups(): readonly OtherNames[] {
+    return [...this.#groups.values()];
+  }
+
+  add(prefix: string, { path, mount, sinceMs, untilMs, isCopy }: Stay, present: Routes): void {
+    const [values] = present.sections;
+    const mountPath = mount?.path ?? "";
+    // The mount had no versions then, or it is no KV engine.
+    const hasSections = path.startsWith(mountPath + values);
+    const starts = (hasSections && !isCopy ? present.sections : [values]).map(
+      (section) => [prefix + mountPath + (hasSections ? section : ""), present.mount + section] as const,
+    );
+    const key = JSON.stringify([starts, isCopy]);
+    const group = this.#groups.get(key) ?? { starts, isCopy, periods: [] as OtherNames["periods"][number][] };
+    this.#groups.set(key, group);
+    group.periods.push({
+      name: path.slice(mountPath.length + (hasSections ? values.length : 0)),
+      presentName: present.name,
+      ...(Number.isFinite(sinceMs) && { sinceMs }),
+      ...(Number.isFinite(untilMs) && { untilMs }),
+    });
+    this.count++;
+  }
+}

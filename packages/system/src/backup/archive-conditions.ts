@@ -1,0 +1,36 @@
+import { archiveOf, behindSinceMs } from "@strongroom/core/backup";
+import { ROOT_NAMESPACE } from "@strongroom/core/common";
+import type { ConditionSource, CoreServices } from "@strongroom/core/endpoint";
+import { type ConditionKind, defineCondition } from "@strongroom/runtime";
+
+const STATUS = "sys/storage/raft/snapshot-auto/status";
+
+export const ARCHIVE_BEHIND: ConditionKind = defineCondition({
+  name: "archive_behind",
+  severity: "warning",
+  scope: "cluster",
+  summary: "The archived log is more than ten seconds behind, so a restore would lose the writes since then.",
+  remedy: `Repair the store, or correct the schedule. The leader then catches up, or takes a new backup. \`strongroom read ${STATUS}/SUBJECT\` shows how far a restore reaches.`,
+});
+
+export function archiveConditions({ schedules }: Pick<CoreServices, "schedules">): ConditionSource {
+  return {
+    kinds: [ARCHIVE_BEHIND],
+    // A token that may read a schedule's status sees its conditions too.
+    namespaced: true,
+    async search({ tx, namespace, viewer, add }) {
+      if (namespace.id !== ROOT_NAMESPACE.id) return;
+      for (const name of schedules.names(tx)) {
+        const schedule = schedules.get(tx, name);
+        const archive = schedule && archiveOf(schedule, schedules.ownerOf(name));
+        const sinceMs = behindSinceMs(archive);
+        if (sinceMs === undefined || !viewer.may("read", `${STATUS}/${name}`)) continue;
+        const detail =
+          archive?.behind === undefined
+            ? "the archive has a gap, and waits for a new backup"
+            : archive.behind.error || "the store is slow, or does not answer";
+        add(ARCHIVE_BEHIND, { name, detail, sinceMs });
+      }
+    },
+  };
+}

@@ -1,0 +1,65 @@
+/** A run of a schedule that keeps one backup, so that each success removes the file before it. */
+import { appendFileSync } from "node:fs";
+import { buffer } from "node:stream/consumers";
+import { encodeHold, HOLD_KEY, runTransaction } from "@strongroom/storage";
+import { beforeEach, describe, expect, it, vi } from "vitest";
+import { type BackupScene, backupScene } from "../testing/scenes/backups.ts";
+
+const TAKE = "sys/storage/raft/snapshot-auto/take";
+let scene: BackupScene;
+let first: string;
+
+const take = () => scene.members.world.write(`${TAKE}/daily`);
+const verification = () => vi.spyOn(scene.members.world.leader.dependencies.backups, "verify");
+const lastError = async () => (await scene.status())["last_snapshot_error"];
+
+beforeEach(async () => {
+  scene = await backupScene({ retain: 1 });
+  first = await scene.newest();
+});
+
+describe("a scheduled backup", () => {
+  it("is removed only after a newer one is verified", async () => {
+    using verify = verification();
+    verify.mockRejectedValue(new Error("the signature is wrong"));
+    await take();
+    await scene.later(scene.status).toSatisfy((status) => Number(status["consecutive_errors"]) >= 2);
+    expect(await lastError()).toContain("could not be verified: the signature is wrong");
+    expect([scene.files()[0], await scene.newest()]).toEqual([first, first]);
+
+    let duringVerification: string[] = [];
+    verify.mockImplementation(async (file) => {
+      await buffer(file);
+      duringVerification = scene.files();
+      return { clusterId: "", index: 0, logTimeMs: 0 };
+    });
+    await scene.later(scene.newest).not.toBe(first);
+    const second = await scene.newest();
+    expect(duringVerification).toEqual([first, second]);
+    await scene.later(async () => scene.files()).toEqual([second]);
+  });
+
+  it("fails if the store returns another file than was written, also one that is a valid snapshot", async () => {
+    using verify = verification();
+    verify.mockImplementation(async (file) => {
+      appendFileSync(scene.files().at(-1) ?? "", "other");
+      return { clusterId: "", index: (await buffer(file)).length, logTimeMs: 0 };
+    });
+    await take();
+    await scene.later(lastError).toContain("the store returns another file");
+    expect([scene.files()[0], await scene.newest()]).toEqual([first, first]);
+  });
+});
+
+describe("the request for a backup", () => {
+  it("needs sudo, a schedule, and a cluster that is not on hold", async () => {
+    const { world } = scene.members;
+    const token = await world.token("writer", { "sys/*": "update" });
+    expect(await world.code("update", `${TAKE}/daily`, { token })).toMatch(/^permission_denied/);
+    await expect(world.write(`${TAKE}/weekly`)).rejects.toThrow("unknown backup schedule: weekly");
+    const hold = encodeHold({ snapshotMs: 1000, restoredMs: 2000 });
+    const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
+    await runTransaction(world.store, (tx) => tx.put(HOLD_KEY, 0, hold), wait);
+    await expect(take()).rejects.toThrow("on hold");
+  });
+});

@@ -1,0 +1,116 @@
+/**
+ * The list "Review": access that does not have the client's origin, and that it may be able to use all the same. Only the
+ * operator can judge that, so the list has no verdict.
+ */
+import { inNamespace, isOpen, type Namespace, ROOT_NAMESPACE } from "@strongroom/core/common";
+import { refsOf } from "@strongroom/core/lease";
+import { formatTimestamp } from "@strongroom/logical";
+import { eachNamespace, openBridges } from "../bridge/dependence.ts";
+import { isCreatorOf } from "../clients/client.ts";
+import { authMountsOf } from "../clients/login-names.ts";
+import type { Review } from "../policies/review.ts";
+import type { Findings } from "./findings.ts";
+import { reportShares } from "./given-shares.ts";
+import type { Offboarding } from "./offboarding.ts";
+import { KEY_SHARES } from "./report.ts";
+import { keysSeen } from "./seen-keys.ts";
+import { reportSetUp } from "./set-up-access.ts";
+import { reportUnownedTokens } from "./unowned-tokens.ts";
+
+export async function listToReview(run: Offboarding, findings: Findings): Promise<void> {
+  const { report } = run;
+  const { target, history, holdings } = findings;
+  const client = history?.client ?? target.client;
+  const [reads, writes] = [history?.reads ?? [], (await history?.writes()) ?? []];
+  await run.review(async (review) => {
+    await reportOtherLogins(run, review, { ...findings, target: { ...target, client } });
+    await reportSetUp(run, review, { client, reads, writes });
+    await reportShares(run, review, client);
+    for (const name of await keysSeen(review, run, [...reads, ...writes]))
+      report.review({ kind: "key", name, detail: "seen by the client: rotate or replace it" });
+    await reportSessions(run, review, findings);
+    await reportUnowned(run, review, findings);
+    await reportUnownedTokens(run, review, { ...holdings, client });
+  });
+  for (const { entry } of holdings.rootTokens) {
+    const detail = `created at ${formatTimestamp(entry.creationTimeMs)}: revoke it if the client may have it`;
+    report.review({ kind: "root token", name: entry.accessor, detail });
+  }
+  if (run.within.id === ROOT_NAMESPACE.id) report.review(KEY_SHARES);
+  for (const gap of history?.gaps ?? []) report.gaps.add(gap);
+}
+
+/** Lists the logins of other entities that the client has bound, or that have the name of one of its own. */
+async function reportOtherLogins({ report }: Offboarding, review: Review, findings: Findings): Promise<void> {
+  const { client, entity } = findings.target;
+  const ownNames = new Set(entity?.aliases.map(({ name }) => name.toLowerCase()));
+  if (entity?.aliases.length === 0) {
+    const name = report.pathOf(client.namespace, `identity/entity/id/${entity.id}`);
+    report.review({ kind: "login", name, detail: "has no alias, so a login of the same person gets another entity" });
+  }
+  for (const namespace of findings.holdings.namespaces.filter(isOpen)) {
+    const mounts = authMountsOf(review, namespace);
+    for await (const { other, alias } of aliasesOfEnabled(review, namespace)) {
+      const isBound = isCreatorOf(review.services, client, alias.boundBy, namespace.id);
+      const mount = mounts.get(alias.mountAccessor);
+      if (mount === undefined || other.id === entity?.id || !(isBound || ownNames.has(alias.name.toLowerCase())))
+        continue;
+      // An alias can be a credential, as the role ID of an AppRole is.
+      const login = `${mount.backend.aliasShownAs ? "a role" : alias.name} at ${report.pathOf(namespace, mount.entry.path)}`;
+      const detail = isBound
+        ? `the client has bound ${login} to the entity ${other.name}`
+        : `${login} is another entity: if that is the same person, offboard ${other.id} too`;
+      report.review({ kind: "login", name: report.pathOf(namespace, `identity/entity-alias/id/${alias.id}`), detail });
+    }
+  }
+}
+
+async function* aliasesOfEnabled({ services, tx, pacer }: Review, namespace: Namespace) {
+  for await (const page of inNamespace(tx, namespace, () => services.identities.entities.pages(tx))) {
+    await pacer.step(page.length);
+    for (const other of page) if (!other.disabled) yield* other.aliases.map((alias) => ({ other, alias }));
+  }
+}
+
+/** Lists the engines whose credentials the client has had, if these leave something that no revocation ends. */
+async function reportSessions({ report, within }: Offboarding, review: Review, findings: Findings): Promise<void> {
+  const { services, tx, pacer } = review;
+  const reads = findings.history?.reads.map(({ path }) => path) ?? [];
+  for (const given of new Set([...findings.leases.map(({ id }) => id), ...reads])) {
+    await pacer.step();
+    const { namespace, path } = services.namespaces.tree(tx, "read").resolve(within, given);
+    if (!isOpen(namespace)) continue;
+    const table = services.mounts.all(tx, "read").of(namespace.id);
+    for (const { mountUuid } of refsOf(table, path)) {
+      const mount = table.byUuid.get(mountUuid);
+      const detail = mount?.backend.lastingSessions;
+      if (mount && detail)
+        report.review({ kind: "sessions", name: report.pathOf(namespace, mount.entry.path), detail });
+    }
+  }
+}
+
+/** Lists what may be any client's, because an earlier release or another server has recorded no owner. */
+async function reportUnowned({ report }: Offboarding, review: Review, { holdings }: Findings): Promise<void> {
+  const { services, tx, nowMs } = review;
+  for (const each of holdings.ownerless) {
+    report.standing(each);
+    const name = report.pathOf(each.namespace, each.path);
+    report.review({ kind: each.kind, name, detail: "has no owner: adopt or delete it" });
+  }
+  for (const { accessor, path, expireTimeMs } of holdings.unownedWrappings) {
+    const detail = `has no owner; wraps ${path} until ${formatTimestamp(expireTimeMs)}`;
+    report.review({ kind: "wrapping token", name: accessor, detail }, "unowned");
+  }
+  const untilMs = services.tokens.batchLogins.unrecordedUntilMs(tx, nowMs);
+  if (untilMs > 0) {
+    const detail = `may be valid until ${formatTimestamp(untilMs)}: end them with token revoke -mode=path`;
+    report.review({ kind: "batch tokens", name: "from before release 0.4.0", detail });
+  }
+  await eachNamespace(services, tx, async (prefix) => {
+    for (const [path] of await openBridges(services, tx, nowMs)) {
+      const detail = "an open bridge admits the old server's credentials: end the client's access there";
+      if (path.startsWith("auth/")) report.review({ kind: "login", name: `${prefix}${path}login`, detail }, "stays");
+    }
+  });
+}

@@ -1,0 +1,66 @@
+/** Writes a share. No giver shortens what the holder has from another, unless the request asks for an earlier end. */
+import type { SystemContext } from "@strongroom/core/endpoint";
+import { type Share, type Term, termsOf, whyUnshareable } from "@strongroom/core/shares";
+import { formatTimestamp, invalid, type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
+import { requireGiver, requireOtherNames, requireRemoval } from "./giver.ts";
+import { lookUp, type Named, noHolder } from "./named-share.ts";
+import type { ShareServices } from "./share-holders.ts";
+
+interface Wish {
+  /** Undefined if the share is to last. */
+  readonly askedMs: number | undefined;
+  readonly endText: string | undefined;
+  /** Keeps a later end, and replaces the holder's other role. */
+  readonly merges: boolean;
+}
+
+/** Throws `LogicalError`. */
+export async function putShare(
+  services: ShareServices,
+  context: SystemContext,
+  named: Named,
+  { askedMs, endText, merges }: Wish,
+): Promise<LogicalResponse> {
+  const { transaction: tx } = context;
+  const { mount, folder, role } = named;
+  const refusal = whyUnshareable(named);
+  if (refusal !== undefined) throw invalid(`the folder cannot be shared: ${refusal}`);
+  const { origin, term } = await requireGiver(services, context, named);
+  const { holder, stored } = lookUp({ services, tx }, named);
+  if (holder === undefined || holder.state === "deleted") throw refused(noHolder(named));
+  await requireOtherNames(services, context, named, { holder, operation: "update" });
+  const { kind, id, name } = holder;
+  if (role === "approver" && (askedMs !== undefined || kind === "policy"))
+    throw invalid("an approver is a person or a group, and has no end");
+
+  const other = { ...named, role: role === "viewer" ? "editor" : "viewer" } as const;
+  const others = merges && askedMs === undefined && role !== "approver" ? lookUp({ services, tx }, other).stored : [];
+  // An editor who becomes a viewer keeps reading, however short the giver's own access is.
+  const demoted = role === "viewer" ? others.filter(lasts) : [];
+  const had = [...stored, ...demoted].flatMap(termsOf).map((each) => (merges ? each : until(each, askedMs)));
+  const terms = role === "approver" ? {} : services.shares.join(tx, [until(term, askedMs), ...had]);
+  const replaced = role === "editor" && lasts(terms) ? others : demoted;
+  if (replaced.length > 0) await requireRemoval(services, context, other, holder);
+
+  for (const each of [...stored, ...replaced]) services.shares.delete(tx, each);
+  const incarnation = kind === "policy" ? services.policies.lifeOf(tx, id)?.incarnation : undefined;
+  const share: Share = { mountUuid: mount.entry.uuid, folder, role, holder: { kind, id, name }, incarnation, origin };
+  services.shares.put(tx, { ...share, ...terms, endText });
+  return withWarnings({ kind: "empty" }, endWarnings(terms, askedMs));
+}
+
+function lasts({ endMs }: Term): boolean {
+  return endMs === undefined;
+}
+
+function until(term: Term, endMs: number | undefined): Term {
+  return endMs !== undefined && endMs < (term.endMs ?? Infinity) ? { ...term, endMs } : term;
+}
+
+function endWarnings({ endMs = Infinity }: Term, askedMs = Infinity): readonly string[] {
+  if (endMs === askedMs) return [];
+  if (endMs < askedMs)
+    return [`The share ends at ${formatTimestamp(endMs)}, because the access of this token has an end.`];
+  const end = endMs === Infinity ? "without an end" : `until ${formatTimestamp(endMs)}`;
+  return [`The holder already has this share ${end}, and keeps it. To shorten it, take it back first.`];
+}

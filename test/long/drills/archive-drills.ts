@@ -1,0 +1,40 @@
+/** The drill of an archived log that is behind. */
+import assert from "node:assert/strict";
+import { readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Drill } from "./drill.ts";
+import { ONE_NODE } from "./plans.ts";
+
+const AUTO = "sys/storage/raft/snapshot-auto";
+
+const behind: Drill = {
+  name: "the folder of the archived log is gone between two backups",
+  kinds: ["archive_behind"],
+  plan: ONE_NODE,
+  async run(site, onCall) {
+    const [folder, away] = [join(site.directory, "archived"), join(site.directory, "unmounted")];
+    await site.write(`${AUTO}/config/log`, {
+      interval: "1h",
+      log_window: "24h",
+      storage_type: "local",
+      path_prefix: folder,
+    });
+    await onCall.until("the first segment", async () => {
+      const { json } = await site.cluster.request(0, { method: "GET", path: `${AUTO}/backups/log` });
+      return ((json?.data?.["windows"] ?? []) as unknown[]).length > 0;
+    });
+    const segments = join(folder, readdirSync(folder).find((name) => name.startsWith("log-")) ?? "");
+    renameSync(segments, away);
+    writeFileSync(segments, "");
+    await site.write("secret/data/unarchived", { data: { password: "new" } });
+    const remedy = await onCall.paged("archive_behind");
+    assert.match(await remedy.run("read"), /archive_error +cannot .*(?:ENOTDIR|EEXIST)/);
+    remedy.says("Repair the store");
+    rmSync(segments);
+    renameSync(away, segments);
+    await remedy.cleared();
+    await site.cluster.request(0, { method: "DELETE", path: `${AUTO}/config/log` });
+  },
+};
+
+export const ARCHIVE_DRILLS: readonly Drill[] = [behind];

@@ -1,0 +1,192 @@
+/** Edits, imports and promotions are saved as one change, with or without an approval. */
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { actions, address, commands, confirm, fill, press, rows, sees, shows, title } from "./page.ts";
+import { Site } from "./site.ts";
+
+const site: Site = new Site(async () => {
+  for (const name of ["ann", "bob"]) await site.person(name);
+  for (const share of ["editor:person:ann", "prod/approver:person:bob", "prod/viewer:person:bob"])
+    await site.write(`sys/shares/secret/shop/${share}`, {});
+});
+
+const open = (page: string, name = "ann") => site.open(page, site.tokenOf(name));
+const approve = (page: string) =>
+  site.callAs("bob", "update", "sys/control-group/authorize", { body: { accessor: page.split("/").at(-1) } });
+
+async function edit(name: string, key: string, value: string): Promise<void> {
+  await open(`secrets/secret/shop/${name}`);
+  await press(`Change ${key}`);
+  await fill({ [`Value of ${key}`]: value });
+  await press("Review changes");
+}
+
+/** Returns the page of the request. */
+async function ask(): Promise<string> {
+  await press("Ask for approval");
+  await fill({ Reason: "why" });
+  await confirm("Ask");
+  await sees('1 approval from "bob"');
+  return `approvals/${address().split("/").at(-1)}`;
+}
+
+async function importEach(folder: string): Promise<void> {
+  await open(`secrets/secret/shop/${folder}?view=import`);
+  await fill({ "Lines of the file": "A=1\nB=2" });
+  for (const name of ["A secret per variable", "Review changes", "Save"]) await press(name);
+}
+
+describe("an edit", () => {
+  it("keeps another client's edit of another key without asking", async () => {
+    await site.put("shop/dev/db", { mine: "1", theirs: "1" });
+    await edit("dev/db", "mine", "2");
+    await site.put("shop/dev/db", { mine: "1", theirs: "2" });
+    await confirm("Save");
+    expect(await site.get("shop/dev/db")).toEqual({ mine: "2", theirs: "2" });
+  });
+
+  it.each(["before she asks", "while it waits"])("brings back no password that was replaced %s", async (when) => {
+    await site.put("shop/prod/db", { URL: "db://leaked" });
+    const replace = () => site.put("shop/prod/db", { URL: "db://fresh" });
+    await edit("prod/db", "URL", "db://leaked?ssl");
+    await press("Save");
+    if (when === "before she asks") {
+      await press("Ask for approval");
+      await replace();
+      await fill({ Reason: "why" });
+      await press("Ask");
+      await sees('the key "URL" has changed');
+    } else {
+      const page = await ask();
+      await replace();
+      await approve(page).catch(() => {});
+      await open("");
+      await expect.poll(rows("Results of your changes")).toEqual([expect.stringMatching(/not applied$/)]);
+      await open(page);
+      await sees("Nothing was changed", 'the key "URL" has changed');
+    }
+    expect(await site.get("shop/prod/db")).toEqual({ URL: "db://fresh" });
+  });
+
+  it("is saved by a leader that knows no changes", async () => {
+    const { fetch } = globalThis;
+    const spy = vi
+      .spyOn(globalThis, "fetch")
+      .mockImplementation((target, options) =>
+        fetch(target === "/v1/sys/change" ? "/v1/sys/unknown" : target, options),
+      );
+    onTestFinished(() => spy.mockRestore());
+    await site.put("shop/dev/old", { a: "1" });
+    await edit("dev/old", "a", "2");
+    await confirm("Save");
+    expect(await site.get("shop/dev/old")).toEqual({ a: "2" });
+  });
+});
+
+describe("an import into a protected folder", () => {
+  it("is one request, whose approver sees each secret and key, and whose author learns the result", async () => {
+    await site.put("shop/prod/each/A", { value: "0" });
+    await importEach("prod/each/");
+    const page = await ask();
+    expect(actions()).not.toContain("Save the change");
+    await open("", "bob");
+    await sees("Change 2 secrets in secret/shop/prod/each/", "A: changed value", "B: added value");
+    await open(page, "bob");
+    await press("Read the values");
+    await press("Show the old value");
+    await sees("Before 0");
+    await press("Approve");
+    await shows(title, "Approve: Change 2 secrets in secret/shop/prod/each/?");
+    await sees("each/A value changed", "each/B added value added");
+    await confirm("Approve");
+    await sees("The change was applied.", "secret/shop/prod/each/B was saved as version 1.");
+    expect([await site.get("shop/prod/each/A"), await site.get("shop/prod/each/B")]).toEqual([
+      { value: "1" },
+      { value: "2" },
+    ]);
+    await open("");
+    await expect.poll(rows("Results of your changes")).toContainEqual(expect.stringMatching(/^Change 2 .* applied$/));
+  });
+});
+
+describe("the approver of a move", () => {
+  it("reads its destination, and that the secret leaves its protection", async () => {
+    await site.put("shop/prod/key", { K: "1" });
+    await open("secrets/secret/shop/prod/key");
+    for (const name of ["Copy or move", "Move"]) await press(name);
+    await fill({ "New name": "shop/dev/key" });
+    await press("Move secret");
+    await open(await ask(), "bob");
+    await press("Approve");
+    await shows(title, "Approve: Move secret/shop/prod/key to secret/shop/dev/key?");
+    await sees("secret/shop/dev/key added", "secret/shop/prod/key removed");
+    await sees("Changes of secret/shop/prod/key need approval, and those of secret/shop/dev/key will not.");
+  });
+});
+
+describe("a comparison", () => {
+  it("saves the chosen keys as one change, and replaces no value that it has not compared", async () => {
+    await site.put("shop/web/dev/env", { GAP: "1", PASSWORD: "dev", SKIPPED: "1", URL: "new" });
+    await site.put("shop/web/dev/mail", { HOST: "smtp" });
+    await site.put("shop/web/test/env", { OWN: "1", PASSWORD: "test", URL: "old" });
+    await open("secrets/secret/shop/web/?view=compare");
+    await press("Choose 3 missing keys");
+    await sees("3 keys for test/");
+    await fill({ "Add SKIPPED in env": false, "Replace URL in env": true });
+    await site.put("shop/web/test/env", { GAP: "theirs", OWN: "1", PASSWORD: "test", URL: "old" });
+    await press("Review changes");
+    await sees("env GAP added", "env URL changed", "mail HOST added");
+    expect(commands().join()).toMatch(/^kv promote .*env#GAP.*env#URL.*mail#HOST.* secret\/shop\/web\/dev\/ secret/);
+    await press("Save");
+    await sees("Nothing was saved", "env GAP changed");
+    expect(await site.read("secret/data/shop/web/test/mail")).toBeUndefined();
+    await confirm("Save anyway");
+    await sees("Saved 2 secrets.", "Choose 1 missing key");
+    expect(await site.get("shop/web/test/env")).toEqual({ GAP: "1", OWN: "1", PASSWORD: "test", URL: "new" });
+    expect(await site.get("shop/web/test/mail")).toEqual({ HOST: "smtp" });
+
+    await fill({ "Promote from": "test/" });
+    await fill({ "Add OWN in env": true });
+    await sees("1 key for dev/");
+  });
+
+  it("offers nothing in a folder that the token may not write", async () => {
+    await site.put("view/a/env", { GAP: "1" });
+    await site.put("view/b/env", { OWN: "1" });
+    const token = await site.tokenWith({ "secret/data/view/*": "read", "secret/metadata/view/*": "list" });
+    await site.open("secrets/secret/view/?view=compare", token);
+    await shows(rows("Comparison"), [expect.anything(), "GAP | value A | missing", "OWN | missing | value A"]);
+  });
+});
+
+describe("a protected edit below cluster version 12", () => {
+  const downgrade = async (): Promise<void> => {
+    await site.setVersion(11);
+    onTestFinished(() => site.setVersion());
+  };
+
+  it("is finished by its author, and undoes no other write", async () => {
+    await downgrade();
+    await site.put("shop/prod/early", { URL: "leaked" });
+    await edit("prod/early", "URL", "mine");
+    await press("Save");
+    await sees("Until all nodes are upgraded to cluster version 12, you finish the approved request yourself");
+    await approve(await ask());
+    await press("Save the change");
+    await sees("Saved as version 2.");
+
+    await edit("prod/early", "URL", "mine?ssl");
+    await press("Save");
+    const page = await ask();
+    await approve(page);
+    await site.put("shop/prod/early", { URL: "fresh" });
+    const body = { accessor: page.split("/").at(-1) };
+    await expect(site.callAs("ann", "update", "sys/approvals/run", { body })).rejects.toThrow(/changed|check-and-set/);
+    expect(await site.get("shop/prod/early")).toEqual({ URL: "fresh" });
+  });
+
+  it("takes one secret at a time", async () => {
+    await downgrade();
+    await importEach("prod/early-each/");
+    await sees("cluster version 12, you can ask for only one secret at a time");
+  });
+});
