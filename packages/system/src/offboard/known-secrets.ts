@@ -34,8 +34,8 @@ export async function knownSecrets(
 ): Promise<KnownSecret[]> {
   const { services, pacer } = review;
   // The records of a webhook's calls from before cluster version 9 name no owner, and members of 0.4.0 omit those that failed.
-  const calls = holdings.standing.flatMap(({ kind, namespace, uses: [use] }) =>
-    kind === "webhook" && use ? { path: namespace.path.slice(within.path.length) + use.path, ...EVERY_CALL } : [],
+  const calls = holdings.standing.flatMap(({ kind, namespace, owner, uses: [use] }) =>
+    kind === "webhook" && use ? { path: namespace.path.slice(within.path.length) + use.path, ...everyCall(owner) } : [],
   );
   const secrets: KnownSecret[] = [];
   const places = await readPlaces(review, within, [...reads.map(pastRead), ...calls]);
@@ -69,7 +69,10 @@ export async function knownSecrets(
   return secrets.sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-const EVERY_CALL: PastRead = { timeMs: Number.MAX_SAFE_INTEGER, version: 0, isWebhook: true };
+/** Its time is after all writes. A mark remembers the reads that it covers by their times, so each owner has another. */
+function everyCall(owner: Standing["owner"]): PastRead {
+  return { timeMs: Number.MAX_SAFE_INTEGER - Math.floor(owner?.sinceMs ?? 0), version: 0, isWebhook: true };
+}
 
 function pastRead({ path, time, version, isWebhook }: ClientRead): ReadAt {
   return { path, timeMs: Date.parse(time), version, isWebhook };

@@ -112,4 +112,15 @@ describe("the secrets that a client knows", () => {
     ]);
     expect(column(report.review, "kind", "name")).toContain("webhook secret/rotation/old");
   });
+
+  it("include what its webhook has received, also after an earlier leaver had that webhook", async () => {
+    await start();
+    for (const name of ["mia", "bob"]) {
+      await world.write("secret/rotation/db", { period: "720h", key: "password", webhook_url }, await login(name));
+      later();
+      await world.write("secret/rotate/db");
+      later();
+      expect(column((await offboard(name)).secrets, "path", "state")).toEqual(["secret/data/db due"]);
+    }
+  });
 });
