@@ -72,7 +72,7 @@ describe("a gap of a plain import", () => {
       "totp/keys/shop",
       "transit/keys/cards",
     ]);
-    expect((await command("status")).out).toMatch(/import_gaps: .*6/);
+    expect((await command("status")).out).toMatch(/import_gaps: .*transit\/keys\/cards/);
     expect(await command("bridge status pki/")).toMatchObject({ code: 3, out: expect.stringContaining("private key") });
     expect(await command("bridge status otp/")).toMatchObject({ code: 0 });
 

@@ -1,11 +1,7 @@
 /** Times and durations as people read them. */
 import { type ReactNode, useEffect, useState } from "react";
+import { UNITS } from "./time-units.ts";
 
-export const UNITS = [
-  ["day", 86_400],
-  ["hour", 3600],
-  ["minute", 60],
-] as const;
 const relative = new Intl.RelativeTimeFormat("en");
 const absolute = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
 

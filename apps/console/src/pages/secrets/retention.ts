@@ -1,5 +1,5 @@
 /** What becomes of a secret's versions, by the rules of the engine. A setting that the token may not read is undefined. */
-import { UNITS } from "../../components/time.tsx";
+import { UNITS } from "../../components/time-units.ts";
 import type { Metadata, Settings, Version } from "./store.ts";
 
 const DEFAULT_MAX_VERSIONS = 10;
