@@ -6,6 +6,7 @@ import { auditSearchBench } from "./audit-search.ts";
 import { backupBench } from "./backup.ts";
 import { batchWriteBench } from "./batch-write.ts";
 import { budgetsBench } from "./budgets.ts";
+import { commandStartBench } from "./command-start.ts";
 import { consumersBench } from "./consumers.ts";
 import { consumersWaitBench } from "./consumers-wait.ts";
 import { cpuBench } from "./cpu.ts";
@@ -36,6 +37,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   "batch-write": batchWriteBench,
   agent: agentBench,
   budgets: budgetsBench,
+  "command-start": commandStartBench,
   consumers: consumersBench,
   "consumers-wait": consumersWaitBench,
   cpu: cpuBench,

@@ -45,14 +45,15 @@ func (d *discovery) run(listed chan<- struct{}) {
 			continue
 		}
 		// Trials would add to the load of a node that is too busy to answer.
-		if settled = d.list(); settled || !members.hasStream() {
-			settled = members.measure() && settled
-		}
+		complete, unanswered := d.list()
+		busy := unanswered && members.hasStream()
+		settled = !busy && members.measure() && complete
 	}
 }
 
-// list reports whether there is nothing more to learn.
-func (d *discovery) list() bool {
+// list reports whether there is nothing more to learn, and whether a node has not answered. If no node in use serves,
+// both are false.
+func (d *discovery) list() (complete, unanswered bool) {
 	members := &d.c.members
 	// A node with a stream needs no new connection. If it is slow, a fleet must not connect to the others as well.
 	nodes := slices.Clone(*members.usable.Load())
@@ -60,21 +61,21 @@ func (d *discovery) list() bool {
 	for _, n := range nodes {
 		h := members.probe(d.c.life, n, true)
 		if h == nil && n.streams.Load() > 0 {
-			return false
+			return false, true
 		}
 		if !h.serves() || n.needsProof() {
 			continue
 		}
 		if h.Digest == "" || h.Digest == d.digest {
-			return true
+			return true, false
 		}
 		isMember, err := members.learnFrom(n, d.c.token.get().text)
 		if err == nil {
 			d.digest, d.behindProxy = h.Digest, !isMember
 		}
-		return err == nil
+		return err == nil, err != nil
 	}
-	return false
+	return false, false
 }
 
 // discover begins to learn the members. A client with one address depends on that node until it has the list, so it

@@ -48,23 +48,28 @@ func (e *Error) Is(target error) bool { return target == e.Code }
 
 func (e *Error) Unwrap() error { return e.cause }
 
+// A recovery says what can help after an error. The server declares it for each code.
+type recovery int
+
+const (
+	never     recovery = iota
+	now                // Nothing was changed. Another node, or the same one a moment later, may succeed.
+	elsewhere          // Nothing was changed. This node needs an operator, but another may succeed.
+	uncertain          // A write may have taken effect. Any node may be asked again with the same idempotency key.
+	later              // All nodes would answer the same now. A later try may succeed, and is safe.
+	outside            // Another system has failed. A later try may succeed, but that system may have made a change.
+)
+
 // Retryable reports whether the same call may succeed later, and is safe to repeat.
 func (e *Error) Retryable() bool {
-	switch e.Code {
-	case "disk_full", "audit_unavailable", "prepared_stale", "revocation_pending":
-		return true
-	}
-	return e.Code != ErrOutcomeUnknown && e.failsOver()
+	r := recoveryOf(e.Code)
+	return r == now || r == elsewhere || r == later
 }
 
 // failsOver reports whether another node, or the same one a moment later, may succeed.
 func (e *Error) failsOver() bool {
-	switch e.Code {
-	case ErrSealed, ErrUnavailable, ErrNotCommitted, ErrOutcomeUnknown,
-		"leadership_lost", "closing", "overloaded", "data_damaged":
-		return true
-	}
-	return false
+	r := recoveryOf(e.Code)
+	return r == now || r == elsewhere || r == uncertain
 }
 
 // refusal returns the error that a node has sent.
@@ -73,8 +78,8 @@ func refusal(code, subcode, message, requestID string) *Error {
 	if Code(code) == ErrPermissionDenied && message == "permission denied" {
 		subcode = cmp.Or(subcode, "invalid_token")
 	}
-	uncertain := Code(code) == ErrOutcomeUnknown || code == "audit_outcome_unknown"
-	return &Error{Code: Code(code), Subcode: subcode, Message: message, RequestID: requestID, uncertain: uncertain}
+	inDoubt := recoveryOf(Code(code)) == uncertain
+	return &Error{Code: Code(code), Subcode: subcode, Message: message, RequestID: requestID, uncertain: inDoubt}
 }
 
 func invalid(format string, args ...any) *Error {
@@ -90,6 +95,12 @@ func errClosed() *Error { return invalid("the client is closed") }
 func isRetryable(err error) bool {
 	e, ok := errors.AsType[*Error](err)
 	return ok && e.Retryable()
+}
+
+// mayPass reports whether a later try can help a call that does no harm twice, such as a renewal.
+func mayPass(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && recoveryOf(e.Code) != never
 }
 
 func isInvalidToken(err error) bool {

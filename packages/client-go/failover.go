@@ -27,18 +27,20 @@ func (c *Client) rpcAs(token string) invoker { return invoker{c: c, token: &toke
 
 func (v invoker) Invoke(ctx context.Context, method string, request, reply any, _ ...grpc.CallOption) error {
 	c := v.c
+	call := call{method: method, request: request.(proto.Message), reply: reply.(proto.Message), sender: c.sender}
+	call.caller, call.routeTime = ctx, routeTime(method, request)
 	if _, ok := ctx.Deadline(); !ok {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.timeout)
+		ctx, cancel = context.WithTimeout(ctx, c.timeoutIn(ctx))
 		defer cancel()
 	}
-	call := call{method: method, request: request.(proto.Message), reply: reply.(proto.Message), sender: c.sender}
 	if v.token != nil {
 		call.token = *v.token
 		return c.failOver(ctx, &call)
 	}
 	held := c.token.current.Load()
-	call.token, call.batchable = held.value.text, true
+	// A node does not learn that a client has left a call on a shared stream.
+	call.token, call.batchable = held.value.text, call.routeTime == 0
 	err := c.failOver(ctx, &call)
 	if err = c.recoverToken(ctx, held, err); err == errNewToken {
 		call.token = c.token.get().text
@@ -53,6 +55,8 @@ type call struct {
 	token          string
 	sender         sender
 	batchable      bool
+	caller         context.Context // Without the client's timeout.
+	routeTime      time.Duration   // An attempt also gets this time, while its node serves.
 }
 
 // A sender has the headers that stay the same for a client.
@@ -88,7 +92,7 @@ func (c *Client) failOver(ctx context.Context, call *call) error {
 			break
 		}
 		start := time.Now()
-		attempt, cancel := c.limit(ctx, n, share, len(*nodes.Load()) > 1)
+		attempt, cancel := c.limit(ctx, call, n, share, len(*nodes.Load()) > 1)
 		err := n.invoke(attempt, call)
 		cancel()
 		if err == nil {
@@ -110,10 +114,10 @@ func (c *Client) failOver(ctx context.Context, call *call) error {
 		if ctx.Err() != context.Canceled {
 			c.members.leave(n)
 		}
-		if sealed = slices.DeleteFunc(sealed, func(m *member) bool { return m == n }); err.Code == ErrSealed {
+		if sealed = slices.DeleteFunc(sealed, func(m *member) bool { return m == n }); recoveryOf(err.Code) == elsewhere {
 			sealed = append(sealed, n)
 		}
-		// Only an operator can unseal a node, so the call does not wait for that.
+		// Only an operator can unseal or repair a node, so the call does not wait for that.
 		next := *nodes.Load()
 		if !slices.ContainsFunc(next, func(m *member) bool { return !slices.Contains(sealed, m) }) || doubt != nil && ignoresKey(call.request) {
 			break
@@ -125,23 +129,26 @@ func (c *Client) failOver(ctx context.Context, call *call) error {
 	return verdict(ctx, call, last, doubt)
 }
 
-// limit returns the context of an attempt, so that a node that hangs leaves time for the others. Members that it has
-// learned must not shorten the time that a client with one address gives a slow call, so that goes on while the node
-// responds to probes.
-func (c *Client) limit(ctx context.Context, n *member, share time.Duration, hasOthers bool) (context.Context, func()) {
-	if len(*c.members.given.Load()) > 1 {
-		return context.WithTimeout(ctx, share)
+// limit returns the context of an attempt, so that a node that hangs leaves time for the others. An attempt takes more
+// than its share only while its node serves.
+func (c *Client) limit(ctx context.Context, call *call, n *member, share time.Duration, hasOthers bool) (context.Context, func()) {
+	deadline, _ := ctx.Deadline()
+	left := time.Until(deadline)
+	// Members that it has learned must not shorten the time that a client with one address gives a slow call.
+	isAlone, quiet := len(*c.members.given.Load()) == 1, share
+	if isAlone && hasOthers {
+		quiet += probeLimit
+	} else if isAlone {
+		quiet = left
 	}
-	if !hasOthers {
-		return ctx, func() {}
+	if call.routeTime == 0 && (!isAlone || quiet >= left) {
+		return context.WithTimeout(ctx, quiet)
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	timer := time.AfterFunc(share, func() {
-		for c.members.probe(ctx, n, false) != nil && sleep(ctx, share) {
-		}
-		cancel()
-	})
-	return ctx, func() { timer.Stop(); cancel() }
+	longest := left + call.routeTime
+	ctx, cancel := context.WithTimeout(call.caller, longest)
+	serves := func(ctx context.Context) bool { return c.members.isServing(ctx, n) }
+	stop := whileAlive(min(quiet, left), longest, serves, cancel)
+	return ctx, func() { stop(); cancel() }
 }
 
 // verdict returns the error of a call from its last attempt, and from one that may have taken effect.
@@ -157,13 +164,13 @@ func verdict(ctx context.Context, call *call, last, doubt *Error) *Error {
 	keyed, ok := call.request.(interface{ GetRequestId() string })
 	switch {
 	case !ok || keyed.GetRequestId() == "":
-		if result.Code == "leadership_lost" || result.Code == "closing" || result.Code == ErrOutcomeUnknown {
+		if result.Code == "leadership_lost" || result.Code == "closing" || recoveryOf(result.Code) == uncertain {
 			result.Code = ErrUnavailable
 		}
 	case doubt != nil && !settles(last):
 		result.Code, result.Subcode, result.RequestID = ErrOutcomeUnknown, "", doubt.RequestID
 		result.Message = "the write may have taken effect; read before you repeat it: " + doubt.Message
-	case result.failsOver() && result.Code != ErrSealed:
+	case result.failsOver() && recoveryOf(result.Code) != elsewhere:
 		result.Code = ErrNotCommitted
 	}
 	return &result

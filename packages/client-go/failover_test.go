@@ -22,6 +22,8 @@ func TestWriteKeepsItsKeyAndItsDoubt(t *testing.T) {
 		{"lost idempotency_key_expired", ErrOutcomeUnknown},
 		{"lost check_and_set_mismatch", ErrCheckAndSet},
 		{"overloaded sealed", ErrSealed},
+		{"audit_outcome_unknown audit_unavailable", ErrOutcomeUnknown},
+		{"closing audit_unavailable", Code("audit_unavailable")},
 		{"closing disk_full", Code("disk_full")},
 	} {
 		t.Run(test.script, func(t *testing.T) {
@@ -42,6 +44,19 @@ func TestWriteIsNotRepeatedIfItsPathIgnoresKeys(t *testing.T) {
 		if _, err := c.Write(t.Context(), path, nil); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", path, err, want)
 		}
+	}
+}
+
+func TestNodeThatCannotAuditIsPassedOver(t *testing.T) {
+	first, _ := connectTo(t, "audit_unavailable")
+	address := first.Addresses()[0]
+	c, err := New(t.Context(), WithAddresses(address, strings.Replace(address, "127.0.0.1", "localhost", 1)), WithoutTLS())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if _, err := c.KV("secret").Get(t.Context(), "a"); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -3,6 +3,7 @@ package strongroom
 import (
 	"context"
 	"log/slog"
+	"math"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -97,7 +98,21 @@ func (k *keeper[T]) succeed(old *grant[T]) error {
 }
 
 func (k *keeper[T]) keep(g *grant[T]) {
-	k.renewUntilDue(g)
+	var revoked <-chan struct{}
+	if g.follow != nil {
+		revoked = g.follow(g.term)
+	}
+	due := time.NewTimer(math.MaxInt64)
+	defer due.Stop()
+	if g.ttl > 0 {
+		go k.renew(g, due)
+	}
+	select {
+	case <-due.C:
+	case <-g.superseded:
+	case <-revoked:
+	case <-g.term.Done():
+	}
 	for failures := 0; g.term.Err() == nil; failures++ {
 		k.attempt(g)
 		sleep(g.term, time.Second+backoff(failures, 9*time.Second))
@@ -114,50 +129,58 @@ func (k *keeper[T]) attempt(g *grant[T]) {
 	}
 }
 
-// renewUntilDue renews when about a third of the TTL is left. It returns when the grant must be replaced.
-func (k *keeper[T]) renewUntilDue(g *grant[T]) {
-	expiry, renew := g.start.Add(g.ttl), g.renew
-	reserve := g.ttl/3 + rand.N(g.ttl/10+1)
-	var revoked <-chan struct{}
-	if g.follow != nil {
-		revoked = g.follow(g.term)
+// renew renews when about a third of the TTL is left, and sets the timer to the time at which a successor is due. None
+// may be available, so it goes on until one is in use, or the server says that the grant has ended.
+func (k *keeper[T]) renew(g *grant[T], due *time.Timer) {
+	for start, ttl, ok := g.start, g.ttl, true; ok; {
+		share := 1.0/3 + rand.Float64()/10
+		expiry, reserve := start.Add(ttl), time.Duration(share*float64(g.ttl))
+		// A shorter TTL means that the maximum is near, or that an operator has lowered the TTL.
+		if g.renew != nil && ttl >= g.ttl {
+			reserve = min(reserve/2, 30*time.Second) // In an outage, the end of the lifetime is kept for a replacement.
+		}
+		due.Reset(max(time.Until(expiry)-reserve, shortestPause))
+		if g.renew == nil || ttl == 0 {
+			return
+		}
+		pause := max(time.Until(expiry)-time.Duration(share*float64(ttl)), shortestPause)
+		start, ttl, ok = k.renewOnce(g, due, pause, expiry, ttl < g.ttl)
 	}
+}
+
+// shortestPause prevents a busy loop if the server grants almost no time.
+const shortestPause = 200 * time.Millisecond
+
+// renewOnce tries after the pause, until a renewal succeeds or the grant has ended. It returns the new lifetime.
+func (k *keeper[T]) renewOnce(g *grant[T], due *time.Timer, pause time.Duration, expiry time.Time, shortened bool) (time.Time, time.Duration, bool) {
 	var logged causes
-	for failures := 0; ; {
-		var due <-chan time.Time
-		if g.ttl > 0 {
-			due = time.After(max(time.Until(expiry)-reserve, 200*time.Millisecond, backoff(failures, 10*time.Second)))
-		}
-		select {
-		case <-due:
-		case <-g.superseded:
-			return
-		case <-revoked:
-			return
-		case <-g.term.Done():
-			return
-		}
-		// In an outage, the end of the lifetime is kept for a replacement.
-		start, left := time.Now(), time.Until(expiry)-min(reserve/2, 30*time.Second)
-		if renew == nil || left <= 0 {
-			return
-		}
-		ctx, cancel := context.WithTimeout(g.term, min(left, 10*time.Second))
-		ttl, err := renew(ctx)
-		cancel()
+	for failures := 1; sleep(g.term, pause); failures++ {
+		start := time.Now()
+		// A renewal that has little time leaves a hanging node sooner.
+		ttl, err := g.renew(context.WithValue(g.term, shorterTimeout{}, min(max(time.Until(expiry)/2, 3*time.Second), 10*time.Second)))
 		if err == nil {
-			if failures, logged, expiry = 0, nil, start.Add(ttl); ttl < g.ttl {
-				renew = nil // It has reached its maximum TTL.
-			}
-			continue
+			return start, ttl, true
 		}
-		if failures++; g.term.Err() == nil && logged.isNew(err) {
+		left := time.Until(expiry)
+		// The server states a TTL in whole seconds. It is no fault that a grant reaches its maximum.
+		isOver := !mayPass(err) && left < time.Second
+		if g.term.Err() == nil && !(isOver && shortened) && logged.isNew(err) {
 			k.log.Warn("strongroom: renewal failed", "error", err)
 		}
-		if !isRetryable(err) {
-			return
+		if mayPass(err) {
+			// The known expiry is no reason to stop: the server may have renewed the lease before it failed.
+			if pause = backoff(failures, 10*time.Second); left > 0 {
+				pause = min(pause, left/2)
+			}
+			pause = max(pause, shortestPause)
+			continue
 		}
+		if due.Reset(0); isOver || isInvalidToken(err) {
+			break
+		}
+		pause = left / 2 // An operator may mend the policy or the role in time.
 	}
+	return time.Time{}, 0, false
 }
 
 // A signal wakes all goroutines that wait for the next event. The zero value is ready for use.

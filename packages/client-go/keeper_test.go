@@ -44,6 +44,53 @@ func TestKeeperReplacesEachGrantBeforeItExpires(t *testing.T) {
 	})
 }
 
+func TestKeeperRenewsWhileThereIsNoSuccessor(t *testing.T) {
+	for name, respond := range map[string]func(age time.Duration) (time.Duration, error){
+		"the TTL is lowered": func(time.Duration) (time.Duration, error) { return 10 * time.Minute, nil },
+		"the database is away": func(age time.Duration) (time.Duration, error) {
+			if age < 2*time.Hour {
+				return time.Hour, &Error{Code: "external_error"} // The server has renewed the lease before it fails.
+			}
+			return time.Hour, nil
+		},
+		"a policy is mended": func(age time.Duration) (time.Duration, error) {
+			if age < 45*time.Minute {
+				return 0, &Error{Code: ErrPermissionDenied}
+			}
+			return time.Hour, nil
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				start, issued := time.Now(), false
+				var expiry atomic.Pointer[time.Time]
+				expiry.Store(new(start.Add(time.Hour)))
+				k := newKeeper(t.Context(), slog.New(slog.DiscardHandler), "test", func(context.Context) (grant[int], error) {
+					if issued {
+						return grant[int]{}, invalid("the secret ID is spent")
+					}
+					issued = true
+					return grant[int]{value: 1, ttl: time.Hour, renew: func(context.Context) (time.Duration, error) {
+						ttl, err := respond(time.Since(start))
+						if ttl > 0 {
+							expiry.Store(new(time.Now().Add(ttl)))
+						}
+						return ttl, err
+					}}, nil
+				})
+				if err := k.start(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+				for range 5 * 60 {
+					if time.Sleep(time.Minute); time.Until(*expiry.Load()) <= 0 {
+						t.Fatalf("the grant has expired after %v", time.Since(start))
+					}
+				}
+			})
+		})
+	}
+}
+
 func TestKeeperLogsEachCauseOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		down := func(node string) error { return &Error{Code: ErrUnavailable, Message: node} }

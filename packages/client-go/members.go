@@ -66,12 +66,13 @@ type health struct {
 	Sealed    *bool  `json:"sealed"`
 	HasLeader *bool  `json:"ha_connection_healthy"`
 	Damaged   bool   `json:"data_damaged"`
+	Unaudited bool   `json:"audit_unavailable"`
 	ClusterID string `json:"cluster_id"`
 	Digest    string `json:"members_digest"`
 }
 
 func (h *health) serves() bool {
-	return h != nil && h.Sealed != nil && !*h.Sealed && (h.HasLeader == nil || *h.HasLeader) && !h.Damaged
+	return h != nil && h.Sealed != nil && !*h.Sealed && (h.HasLeader == nil || *h.HasLeader) && !h.Damaged && !h.Unaudited
 }
 
 func (m *members) open(life context.Context, s *settings) error {
@@ -116,7 +117,7 @@ func (m *members) pickPatiently(ctx context.Context) *member {
 		}
 		n.streams.Add(1)
 		waiting, cancel := context.WithCancel(ctx)
-		stop := whileAlive(probeLimit, func(ctx context.Context) bool { return knock(ctx, n.address) }, cancel)
+		stop := whileAlive(probeLimit, longestWait, func(ctx context.Context) bool { return knock(ctx, n.address) }, cancel)
 		h := n.awaitHealth(waiting, n.node)
 		stop()
 		cancel()
@@ -199,6 +200,15 @@ func (m *members) probe(ctx context.Context, n *member, routine bool) *health {
 	case <-ctx.Done():
 		return nil
 	}
+}
+
+// isServing asks twice, since the first probe may be a shared one whose time is almost over.
+func (m *members) isServing(ctx context.Context, n *member) bool {
+	h := m.probe(ctx, n, false)
+	if h == nil && ctx.Err() == nil {
+		h = m.probe(ctx, n, false)
+	}
+	return h.serves()
 }
 
 // learnFrom reads the list from a node, and replaces the learned members. It reports false and learns nothing if no

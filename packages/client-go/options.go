@@ -50,6 +50,8 @@ func WithAuth(auth Auth) Option { return func(s *settings) { s.auth = auth } }
 func WithNamespace(namespace string) Option { return func(s *settings) { s.namespace = namespace } }
 
 // WithTimeout limits calls whose context has no deadline, with all their attempts. The default is 10 seconds.
+// A call that waits for another system, such as one for a credential, also gets the time that the server may take,
+// while its node is healthy.
 func WithTimeout(timeout time.Duration) Option { return func(s *settings) { s.timeout = timeout } }
 
 // WithCache makes [KV.Get] serve secrets from memory. One watch for each mount removes those that change.

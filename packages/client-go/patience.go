@@ -41,22 +41,24 @@ func knock(ctx context.Context, address string) bool {
 }
 
 // whileAlive calls giveUp when the limit has passed, unless it is stopped. After half of the limit it asks for a sign of
-// life, with which the limit begins again.
-func whileAlive(limit time.Duration, isAlive func(context.Context) bool, giveUp func()) (stop func()) {
-	ctx, cancel := context.WithTimeout(context.Background(), longestWait)
-	go func() {
-		for alive := true; alive && sleep(ctx, limit/2); limit = max(limit, connectLimit) {
+// life, with which the limit begins again, up to the longest time.
+func whileAlive(limit, longest time.Duration, isAlive func(context.Context) bool, giveUp func()) (stop func()) {
+	ctx, cancel := context.WithTimeout(context.Background(), longest)
+	// Most work ends before the first question, and then costs no goroutine.
+	first := time.AfterFunc(min(limit/2, longest), func() {
+		for alive := true; alive; alive = alive && sleep(ctx, limit/2) {
 			asking, done := context.WithTimeout(ctx, limit/2)
 			if alive = isAlive(asking); !alive {
 				<-asking.Done()
 			}
 			done()
+			limit = max(limit, connectLimit)
 		}
 		if ctx.Err() != context.Canceled {
 			giveUp()
 		}
-	}()
-	return cancel
+	})
+	return func() { first.Stop(); cancel() }
 }
 
 // patientCredentials limit the time until a new connection's first bytes of HTTP/2, unless its node answers knocks.
@@ -67,7 +69,7 @@ type patientCredentials struct {
 
 func (p patientCredentials) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	isAlive := func(ctx context.Context) bool { return knock(ctx, raw.RemoteAddr().String()) }
-	stop := whileAlive(connectLimit, isAlive, func() { raw.SetDeadline(time.Now()) })
+	stop := whileAlive(connectLimit, longestWait, isAlive, func() { raw.SetDeadline(time.Now()) })
 	conn, info, err := p.current().ClientHandshake(ctx, authority, raw)
 	if err != nil {
 		stop()

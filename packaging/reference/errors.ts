@@ -1,17 +1,35 @@
 /** The page of error codes. Each code is a heading, since the console links to it. */
 import { status } from "@grpc/grpc-js";
-import { ERROR_CODES, ERROR_MEANINGS, GRPC_REFUSALS, SUBCODE_MEANINGS, statusOfCode } from "@strongroom/api/testing";
+import {
+  ERROR_CODES,
+  ERROR_MEANINGS,
+  GRPC_REFUSALS,
+  RECOVERIES,
+  type Recovery,
+  SUBCODE_MEANINGS,
+  statusOfCode,
+} from "@strongroom/api/testing";
 import type { Descriptions } from "./descriptions.ts";
 import { code, type Page, page, table } from "./markdown.ts";
+
+const RETRIES: Readonly<Record<Recovery, string>> = {
+  now: "Another node, or the same one a moment later, may succeed. The libraries try both.",
+  elsewhere: "Another node may succeed. The libraries try each once.",
+  uncertain: "The libraries repeat the request, a write only with its idempotency key.",
+  later: "A later try may succeed.",
+  outside: "A later try may succeed, but the other system may have made a change. The libraries repeat only renewals.",
+};
 
 export function errorsPage(descriptions: Descriptions): Page {
   const codes = new Set([...ERROR_CODES, ...Object.keys(GRPC_REFUSALS), ...Object.keys(ERROR_MEANINGS)]);
   const sections = [...codes].sort().flatMap((name) => {
     const [meaning, remedy] = ERROR_MEANINGS[name] ?? [];
+    const recovery = RECOVERIES.get(name);
     const subcodes = Object.entries(SUBCODE_MEANINGS[name] ?? {});
     return [
       `## ${name}`,
       `${statusesOf(name)} ${descriptions.line(`error ${name}`, meaning)}`,
+      ...(recovery === undefined ? [] : [`**Retries:** ${RETRIES[recovery]}`]),
       `**What to do:** ${descriptions.line(`the remedy for ${name}`, remedy)}`,
       table(
         ["subcode", "meaning"],

@@ -7,13 +7,16 @@ import { dirname, join } from "node:path";
 import { BACKENDS } from "@strongroom/server/testing";
 import { catalogueOf, catalogueSource, tasksIn } from "./catalogue.ts";
 import { libraryPathSources } from "./library-paths.ts";
+import { libraryPatienceSources } from "./library-patience.ts";
 import { reference } from "./reference.ts";
 import { ROOT } from "./sources.ts";
 
 const catalogue = await catalogueOf(BACKENDS);
 writeFileSync(join(ROOT, "packages/catalogue/src/gen/catalogue.ts"), catalogueSource("CATALOGUE", catalogue));
 writeFileSync(join(ROOT, "packages/catalogue/src/gen/tasks.ts"), catalogueSource("TASKS", tasksIn(catalogue)));
-for (const [path, text] of await libraryPathSources()) writeFileSync(join(ROOT, path), text);
+for (const [path, text] of [...(await libraryPathSources()), ...(await libraryPatienceSources())]) {
+  writeFileSync(join(ROOT, path), text);
+}
 const { pages, missing } = await reference();
 const folder = join(ROOT, "docs/reference");
 // These folders have only generated pages, some of which may no longer exist.

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type OutputChunk, rolldown } from "rolldown";
+import { SYSTEMS } from "./archive.ts";
 import { buildConsole } from "./console.ts";
 import { COMMON_OPTIONS } from "./rolldown-options.ts";
 import { licenceTexts, packagesOf, softwareBill } from "./third-party.ts";
@@ -10,8 +11,6 @@ import { licenceTexts, packagesOf, softwareBill } from "./third-party.ts";
 const THREADS = "apps/server/src/threads";
 const X509_LOADER = "packages/x509/src/library.ts";
 const TOOLS = /\/node_modules\/(?:vite|vitest|rolldown)\//;
-/** LevelDB's native binding is loaded from a file. The others are for systems that no server runs on. */
-const BINDINGS = ["linux-x64", "linux-arm64", "darwin-x64+arm64"];
 const LOADED_ON_USE = [
   {
     program: "node",
@@ -58,6 +57,10 @@ export async function bundle(root: string, { withManual }: { readonly withManual
           name: "command",
           test: /\/apps\/cli\/src\/(http(?!\/secret-names)|(?:in|out)put(?!\/yaml)|commands\/(?:[^/]+\/)+group\.ts$|[^/]+\.ts$)/,
         },
+        {
+          name: "system",
+          test: /\/runtime\/src\/system\/(?:name|paths|files|private-files|temporary-directory|ignored-signals|windows-(?:access|library))\.ts$/,
+        },
         // The bundler would put this module into the chunk of the client for providers, and every node would load that.
         { name: "json-members", test: /\/network\/src\/providers\/json-members\.ts$/ },
       ],
@@ -68,8 +71,9 @@ export async function bundle(root: string, { withManual }: { readonly withManual
   const loader = output.find((file) => file.type === "chunk" && file.moduleIds.includes(join(root, X509_LOADER)));
   if (!loader?.fileName.startsWith("src/chunks/")) throw new Error(`${X509_LOADER} is not next to its schemas`);
   checkLoadedOnUse(output.filter((file) => file.type === "chunk"));
-  for (const system of BINDINGS) {
-    const prebuilds = join("prebuilds", system);
+  // LevelDB's native binding is loaded from a file.
+  for (const binding of new Set(SYSTEMS.map((system) => system.binding))) {
+    const prebuilds = join("prebuilds", binding);
     cpSync(join(root, "node_modules/classic-level", prebuilds), join(directory, "src/chunks", prebuilds), {
       recursive: true,
     });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 /** Writes SHA256SUMS, for `sha256sum --check`, over the files in `directory`. */
 export function writeChecksums(directory: string): void {
-  const files = readdirSync(directory).filter((name) => /\.(tgz|tar\.gz|deb)$/.test(name));
+  const files = readdirSync(directory).filter((name) => /\.(tgz|tar\.gz|zip|deb)$/.test(name));
   const lines = files.sort().map((name) => {
     const digest = createHash("sha256")
       .update(readFileSync(join(directory, name)))

@@ -3,9 +3,8 @@ import { execFileSync } from "node:child_process";
 import { chmodSync, copyFileSync, cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { VERSION } from "@strongroom/runtime";
-import { type Architecture, commitTime } from "./archive.ts";
+import { commitTime } from "./archive-formats.ts";
 
-const NAMES: Readonly<Record<Architecture, string>> = { x64: "amd64", arm64: "arm64" };
 /** Where each shell looks for the completions of packages. */
 const COMPLETIONS = {
   bash: "usr/share/bash-completion/completions/strongroom",
@@ -16,8 +15,8 @@ const UNITS = ["strongroom.service", "strongroom-agent.service"];
 const SCRIPTS = ["postinst", "prerm", "postrm"];
 
 /** Creates the package in `release`. */
-export function debianPackage(root: string, release: string, files: string, architecture: Architecture): void {
-  const name = `strongroom_${VERSION}_${NAMES[architecture]}`;
+export function debianPackage(root: string, release: string, files: string, architecture: string): void {
+  const name = `strongroom_${VERSION}_${architecture}`;
   const directory = join(release, "staging", name);
   const place = (path: string): string => {
     const target = join(directory, path);
@@ -45,11 +44,11 @@ export function debianPackage(root: string, release: string, files: string, arch
   });
 }
 
-function control(directory: string, architecture: Architecture): string {
+function control(directory: string, architecture: string): string {
   const kibibytes = execFileSync("du", ["-sk", directory], { encoding: "utf8" }).split("\t")[0];
   return `Package: strongroom
 Version: ${VERSION}
-Architecture: ${NAMES[architecture]}
+Architecture: ${architecture}
 Maintainer: The Strongroom authors
 Installed-Size: ${kibibytes}
 Depends: libatomic1, libc6 (>= 2.28), libgcc-s1, libstdc++6, passwd

@@ -21,8 +21,9 @@ export const GENERATORS: readonly Generator[] = [
       "docs/reference/**/*.md",
       "packages/catalogue/src/gen/*.ts",
       "packages/client/src/transport/{repeatable,node-paths}.ts",
-      "packages/client-go/paths.go",
-      "packages/client-python/src/strongroom/_paths.py",
+      "packages/client/src/gen/declared.ts",
+      "packages/client-go/{paths,declared}.go",
+      "packages/client-python/src/strongroom/{_paths,_declared}.py",
     ],
   },
   {

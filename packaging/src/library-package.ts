@@ -1,11 +1,11 @@
-/** Builds the npm packages of the libraries: bundled JavaScript for Node 20 and newer, and its types. */
+/** Builds the npm packages of the libraries: bundled JavaScript for Node 20 and newer, as an ES module and in CommonJS, and its types. */
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { rolldown } from "rolldown";
+import { type OutputOptions, rolldown } from "rolldown";
 import { copyDeclarations } from "./declarations.ts";
+import { libraryOptions } from "./library-options.ts";
 import { pack, readManifest, writeManifest } from "./npm-package.ts";
-import { COMMON_OPTIONS } from "./rolldown-options.ts";
 import { licenceTexts, packagesOf } from "./third-party.ts";
 
 interface Library {
@@ -34,6 +34,16 @@ export const LIBRARIES: readonly Library[] = [
   },
 ];
 
+/**
+ * grpc-js is published with `a?.b()` spelt out as `(_a = a) === null || _a === void 0 ? void 0 : _a.b()`. In a condition, the
+ * minifier of webpack 5.114 drops that assignment. Compression restores the operator. Names and lines stay, for stack traces.
+ */
+const MINIFY: NonNullable<OutputOptions["minify"]> = {
+  compress: { target: "node20", keepNames: { function: true, class: true }, joinVars: false, sequences: false },
+  mangle: false,
+  codegen: { removeWhitespace: false },
+};
+
 /** Creates the tarball in `release`. */
 export async function libraryPackage(root: string, release: string, library: Library): Promise<void> {
   const directory = join(release, "staging", library.workspace);
@@ -50,15 +60,21 @@ export async function buildLibrary(
   const types = join(release, "staging/types");
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
-  // grpc-js loads this only for channelz and ORCA, which the client does not use. Parsing it would slow each start.
-  const external = ["@grpc/proto-loader"];
-  const build = await rolldown({ ...COMMON_OPTIONS, external, cwd: root, input: join(source, `${entry}.ts`) });
-  const { output } = await build.write({ dir: directory, format: "esm", comments: false });
-  await build.close();
+  const write = async (format: "esm" | "cjs", extension: string) => {
+    await using build = await rolldown({ ...libraryOptions(format), cwd: root, input: join(source, `${entry}.ts`) });
+    const names = { entryFileNames: `[name].${extension}`, chunkFileNames: `[name]-[hash].${extension}` };
+    const interop = { polyfillRequire: false, dynamicImportInCjs: false };
+    return await build.write({ dir: directory, format, comments: false, minify: MINIFY, ...names, ...interop });
+  };
+  const { output } = await write("esm", "js");
+  await write("cjs", "cjs");
   execFileSync("tsc", ["-p", join(root, `packaging/${workspace}.tsconfig.json`), "--outDir", types], {
     stdio: "inherit",
   });
   copyDeclarations(types, join(directory, "types"), `${workspace}/${entry}.d.ts`);
+  // TypeScript lets both kinds of modules import declarations of CommonJS, but not always those of an ES module.
+  writeManifest(join(directory, "types"), { type: "commonjs" });
+  const declarations = `./types/${workspace}/${entry}.d.ts`;
   const { name, version, license, type } = readManifest(source);
   writeManifest(directory, {
     name,
@@ -67,7 +83,19 @@ export async function buildLibrary(
     license,
     type,
     engines: { node },
-    exports: { ".": { types: `./types/${workspace}/${entry}.d.ts`, default: "./index.js" } },
+    // For tools that do not read `exports`.
+    main: "./index.cjs",
+    types: declarations,
+    exports: {
+      // Node and bundlers that can require an ES module get it, so that a process has each class once.
+      ".": {
+        types: declarations,
+        "module-sync": "./index.js",
+        module: "./index.js",
+        require: "./index.cjs",
+        default: "./index.js",
+      },
+    },
   });
   copyFileSync(join(root, "LICENSE"), join(directory, "LICENSE"));
   copyFileSync(join(source, "README.md"), join(directory, "README.md"));

@@ -10,9 +10,11 @@ export function readManifest(directory: string): Manifest {
 
 const DEVELOPMENT = new Set(["private", "workspaces", "scripts", "devDependencies"]);
 
-/** Writes `manifest` without what only the development needs. */
+/** Writes `manifest` without what only the development needs. Of its scripts, only `postinstall` stays. */
 export function writeManifest(directory: string, manifest: Manifest): void {
   const released = Object.fromEntries(Object.entries(manifest).filter(([name]) => !DEVELOPMENT.has(name)));
+  const { postinstall } = (manifest["scripts"] ?? {}) as Manifest;
+  if (postinstall !== undefined) released["scripts"] = { postinstall };
   writeFileSync(join(directory, "package.json"), `${JSON.stringify(released, undefined, 2)}\n`);
 }
 

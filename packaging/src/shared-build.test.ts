@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir, uptime } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
@@ -39,7 +39,7 @@ describe("buildOnce", () => {
 
   it("takes over from a process that was killed", async () => {
     const { pid } = spawnSync("true");
-    symlinkSync(`${pid} ${uptime()}`, `${site}.lock`);
+    writeFileSync(`${site}.lock`, `${pid} ${uptime()}`);
     mkdirSync(`${site}.${pid}`);
     await buildOnce(site, version("new"));
     expect(readdirSync(folder)).toEqual(["build"]);

@@ -1,14 +1,15 @@
 /** Replaces the files of a site while servers read them, once even if several processes want to. */
 import {
   existsSync,
+  linkSync,
   mkdirSync,
   readdirSync,
-  readlinkSync,
+  readFileSync,
   renameSync,
   rmSync,
   statSync,
-  symlinkSync,
   utimesSync,
+  writeFileSync,
 } from "node:fs";
 import { uptime } from "node:os";
 import { dirname, join, relative } from "node:path";
@@ -46,13 +47,20 @@ export async function buildOnce(directory: string, build: (staging: string) => P
   }
 }
 
-/** The lock is a link to the id of its process and the uptime of the machine. A link gets its name and its contents in one step. */
+/**
+ * The lock has the id of its process and the uptime of the machine. A hard link gets its name and its contents in one step, and
+ * unlike a symbolic one needs no privilege on Windows.
+ */
 function tryLock(lock: string, directory: string): boolean {
+  const own = `${lock}.${process.pid}`;
   try {
-    symlinkSync(`${process.pid} ${uptime()}`, lock);
+    writeFileSync(own, `${process.pid} ${uptime()}`);
+    linkSync(own, lock);
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
+  } finally {
+    rmSync(own, { force: true });
   }
   const [pid = 0, since = 0] = ownerOf(lock);
   if (pid === 0 || (isRunning(pid) && Math.abs(uptime() - since) < LOCK_LIFETIME_SECONDS)) return false;
@@ -63,7 +71,7 @@ function tryLock(lock: string, directory: string): boolean {
 /** Returns nothing if the lock was just released. */
 function ownerOf(lock: string): readonly number[] {
   try {
-    return readlinkSync(lock).split(" ").map(Number);
+    return readFileSync(lock, "utf8").split(" ").map(Number);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
     throw error;

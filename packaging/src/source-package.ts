@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { VERSION } from "@strongroom/runtime";
-import { writeTarball } from "./archive.ts";
+import { writeTarball } from "./archive-formats.ts";
 
 export const SOURCE_LIBRARIES = ["go", "python"] as const;
 

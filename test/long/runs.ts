@@ -50,6 +50,18 @@ export const RUNS: Readonly<Record<string, Run>> = {
     takes: "10 min",
     command: program("long/install/main"),
   },
+  laptops: {
+    summary: "the archive for Windows follows the first pages under Wine; or here, the one for this machine",
+    needs: "root, npm run package",
+    takes: "10 min",
+    command: program("long/laptops/main"),
+  },
+  arm64: {
+    summary: "the archive for Linux on arm64 runs a node under QEMU",
+    needs: "root, npm run package",
+    takes: "3 min",
+    command: program("long/arm64/main"),
+  },
   year: {
     summary: "a cluster's first year on machines with systemd; or some of its steps",
     needs: "root, npm run package",

@@ -1,6 +1,6 @@
 /** Finds the mistakes of a configuration and its templates, without a login and without writing anything. */
 import { readFileSync } from "node:fs";
-import { asError } from "@strongroom/runtime";
+import { asError, asUtf8 } from "@strongroom/runtime";
 import { type ConfigContext, type ConfigSource, examineAgentConfig } from "./config/agent-config.ts";
 
 export interface Findings {
@@ -25,7 +25,9 @@ export async function checkAgent(
     const name = template.name || "an unnamed destination";
     if ("contents" in text) return mistakesIn({ ...template, name: `the template for ${name}`, source: text.contents });
     try {
-      return readsFiles ? mistakesIn({ ...template, name: text.file, source: textOf(readFileSync(text.file)) }) : [];
+      return readsFiles
+        ? mistakesIn({ ...template, name: text.file, source: textOf(asUtf8(readFileSync(text.file))) })
+        : [];
     } catch (error) {
       return [`the template for ${name} cannot be read: ${asError(error).message}`];
     }

@@ -1,6 +1,6 @@
 /** Renders one template for `strongroom render`. */
 import type { Delivery, Reader } from "@strongroom/delivery";
-import { asError } from "@strongroom/runtime";
+import { asError, asUtf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 import type { Rendered, TemplateSettings } from "./templates/types.ts";
 
@@ -18,7 +18,7 @@ export async function renderOnce(
 ): Promise<Rendered> {
   const { textOf } = await import("@strongroom/template");
   const { compileTemplate, renderTemplate } = await import("./templates/index.ts");
-  const template = compileTemplate({ ...settings, source: textOf(source) });
+  const template = compileTemplate({ ...settings, source: textOf(asUtf8(source)) });
   const failure =
     (path: string) =>
     async (error: unknown): Promise<never> => {

@@ -1,8 +1,10 @@
 /** Runs the agent or the proxy as this process: with its configuration, its log and its signals. */
+
 import { claimConsumerName } from "@strongroom/delivery/host";
 import { ConfigError, readConfigFiles } from "@strongroom/hcl/config";
 import { asError, type Logger, lineLogger } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
+import { onSignals } from "@strongroom/runtime/system";
 import { Agent } from "./agent.ts";
 import { AgentMetrics } from "./agent-metrics.ts";
 import { type AgentConfig, type ConfigContext, type ConfigSource, parseAgentConfig } from "./config/agent-config.ts";
@@ -60,15 +62,15 @@ export async function runAgent(options: AgentOptions): Promise<number> {
     logger.info("replacing all certificates and leased credentials");
     agent.reissue();
   };
-  const handlers = Object.entries({ SIGINT: stop, SIGTERM: stop, SIGQUIT: stop, SIGHUP: reload, SIGUSR2: reissue });
-  for (const [signal, handler] of handlers) process.on(signal, handler);
+  using _stop = onSignals(["SIGINT", "SIGTERM", "SIGQUIT"], stop);
+  using _reload = onSignals(["SIGHUP"], reload);
+  using _reissue = onSignals(["SIGUSR2"], reissue);
   try {
     return await agent.run();
   } catch (error) {
     logger.error(asError(error).message);
     return 1;
   } finally {
-    for (const [signal, handler] of handlers) process.off(signal, handler);
     file?.close();
   }
 }

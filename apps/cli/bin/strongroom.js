@@ -3,13 +3,13 @@
  * Finds a Node that can run Strongroom, and replaces this process with it. The file is plain JavaScript for any version of
  * Node, because the machine's Node may be old; npm installs another one with Strongroom (see `optionalDependencies`).
  */
-import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, statSync } from "node:fs";
 import module, { createRequire } from "node:module";
 import { availableParallelism, constants, homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
+const IS_WINDOWS = process.platform === "win32";
 const NODE_MAJOR_MIN = 24;
 /** Packages export their sources under a condition. In the npm package everything is bundled. */
 const BASE_FLAGS = existsSync(new URL("../src/main.ts", import.meta.url)) ? ["--conditions=source"] : [];
@@ -64,7 +64,7 @@ if (node === undefined) {
   process.exitCode = 1;
 } else if (node === process.execPath && flags.every((flag) => process.execArgv.includes(flag))) {
   enableCompileCache();
-  if (flags === BASE_FLAGS) (await import("../src/ignored-signals.ts")).keepIgnoredSignals();
+  if (flags === BASE_FLAGS) (await import("@strongroom/runtime/system/ignored-signals")).keepIgnoredSignals();
   const [{ main }, { mindBrokenPipes }] = await Promise.all([
     import("../src/main.ts"),
     import("../src/broken-pipe.ts"),
@@ -73,7 +73,7 @@ if (node === undefined) {
   process.exitCode = await main(commandArguments);
 } else {
   // Without "--", Node would take an argument --env-file for its own.
-  become(node, [...flags, "--", script, ...commandArguments]);
+  await become(node, [...flags, "--", script, ...commandArguments]);
 }
 
 /**
@@ -82,13 +82,15 @@ if (node === undefined) {
  */
 function enableCompileCache() {
   const directory = process.env.NODE_COMPILE_CACHE ?? privateCacheDirectory();
-  if (directory === undefined) return;
+  if (!directory) return;
   if (flags === SERVER_FLAGS) process.env.NODE_COMPILE_CACHE = directory;
   module.enableCompileCache(directory);
 }
 
 /** Undefined if no directory belongs only to this user. */
 function privateCacheDirectory() {
+  // Windows gives this folder to its user alone.
+  if (IS_WINDOWS) return process.env.LOCALAPPDATA && join(process.env.LOCALAPPDATA, "strongroom", "compiled");
   const directory = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "strongroom", "compiled");
   try {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -109,16 +111,19 @@ function bundledNode() {
   }
 }
 
-function become(file, args) {
+async function become(file, args) {
   const environment = flags === SERVER_FLAGS ? { ...ALLOCATOR, ...process.env } : process.env;
-  if (typeof process.execve === "function") {
+  if (!IS_WINDOWS && typeof process.execve === "function") {
     process.removeAllListeners("warning");
     process.on("warning", () => {});
     process.execve(file, [file, ...args], environment);
   }
-  // An old Node cannot replace its process: it forwards signals to a child and exits with the child's exit code.
+  // Windows and an old Node cannot replace a process: it forwards signals to a child and exits with the child's exit code.
+  const { spawn } = await import("node:child_process");
   const child = spawn(file, args, { stdio: "inherit", env: environment });
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGUSR2"]) process.on(signal, () => child.kill(signal));
+  // A console of Windows sends its events to the child too, and any signal from here would kill it.
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGUSR2", "SIGBREAK"])
+    process.on(signal, () => IS_WINDOWS || child.kill(signal));
   child.on("error", (error) => {
     process.stderr.write(`strongroom: ${error.message}\n`);
     process.exitCode = 1;

@@ -1,5 +1,5 @@
 /** Arranges the pages in four parts, by their folders. */
-import { basename, dirname, extname, join, relative } from "node:path";
+import { basename, dirname, extname, join, relative } from "node:path/posix";
 import { DOCS, isInDocs, isPicture, linksOf, type Sources } from "./sources.ts";
 
 export interface Page {

@@ -1,6 +1,6 @@
 /** Builds the site with Eleventy. */
 import { appendFileSync } from "node:fs";
-import { join, relative } from "node:path";
+import { join, relative, sep } from "node:path";
 import { type Configuration, Eleventy } from "@11ty/eleventy";
 import { writeAssets } from "./assets.ts";
 import { stampOf } from "./inputs.ts";
@@ -17,7 +17,7 @@ export async function buildSite(root: string, directory: string): Promise<void> 
   const contents = [...pages.values()].map((page) => render(page, pages));
   const assets = await writeAssets(root, directory);
   // Eleventy takes paths from the working directory.
-  const local = (path: string): string => `./${relative(process.cwd(), path)}`;
+  const local = (path: string): string => `./${relative(process.cwd(), path).replaceAll(sep, "/")}`;
 
   const config = (eleventy: Configuration): void => {
     // All templates are virtual: the site also has pages from outside `docs`, and lists that are no files.

@@ -1,6 +1,7 @@
-/** Finds the files of the site, and gives each its address. Paths are relative to the repository's root. */
+/** Finds the files of the site, and gives each its address. Paths are relative to the repository's root, with `/` on every system. */
 import { readdirSync, readFileSync, statSync } from "node:fs";
-import { dirname, extname, join, relative } from "node:path";
+import { join as joinOnDisk, relative as relativeOnDisk, sep } from "node:path";
+import { dirname, extname, join, relative } from "node:path/posix";
 
 /** The contents of the files, by path. */
 export type Sources = ReadonlyMap<string, Buffer>;
@@ -13,17 +14,17 @@ export const isInDocs = (path: string): boolean => `${path}/`.startsWith(`${DOCS
 /** Reads the pages in `docs`, and the files that they link to. */
 export function readSources(root: string): Sources {
   const pages = filesIn(root, DOCS).filter((path) => path.endsWith(".md"));
-  const linked = pages.flatMap((page) => linksOf(page, readFileSync(join(root, page), "utf8")));
+  const linked = pages.flatMap((page) => linksOf(page, readFileSync(joinOnDisk(root, page), "utf8")));
   const paths = [...new Set([...pages, ...linked])].filter(
-    (path) => !path.startsWith("../") && statSync(join(root, path), { throwIfNoEntry: false })?.isFile(),
+    (path) => !path.startsWith("../") && statSync(joinOnDisk(root, path), { throwIfNoEntry: false })?.isFile(),
   );
-  return new Map(paths.toSorted().map((path) => [path, readFileSync(join(root, path))]));
+  return new Map(paths.toSorted().map((path) => [path, readFileSync(joinOnDisk(root, path))]));
 }
 
 export function filesIn(root: string, folder: string): readonly string[] {
-  return readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
+  return readdirSync(joinOnDisk(root, folder), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
-    .map((entry) => relative(root, join(entry.parentPath, entry.name)))
+    .map((entry) => join(relativeOnDisk(root, entry.parentPath).replaceAll(sep, "/"), entry.name))
     .toSorted();
 }
 

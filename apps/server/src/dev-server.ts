@@ -2,8 +2,8 @@
  * `strongroom server -dev`: one initialised, unsealed node in one thread, with plain HTTP on loopback and a temporary
  * directory that is deleted at the end. Its output has the lines that scripts for Vault's development server look for.
  */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { BodyMemory } from "@strongroom/api";
 import { SharedKeys } from "@strongroom/barrier";
@@ -22,7 +22,9 @@ import {
 import { type Core, DEFAULT_TTLS } from "@strongroom/core";
 import { DEFAULT_JSON_LIMITS } from "@strongroom/logical";
 import { asError, type LogLevel, MetricsRegistry, present, utf8 } from "@strongroom/runtime";
+import { replaceFile, writeTarget } from "@strongroom/runtime/files";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
+import { MODE, onSignals, SYSTEM, temporaryDirectory, variableLine } from "@strongroom/runtime/system";
 import { createLogger, type LogFormat } from "./logger.ts";
 import { processMetrics } from "./node/process-metrics.ts";
 import { ReplicaHost } from "./node/replica-host.ts";
@@ -53,6 +55,8 @@ const DEFAULT_ADDRESS = "127.0.0.1:8200";
 /** Distance from the HTTP port to the gRPC port, as by default on any node. */
 const GRPC_PORT_OFFSET = 2;
 const STEP_TIMEOUT_MS = 10_000;
+/** On Windows, SIGHUP means that the console is closing. */
+const STOP_SIGNALS: readonly NodeJS.Signals[] = SYSTEM === "windows" ? ["SIGINT", "SIGHUP"] : ["SIGINT", "SIGTERM"];
 
 export async function runDevServer(args: DevArguments): Promise<number> {
   const { host, port } = loopback(args.devListenAddress ?? DEFAULT_ADDRESS);
@@ -61,7 +65,7 @@ export async function runDevServer(args: DevArguments): Promise<number> {
     () => port + GRPC_PORT_OFFSET,
     () => undefined,
   );
-  const dataDirectory = mkdtempSync(join(tmpdir(), "strongroom-dev-"));
+  const dataDirectory = temporaryDirectory("strongroom-dev-");
   try {
     const certificates = args.devTls
       ? createServerCertificates({
@@ -87,7 +91,7 @@ async function serve(settings: NodeSettings, args: DevArguments, caFile: string 
   const metrics = new MetricsRegistry();
   const ended = Promise.withResolvers<number>();
   // Installed from the start and for repeated signals, so that an interrupted server always deletes its directory.
-  for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => ended.resolve(0));
+  onSignals(STOP_SIGNALS, () => ended.resolve(0));
   const fail = (error: Error): void => {
     logger.error("the development server is stopping", { error });
     ended.resolve(1);
@@ -152,7 +156,9 @@ async function serve(settings: NodeSettings, args: DevArguments, caFile: string 
       if (args.devClusterJson !== undefined) {
         const nodes = [{ api_address: settings.apiAddress }];
         const cluster = { nodes, ca_cert_path: caFile ?? "", root_token: credentials.rootToken };
-        writeFileSync(args.devClusterJson, JSON.stringify(cluster), { mode: 0o600 });
+        const { kind, path } = writeTarget(args.devClusterJson);
+        if (kind === "file") replaceFile(path, JSON.stringify(cluster), MODE.private);
+        else writeFileSync(path, JSON.stringify(cluster));
       }
       const reopen = (): void => worker.reopenAuditDevices();
       process.on("SIGHUP", reopen);
@@ -265,12 +271,13 @@ function banner(
 ): string {
   const grpc = grpcAddress === "" ? "off, as its port is in use" : grpcAddress;
   const http = caFile === undefined ? ", over plain HTTP" : "";
+  const prompt = SYSTEM === "windows" ? "" : "$ ";
   return `WARNING! This development server keeps everything in a temporary directory
 and starts unsealed${http}. Never use it for a secret that matters.
 
 Point commands and clients at it with:
 
-    $ export VAULT_ADDR='${apiAddress}'${caFile === undefined ? "" : `\n    $ export VAULT_CACERT='${caFile}'`}
+    ${prompt}${variableLine("VAULT_ADDR", apiAddress)}${caFile === undefined ? "" : `\n    ${prompt}${variableLine("VAULT_CACERT", caFile)}`}
 
 Console: ${apiAddress}/ui/
 gRPC, for the client library: ${grpc}

@@ -1,4 +1,5 @@
 /** `strongroom server`: reads the configuration, starts the node, and runs until it is asked to stop. */
+
 import { writeFileSync } from "node:fs";
 import { formatHostPort, NodeIdentity, roundTripMsFor } from "@strongroom/cluster/node";
 import type { Subsystem } from "@strongroom/core";
@@ -15,6 +16,7 @@ import {
 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { notifyReady } from "@strongroom/runtime/service-manager";
+import { keepNewFilesPrivate } from "@strongroom/runtime/system";
 import { type ConfigOverrides, parseServerConfigs, readConfigFiles, type ServerConfig } from "./config/index.ts";
 import type { DevArguments } from "./dev-server.ts";
 import { createLogger, type LogFormat } from "./logger.ts";
@@ -52,9 +54,8 @@ const CERTIFICATE_ROUND_TRIPS = 20;
 
 /** Returns the process's exit code when the node has ended. Throws a typed error if it cannot start. */
 export async function runServer(args: ServerArguments, threads: typeof startThread = startThread): Promise<number> {
-  // LevelDB creates files with mode 0644 unless the process-wide umask prevents it, so it is set before any thread
-  // starts.
-  process.umask(0o077);
+  // The mask is that of the whole process, so it is set before any thread starts.
+  keepNewFilesPrivate();
   const logLevel = args.logLevel === undefined ? undefined : levelOf(args.logLevel);
   const logFormat = args.logFormat === undefined ? undefined : logFormatOf(args.logFormat);
   if (args.dev) {

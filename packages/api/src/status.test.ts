@@ -3,7 +3,7 @@ import { LOGICAL_ERROR_STATUS, LogicalError, type LogicalErrorCode } from "@stro
 import { StrongroomError } from "@strongroom/runtime";
 import { DiskFullError, NotCommittedError, OutcomeUnknownError, UnavailableError } from "@strongroom/storage";
 import { describe, expect, it } from "vitest";
-import { GRPC_STATUS, wireStatus } from "./status.ts";
+import { ERROR_CODES, GRPC_STATUS, RECOVERIES, statusOfCode, wireStatus } from "./status.ts";
 
 class CanaryError extends StrongroomError {
   readonly code = "canary";
@@ -58,6 +58,12 @@ describe("wireStatus", () => {
     }
     for (const code of ["peer_unavailable", "unserved"])
       expect(wireStatus(new CallError(code))).toMatchObject({ code, http: 503, text: "try again" });
+  });
+
+  it("declares a recovery for each code whose status invites another try", () => {
+    const temporary = ERROR_CODES.filter((code) => statusOfCode(code).grpc === GRPC_STATUS.unavailable);
+    expect(temporary).toContain("audit_unavailable");
+    expect(temporary.filter((code) => !RECOVERIES.has(code))).toEqual([]);
   });
 
   it("returns nothing about unknown errors", () => {

@@ -1,5 +1,5 @@
 /**
- * Maps each error code to its HTTP status, gRPC status and text. An error without a row is a bug: the client gets
+ * Maps each error code to its HTTP status, gRPC status, text and recovery. An error without a row is a bug: the client gets
  * "internal error", and the log has the details.
  */
 import { LOGICAL_ERROR_STATUS, type LogicalErrorCode } from "@strongroom/logical";
@@ -31,9 +31,22 @@ export interface WireStatus {
   readonly text: string;
 }
 
+/**
+ * What can help after an error. The tables of the client libraries are generated from it.
+ *
+ * - `now`: nothing was changed. Another node, or the same one a moment later, may succeed.
+ * - `elsewhere`: nothing was changed. This node needs an operator, but another may succeed.
+ * - `uncertain`: a write may have taken effect. Any node may be asked again with the same idempotency key.
+ * - `later`: all nodes would answer the same now. A later try may succeed, and is safe.
+ * - `outside`: another system has failed. A later try may succeed, but that system may have made a change.
+ */
+export type Recovery = "now" | "elsewhere" | "uncertain" | "later" | "outside";
+
 interface Rule {
   readonly http: number;
   readonly grpc: number;
+  /** Absent if the same request would fail again, on any node, until someone changes something. */
+  readonly recovery?: Recovery;
   /** Replaces the error's message. */
   readonly text?: string;
   /** Puts the code in front of the message, because HTTP clients up to 0.3.0 have only the text to distinguish these errors. */
@@ -60,9 +73,9 @@ const LOGICAL_RULES: Readonly<Record<LogicalErrorCode, Omit<Rule, "http">>> = {
   unsupported_media_type: { grpc: invalidArgument },
   negotiation_required: { grpc: GRPC_STATUS.permissionDenied },
   permission_denied: { grpc: GRPC_STATUS.permissionDenied },
-  overloaded: { grpc: resourceExhausted },
+  overloaded: { grpc: resourceExhausted, recovery: "now" },
   legacy_refusal: { grpc: failedPrecondition },
-  external_error: { grpc: failedPrecondition },
+  external_error: { grpc: failedPrecondition, recovery: "outside" },
 };
 
 const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
@@ -85,8 +98,8 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ["namespace_not_found", { http: 404, grpc: notFound }],
   ["namespace_locked", { http: 503, grpc: failedPrecondition }],
   ["namespace_sealed", { http: 503, grpc: failedPrecondition }],
-  ["revocation_pending", { http: 503, grpc: unavailable }],
-  ["prepared_stale", { http: 503, grpc: GRPC_STATUS.aborted }],
+  ["revocation_pending", { http: 503, grpc: unavailable, recovery: "later" }],
+  ["prepared_stale", { http: 503, grpc: GRPC_STATUS.aborted, recovery: "later" }],
   ["unknown_node", { http: 400, grpc: notFound }],
   ["not_a_member", { http: 400, grpc: notFound }],
   ["already_a_member", { http: 400, grpc: failedPrecondition }],
@@ -98,7 +111,7 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ["membership_conflict", { http: 409, grpc: GRPC_STATUS.aborted }],
   ["bad_join_token", { http: 400, grpc: invalidArgument }],
   // Initialization, unsealing and rekeying.
-  ["sealed", { http: 503, grpc: unavailable, text: "Vault is sealed" }],
+  ["sealed", { http: 503, grpc: unavailable, recovery: "elsewhere", text: "Vault is sealed" }],
   ["already_initialized", { http: 400, grpc: failedPrecondition }],
   ["init_refused", { http: 400, grpc: failedPrecondition }],
   ["not_initialized", { http: 400, grpc: failedPrecondition, text: "Vault is not initialized" }],
@@ -106,34 +119,39 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ["invalid_pgp_key", { http: 400, grpc: invalidArgument }],
   ["invalid_share", { http: 400, grpc: invalidArgument }],
   ["wrong_share", { http: 400, grpc: invalidArgument }],
-  ["key_service", { http: 503, grpc: unavailable }],
+  ["key_service", { http: 503, grpc: unavailable, recovery: "later" }],
   ["unseal_failed", { http: 400, grpc: failedPrecondition }],
   ["ceremony_refused", { http: 400, grpc: failedPrecondition }],
-  ["ceremony_unavailable", { http: 503, grpc: unavailable }],
-  ["state_unproven", { http: 503, grpc: unavailable }],
-  ["quarantined", { http: 503, grpc: GRPC_STATUS.dataLoss }],
+  ["ceremony_unavailable", { http: 503, grpc: unavailable, recovery: "later" }],
+  ["state_unproven", { http: 503, grpc: unavailable, recovery: "later" }],
+  ["quarantined", { http: 503, grpc: GRPC_STATUS.dataLoss, recovery: "elsewhere" }],
   ["second_holder", { http: 400, grpc: failedPrecondition }],
   ["keyring_full", { http: 400, grpc: failedPrecondition }],
   // The cluster. A client can repeat a write that was not committed; if the outcome is unknown it must check first.
-  ["not_committed", { http: 503, grpc: GRPC_STATUS.aborted, named: true }],
-  ["disk_full", { http: 503, grpc: resourceExhausted, named: true }],
-  ["outcome_unknown", { http: 500, grpc: GRPC_STATUS.unknown, named: true }],
-  ["unavailable", { http: 503, grpc: unavailable, named: true }],
+  ["not_committed", { http: 503, grpc: GRPC_STATUS.aborted, recovery: "now", named: true }],
+  ["disk_full", { http: 503, grpc: resourceExhausted, recovery: "later", named: true }],
+  ["outcome_unknown", { http: 500, grpc: GRPC_STATUS.unknown, recovery: "uncertain", named: true }],
+  ["unavailable", { http: 503, grpc: unavailable, recovery: "now", named: true }],
   // Another node, or the worker of this node that handles the seal, is not available.
-  ["peer_unavailable", { http: 503, grpc: unavailable }],
-  ["unserved", { http: 503, grpc: unavailable }],
-  ["data_damaged", { http: 503, grpc: unavailable, named: true }],
-  ["leadership_lost", { http: 503, grpc: unavailable, named: true }],
-  ["closing", { http: 503, grpc: unavailable }],
+  ["peer_unavailable", { http: 503, grpc: unavailable, recovery: "later" }],
+  ["unserved", { http: 503, grpc: unavailable, recovery: "later" }],
+  ["data_damaged", { http: 503, grpc: unavailable, recovery: "now", named: true }],
+  ["leadership_lost", { http: 503, grpc: unavailable, recovery: "now", named: true }],
+  ["closing", { http: 503, grpc: unavailable, recovery: "now" }],
   ["command_rejected", { http: 500, grpc: GRPC_STATUS.internal }],
-  ["audit_unavailable", { http: 500, grpc: unavailable, named: true }],
-  ["audit_outcome_unknown", { http: 500, grpc: GRPC_STATUS.unknown, named: true }],
+  ["audit_unavailable", { http: 500, grpc: unavailable, recovery: "elsewhere", named: true }],
+  ["audit_outcome_unknown", { http: 500, grpc: GRPC_STATUS.unknown, recovery: "uncertain", named: true }],
   ["invalid_audit_device", { http: 400, grpc: invalidArgument }],
   ["integrity", { http: 500, grpc: GRPC_STATUS.dataLoss, text: "internal error" }],
 ]);
 
 /** The codes of the table. The client library has them as the type `CallErrorCode`. */
 export const ERROR_CODES: readonly string[] = [...RULES.keys()];
+
+/** The recovery of each code that has one. */
+export const RECOVERIES: ReadonlyMap<string, Recovery> = new Map(
+  [...RULES].flatMap(([code, { recovery }]) => (recovery === undefined ? [] : [[code, recovery] as const])),
+);
 
 const INTERNAL: WireStatus = { code: "internal", http: 500, grpc: GRPC_STATUS.internal, text: "internal error" };
 

@@ -162,6 +162,11 @@ export class AuditLog {
     });
   }
 
+  /** True from a write that the disk has refused until one that it accepts. */
+  get isUnavailable(): boolean {
+    return this.#failed !== undefined;
+  }
+
   /** The last written record of each open stream. */
   get heads(): readonly StreamEnd[] {
     return [...this.#streams.writers].flatMap(({ head }) => head ?? []);

@@ -1,5 +1,6 @@
 import asyncio
 import concurrent.futures
+import os
 import signal
 import threading
 import traceback
@@ -28,6 +29,8 @@ def code_of(call, *args):
         ("lost idempotency_key_expired", "outcome_unknown"),
         ("lost check_and_set_mismatch", "check_and_set_mismatch"),
         ("overloaded sealed", "sealed"),
+        ("audit_outcome_unknown audit_unavailable", "outcome_unknown"),
+        ("closing audit_unavailable", "audit_unavailable"),
         ("closing disk_full", "disk_full"),
     ],
 )
@@ -37,6 +40,14 @@ def test_a_write_keeps_its_key_and_its_doubt(node, script, code):
         assert code_of(client.kv().put, "a", {}) == code
     assert len(node.keys) > 1
     assert [uuid.UUID(key).version for key in set(node.keys)] == [7]
+
+
+def test_a_node_that_cannot_audit_is_passed_over(node, monkeypatch):
+    address = os.environ["VAULT_ADDR"]
+    monkeypatch.setenv("VAULT_ADDR", f"{address},{address.replace('127.0.0.1', 'localhost')}")
+    node.script = ["audit_unavailable"]
+    with strongroom.Client() as client:
+        assert code_of(client.kv().put, "a", {}) is None
 
 
 @pytest.mark.parametrize(

@@ -4,6 +4,7 @@
  */
 import { StrongroomError } from "@strongroom/runtime";
 import type { CallErrorCode } from "./error-codes.ts";
+import { RECOVERIES, type Recovery } from "./gen/declared.ts";
 
 /** Thrown if the options of the client or of a call are invalid. */
 export class ClientOptionsError extends StrongroomError {
@@ -35,20 +36,8 @@ export interface CallFailure {
   readonly cause?: unknown;
 }
 
-/** Codes of conditions that pass without a change to the call. */
-const TEMPORARY: ReadonlySet<string> = new Set<CallErrorCode>([
-  "sealed",
-  "unavailable",
-  "leadership_lost",
-  "closing",
-  "overloaded",
-  "not_committed",
-  "disk_full",
-  "data_damaged",
-  "audit_unavailable",
-  "prepared_stale",
-  "revocation_pending",
-]);
+/** After the other recoveries, a write may have taken effect. */
+const SAFE: ReadonlySet<Recovery | undefined> = new Set<Recovery>(["now", "elsewhere", "later"]);
 
 /** Thrown for a failed call. Errors without a more specific class are refusals whose reason is in `code`. */
 export class CallError extends StrongroomError {
@@ -78,7 +67,7 @@ export class CallError extends StrongroomError {
     this.grpcStatus = failure.grpcStatus;
     this.recordedAs = failure.recordedAs;
     this.requestId = failure.requestId;
-    this.retryable = failure.isTemporary === true || TEMPORARY.has(failure.code);
+    this.retryable = failure.isTemporary === true || SAFE.has(RECOVERIES.get(failure.code));
   }
 }
 

@@ -3,10 +3,11 @@ export { CallError, ClientOptionsError, PermissionDeniedError, ResponseError } f
 export { Causes } from "./session/causes.ts";
 export { type Context, waitFor } from "./session/context.ts";
 export { HttpSession } from "./session/http-session.ts";
-export { type Grant, Keeper, type Lifetime } from "./session/keeper.ts";
+export { type Grant, Keeper } from "./session/keeper.ts";
 export { auth, type SecretSource } from "./session/login-methods.ts";
 export { claimProcessSlot, claimSlot } from "./session/process-slot.ts";
 export { Refusals } from "./session/refusals.ts";
+export type { Lifetime } from "./session/renewals.ts";
 export { type HeldSecret, Reporter } from "./session/reporter.ts";
 export { allowsDiscovery, checkConsumerName } from "./settings.ts";
 export { isInvalidToken, isRetryable } from "./transport/failure.ts";

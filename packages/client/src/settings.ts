@@ -7,7 +7,15 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { createSecureContext } from "node:tls";
 import { followAuthorities, followKeyPair } from "@strongroom/network/tls";
-import { asError, type Clock, decodeText, type Entropy, type Random, type Timers } from "@strongroom/runtime";
+import {
+  asError,
+  type Clock,
+  decodeText,
+  decodeTextLoosely,
+  type Entropy,
+  type Random,
+  type Timers,
+} from "@strongroom/runtime";
 import { ClientOptionsError } from "./errors.ts";
 import { formatAddress, isLoopback, parseAddress, type TargetAddress } from "./transport/address.ts";
 import type { CacheOptions, ConnectOptions, ConsumerName, RetryOptions } from "./types.ts";
@@ -117,7 +125,7 @@ function identityFrom({ clientCert, clientKey }: ConnectOptions, environment: En
   if (cert === undefined || key === undefined) throw new ClientOptionsError(`give ${names} together`);
   try {
     const given = { cert, key };
-    const identity = isGiven ? () => given : followKeyPair(given, (path) => readFileSync(path, "utf8"));
+    const identity = isGiven ? () => given : followKeyPair(given, (path) => decodeTextLoosely(readFileSync(path)));
     createSecureContext(identity());
     return identity;
   } catch (cause) {
@@ -197,8 +205,8 @@ function isDevelopmentServer(
   );
 }
 
-/** Returns the token that `strongroom login` has stored. */
-function storedToken({ HOME }: Environment): string | undefined {
+/** Returns the token that `strongroom login` has stored. Windows names the home directory in `USERPROFILE`. */
+function storedToken({ USERPROFILE, HOME = USERPROFILE }: Environment): string | undefined {
   try {
     return (HOME && decodeText(readFileSync(join(HOME, ".vault-token"))).trim()) || undefined;
   } catch {
@@ -211,7 +219,7 @@ function readCertificate(path: string): string {
   try {
     const isFolder = (each: string): boolean => statSync(each).isDirectory();
     const files = isFolder(path) ? readdirSync(path).map((name) => join(path, name)) : [path];
-    return `${files.map((file) => (isFolder(file) ? "" : readFileSync(file, "utf8"))).join("\n")}\n`;
+    return `${files.map((file) => (isFolder(file) ? "" : decodeTextLoosely(readFileSync(file)))).join("\n")}\n`;
   } catch (cause) {
     throw new ClientOptionsError(`the CA certificate cannot be read: ${asError(cause).message}`, { cause });
   }

@@ -36,7 +36,10 @@ export interface ConnectOptions {
   readonly insecure?: boolean | undefined;
   /** The namespace of logins and of all paths. Default: the root. */
   readonly namespace?: string | undefined;
-  /** The time limit of a call with all its attempts. Default: 10 s. */
+  /**
+   * The time limit of a call with all its attempts. Default: 10 s. A call that waits for another system, such as one for a
+   * credential, also gets the time that the server may take, while its node is healthy.
+   */
   readonly deadlineMs?: number | undefined;
   /** The number of attempts, and the pauses between them. */
   readonly retry?: Partial<RetryOptions> | undefined;
@@ -98,7 +101,7 @@ export interface RetryOptions {
 
 /** The options that every call takes. */
 export interface CallOptions {
-  /** Replaces the client's own. */
+  /** Replaces the client's own. Nothing extends it. */
   readonly deadlineMs?: number | undefined;
   /** Ends the call with `AbortedError`. */
   readonly signal?: AbortSignal | undefined;

@@ -1,6 +1,6 @@
 /** The interface of whatever receives secrets from a delivery, such as a file or a program. */
-import type { ConsumerName } from "@strongroom/client/http";
-import type { Difference } from "./difference.ts";
+import type { ConsumerName, HeldSecret } from "@strongroom/client/http";
+import type { Difference, Versions } from "./difference.ts";
 import type { Start } from "./rollout/start.ts";
 import type { Origin, Reader } from "./types.ts";
 
@@ -9,13 +9,15 @@ export interface Consumer<Value> {
    * Computes the value. It runs again whenever something that it read has changed, so it must have no other effect. It
    * never runs twice at once, nor during `deliver`.
    */
-  render(reader: Reader): Promise<Value> | Value;
+  render(reader: PartedReader): Promise<Value> | Value;
   /** Writes the value to its target. The value may equal the previous one. Replaced credentials end after this. */
   deliver(value: Value, handover: Handover): Promise<void> | void;
   /** Asked after each `deliver`. With false the target goes on with its earlier value, whose credentials and reports stay. */
   isInEffect?(): boolean;
   /** Receives each failure of `render` or `deliver`. Both are tried again after a growing pause. */
   failed?(error: Error): void;
+  /** Receives the origin of a credential that has ended while the target holds it, once for each credential. */
+  ended?(origin: Origin): void;
   /** Shortens the delivery's `pollMs` for the secrets of this consumer. */
   readonly pollMs?: number | undefined;
   /** Replaces the delivery's `consumer` in the reports of this one. */
@@ -24,6 +26,23 @@ export interface Consumer<Value> {
   readonly scope?: string | undefined;
   /** Returns the rollout that chooses the KV versions of the first delivery, if there is one. */
   startsIn?(): { readonly start: Start | undefined } | undefined;
+}
+
+export interface PartedReader extends Reader {
+  /** Returns a reader for a part of the value that can fail alone. */
+  part(): Part;
+}
+
+export interface Part extends Reader {
+  /** What the part has read so far. */
+  readonly versions: Versions;
+  /** The same, as the cluster takes it in a report. */
+  readonly reports: readonly HeldSecret[];
+  /**
+   * Says that the value has the `versions` of an earlier part in place of this one's. Their credentials and reports stay,
+   * and the render is repeated after a growing pause.
+   */
+  fallBack(versions: Versions): void;
 }
 
 /** What a consumer needs in order to delay a delivery, or to make several together. */

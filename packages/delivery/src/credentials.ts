@@ -1,6 +1,6 @@
 /**
  * The leases and tokens of a delivery, from their issue to their end. A lease is revoked one overlap after its last
- * holder has released it. A replaced token is revoked after its last lease.
+ * holder has released it. A replaced token is renewed while it has a lease, and then revoked.
  */
 import { aborted, isRetryable, linkedController } from "@strongroom/client/http";
 import { asError, backoffMs, Slots, sleep } from "@strongroom/runtime";
@@ -20,6 +20,20 @@ export interface Credential {
   readonly onEnded: () => void;
 }
 
+interface CreatedToken {
+  readonly namespace: string | undefined;
+  /** Tells whether other programs may have received it. */
+  readonly isShared: () => boolean;
+  /** Ends its renewals. */
+  readonly release: () => void;
+}
+
+interface KeptToken extends Pick<CreatedToken, "release"> {
+  readonly lease: Lease;
+  /** A replaced token is retired, unless other programs may still use it: then it is left to expire. */
+  state: "current" | "retired" | "left";
+}
+
 const REVOCATIONS_AT_ONCE = 8;
 const TRIES = 20;
 const BACKOFF_MS_MAX = 60_000;
@@ -27,8 +41,8 @@ const BACKOFF_MS_MAX = 60_000;
 export class Credentials {
   readonly #around: Surroundings;
   readonly #live = new Set<Credential>();
-  /** The tokens that logins created. Each says whether it may be revoked once it has no lease. */
-  readonly #tokens = new Map<string, { readonly lease: Lease; isRetired: boolean }>();
+  /** The tokens that logins created. */
+  readonly #tokens = new Map<string, KeptToken>();
   readonly #slots = new Slots(REVOCATIONS_AT_ONCE);
 
   constructor(around: Surroundings) {
@@ -49,25 +63,31 @@ export class Credentials {
     if (credential.holders.delete(holder) && credential.holders.size === 0) void this.#retire(credential, overlapMs);
   }
 
-  /** Registers a token that a login created. `isShared` tells whether other programs may have received it. */
-  async keepToken(token: string, namespace: string | undefined, isShared: () => boolean): Promise<void> {
+  /** Registers a token that a login created. */
+  async keepToken(token: string, { namespace, isShared, release }: CreatedToken): Promise<void> {
     const { session, context, stopped, overlapMs } = this.#around;
     const lease = tokenLease(this.#around, { token, namespace, ttlSeconds: 0, renewable: false }, "auth/token");
-    const kept = { lease, isRetired: false };
+    const kept: KeptToken = { lease, release, state: "current" };
     this.#tokens.set(token, kept);
     await aborted(linkedController(stopped, session.tokenReplaced).signal);
     // Requests that were sent with the token have ended after this time.
     await sleep(context.timers, Math.max(overlapMs, context.deadlineMs), stopped);
     if (stopped.aborted) return;
-    if (isShared()) this.#tokens.delete(token);
-    kept.isRetired = true;
-    await this.#revokeTokenIfUnused(token);
+    kept.state = isShared() ? "left" : "retired";
+    await this.#releaseTokenIfUnused(token);
+  }
+
+  /** Notes that the server no longer has the lease. */
+  end(credential: Credential): void {
+    credential.endMs = Number.NEGATIVE_INFINITY;
+    credential.onEnded();
+    credential.released.abort();
   }
 
   /** Handles the server's notice that a lease has ended. */
   ended(leaseId: string): void {
     const own = ownPart(leaseId);
-    for (const credential of this.#live) if (ownPart(credential.lease.id) === own) this.#end(credential);
+    for (const credential of this.#live) if (ownPart(credential.lease.id) === own) this.end(credential);
   }
 
   /** Looks up each lease of the current token that is not among `liveIds`. It may be newer than that list. */
@@ -78,7 +98,7 @@ export class Credentials {
       const { lease, token } = credential;
       if (lease.id === "" || token !== session.token || listed.has(ownPart(lease.id))) continue;
       void this.#insist(async () => {
-        if (!credential.released.signal.aborted && (await lease.lookUp()) === undefined) this.#end(credential);
+        if (!credential.released.signal.aborted && (await lease.lookUp()) === undefined) this.end(credential);
       });
     }
   }
@@ -93,16 +113,10 @@ export class Credentials {
         .use(limit.signal, () => lease.revoke({ signal: limit.signal }))
         .catch((error: unknown) => context.report(asError(error), limit));
     await Promise.all([...this.#live].filter((credential) => !this.#hasEnded(credential)).map(revoke));
-    await Promise.all([...this.#tokens.values()].map(revoke));
+    await Promise.all([...this.#tokens.values()].filter(({ state }) => state !== "left").map(revoke));
     cancel();
     limit.abort();
     this.#live.clear();
-  }
-
-  #end(credential: Credential): void {
-    credential.endMs = Number.NEGATIVE_INFINITY;
-    credential.onEnded();
-    credential.released.abort();
   }
 
   /** The estimate of the end errs on the early side, by at most the time of a request. */
@@ -119,14 +133,16 @@ export class Credentials {
     if (!this.#hasEnded(credential)) await this.#revoke(credential.lease);
     if (stopped.aborted) return;
     this.#live.delete(credential);
-    if (credential.token !== undefined) await this.#revokeTokenIfUnused(credential.token);
+    if (credential.token !== undefined) await this.#releaseTokenIfUnused(credential.token);
   }
 
-  async #revokeTokenIfUnused(token: string): Promise<void> {
+  async #releaseTokenIfUnused(token: string): Promise<void> {
     const kept = this.#tokens.get(token);
-    if (kept?.isRetired !== true || [...this.#live].some((credential) => credential.token === token)) return;
+    if (kept === undefined || kept.state === "current") return;
+    if ([...this.#live].some((credential) => credential.token === token)) return;
     this.#tokens.delete(token);
-    await this.#revoke(kept.lease);
+    kept.release();
+    if (kept.state === "retired") await this.#revoke(kept.lease);
   }
 
   /** A lease that cannot be revoked still expires. */

@@ -5,6 +5,7 @@ import {
   type CallOptions,
   ClientOptionsError,
   type ConsumerName,
+  type HeldSecret,
   HttpCaller,
   HttpSession,
   type JsonObject,
@@ -76,7 +77,7 @@ export class Delivery {
         savedToken: restored?.token,
         backoff: options.loginBackoff,
         defersLookup: !follows,
-        onLogin: ({ token, created }) => this.#loggedIn(token, created),
+        onLogin: ({ token, created }, release) => this.#loggedIn(token, created, release),
         onFailure: options.onLoginFailure,
         onRenewal: () => note("renew", "auth/token"),
       },
@@ -147,6 +148,11 @@ export class Delivery {
     return subscriber;
   }
 
+  /** Reports versions that no subscription has delivered, such as those of a cache, in place of those of the last call. */
+  report(secrets: readonly HeldSecret[]): void {
+    this.#around.reports.set(this, undefined, secrets);
+  }
+
   /** Returns the path that a reader reads for `path`, such as `secret/data/app` for `secret/app`. */
   async resolve(path: string, options: SecretOptions = {}): Promise<string> {
     return (await this.#sources.mounts.secret(path, undefined, options)).request.path;
@@ -209,13 +215,14 @@ export class Delivery {
     await this.#saved.save();
   }
 
-  #loggedIn(token: string, created: boolean): void {
+  #loggedIn(token: string, created: boolean, release: () => void): void {
     if (this.#stop.signal.aborted) return;
     this.#around.note("login", "auth/token");
     const { discover = this.#around.follows, onDiscoveryProblem } = this.#options;
     if (discover && allowsDiscovery(process.env))
       this.#around.session.caller.discover(() => this.token, onDiscoveryProblem);
-    if (created) void this.#credentials.keepToken(token, this.#options.loginNamespace, () => this.#sharesToken);
+    const namespace = this.#options.loginNamespace;
+    if (created) void this.#credentials.keepToken(token, { namespace, isShared: () => this.#sharesToken, release });
     void this.#announce(token, this.#saved.setToken(created ? token : undefined));
     this.#around.reports.repeat();
     for (const subscriber of this.#subscribers) subscriber.retry();

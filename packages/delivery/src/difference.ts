@@ -1,5 +1,6 @@
 /** How a rendering differs from what its target holds. A rollout decides by that what may change without a turn. */
 import type { JsonObject } from "@strongroom/client/http";
+import { hasValues, namesIn } from "./folder.ts";
 import type { Version } from "./issuer.ts";
 import type { Source } from "./source.ts";
 
@@ -9,7 +10,14 @@ export type Versions = ReadonlyMap<Source, Version | undefined>;
 /** A version of a KV secret, as the cluster's routes take it. */
 export type KvVersion = { readonly path: string; readonly version: number; readonly time: string };
 
-type DifferenceParts = Pick<Difference, "rendered" | "isStart" | "isNarrowed" | "narrow"> & { readonly held: Versions };
+/** The secrets of a folder, as the cluster's routes take them. `path` is the start of their paths, and `names` are sorted. */
+export type FolderNames = { readonly path: string; readonly names: readonly string[] };
+
+interface DifferenceParts extends Pick<Difference, "rendered" | "isStart" | "isNarrowed" | "narrow"> {
+  readonly held: Versions;
+  /** The sources that keep their version because the new one cannot be used. They are no part of the change. */
+  readonly fallbacks: Versions;
+}
 
 /** Times are monotonic. */
 export class Difference {
@@ -21,13 +29,18 @@ export class Difference {
   readonly narrow: (endMs: number) => void;
   readonly rendered: Versions;
   readonly #held: Versions;
+  readonly #parts: DifferenceParts;
 
-  constructor({ held, rendered, isStart, isNarrowed, narrow }: DifferenceParts) {
+  constructor(parts: DifferenceParts) {
+    const { held, rendered, fallbacks, isStart, isNarrowed, narrow } = parts;
+    const changeable = (versions: Versions): Versions =>
+      new Map([...versions].filter(([source]) => !fallbacks.has(source)));
+    this.#parts = parts;
     this.isStart = isStart;
     this.isNarrowed = isNarrowed;
     this.narrow = narrow;
-    this.#held = held;
-    this.rendered = rendered;
+    this.#held = changeable(held);
+    this.rendered = changeable(rendered);
   }
 
   /** True if a source has a newer version than the rendering. */
@@ -41,6 +54,14 @@ export class Difference {
 
   get renderedKvVersions(): readonly KvVersion[] {
     return kvVersionsIn(this.rendered);
+  }
+
+  get heldFolders(): readonly FolderNames[] {
+    return foldersIn(this.#held, this.#parts.held);
+  }
+
+  get renderedFolders(): readonly FolderNames[] {
+    return foldersIn(this.rendered, this.#parts.rendered);
   }
 
   /** True if the target holds a credential that ends by `endMs`, and that has a successor. */
@@ -66,6 +87,15 @@ export function kvVersionOf({ wanted }: Source, read: Version | undefined): KvVe
   if (kvVersion !== 2 || watched?.complete !== true || Number(request.query?.["version"] ?? 0) !== 0) return undefined;
   const { version, created_time: time } = (read?.secret?.data["metadata"] ?? {}) as JsonObject;
   return typeof version === "number" && typeof time === "string" ? { path: request.path, version, time } : undefined;
+}
+
+/** Returns the folders that are listed in `lists`, each with the names that have values in `all`. */
+function foldersIn(lists: Versions, all: Versions): readonly FolderNames[] {
+  const present = new Set([...all].flatMap(([{ path }, version]) => (hasValues(version?.secret) ? path : [])));
+  return [...lists].flatMap(([{ wanted }, list]) => {
+    const path = wanted.folder;
+    return path === undefined ? [] : { path, names: namesIn(list?.secret).filter((name) => present.has(path + name)) };
+  });
 }
 
 function kvVersionsIn(versions: Versions): readonly KvVersion[] {

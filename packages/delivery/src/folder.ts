@@ -5,7 +5,8 @@ import type { Reader, Secret } from "./types.ts";
 
 /** `folder` ends in a slash. Subfolders are left out: they are often alternatives, such as dev and prod. */
 export async function readFolder(reader: Pick<Reader, "list" | "secret">, folder: string): Promise<NamedValues[]> {
-  const paths = (await reader.list(folder)).flatMap((name) => (name.endsWith("/") ? [] : folder + name));
+  const names = await reader.list(folder, { readsAll: true });
+  const paths = names.flatMap((name) => (name.endsWith("/") ? [] : folder + name));
   const secrets = await Promise.all(
     paths.map((path) => reader.secret(path, undefined, { isName: true, method: "GET" })),
   );
@@ -14,6 +15,17 @@ export async function readFolder(reader: Pick<Reader, "list" | "secret">, folder
     const data = valuesOf(secrets[i]);
     return data === undefined ? [] : { path, data };
   });
+}
+
+/** Returns the names in the response to a list, sorted. */
+export function namesIn(list: Secret | undefined): readonly string[] {
+  const keys = list?.data["keys"];
+  return Array.isArray(keys) ? keys.map(String).sort() : [];
+}
+
+/** False for a secret of KV version 2 that is missing or deleted. */
+export function hasValues(secret: Secret | undefined): boolean {
+  return secret?.data["data"] != null;
 }
 
 /** Returns the keys and values of a secret, with the exact digits of numbers. */

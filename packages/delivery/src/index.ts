@@ -4,6 +4,7 @@ export {
   CallError,
   ClientOptionsError,
   type ConsumerName,
+  type HeldSecret,
   type HttpConnection,
   isRetryable,
   type JsonObject,
@@ -15,7 +16,7 @@ export {
   replyOf,
   type SecretSource,
 } from "@strongroom/client/http";
-export type { Consumer, Handover } from "./consumer.ts";
+export type { Consumer, Handover, Part, PartedReader } from "./consumer.ts";
 export { Delivery, POLL_MS } from "./delivery.ts";
 export { readFolder, valuesOf } from "./folder.ts";
 export { LOGIN_TYPES, loginOf, MACHINE_LOGINS } from "./logins.ts";

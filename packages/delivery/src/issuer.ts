@@ -3,7 +3,7 @@ import { aborted, type Grant, Keeper, linkedController, onAbort, ResponseError }
 import { asError, type Cancel } from "@strongroom/runtime";
 import { certificateIn, datesOf, newValidity, remainingValidity, type Validity, validityLeft } from "./certificates.ts";
 import type { Credential, Credentials } from "./credentials.ts";
-import { type Lease, leaseOf } from "./leases.ts";
+import { isUnknownLease, type Lease, leaseOf } from "./leases.ts";
 import { statedTtlSeconds } from "./lifetimes.ts";
 import type { Wanted } from "./mounts.ts";
 import { type Response, secretOf } from "./responses.ts";
@@ -31,6 +31,8 @@ export interface Issued extends Response, Validity {
 interface Held extends Omit<Version, "endMs"> {
   /** The monotonic time at which it ends at the latest, whatever its lease says. */
   limitMs: number;
+  /** The token of its lease, once a login has replaced that token. */
+  token?: { readonly endMs: number };
   /** Aborts if it must be replaced early. */
   readonly due: AbortController;
 }
@@ -222,7 +224,7 @@ export class Issuer {
     const held: Held = { secret, certificate, credential, limitMs: Number.POSITIVE_INFINITY, due };
     credential.released.signal.addEventListener("abort", () => due.abort());
     onAbort(due.signal, () => {
-      if (token !== session.token) held.limitMs = Math.min(held.limitMs, session.replacedTokenEndMs);
+      if (token !== session.token) held.token = session.replacedToken;
     });
     // The token has not been looked up yet, and must now be renewed.
     if (!follows) session.keepAlive();
@@ -233,7 +235,11 @@ export class Issuer {
       adopt: () => this.#adopt(held, undefined),
       renew: async (options) => {
         const nowMs = context.clock.monotonicMs();
-        const renewed = await lease.renew(options);
+        const renewed = await lease.renew(options).catch(async (error: unknown) => {
+          // A mount that is being moved refuses with the same words.
+          if (isUnknownLease(error) && (await lease.lookUp()) === undefined) this.#parts.credentials.end(credential);
+          throw error;
+        });
         if (!credential.released.signal.aborted) credential.endMs = nowMs + renewed.ttlSeconds * 1000;
         return renewed;
       },
@@ -266,6 +272,6 @@ export class Issuer {
   }
 }
 
-function endOf({ limitMs, credential }: Held): number {
-  return Math.min(limitMs, credential?.endMs ?? limitMs);
+function endOf({ limitMs, credential, token }: Held): number {
+  return Math.min(limitMs, credential?.endMs ?? limitMs, token?.endMs ?? limitMs);
 }

@@ -9,6 +9,7 @@ import {
   parseObject,
   replyOf,
 } from "@strongroom/client/http";
+import { asError } from "@strongroom/runtime";
 import type { Surroundings } from "./surroundings.ts";
 import type { Secret } from "./types.ts";
 
@@ -79,6 +80,11 @@ export function tokenLease(
       if ((await unlessRefused(call("PUT", "revoke", options))) !== undefined) note("revoke", path);
     },
   };
+}
+
+/** True if the server has refused a request because the lease has ended. Vault's API tells that only by its text. */
+export function isUnknownLease(error: unknown): boolean {
+  return replyOf(error)?.status === 400 && /lease not found|invalid lease/.test(asError(error).message);
 }
 
 function lifetimeIn(auth: JsonObject): Lifetime {

@@ -3,7 +3,7 @@ import { backendOf, CATALOGUE } from "@strongroom/catalogue";
 import { type ApiRequest, isInvalidToken, type JsonObject, replyOf } from "@strongroom/client/http";
 import { Slots } from "@strongroom/runtime";
 import type { Surroundings } from "./surroundings.ts";
-import type { SecretOptions } from "./types.ts";
+import type { ListOptions, SecretOptions } from "./types.ts";
 
 interface Mount {
   /** The path with a trailing slash. */
@@ -19,6 +19,8 @@ export interface Wanted {
   readonly kvVersion?: 1 | 2 | undefined;
   readonly watched?: Watched | undefined;
   readonly once?: boolean | undefined;
+  /** Set for the list of a folder of KV version 2 whose secrets are all read: the start of their paths, such as `secret/data/shop/`. */
+  readonly folder?: string | undefined;
 }
 
 interface Watched {
@@ -57,7 +59,7 @@ export class Mounts {
     return { request, kvVersion: mount.kvVersion, watched: watchedAt(mount, below) };
   }
 
-  async list(text: string): Promise<Wanted> {
+  async list(text: string, { readsAll }: ListOptions = {}): Promise<Wanted> {
     const path = withoutEmptySegments(text).replace(/\/?$/, "/");
     const mount = await this.#find(path);
     const request = { method: "GET", path, query: { list: "true" } } as const;
@@ -67,6 +69,7 @@ export class Mounts {
     return {
       request: mount.kvVersion === 2 ? { ...request, path: `${mount.path}metadata/${name}` } : request,
       watched: { mount: mount.path, name, complete: false },
+      folder: readsAll && mount.kvVersion === 2 ? `${mount.path}data/${name}` : undefined,
     };
   }
 

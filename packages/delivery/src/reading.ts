@@ -1,11 +1,16 @@
 /** The reader of one render. It records what the consumer reads, and returns one version of each source throughout. */
-import { type JsonObject, ResponseError, replyOf } from "@strongroom/client/http";
+import { type HeldSecret, type JsonObject, ResponseError, replyOf } from "@strongroom/client/http";
 import { assert, trimAround } from "@strongroom/runtime";
+import type { Part, PartedReader } from "./consumer.ts";
+import type { Versions } from "./difference.ts";
+import { hasValues, namesIn } from "./folder.ts";
 import type { Version } from "./issuer.ts";
 import { withoutEmptySegments } from "./mounts.ts";
+import { reportsOf } from "./reports.ts";
+import type { Start } from "./rollout/start.ts";
 import type { Source } from "./source.ts";
 import type { Sources, Want } from "./sources.ts";
-import type { Certificate, Reader, Secret, SecretOptions } from "./types.ts";
+import type { Certificate, ListOptions, Secret, SecretOptions } from "./types.ts";
 
 interface ReadingParts {
   readonly sources: Sources;
@@ -13,20 +18,58 @@ interface ReadingParts {
   readonly join: (want: Want) => Source;
   /** Returns the version that the target must keep, whatever the source has now. */
   readonly kept: (source: Source) => Version | undefined;
-  /** Returns the choice of a rollout among the versions of a source, or undefined if there is none to make. */
-  readonly chosen: (source: Source, newest: Version) => Promise<Version> | undefined;
+  /** Returns the start of a rollout, if that chooses among the versions of KV secrets. */
+  readonly start: () => Start | undefined;
   /** Called with each version before the consumer gets it. */
   readonly onRead: (version: Version) => void;
 }
 
-export class Reading implements Reader {
-  /** The version that was read from each source, or undefined if the source failed. */
-  readonly seen: Map<Source, Version | undefined> = new Map();
+export class Reading implements PartedReader, Part {
+  /** The version that the render and its parts have read from each source, or undefined if the source failed. */
+  readonly seen: Map<Source, Version | undefined>;
   readonly #parts: ReadingParts;
-  #isOver = false;
+  /** Shared with the parts. */
+  readonly #render: { isOver: boolean };
+  readonly #children: Reading[] = [];
+  /** The sources that were read through this reader. */
+  readonly #own = new Set<Source>();
+  #fallback: Versions | undefined;
 
-  constructor(parts: ReadingParts) {
+  constructor(parts: ReadingParts, whole?: Reading) {
     this.#parts = parts;
+    this.#render = whole === undefined ? { isOver: false } : whole.#render;
+    this.seen = whole?.seen ?? new Map();
+  }
+
+  /** What the value is made of. If a part has fallen back, its version of a source counts. */
+  get versions(): Versions {
+    const fresh = [this, ...this.#children.filter((child) => child.#fallback === undefined)];
+    const sources = fresh.flatMap((reading) => [...reading.#own]).filter((source) => this.seen.has(source));
+    return new Map([...sources.map((source) => [source, this.seen.get(source)] as const), ...this.fallbacks]);
+  }
+
+  /** The versions to which parts have fallen back. */
+  get fallbacks(): Versions {
+    return new Map(this.#children.flatMap((child) => [...(child.#fallback ?? [])]));
+  }
+
+  /** False if a part has fallen back. */
+  get isComplete(): boolean {
+    return this.#children.every((child) => child.#fallback === undefined);
+  }
+
+  get reports(): readonly HeldSecret[] {
+    return reportsOf(this.versions);
+  }
+
+  part(): Part {
+    const child = new Reading(this.#parts, this);
+    this.#children.push(child);
+    return child;
+  }
+
+  fallBack(versions: Versions): void {
+    this.#fallback = versions;
   }
 
   async secret(path: string, parameters?: JsonObject, options: SecretOptions = {}): Promise<Secret | undefined> {
@@ -34,9 +77,8 @@ export class Reading implements Reader {
     return this.#proven({ ...wanted, once: options.once && wanted.watched === undefined }, options);
   }
 
-  async list(path: string, options: Pick<SecretOptions, "kvVersion"> = {}): Promise<readonly string[]> {
-    const keys = (await this.#proven(await this.#parts.sources.mounts.list(path), options))?.data["keys"];
-    return Array.isArray(keys) ? keys.map(String).sort() : [];
+  async list(path: string, options: ListOptions = {}): Promise<readonly string[]> {
+    return namesIn(await this.#proven(await this.#parts.sources.mounts.list(path, options), options));
   }
 
   async certificate(path: string, data: JsonObject, existing?: Certificate | null): Promise<Certificate> {
@@ -51,7 +93,7 @@ export class Reading implements Reader {
 
   /** Reads that are still running then hold nothing. */
   end(): void {
-    this.#isOver = true;
+    this.#render.isOver = true;
   }
 
   /** Reads a secret. With `kvVersion`, it counts as missing only if the path fits its mount. */
@@ -76,9 +118,10 @@ export class Reading implements Reader {
   }
 
   async #read(want: Omit<Want, "scope">, needsResponse = false): Promise<Version> {
-    const { scope, join, kept, chosen, onRead } = this.#parts;
-    assert(!this.#isOver, "a reader is used only during its render");
+    const { scope, join, kept, onRead } = this.#parts;
+    assert(!this.#render.isOver, "a reader is used only during its render");
     const source = join({ ...want, scope });
+    this.#own.add(source);
     const keptVersion = kept(source);
     if (keptVersion !== undefined) this.seen.set(source, keptVersion);
     for (;;) {
@@ -90,11 +133,34 @@ export class Reading implements Reader {
       });
       // A credential is taken and held in one step, so that it cannot be retired in between.
       const newest = source.version;
-      const choice = newest?.secret?.kvVersion === 2 ? chosen(source, newest) : undefined;
+      const choice = newest && this.#choose(source, newest);
       const version = choice === undefined ? newest : await choice;
       if (version === undefined || this.seen.get(source) !== undefined) continue;
       this.seen.set(source, version);
-      if (!this.#isOver) onRead(version);
+      if (!this.#render.isOver) onRead(version);
     }
+  }
+
+  /** Returns the choice of a rollout, or undefined if there is none to make. */
+  #choose(source: Source, newest: Version): Promise<Version> | undefined {
+    const { folder } = source.wanted;
+    if (folder !== undefined)
+      return this.#parts.start()?.chooseNames(source, newest, () => this.#presentNames(folder, newest));
+    return newest.secret?.kvVersion === 2 ? this.#parts.start()?.choose(source, newest) : undefined;
+  }
+
+  /** A deleted secret is still listed. One that cannot be read counts as present, and fails when the consumer reads it. */
+  async #presentNames(folder: string, list: Version): Promise<readonly string[]> {
+    const { sources, scope, join } = this.#parts;
+    const isPresent = async (name: string): Promise<boolean> => {
+      const wanted = await sources.mounts.secret(folder + name, undefined, { exact: true, isName: true });
+      assert(!this.#render.isOver, "a reader is used only during its render");
+      const source = join({ ...wanted, scope });
+      await source.load();
+      return hasValues(source.version?.secret);
+    };
+    const names = namesIn(list.secret).filter((name) => !name.endsWith("/"));
+    const found = await Promise.all(names.map((name) => isPresent(name).catch(() => true)));
+    return names.filter((_, i) => found[i]);
   }
 }

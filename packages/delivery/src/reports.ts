@@ -11,13 +11,12 @@ import { sleep } from "@strongroom/runtime";
 import { valueDigest } from "@strongroom/runtime/node";
 import type { DeliveryOptions, Secret } from "./types.ts";
 
-interface Delivered {
-  readonly wanted: {
-    readonly request: Pick<ApiRequest, "path" | "query">;
-    readonly watched?: { readonly complete: boolean } | undefined;
-  };
-  readonly secret: Secret | undefined;
+interface Wanted {
+  readonly request: Pick<ApiRequest, "path" | "query">;
+  readonly watched?: { readonly complete: boolean } | undefined;
 }
+
+type Versions = ReadonlyMap<{ readonly wanted: Wanted }, { readonly secret: Secret | undefined } | undefined>;
 
 /** A program that ends sooner causes no renewal. */
 const KEEP_TOKEN_AFTER_MS = 2000;
@@ -45,11 +44,11 @@ export class Reports {
   }
 
   /** Replaces all that `subscription` has reported. */
-  set(subscription: object, reportAs: ConsumerName | undefined, delivered: readonly Delivered[]): void {
+  set(subscription: object, reportAs: ConsumerName | undefined, delivered: readonly HeldSecret[]): void {
     const name = reportAs ?? this.#options.consumer;
     if (name === undefined) return;
     // A subscription may read two versions of one secret. The older one comes last, and so counts.
-    const secrets = delivered.flatMap((each) => heldIn(each) ?? []).sort((a, b) => (b.version ?? 0) - (a.version ?? 0));
+    const secrets = delivered.toSorted((a, b) => (b.version ?? 0) - (a.version ?? 0));
     const held = new Map(secrets.map((secret) => [secret.path, secret]));
     for (const path of new Set([...(this.#paths.get(subscription) ?? []), ...held.keys()])) {
       this.#reporterOf(name).hold(subscription, path, held.get(path));
@@ -103,8 +102,12 @@ export class Reports {
   }
 }
 
+export function reportsOf(versions: Versions): readonly HeldSecret[] {
+  return [...versions].flatMap(([{ wanted }, version]) => heldIn(wanted, version?.secret) ?? []);
+}
+
 /** Undefined unless the response has the value of a KV secret or a static role. */
-function heldIn({ wanted: { request, watched }, secret }: Delivered): HeldSecret | undefined {
+function heldIn({ request, watched }: Wanted, secret: Secret | undefined): HeldSecret | undefined {
   if (secret === undefined || watched === undefined || request.query?.["list"] !== undefined) return undefined;
   const [{ path }, { data, kvVersion }] = [request, secret];
   if (kvVersion === 1) return { path, digest: valueDigest(data) };

@@ -95,9 +95,11 @@ function keyOf({
   watched,
   certificate,
   once,
+  folder,
 }: Want): string {
   const sorted = (object: JsonObject): unknown => Object.entries(object).sort(([a], [b]) => (a < b ? -1 : 1));
-  const plain = method === "GET" ? "read" : "write";
+  const read = folder === undefined ? "read" : "folder";
+  const plain = method === "GET" ? read : "write";
   const kind = certificate !== undefined ? "certificate" : once ? "once" : plain;
   return JSON.stringify([watched?.mount ?? `scope ${scope}`, kind, path, sorted(query), sorted(data)]);
 }

@@ -3,8 +3,10 @@ import { ClientOptionsError, ResponseError } from "@strongroom/client/http";
 import { asError, backoffMs, type Cancel } from "@strongroom/runtime";
 import type { Consumer } from "./consumer.ts";
 import type { Credential } from "./credentials.ts";
-import { Difference, endsBy } from "./difference.ts";
+import { Difference, endsBy, type Versions } from "./difference.ts";
+import { EndWatch } from "./end-watch.ts";
 import { Reading } from "./reading.ts";
+import { reportsOf } from "./reports.ts";
 import type { Start } from "./rollout/start.ts";
 import type { Dependent, Source } from "./source.ts";
 import type { Sources } from "./sources.ts";
@@ -26,15 +28,18 @@ export class Subscriber<Value> implements Subscription, Dependent {
   readonly #joined = new Set<Source>();
   /** The credentials that the consumer's target may contain, and those of the running render. */
   readonly #held = new Set<Credential>();
+  readonly #ends: EndWatch | undefined;
   #reading: Reading | undefined;
   /** What the target holds, as of the last delivery. */
-  #delivered: Reading["seen"] = new Map();
+  #delivered: Versions = new Map();
   #superseded: AbortController | undefined;
   /** Set while the next delivery replaces only the credentials that end by this monotonic time. */
   #narrowedToMs: number | undefined;
   /** Chooses the KV versions of the first delivery, and learns those of the later ones. */
   #start: Start | undefined;
   #status: SubscriptionStatus = { state: "pending", error: undefined, failures: 0, deliveredAtMs: undefined };
+  /** The attempts in a row that have failed, as a whole or in a part. */
+  #setbacks = 0;
   #isDue = false;
   #running: Promise<void> | undefined;
   /** Resolves with the error of the next attempt, if any. */
@@ -49,6 +54,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
     this.#sources = sources;
     this.#consumer = consumer;
     this.#onClosed = onClosed;
+    this.#ends = consumer.ended && new EndWatch(around.context, (origin) => consumer.ended?.(origin));
     this.#wake();
   }
 
@@ -88,12 +94,13 @@ export class Subscriber<Value> implements Subscription, Dependent {
 
   changed(source: Source): void {
     const seen = this.#reading?.seen;
+    if (this.#closing === undefined && this.#delivered.has(source)) this.#ends?.watch(this.#delivered);
     if (seen?.has(source) === true && seen.get(source) !== source.version) this.#wake();
   }
 
   /** Tries again at once if the last attempt failed. */
   retry(): void {
-    if (this.#status.state === "failing") this.#wake();
+    if (this.#setbacks > 0) this.#wake();
   }
 
   close({
@@ -106,6 +113,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
 
   async #close(overlapMs: number, staysInUse: boolean): Promise<void> {
     this.#cancelRetry?.();
+    this.#ends?.watch(new Map());
     this.#outcome.resolve(CLOSED);
     this.#reading?.end();
     this.#superseded?.abort(SUPERSEDED);
@@ -113,7 +121,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
     // A running delivery may yet write a credential to the target.
     const release = Promise.resolve(this.#running).then(() => {
       if (staysInUse) this.#around.reports.abandon(this, this.reportAs);
-      this.#keepOnly(new Map(), overlapMs);
+      this.#keepOnly(new Map(), new Map(), overlapMs);
     });
     if (this.#running === undefined) await release;
   }
@@ -136,17 +144,16 @@ export class Subscriber<Value> implements Subscription, Dependent {
   }
 
   async #run(): Promise<void> {
-    let error: Error | undefined;
     while (this.#isDue && this.#closing === undefined) {
       this.#isDue = false;
-      error = await this.#attempt();
+      const error = await this.#attempt();
       if (this.#closing !== undefined) break;
       if (error !== SUPERSEDED) this.#record(error);
     }
     this.#running = undefined;
-    if (error === undefined || this.#closing !== undefined) return;
+    if (this.#setbacks === 0 || this.#closing !== undefined) return;
     const { context } = this.#around;
-    const pauseMs = backoffMs(context, { ...BACKOFF, failures: this.#status.failures - 1 });
+    const pauseMs = backoffMs(context, { ...BACKOFF, failures: this.#setbacks - 1 });
     this.#cancelRetry = context.timers.after(pauseMs, () => this.#wake());
   }
 
@@ -160,10 +167,10 @@ export class Subscriber<Value> implements Subscription, Dependent {
         const held = this.#delivered.get(source);
         return narrowedToMs === undefined || endsBy(held, narrowedToMs) ? undefined : held;
       },
-      chosen: (source, newest) => {
+      start: () => {
         const start = isFirst ? this.#consumer.startsIn?.()?.start : undefined;
         this.#start ??= start;
-        return start?.choose(source, newest);
+        return start;
       },
       sources: this.#sources,
       scope: this.#consumer.scope,
@@ -188,9 +195,11 @@ export class Subscriber<Value> implements Subscription, Dependent {
       reading.end();
       if (this.#closing !== undefined) return undefined;
       isDelivering = true;
+      const { versions, fallbacks } = reading;
       const difference = new Difference({
         held: this.#delivered,
-        rendered: reading.seen,
+        rendered: versions,
+        fallbacks,
         isStart: isFirst && this.#consumer.startsIn?.()?.start !== undefined,
         isNarrowed: narrowedToMs !== undefined,
         narrow: (endMs) => {
@@ -198,7 +207,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
           this.#wake();
         },
       });
-      await this.#consumer.deliver(value, { superseded: superseded.signal, versions: reading.seen, difference });
+      await this.#consumer.deliver(value, { superseded: superseded.signal, versions, difference });
       this.#narrowedToMs = undefined;
       // The versions that were held back are next.
       if (narrowedToMs !== undefined || (isFirst && this.#start !== undefined && this.#around.follows))
@@ -207,9 +216,10 @@ export class Subscriber<Value> implements Subscription, Dependent {
         for (const credential of unsent) this.#release(credential);
         return undefined;
       }
-      this.#delivered = reading.seen;
-      this.#start?.adopt(reading.seen);
-      this.#keepOnly(reading.seen, this.#around.overlapMs);
+      this.#delivered = versions;
+      if (this.#closing === undefined) this.#ends?.watch(versions);
+      this.#start?.adopt(difference.rendered);
+      this.#keepOnly(versions, reading.seen, this.#around.overlapMs);
       return undefined;
     } catch (error) {
       reading.end();
@@ -228,6 +238,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
   #record(error: Error | undefined): void {
     const { clock, report } = this.#around.context;
     const { failures, deliveredAtMs } = this.#status;
+    this.#setbacks = error === undefined && this.#reading?.isComplete === true ? 0 : this.#setbacks + 1;
     this.#status =
       error === undefined
         ? { state: "current", error, failures: 0, deliveredAtMs: clock.wallMs() }
@@ -244,13 +255,13 @@ export class Subscriber<Value> implements Subscription, Dependent {
     }
   }
 
-  #keepOnly(seen: Reading["seen"], overlapMs: number): void {
-    const delivered = [...seen].map(([{ wanted }, version]) => ({ wanted, secret: version?.secret }));
-    this.#around.reports.set(this, this.reportAs, delivered);
-    const used = new Set([...seen.values()].map((version) => version?.credential));
+  /** A source that was `seen` and not `delivered` is still followed. */
+  #keepOnly(delivered: Versions, seen: Versions, overlapMs: number): void {
+    this.#around.reports.set(this, this.reportAs, reportsOf(delivered));
+    const used = new Set([...delivered.values()].map((version) => version?.credential));
     for (const credential of this.#held) if (!used.has(credential)) this.#release(credential, overlapMs);
     for (const source of this.#joined) {
-      if (seen.has(source)) continue;
+      if (delivered.has(source) || seen.has(source)) continue;
       this.#joined.delete(source);
       this.#sources.leave(source, this, overlapMs);
     }

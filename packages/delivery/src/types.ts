@@ -70,13 +70,18 @@ export interface Reader {
    */
   secret(path: string, parameters?: JsonObject, options?: SecretOptions): Promise<Secret | undefined>;
   /** Lists the names in a folder, sorted. A path of KV version 2 may omit `metadata/`. A missing folder is empty. */
-  list(path: string, options?: Pick<SecretOptions, "kvVersion">): Promise<readonly string[]>;
+  list(path: string, options?: ListOptions): Promise<readonly string[]>;
   /**
    * Issues a certificate, and the next one before it expires. A revocation replaces it, and a new login does not.
    * `existing` is used in place of the first one if the mount has issued it, and it has enough time left. With null, the
    * `existing` one of an earlier call is replaced.
    */
   certificate(path: string, parameters: JsonObject, existing?: Certificate | null): Promise<Certificate>;
+}
+
+export interface ListOptions extends Pick<SecretOptions, "kvVersion"> {
+  /** The consumer reads all secrets of the folder, so a rollout covers the set of their names. */
+  readonly readsAll?: boolean | undefined;
 }
 
 export interface SecretOptions {

@@ -33,6 +33,11 @@ export interface OperationDefinition<S extends FieldSchemas = FieldSchemas> {
   readonly summary: string;
   /** Replaces the `effect` of the path. */
   readonly effect?: DeclaredEffect<S>;
+  /**
+   * The longest time that the operation waits for another system, usually `OUTSIDE_LIMIT_MS`. The client libraries wait that
+   * much longer for a node that is alive.
+   */
+  readonly longestMs?: number;
   /** Runs before the transaction, once for each attempt. The handler receives the result as `context.prepared`. */
   prepare?(context: PrepareContext, request: LogicalRequest, fields: Fields<S>): Promise<unknown>;
   /** `prepare` runs only after the handler has returned `NEEDS_PREPARE`, for an operation that rarely needs it. */

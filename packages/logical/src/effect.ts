@@ -10,6 +10,9 @@ import type { MountInfo } from "./request.ts";
 import type { DelegatedWork } from "./standing.ts";
 import type { LogicalStorage } from "./storage.ts";
 
+/** The longest time that an effect may take. It is the `longestMs` of most operations that call another system. */
+export const OUTSIDE_LIMIT_MS = 30_000;
+
 /** Transactions of an engine outside of a request's own. Each commits before its promise resolves. */
 export interface EngineTransactions {
   readonly mount: MountInfo;

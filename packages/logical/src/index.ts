@@ -74,7 +74,13 @@ export type {
 } from "./delegation.ts";
 export { UNBOUND_MANDATE } from "./delegation.ts";
 export { type Call, callOf, countsAsAbsent, dispatch, fieldsOf, resolveOperation, runCall } from "./dispatch.ts";
-export { type EffectContext, type EngineTransactions, NoEffectError, type RevokeContext } from "./effect.ts";
+export {
+  type EffectContext,
+  type EngineTransactions,
+  NoEffectError,
+  OUTSIDE_LIMIT_MS,
+  type RevokeContext,
+} from "./effect.ts";
 export type { RefusalSubcode } from "./errors.ts";
 export { addressWarnings, denied, invalid, invalidField, refused, refusedField, warningsOf } from "./errors.ts";
 export type { AgeSurvey, Authority, JobSubject } from "./expiring.ts";
@@ -174,7 +180,7 @@ export type {
   RawResponse,
 } from "./response.ts";
 export { listResponse, NEEDS_PREPARE, withWarnings } from "./response.ts";
-export { type RootCredential, rootRotated, scheduledRoot } from "./root-schedule.ts";
+export { type RootCredential, rootRotated, rootRotatedMs, scheduledRoot } from "./root-schedule.ts";
 export type { Rotatable, RotationContext } from "./rotation.ts";
 export { claimRotation, completeRotation, rotatePassword, rotationBusyError, rotationFreeMs } from "./rotation.ts";
 export { changedTimes, MIN_ROTATION_SECONDS, nextRotationAfter, type RotationTimes } from "./rotation-times.ts";

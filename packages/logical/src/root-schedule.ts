@@ -162,6 +162,11 @@ export function rootRotated(
   SCHEDULES.write(storage, name, { ...row, sinceMs: nowMs, rotatedMs: nowMs, replacedDigest });
 }
 
+/** Returns the time of the last rotation in a mount with one credential. It is stored from cluster version 10 on. */
+export function rootRotatedMs(storage: RowReader): number | undefined {
+  return read(storage, ONLY).rotatedMs;
+}
+
 /** Runs after a handler, in its transaction. */
 type Step = (response: LogicalResponse, context: RequestContext, fields: Fields) => LogicalResponse;
 

@@ -2,10 +2,11 @@
 
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
 import tls from "node:tls";
 import { orUndefined } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
+import { SYSTEM } from "@strongroom/runtime/system";
 import { plainPem, usablePem } from "@strongroom/x509/pem";
 
 export interface Authorities {
@@ -21,7 +22,7 @@ const BUNDLES = [
   "/etc/ssl/ca-bundle.pem",
   "/etc/ssl/cert.pem",
 ];
-const DIRECTORIES = "/etc/ssl/certs:/etc/pki/tls/certs";
+const DIRECTORIES = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
 const RELOAD_MS = 60_000;
 
 let loaded: (Authorities & { readonly source: string; readonly atMs: number }) | undefined;
@@ -34,9 +35,17 @@ export function systemAuthorities(): Authorities {
   const { SSL_CERT_FILE: file = "", SSL_CERT_DIR: directories = "" } = process.env;
   const [source, atMs] = [`${file}\0${directories}`, nodeClock.monotonicMs()];
   if (loaded?.source === source && atMs - loaded.atMs < RELOAD_MS) return loaded;
-  const paths = [...(file ? [file] : BUNDLES), ...(directories || DIRECTORIES).split(":").flatMap(filesIn)];
+  // On Windows these paths would lie on the current drive, where any user can create them.
+  const [bundles, folders] = SYSTEM === "windows" ? [[], []] : [BUNDLES, DIRECTORIES];
+  const paths = [
+    ...(file ? [file] : bundles),
+    ...(directories ? directories.split(delimiter) : folders).flatMap(filesIn),
+  ];
+  const stored = file ? [] : storedAuthorities();
   // Files with trust settings are left out, as in Go.
-  const blocks = [...nodeAuthorities(), ...paths.map(textOf)].flatMap((text) => usablePem(text, ["certificate"]));
+  const blocks = [...nodeAuthorities(), ...stored, ...paths.map(textOf)].flatMap((text) =>
+    usablePem(text, ["certificate"]),
+  );
   const certificates = [
     ...new Set(blocks.filter(({ label }) => label === "CERTIFICATE").map((one) => plainPem([one]))),
   ];
@@ -48,6 +57,12 @@ export function systemAuthorities(): Authorities {
 function nodeAuthorities(): readonly string[] {
   const { getCACertificates } = tls as Partial<typeof tls>;
   return getCACertificates?.("default") ?? [...tls.rootCertificates, textOf(process.env["NODE_EXTRA_CA_CERTS"] ?? "")];
+}
+
+/** macOS keeps the authorities that a user has added in its keychains, and Windows in its certificate stores. */
+function storedAuthorities(): readonly string[] {
+  const { getCACertificates } = tls as Partial<typeof tls>;
+  return SYSTEM === "linux" ? [] : (getCACertificates?.("system") ?? []);
 }
 
 function filesIn(directory: string): readonly string[] {

@@ -47,6 +47,13 @@ const NAMES: Readonly<Record<string, string>> = {
 
 const PATTERNS = Object.values(NAMES).flatMap((names) => names.split(/\s+/));
 
+/** Windows and its programs find other programs, libraries and their own settings through these. */
+const ON_WINDOWS =
+  `COMSPEC PATHEXT SYSTEMROOT SYSTEMDRIVE WINDIR USERPROFILE HOMEDRIVE HOMEPATH APPDATA LOCALAPPDATA PROGRAMDATA
+  ALLUSERSPROFILE PROGRAMFILES* PROGRAMW6432 COMMONPROGRAM* PSMODULEPATH PSEXECUTIONPOLICYPREFERENCE COMPLUS_*`.split(
+    /\s+/,
+  );
+
 /** npm reads its settings in any letter case, and many of them name a program. Its credentials do not. */
 const NPM_SETTING = /^p?npm_config_(?!_auth(?:token)?$|token$|loglevel$|production$)/i;
 
@@ -66,6 +73,12 @@ export function loadsCode(name: string, value: string): boolean {
 /** Works like `loadsCode`, for an assignment that a shell evaluates. */
 export function loadsCodeInShell(name: string, value: string): boolean {
   return loadsCode(name, value) || ASSIGNED_IN_ZSH.has(name);
+}
+
+/** Works like `loadsCode` for Windows, which ignores the case of a name. */
+export function loadsCodeOnWindows(name: string, value: string): boolean {
+  const upper = name.toUpperCase();
+  return loadsCode(upper, value) || ON_WINDOWS.some((pattern) => matches(pattern, upper));
 }
 
 function matches(pattern: string, name: string): boolean {

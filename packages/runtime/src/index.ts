@@ -71,7 +71,7 @@ export { slabBytes, slabCopy } from "./slab.ts";
 export { sleep } from "./sleep.ts";
 export { Slots } from "./slots.ts";
 export { Cohort, NEXT_STAGE } from "./stages.ts";
-export { decodeText, LINE_FEED, TextEncodingError } from "./text.ts";
+export { asUtf8, decodeText, decodeTextLoosely, LINE_FEED, TextEncodingError } from "./text.ts";
 export type { Cancel, Timers } from "./timers.ts";
 export { trimAround, trimEnd } from "./trim.ts";
 export { DAY_MS, HOUR_MS, MIB, MINUTE_MS } from "./units.ts";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { decodeText, TextEncodingError } from "./text.ts";
+import { asUtf8, decodeText, decodeTextLoosely, TextEncodingError } from "./text.ts";
 
 const utf16 = (text: string, bigEndian: boolean) => {
   const bytes = Buffer.from(`\ufeff${text}`, "utf16le");
@@ -27,5 +27,24 @@ describe("decodeText", () => {
     expect(() => decodeText(Buffer.from([0xff, 0xfe, 0x61]))).toThrow("not valid UTF-16");
     expect(() => decodeText(Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]))).toThrow("UTF-32");
     expect(() => decodeText(Buffer.from([0xc3]))).toThrow("line 1 is");
+  });
+});
+
+describe("asUtf8", () => {
+  it("leaves all bytes but marked UTF-16 as they are", () => {
+    fc.assert(
+      fc.property(fc.uint8Array(), (bytes) => {
+        fc.pre((bytes[0] ?? 0) < 0xfe);
+        expect(asUtf8(bytes)).toBe(bytes);
+      }),
+    );
+  });
+});
+
+describe("decodeTextLoosely", () => {
+  it("reads marked text, and replaces the bytes of other encodings", () => {
+    for (const bytes of [utf16("é", false), utf16("é", true), Buffer.from("\ufeffé")])
+      expect(decodeTextLoosely(bytes)).toBe("é");
+    expect(decodeTextLoosely(Buffer.from("é\nkey", "latin1"))).toBe("\ufffd\nkey");
   });
 });

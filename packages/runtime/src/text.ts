@@ -10,22 +10,35 @@ export const LINE_FEED = 0x0a;
 
 /** Decodes without the byte-order mark. Throws `TextEncodingError` for every other encoding, and for binary data. */
 export function decodeText(bytes: Uint8Array): string {
-  const [first, second, third, fourth] = bytes;
-  if (first === 0xff && second === 0xfe) {
-    if (third === 0 && fourth === 0) throw new TextEncodingError("it is UTF-32");
-    return decodeUtf16(bytes, "utf-16le");
-  }
-  if (first === 0xfe && second === 0xff) return decodeUtf16(bytes, "utf-16be");
+  const utf8 = asUtf8(bytes);
   try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+    return new TextDecoder("utf-8", { fatal: true }).decode(utf8);
   } catch (cause) {
-    throw new TextEncodingError(`line ${firstBadLine(bytes)} is not valid UTF-8`, { cause });
+    throw new TextEncodingError(`line ${firstBadLine(utf8)} is not valid UTF-8`, { cause });
   }
 }
 
-function decodeUtf16(bytes: Uint8Array, encoding: "utf-16le" | "utf-16be"): string {
+/**
+ * Decodes like `decodeText`, but replaces bytes that are not UTF-8. It suits formats such as PEM, whose comments may be in any
+ * encoding.
+ */
+export function decodeTextLoosely(bytes: Uint8Array): string {
+  return new TextDecoder().decode(asUtf8(bytes));
+}
+
+/** Converts text with the byte-order mark of UTF-16, and returns other bytes as they are. Throws `TextEncodingError`. */
+export function asUtf8(bytes: Uint8Array): Uint8Array {
+  const [first, second, third, fourth] = bytes;
+  if (first === 0xff && second === 0xfe) {
+    if (third === 0 && fourth === 0) throw new TextEncodingError("it is UTF-32");
+    return fromUtf16(bytes, "utf-16le");
+  }
+  return first === 0xfe && second === 0xff ? fromUtf16(bytes, "utf-16be") : bytes;
+}
+
+function fromUtf16(bytes: Uint8Array, encoding: "utf-16le" | "utf-16be"): Uint8Array {
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    return new TextEncoder().encode(new TextDecoder(encoding, { fatal: true }).decode(bytes));
   } catch (cause) {
     throw new TextEncodingError("it has the byte-order mark of UTF-16, but is not valid UTF-16", { cause });
   }

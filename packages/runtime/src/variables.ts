@@ -18,6 +18,8 @@ export interface VariableNames {
   /** Text before each name. */
   readonly prefix?: string | undefined;
   readonly upper?: boolean | undefined;
+  /** Returns the same text for all names of one variable. Default: the name itself. */
+  readonly keyOf?: ((name: string) => string) | undefined;
 }
 
 /** A name that a shell accepts. */
@@ -29,18 +31,18 @@ const NAME = /^[A-Za-z_][A-Za-z0-9_]*$/;
  */
 export function variablesOf(
   data: Readonly<Record<string, unknown>>,
-  { prefix = "", upper = false }: VariableNames = {},
+  { prefix = "", upper = false, keyOf = String }: VariableNames = {},
 ): Map<string, string> {
   const keys = new Map<string, string>();
   const variables = new Map<string, string>();
   for (const [key, value] of Object.entries(data)) {
     const safe = `${prefix}${key}`.replace(/[^A-Za-z0-9_]/g, "_").replace(/^(?=\d|$)/, "_");
     const name = upper ? safe.toUpperCase() : safe;
-    const other = keys.get(name);
+    const other = keys.get(keyOf(name));
     if (other !== undefined) {
       throw new VariableError(`The keys ${JSON.stringify(other)} and ${JSON.stringify(key)} both become ${name}.`);
     }
-    keys.set(name, key);
+    keys.set(keyOf(name), key);
     variables.set(name, variableText(name, value));
   }
   return variables;
@@ -73,15 +75,16 @@ export function keyVariables(
 ): Map<string, string> {
   // Any number of secrets may have the key `value`, because each of them also has a variable of its own.
   const [shared] = variablesOf({ value: "" }, names).keys();
+  const keyOf = names?.keyOf ?? String;
   const origins = new Map<string, string>();
   const variables = new Map<string, string>();
   for (const secret of secrets) {
     const { path, data } = secret;
     for (const [name, value] of variablesOf(Object.keys(data).join() === "value" ? namedValue(secret) : data, names)) {
-      const other = origins.get(name) ?? path;
+      const other = origins.get(keyOf(name)) ?? path;
       if (other !== path && name !== shared)
         throw new VariableError(`${other} and ${path} both set ${name}. ${remedy}`);
-      origins.set(name, path);
+      origins.set(keyOf(name), path);
       variables.set(name, value);
     }
   }

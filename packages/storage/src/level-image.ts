@@ -4,9 +4,11 @@
  * links to all of them, with a copy of the manifest that lists them, are a table of the same rows. It is opened for a
  * limited amount of data at a time; closing it releases the mappings.
  */
+
 import { copyFile, link, mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { asError } from "@strongroom/runtime";
+import { SYSTEM } from "@strongroom/runtime/system";
 import { failureOf, TableOpenError, TableReadError } from "./errors.ts";
 import { type KeyRange, keyAfter } from "./keys.ts";
 import type { Table, TableEntry, TableImage, TableImageIterator, TableSnapshot } from "./table.ts";
@@ -19,6 +21,8 @@ const CURRENT = "CURRENT";
 const STRETCH_BYTES = 16 * 1024 * 1024;
 /** A compaction that ends while the links are made removes files that the manifest still lists. */
 const ATTEMPTS = 5;
+/** Windows cannot remove a link to a file that LevelDB has open. Only the small table of a development server is there. */
+const COPIES = SYSTEM === "windows";
 
 export class LevelImage implements TableImage {
   readonly #directory: string;
@@ -120,7 +124,8 @@ async function nameFiles(source: string, directory: string): Promise<void> {
   await rm(directory, { recursive: true, force: true });
   await mkdir(directory, { mode: 0o700 });
   // Files that the manifest lists when it is copied existed before the copy or still exist after it.
-  await linkTables(source, directory);
+  // Only a link grows with a file that is still being written.
+  if (!COPIES) await linkTables(source, directory);
   const manifest = (await readFile(join(source, CURRENT), "utf8")).trim();
   await copyFile(join(source, manifest), join(directory, manifest));
   await copyFile(join(source, CURRENT), join(directory, CURRENT));
@@ -136,8 +141,10 @@ async function linkTables(source: string, directory: string): Promise<void> {
 
 async function linkUnlessGone(from: string, to: string): Promise<void> {
   try {
-    await link(from, to);
+    await (COPIES ? copyFile : link)(from, to);
   } catch (error) {
-    if (!(error instanceof Error && "code" in error && error.code === "ENOENT")) throw error;
+    const { code }: NodeJS.ErrnoException = asError(error);
+    // A busy file is still being written, so the manifest does not list it.
+    if (code !== "ENOENT" && !(COPIES && code === "EBUSY")) throw error;
   }
 }

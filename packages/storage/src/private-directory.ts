@@ -1,7 +1,12 @@
 /** Directories that only their owner may read (0700), and that are durable when they are returned. */
+
 import { closeSync, fsyncSync, mkdirSync, openSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
+import { SYSTEM } from "@strongroom/runtime/system";
+
+/** Windows flushes only what is open for writing. Only the development server runs there, and it keeps nothing. */
+const CAN_SYNC = SYSTEM !== "windows";
 
 /** Creates `directory` and its missing parents. Each new directory entry is durable on return. */
 export function makePrivateDirectory(directory: string): void {
@@ -12,6 +17,7 @@ export function makePrivateDirectory(directory: string): void {
 
 /** Makes renames, removals and new names in `directory` durable. */
 export function syncDirectory(directory: string): void {
+  if (!CAN_SYNC) return;
   const handle = openSync(directory, "r");
   try {
     fsyncSync(handle);
@@ -22,6 +28,7 @@ export function syncDirectory(directory: string): void {
 
 /** The same for a file's contents too, off this thread. */
 export async function syncPath(path: string): Promise<void> {
+  if (!CAN_SYNC) return;
   const handle = await open(path, "r");
   try {
     await handle.sync();

@@ -5,6 +5,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { tryProjects } from "./project-trials.ts";
 import { tryPackagedMachine, tryThreeMachines } from "./setup-trials.ts";
 import {
   tryAuditor,
@@ -40,6 +41,7 @@ async function run(name: string, install: Way): Promise<void> {
     const home = join(folder, "home");
     await trySecrets(command, home, async (address) => {
       if (name === "tarball") await tryDrivers(command, home, address);
+      if (name === "tarball") await tryProjects(root, folder, address);
       if (name === "tarball") await tryClientPackage(root, folder, address);
       if (name === "tarball" || name === "git") await tryClient("strongroom/client", folder, address);
       // This builds the project once more, so it runs only on request.

@@ -44,7 +44,7 @@ export async function trySecrets(
 }
 
 /** Loads the console's page and the files that it names, and the manual. */
-async function tryConsole(address: string): Promise<void> {
+export async function tryConsole(address: string): Promise<void> {
   let page = "";
   await eventually(async () => {
     const response = await fetch(`http://${address}/`);
@@ -163,10 +163,14 @@ export async function tryAuditor(
 
 /** Starts three nodes, kills the leader and checks that no write is lost. */
 export async function tryTour(command: string, home: string): Promise<void> {
-  const basePort = randomInt(PORTS.first / 100, PORTS.last / 100) * 100;
-  await run(command, ["demo", "-tour", `-base-port=${basePort}`], { env: { HOME: home } });
+  await run(command, ["demo", "-tour", `-base-port=${randomBasePort()}`], { env: { HOME: home } });
 }
 
-function environment(home: string, address: string): Readonly<Record<string, string>> {
+/** Returns a value for `demo -base-port`. */
+export function randomBasePort(): number {
+  return randomInt(PORTS.first / 100, PORTS.last / 100) * 100;
+}
+
+export function environment(home: string, address: string): Readonly<Record<string, string>> {
   return { HOME: home, VAULT_ADDR: `http://${address}`, VAULT_TOKEN: "root" };
 }

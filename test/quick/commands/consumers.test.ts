@@ -48,7 +48,7 @@ describe("consumers", () => {
       No consumer reports secret/app/db.
       No other client has read it since 2029-12-31T00:00:00Z.
 
-      Not known to be finished:
+      Some may be behind:
       - no consumer reports the secret
       exit 3"
     `);
@@ -67,7 +67,7 @@ describe("consumers", () => {
       -all also lists the stopped one.
       No other client has read it since 2029-12-31T00:00:00Z.
 
-      Not finished:
+      Some are behind:
       - 2 consumers have an old version: b/1 (token(app,default)), d/1 (token(app,default))
       exit 3"
     `);
@@ -107,7 +107,7 @@ describe("consumers", () => {
       -all also lists the 4 stopped ones.
       No other client has read it since 2029-12-31T00:31:00Z.
 
-      Not known to be finished:
+      Some may be behind:
       - no consumer reports the secret
       exit 3"
     `);
@@ -131,8 +131,8 @@ describe("consumers", () => {
       1 of 1 consumer has the current version (2).
       No other client has read it since 2029-12-31T00:00:00Z.
 
-      Finished: nothing known speaks against it.
-      Not checked: programs without a report that last read it before 2029-12-31T00:00:00Z."
+      No known consumer is behind.
+      Not checked: whether programs use what was delivered, and programs without a report that last read it before 2029-12-31T00:00:00Z."
     `);
   });
 
@@ -173,7 +173,7 @@ describe("consumers", () => {
       secret/app/db | token-cron | - | <id> | 127.0.0.1 | 1 | 2030-01-01T00:00:00Z
 
 
-      Not finished:
+      Some are behind:
       - 1 reader has last read an old version, without reporting
       Once a reader has restarted or ended, say so with -forget=ROLE or -forget=TOKEN.
       If the readers that do not report cannot matter, add -accept-readers.
@@ -185,8 +185,8 @@ describe("consumers", () => {
       1 of 1 consumer has the current version (2).
       2 other clients have been found to read it since 2029-12-31T00:02:00Z, 1 of them an old version. Their names, and the gaps of the search, need read and sudo on sys/audit-tail.
 
-      Finished: nothing known speaks against it.
-      Not checked: programs without a report.
+      No known consumer is behind.
+      Not checked: whether programs use what was delivered, and programs without a report.
       $ consumers -wait -since=0 secret/app/db
       Consumer | Identity | Version | State | Last report
       a/1 | token(app,default) | 2 | current | 2030-01-01T00:01:00Z
@@ -194,7 +194,7 @@ describe("consumers", () => {
       1 of 1 consumer has the current version (2).
       Readers that do not report were not searched for.
 
-      Not known to be finished:
+      Some may be behind:
       - readers that do not report were not searched for
       If the readers that do not report cannot matter, add -accept-readers.
       exit 3"
@@ -221,7 +221,7 @@ describe("consumers", () => {
       secret/app/db | token-app | - | <id>, ended | 127.0.0.1 | 1 | 2030-01-01T00:00:00Z
 
 
-      Not finished:
+      Some are behind:
       - 1 reader has last read an old version, without reporting
       Once a reader has restarted or ended, say so with -forget=ROLE or -forget=TOKEN.
       exit 3
@@ -236,8 +236,8 @@ describe("consumers", () => {
       secret/app/db | token-app | - | <id> | 127.0.0.1 | 2 | 2030-01-01T00:01:00Z
 
 
-      Finished: nothing known speaks against it.
-      Not checked: programs without a report that last read it before 2029-12-31T00:01:00Z."
+      No known consumer is behind.
+      Not checked: whether programs use what was delivered, and programs without a report that last read it before 2029-12-31T00:01:00Z."
     `);
   });
 

@@ -1,4 +1,4 @@
-import { chmodSync, existsSync, readFileSync, statSync } from "node:fs";
+import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startHarness } from "@strongroom/cli/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -16,6 +16,12 @@ async function open() {
 }
 
 describe("render", () => {
+  it("reads a template in UTF-16", async () => {
+    const site = await open();
+    writeFileSync(join(site.folder, "app.tpl"), Buffer.from(`\ufeffdb=${PASSWORD}`, "utf16le"));
+    expect(await site.run({ line: "render ~/app.tpl" })).toEqual({ code: 0, out: "db=first", err: "" });
+  });
+
   it("writes a private file, and keeps the mode of an existing one unless -perms is given", async () => {
     const site = await open();
     const path = join(site.folder, "new/app.env");

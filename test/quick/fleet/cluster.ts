@@ -4,16 +4,18 @@ import type { IncomingMessage } from "node:http";
 import { PassThrough } from "node:stream";
 import { setImmediate as turn } from "node:timers/promises";
 import { wireStatus } from "@strongroom/api";
+import { AuditLog, AuditSalt } from "@strongroom/audit";
+import { MemoryAuditDisk } from "@strongroom/audit/testing";
 import { approleFactory } from "@strongroom/auth";
-import { type CoreResult, envelopeJson } from "@strongroom/core";
+import { type Core, type CoreResult, envelopeJson } from "@strongroom/core";
 import { encodeMessage, LiveStream } from "@strongroom/core/streams";
 import type { DeliveryParts } from "@strongroom/delivery";
 import { describeNetworkFailure, NetworkError } from "@strongroom/network";
 import type { HttpRequest, HttpResponse } from "@strongroom/network/http";
-import { fromUtf8, type Timers, utf8 } from "@strongroom/runtime";
+import { fromUtf8, MetricsRegistry, type Timers, utf8 } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
-import { kvFactory } from "@strongroom/secrets";
+import { databaseFactory, kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { authOf, bodyOf, leaseEngine, OutsideWorld, setClusterVersion, TestNode } from "@strongroom/system/testing";
 import { awaitFileCalls } from "./file-calls.ts";
@@ -30,17 +32,27 @@ export class Cluster {
   readonly node: TestNode;
   /** The number of requests that are being served. */
   running = 0;
+  /** The host of the node whose audit disk is full. */
+  unaudited: string | undefined;
+  #unauditedCore: Core | undefined;
   /** The clients' timers that have become due during a leap. */
   #held: (() => void)[] | undefined;
 
   constructor(seed: number) {
     const store = new MemoryStore({ clock: this.time, timers: timersOf(this.time, () => true) });
-    this.node = new TestNode([approleFactory, kvFactory, leaseEngine(new OutsideWorld())], { store, seed });
+    const backends = [approleFactory, databaseFactory, kvFactory, leaseEngine(new OutsideWorld())];
+    this.node = new TestNode(backends, { store, seed });
   }
 
   async start(): Promise<void> {
     await this.node.initialize();
     await setClusterVersion(this.node);
+  }
+
+  coreAt(host: string): Core {
+    if (host !== this.unaudited) return this.node.core;
+    this.#unauditedCore ??= withFullAuditDisk(this.node);
+    return this.#unauditedCore;
   }
 
   async write(path: string, body: object, token: string = this.node.rootToken): Promise<void> {
@@ -128,7 +140,7 @@ export class Link {
     const random = new SeededRandom(seed);
     const timers = cluster.timersWhile(() => this.#state !== "dead");
     const client = {
-      send: async (request: HttpRequest) => replyOf(await this.#serve(request)),
+      send: async (request: HttpRequest) => replyOf(await unlessAborted(this.#serve(request), request.signal)),
       open: (request: HttpRequest) => this.#open(request),
       close: () => {},
     };
@@ -154,8 +166,9 @@ export class Link {
     const [path, token] = [pathname.slice("/v1/".length), headers?.["x-vault-token"] ?? null];
     const body = text === undefined ? undefined : (JSON.parse(String(text)) as Record<string, unknown>);
     this.#cluster.running++;
+    const core = this.#cluster.coreAt(hostname);
     const result = await this.#cluster.node
-      .call(method === "GET" ? "read" : "update", path, { token, body, query: queryOf(search) })
+      .call(method === "GET" ? "read" : "update", path, { token, body, query: queryOf(search), core })
       .catch((error: Error) => error);
     this.#cluster.running--;
     if (result instanceof Error && path.endsWith("/login"))
@@ -188,6 +201,21 @@ export class Link {
       .then(() => stream.destroy());
     return stream as unknown as IncomingMessage;
   }
+}
+
+/** The server goes on with a request whose client has left. */
+function unlessAborted<T>(serving: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const leave = (): void => reject(new NetworkError("the server did not answer in time", { unsent: false }));
+    signal.addEventListener("abort", leave, { once: true });
+    serving.finally(() => signal.removeEventListener("abort", leave)).then(resolve, reject);
+  });
+}
+
+function withFullAuditDisk(node: TestNode): Core {
+  const disk = Object.assign(new MemoryAuditDisk(), { freeBytes: 0 });
+  const parts = { ...node.dependencies, disk, salt: new AuditSalt(node.barrier), metrics: new MetricsRegistry() };
+  return node.openCore({ audit: new AuditLog({ node: "node-2", worker: "worker-0" }, parts), metrics: parts.metrics });
 }
 
 function replyOf(result: CoreResult | Error): HttpResponse {

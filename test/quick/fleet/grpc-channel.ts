@@ -14,7 +14,7 @@ interface Target {
 }
 
 export function grpcChannel(cluster: Cluster, link: Link, { host, port, ca }: Target): CallChannel {
-  const server = new DirectGrpc({ ...cluster.node.dependencies, core: cluster.node.core });
+  const server = (): DirectGrpc => new DirectGrpc({ ...cluster.node.dependencies, core: cluster.coreAt(host) });
   const connect = async (): Promise<void> => {
     if (link.state === "dead") await new Promise(() => {});
     const failure = link.connect(host, ca());
@@ -22,18 +22,30 @@ export function grpcChannel(cluster: Cluster, link: Link, { host, port, ca }: Ta
   };
   return {
     address: `${host}:${port}`,
-    async unary(method, request, { metadata }) {
+    async unary(method, request, { metadata, timeoutMs, signal }) {
       await connect();
+      const left = new AbortController();
+      const { promise: abandoned, reject } = Promise.withResolvers<never>();
+      const leave = (): void => {
+        reject(tryError(status.DEADLINE_EXCEEDED, "the deadline has passed", true));
+        left.abort();
+      };
+      const cancel = link.parts.timers?.after(Math.ceil(timeoutMs), leave);
+      signal?.addEventListener("abort", leave);
       cluster.running++;
+      const serving = server()
+        .unary(method, request, { metadata, signal: left.signal })
+        .finally(() => cluster.running--);
       try {
-        return (await server.unary(method, request, { metadata, signal: new AbortController().signal })) as never;
+        return (await Promise.race([serving, abandoned])) as never;
       } catch (thrown) {
         const [error, { path, body }] = [thrown as TryError, request as { path?: string; body?: Uint8Array }];
         const subcode = error.metadata.get("strongroom-subcode")[0]?.toString();
         if (body && path?.endsWith("/login")) link.onRefusedLogin(fromUtf8(body), subcode);
         throw Object.assign(error, { sent: true });
       } finally {
-        cluster.running--;
+        cancel?.();
+        signal?.removeEventListener("abort", leave);
       }
     },
     async *stream(method, request, { metadata, signal }) {
@@ -43,7 +55,7 @@ export function grpcChannel(cluster: Cluster, link: Link, { host, port, ca }: Ta
       link.streams.add(stream);
       try {
         const sender = { metadata, signal: AbortSignal.any([signal, cut.signal]) };
-        yield* server.stream(method, request, sender) as AsyncIterable<never>;
+        yield* server().stream(method, request, sender) as AsyncIterable<never>;
       } catch (thrown) {
         if (!cut.signal.aborted) throw Object.assign(thrown as TryError, { sent: true });
       } finally {

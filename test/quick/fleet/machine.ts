@@ -45,7 +45,7 @@ export class Machine {
     if (text !== "") this.files[file] = text;
   }
 
-  async start(node: string, seed: number): Promise<void> {
+  async start(nodes: readonly string[], seed: number): Promise<void> {
     const { cluster, folder, connect, violate } = this.#around;
     this.kill();
     const link = Object.assign(new Link(cluster, seed), { connect, onRefusedLogin: this.#countRefusals() });
@@ -61,7 +61,7 @@ export class Machine {
     const starting = PROGRAMS[this.kind]({
       cluster,
       link,
-      node,
+      nodes,
       consumer,
       say,
       fail,

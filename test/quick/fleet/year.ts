@@ -1,6 +1,7 @@
 /**
  * A year of a fleet that shares the role of the AppRole guide. After each seeded random event the secret changes, and each
- * machine must get the new value or say why not. `docs/internals/testing.md` lists the laws.
+ * machine must get the new value and have a database user, or say why not.
+ * `docs/internals/testing.md` lists the laws.
  */
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,8 +11,10 @@ import { present, type Verdict } from "@strongroom/runtime";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { authOf, bodyOf } from "@strongroom/system/testing";
 import { Cluster } from "./cluster.ts";
+import { ModelDatabase } from "./database.ts";
 import { followFileCalls } from "./file-calls.ts";
 import { Machine } from "./machine.ts";
+import { Troubles } from "./troubles.ts";
 
 const [MINUTE_MS, DAY_MS] = [60_000, 86_400_000];
 /** Each period begins with its events, and ends with a deployment. */
@@ -21,6 +24,7 @@ const ROLES = {
   shop: { token_policies: "shop", token_ttl: "1h", token_max_ttl: "24h", secret_id_ttl: "720h" },
   job: { token_policies: "shop", secret_id_ttl: "10m", secret_id_num_uses: 1 },
 } as const;
+const RULES = { "kv/data/*": ["read"], "database/creds/shop": ["read"], "sys/leases/revoke": ["update"] };
 /** The steps of the wait for a value. Their sum is above the longest pause of a client, and below a lockout. */
 const WAITS_S = [0.3, 1, 3, 10, 10, 10, 30, 1, 1, 60, 1, 1, 300, 1, 1, 300, 1, 1, 10];
 /** A machine with a fault is watched for at least this many steps, so that it retries. */
@@ -58,6 +62,9 @@ class Year {
   /** The agent flushes each file that it writes, which costs nothing in memory. */
   readonly #folder = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "strongroom-year-"));
   readonly #machines: readonly Machine[];
+  readonly #job: Machine;
+  readonly #database: ModelDatabase;
+  readonly #troubles: Troubles;
   /** Its secret IDs are custom ones, so the server counts its failures as Vault counts all. */
   readonly #custom: Machine;
   /** The period with a whole day of renewals. Every second year has none, as it costs as much as ten events. */
@@ -85,6 +92,15 @@ class Year {
       violate: (law: string, detail: string) => this.#violate(law, detail),
     };
     this.#machines = (["agent", "run", "library", "token file"] as const).map((kind) => new Machine(kind, around));
+    this.#job = new Machine("job", around);
+    this.#database = new ModelDatabase(this.#cluster.timersWhile(() => true));
+    this.#troubles = new Troubles({
+      ...around,
+      database: this.#database,
+      machines: this.#machines,
+      startJob: () => this.#startJob(),
+      expectServed: () => this.#expectServed(),
+    });
     this.#custom = this.#pick(this.#machines);
     this.#busyPeriod = this.#random.below(2 * PERIODS);
   }
@@ -96,21 +112,20 @@ class Year {
     await cluster.write("sys/auth/approle", { type: "approle" });
     for (const [name, role] of Object.entries(ROLES))
       await cluster.write(`auth/approle/role/${name}`, { ...role, role_id: name });
+    await this.#troubles.prepare();
     this.#announceNodes();
     await this.#mendAll();
     await this.#rotate();
     for (const machine of this.#machines) await this.#restart(machine);
-    this.#lastFaults = await this.#faults();
+    await this.#expectServed();
   }
 
   /** All secret IDs expire before the deployment, which may forget a machine. */
   async live(period: number): Promise<void> {
     const cluster = this.#cluster;
-    for (let count = 0; count < EVENTS_A_PERIOD; count++) {
-      const events = this.#events(this.#pick(this.#machines));
-      const [, name, happen] = this.#pick(events.flatMap((event) => Array.from({ length: event[0] }, () => event)));
-      await this.#observe(name, happen);
-    }
+    if (this.#areAllSound) await this.#observeOneOf(this.#troubleEvents());
+    for (let count = 0; count < EVENTS_A_PERIOD; count++)
+      await this.#observeOneOf(this.#events(this.#pick(this.#machines)));
     if (period === this.#busyPeriod) await this.#observe("renew for a day", () => this.#passDay());
     const forgotten = this.#pick([...this.#machines, undefined, undefined, undefined]);
     await this.#observe(`let two months pass, and deploy to all but ${forgotten?.kind ?? "none"}`, async () => {
@@ -131,14 +146,18 @@ class Year {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const machine of this.#machines) machine.kill();
     await this.#cluster.leap(0);
+    this.#database[Symbol.dispose]();
     rmSync(this.#folder, { recursive: true });
+  }
+
+  get #areAllSound(): boolean {
+    return [...this.#lastFaults.values()].flat().length === 0;
   }
 
   #events(machine: Machine): readonly Event[] {
     const { kind } = machine;
-    const faults = this.#lastFaults;
-    const isSound = Number(faults.get(machine)?.length === 0);
-    const areAllSound = Number([...faults.values()].flat().length === 0);
+    const isSound = Number(this.#lastFaults.get(machine)?.length === 0);
+    const areAllSound = Number(this.#areAllSound);
     const logsIn = Number(kind !== "token file");
     return [
       [3 * logsIn, `destroy the secret ID of ${kind}`, () => this.#destroy(machine)],
@@ -158,11 +177,35 @@ class Year {
     ];
   }
 
+  #troubleEvents(): readonly Event[] {
+    const troubles = this.#troubles;
+    const seconds = this.#pick([4, 6, 8, 9]);
+    const host = hostOf(this.#pick(this.#nodes));
+    return [
+      [2, `let the database take ${seconds} s for a user`, () => troubles.slowEngine(seconds)],
+      [1, "take the database away at a renewal", () => troubles.awayAtRenewal()],
+      [1, "lower the TTL of users", () => troubles.lowerUserTtl()],
+      [1, "lower the TTL of tokens", () => troubles.lowerTokenTtl()],
+      [2, `fill the audit disk of ${host}`, () => troubles.fillAuditDisk(host)],
+      [1, "delete another secret", () => troubles.deleteSecret()],
+      [1, "rename a key of another secret", () => troubles.renameKey()],
+    ];
+  }
+
+  #observeOneOf(events: readonly Event[]): Promise<void> {
+    const [, name, happen] = this.#pick(events.flatMap((event) => Array.from({ length: event[0] }, () => event)));
+    return this.#observe(name, happen);
+  }
+
   /** Lets an event happen, changes the secret, and checks the laws. */
   async #observe(name: string, happen: () => unknown): Promise<void> {
     this.#log.push(`day ${Math.floor(this.#cluster.time.monotonicMs() / DAY_MS)}: ${name}`);
-    for (const { lines } of this.#machines) lines.clear();
     await happen();
+    await this.#expectServed();
+    if (this.#cluster.time.monotonicMs() < this.#readerEndMs || this.#random.below(8) === 0) await this.#ask();
+  }
+
+  async #expectServed(): Promise<void> {
     await this.#rotate();
     let breaches: readonly Breach[] = [];
     for (const [step, seconds] of WAITS_S.entries()) {
@@ -173,7 +216,7 @@ class Year {
       if (breaches.length === 0) break;
     }
     for (const [law, detail] of breaches) this.#violate(law, detail);
-    if (this.#cluster.time.monotonicMs() < this.#readerEndMs || this.#random.below(8) === 0) await this.#ask();
+    for (const { lines } of [...this.#machines, this.#job]) lines.clear();
   }
 
   async #breaches(): Promise<Breach[]> {
@@ -201,13 +244,16 @@ class Year {
     const { verdict } = await cluster.read<{ verdict: Verdict }>("sys/consumers/kv/web?since=24h&limit=0");
     if (verdict.answer !== "yes") return verdict;
     if (cluster.time.monotonicMs() < this.#readerEndMs) this.#violate("yes with an old reader", "a Vault client");
-    for (const { kind, program } of this.#behind())
-      if (program?.value() !== undefined) this.#violate("yes with an old consumer", kind);
+    for (const { kind, program } of this.#machines)
+      if (![undefined, `v${this.#version}`].includes(program?.value())) this.#violate("yes with an old consumer", kind);
     return verdict;
   }
 
+  /** Returns the machines that lack the newest value, or a user that works. */
   #behind(): Machine[] {
-    return this.#machines.filter(({ program }) => program?.value() !== `v${this.#version}`);
+    return this.#machines.filter(
+      ({ program }) => program?.value() !== `v${this.#version}` || !this.#database.users.has(program.user() ?? ""),
+    );
   }
 
   /** Returns what is wrong with each machine's own files and rights. */
@@ -248,7 +294,14 @@ class Year {
   #restart(machine: Machine): Promise<void> {
     // A new process has no earlier content to fall back on.
     machine.write("ca", this.#ca);
-    return machine.start(hostOf(this.#pick(this.#nodes)), this.#random.below(2 ** 30));
+    const nodes = this.#pick([this.#nodes, [this.#pick(this.#nodes)]]);
+    return machine.start(nodes.map(hostOf), this.#random.below(2 ** 30));
+  }
+
+  async #startJob(): Promise<Machine> {
+    await this.#mend(this.#job);
+    await this.#restart(this.#job);
+    return this.#job;
   }
 
   async #mendAll(except?: Machine): Promise<void> {
@@ -275,7 +328,7 @@ class Year {
 
   async #allow(isAllowed: boolean): Promise<void> {
     this.#isAllowed = isAllowed;
-    await this.#cluster.allow("shop", { [isAllowed ? "kv/data/*" : "elsewhere"]: ["read"] });
+    await this.#cluster.allow("shop", isAllowed ? RULES : { elsewhere: ["read"] });
   }
 
   /** The clients get both CAs, and then the nodes restart with certificates of the new one. */

@@ -97,6 +97,7 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
     "sys/rollouts/finish",
     "sys/rollouts/join",
     "sys/rollouts/start",
+    "sys/rollouts/start-folder",
     "sys/rollouts/take",
     "sys/step-down",
     "sys/storage/raft/bootstrap/answer",

@@ -99,6 +99,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "offline",
   ],
   "packages/client": [
+    "gen",
     "errors.ts",
     "types.ts",
     "settings.ts",
@@ -160,8 +161,6 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "apps/cli": [
     "errors.ts",
     "wait.ts",
-    "ignored-signals.ts",
-    "interrupt.ts",
     "input",
     "http",
     "output",

@@ -119,7 +119,8 @@ describe("the layers", () => {
       const folders = [...present]
         .filter((parts) => parts.length > 4 && parts[3] !== "testing")
         .map(([, , , name]) => name);
-      expect(new Set(folders), owner).toEqual(new Set(order.filter((name) => !name.endsWith(".ts"))));
+      const written = order.filter((name) => !name.endsWith(".ts") && name !== "gen");
+      expect(new Set(folders), owner).toEqual(new Set(written));
     }
   });
 

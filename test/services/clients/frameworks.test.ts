@@ -98,6 +98,6 @@ describe("the guide's application", { timeout: SERVICE_START_MS }, () => {
     await server.ask("POST", "secret/data/shop", { data: { "mail.user": "shop-2" } });
     expect(await start()).toContain("Sending mail as shop-2");
     expect(await listing()).toMatchObject({ readers: { old: 1, current: 1 }, verdict: { answer: "no" } });
-    expect(await operate(exampleOf(PAGE, {}, 5))).toMatch(/^Forgot 1 reader .*\nFinished/s);
+    expect(await operate(exampleOf(PAGE, {}, 5))).toMatch(/^Forgot 1 reader .*\nNo known consumer is behind/s);
   });
 });

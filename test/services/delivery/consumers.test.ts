@@ -58,7 +58,10 @@ describe("strongroom consumers", { concurrent: true, timeout: 120_000 }, () => {
     await world.server.ask("GET", `secret/data/${scene.name}`);
     const waiting = consumers("-wait", path);
     writeFileSync(scene.path("repaired"), "");
-    expect(await waiting).toMatchObject({ code: 0, out: expect.stringMatching(/do not report.* root .*Finished/s) });
+    expect(await waiting).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/do not report.* root .*No known consumer is behind/s),
+    });
     // The files outlast the agent, so its report does too.
     await slow.stop();
     await scene.put("third");

@@ -180,7 +180,7 @@ describe("run", { timeout: 120_000 }, () => {
       (await server.ask<{ requests: unknown[] }>("GET", "sys/audit-search?path=secret/data/brief&errors=true"))
         .requests;
     await expect.poll(async () => (await refusals()).length, { ...SOON, interval: 500 }).toBeGreaterThanOrEqual(4);
-    expect(output.err.match(/keeps its current secrets/g)).toHaveLength(1);
+    expect(output.err.match(/keeps its values of secret\/brief/g)).toHaveLength(1);
   });
 });
 

@@ -11,11 +11,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from "nod
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { type RunningService, startService } from "@strongroom/network/testing";
-import { PostgresClient } from "@strongroom/secrets/testing";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { DevServer } from "../dev-process.ts";
 import { person, slapdService } from "../directory/slapd.ts";
 import { shellEnvironment } from "./guide.ts";
+import { startPostgres } from "./postgres.ts";
 import { outputPattern, runCommands, stepsOf } from "./shell-session.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
@@ -130,15 +130,4 @@ async function reset(server: DevServer): Promise<void> {
   }
   const secret = { type: "kv", options: { version: "2" }, description: "key/value secret storage" };
   await server.ask("POST", "sys/mounts/secret", secret);
-}
-
-async function startPostgres(page: string): Promise<RunningService> {
-  const query = (port: number, sql: string): Promise<unknown> => new PostgresClient(() => port).query(sql);
-  const service = await startService("postgres", (port) => query(port, "SELECT 1"));
-  for (const each of new Set(["docs/guides/engines/database.md", page])) {
-    for (const [, sql = ""] of text(each).matchAll(/^```sql\n(.*?)^```$/gms)) {
-      await query(service.port, `DO $$ BEGIN ${sql} END $$`);
-    }
-  }
-  return service;
 }

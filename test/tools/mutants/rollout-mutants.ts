@@ -38,11 +38,11 @@ export const ROLLOUT_MUTANTS: readonly Mutant[] = [
       "if (name === undefined || this.#options.follows === false) return;",
     ],
   ]),
-  ...mutantsOf(inFleet("delivery/src/subscription"), [
+  ...mutantsOf(inFleet("delivery/src/reading"), [
     [
       "start-takes-newest",
       "a new instance takes a bad value without a turn",
-      "start?.choose(source, newest)",
+      "this.#parts.start()?.choose(source, newest)",
       "undefined",
     ],
   ]),
@@ -53,17 +53,19 @@ export const ROLLOUT_MUTANTS: readonly Mutant[] = [
     [
       "group-records-any-secret",
       "a member makes an operator roll back a secret that it may not read",
-      "this.#secrets.readable(",
-      "this.#secrets.find(",
+      "secrets.readable(",
+      "secrets.find(",
     ],
   ]),
-  ...mutantsOf(unit("turns"), [
+  ...mutantsOf(unit("own-group"), [
     [
       "groups-shared-by-identities",
       "a token holds up the group of another identity",
       "identityOf(token);",
       '{ key: "all", name: "" };',
     ],
+  ]),
+  ...mutantsOf(unit("turns"), [
     ["turn-after-failure", "an instance gets a turn in a stopped rollout", "!isStopped && "],
   ]),
   ...mutantsOf(unit("rollouts"), [

@@ -1,5 +1,6 @@
 import type { Reporter, TestModule, TestSuite } from "vitest/node";
 import { cpuSeconds } from "./cpu-time.ts";
+import { skippedOn } from "./suites.ts";
 
 const SLOWEST_FILES = 10;
 
@@ -13,6 +14,9 @@ export default class ClosingLineReporter implements Reporter {
       const [cpu, clock] = [cpuSeconds(), process.uptime()].map(Math.round);
       process.stdout.write(`time: ${cpu} s of CPU with all child processes, ${clock} s on the clock\n`);
     }
+    const skipped = process.env["TEST_SUITE"] === "quick" ? skippedOn(process.platform).length : 0;
+    if (skipped > 0)
+      process.stdout.write(`skipped: ${skipped} files that need Linux, for its servers, processes or files\n`);
     const command = process.env["TEST_SUITE"] === "services" ? "npm run test:services --" : "npx vitest run";
     for (const module of modules)
       if (!module.ok()) process.stdout.write(`repeat: ${command} ${module.relativeModuleId}\n`);

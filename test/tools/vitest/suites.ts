@@ -2,7 +2,11 @@
  * The files of each suite. Under `test/` the folder decides. A test beside its source is quick unless it is listed here.
  * Without `TEST_SUITE`, vitest runs any file.
  */
+import { globSync } from "node:fs";
+import { resolve, sep } from "node:path";
+import { needsLinux } from "./needs-linux.ts";
 
+const ROOT = resolve(import.meta.dirname, "../../..");
 const ALL = ["packages/*/src/**/*.test.ts", "apps/*/src/**/*.test.ts", "packaging/src/*.test.ts", "test/**/*.test.ts"];
 
 /** These start a real service, or call a program that a machine may lack, such as openssl, or wait for real timeouts. */
@@ -19,7 +23,7 @@ const WITH_SERVICES = [
   "packages/leaks/src/{search/encoders,sources/zip-entries}.test.ts",
   "packages/network/src/pool.test.ts",
   "packages/seal/src/**/*pgp.test.ts",
-  "packages/secrets/src/{aws/aws,rabbitmq/rabbitmq}.test.ts",
+  "packages/secrets/src/{aws/aws,aws/new-key,rabbitmq/rabbitmq}.test.ts",
   "packages/secrets/src/database/**/{changed-connection,crash-safety,credentials,driver,postgresql*}.test.ts",
   "packages/secrets/src/pki/zlint.test.ts",
   "packages/secrets/src/{azure,gcp}/crash-safety.test.ts",
@@ -40,10 +44,18 @@ const SLOW = [
 
 const ON_PODS = "test/long/pods/*.test.ts";
 
+/** Returns the quick test files that a system cannot run. */
+export function skippedOn(platform: NodeJS.Platform): string[] {
+  if (platform === "linux") return [];
+  const files = globSync(ALL, { cwd: ROOT, exclude: ["**/node_modules", ...WITH_SERVICES, ON_PODS] });
+  return files.map((file) => file.replaceAll(sep, "/")).filter((file) => needsLinux(ROOT, file));
+}
+
 /** Returns the patterns of the files of a suite. */
 export function filesOf(suite: string | undefined): { include: string[]; exclude: string[] } {
   if (suite === "pods") return { include: [ON_PODS], exclude: [] };
-  if (suite !== "services") return { include: ALL, exclude: suite === "quick" ? [...WITH_SERVICES, ON_PODS] : [] };
+  if (suite === "quick") return { include: ALL, exclude: [...WITH_SERVICES, ON_PODS, ...skippedOn(process.platform)] };
+  if (suite !== "services") return { include: ALL, exclude: [] };
   const slow = process.env["TEST_SLOW"];
   return { include: slow === "only" ? SLOW : WITH_SERVICES, exclude: slow === "skip" ? SLOW : [] };
 }

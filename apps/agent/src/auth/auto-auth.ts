@@ -183,6 +183,6 @@ function connectionOf({ cluster, autoAuth }: AgentConfig, { clock }: Parts): Htt
     clientCert: own?.clientCert ?? cluster.clientCert,
     clientKey: own?.clientKey ?? cluster.clientKey,
   };
-  const { addresses, namespace } = cluster;
-  return { addresses, namespace, tls: followTls({ ...cluster, ...files }, clock) };
+  const { addresses, namespace, timeoutMs } = cluster;
+  return { addresses, namespace, deadlineMs: timeoutMs, tls: followTls({ ...cluster, ...files }, clock) };
 }

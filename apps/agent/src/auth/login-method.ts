@@ -1,7 +1,7 @@
 /** Turns the `method` block into a login of `delivery`. */
 import { readFileSync } from "node:fs";
 import { type LoginMethod, loginOf } from "@strongroom/delivery";
-import { orUndefined } from "@strongroom/runtime";
+import { decodeTextLoosely, orUndefined } from "@strongroom/runtime";
 import type { ClusterConfig } from "../config/agent-config.ts";
 import type { AutoAuthConfig, Environment, MethodConfig } from "../config/auto-auth-config.ts";
 import { AgentError } from "../errors.ts";
@@ -48,5 +48,5 @@ export function credentialChanges({ credentials }: MethodConfig, cluster: Cluste
 }
 
 function textIn(path: string): string | undefined {
-  return orUndefined(() => readFileSync(path, "utf8").trim()) || undefined;
+  return orUndefined(() => decodeTextLoosely(readFileSync(path)).trim()) || undefined;
 }

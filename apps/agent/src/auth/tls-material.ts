@@ -1,8 +1,10 @@
 /** The certificates and keys for connections to the cluster. Their files may be replaced while the agent runs. */
+
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type ClientTls, followAuthorities, followKeyPair } from "@strongroom/network/tls";
 import type { Clock } from "@strongroom/runtime";
+import { decodeTextLoosely } from "@strongroom/runtime";
 import type { ClusterConfig } from "../config/agent-config.ts";
 import { AgentError, orFail } from "../errors.ts";
 
@@ -38,7 +40,7 @@ function authoritiesOf({ caCert, caCertBytes, caPath }: ClusterConfig): () => st
 }
 
 function read(path: string): string {
-  return readFileSync(path, "utf8");
+  return decodeTextLoosely(readFileSync(path));
 }
 
 function filesIn(folder: string): readonly string[] {

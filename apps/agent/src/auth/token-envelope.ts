@@ -1,7 +1,9 @@
 /** Encrypts a sink's token for a client's X25519 key, in the format of Vault's `dh_type`. */
+
 import { createCipheriv, createPublicKey, diffieHellman, generateKeyPairSync, hkdfSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Entropy } from "@strongroom/runtime";
+import { decodeTextLoosely } from "@strongroom/runtime";
 import type { SinkEncryption } from "../config/auto-auth-config.ts";
 import { AgentError, orFail } from "../errors.ts";
 
@@ -9,7 +11,7 @@ const BYTES = { key: 32, nonce: 12 } as const;
 
 /** Returns the client's public key. Throws `AgentError` until the client has written it. */
 export function readClientKey(path: string): Buffer {
-  const text = orFail("the sink waits for the client's public key", () => readFileSync(path, "utf8"));
+  const text = orFail("the sink waits for the client's public key", () => decodeTextLoosely(readFileSync(path)));
   const key = Buffer.from(/"curve25519_public_key"\s*:\s*"([^"]*)"/.exec(text)?.[1] ?? "", "base64");
   if (key.length !== BYTES.key) throw new AgentError(`${path} holds no curve25519_public_key`);
   return key;

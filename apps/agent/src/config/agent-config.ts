@@ -45,6 +45,7 @@ export interface Overrides {
   readonly tlsServerName?: string | undefined;
   readonly tlsSkipVerify?: boolean | undefined;
   readonly numRetries?: number | undefined;
+  readonly timeoutMs?: number | undefined;
   readonly exitAfterAuth?: boolean | undefined;
   readonly logLevel?: string | undefined;
   readonly logFormat?: string | undefined;
@@ -64,6 +65,8 @@ export interface ClusterConfig extends TlsFiles {
   readonly serverName: string | undefined;
   readonly skipVerify: boolean;
   readonly retries: number;
+  /** Replaces the default time limit of a request. */
+  readonly timeoutMs: number | undefined;
 }
 
 export interface LogFileConfig {
@@ -236,6 +239,7 @@ function readCluster(section: Section, overrides: Overrides, loginNamespace: str
     serverName: pick(section.text("tls_server_name"), overrides.tlsServerName),
     skipVerify: pick(section.boolean("tls_skip_verify"), overrides.tlsSkipVerify) ?? false,
     retries: overrides.numRetries ?? Math.max(0, retries),
+    timeoutMs: overrides.timeoutMs,
   };
 }
 

@@ -1,5 +1,7 @@
 /** The `auto_auth` block: one login method, and the files that receive the token. */
+
 import { MACHINE_LOGINS, type SecretSource } from "@strongroom/delivery";
+import { MODE } from "@strongroom/runtime/system";
 import type { Section } from "./section.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -192,7 +194,7 @@ function readSink(section: Section, type: string, environment: Environment): Sin
   if (type !== "file") section.fail('is not supported: the only type is "file"');
   const file = section.merged("config", (config) => ({
     path: config.required("path"),
-    mode: config.mode("mode") ?? 0o640,
+    mode: config.mode("mode") ?? MODE.group,
     user: config.text("owner"),
     group: config.text("group"),
   }));

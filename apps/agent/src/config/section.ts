@@ -1,8 +1,9 @@
 /** The spellings that Vault's agent accepts for blocks, file modes, commands and signals. */
-import { constants } from "node:os";
+
 import { TIMER_MS_MAX } from "@strongroom/client/http";
 import type { HclNode, HclObject, Position } from "@strongroom/hcl";
 import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
+import { isSignal, PERMISSION_BITS, shellCommand } from "@strongroom/runtime/system";
 
 /** What the reading of a configuration has found, besides its values. */
 export class Notes {
@@ -142,7 +143,7 @@ export class Section {
     const node = this.node(key);
     if (node === undefined || (node.kind === "string" && node.value === "")) return undefined;
     if (node.kind === "string" && /^[0-7]{1,4}$/.test(node.value)) return Number.parseInt(node.value, 8) || undefined;
-    if (node.kind === "number" && Number.isInteger(node.value) && node.value >= 0 && node.value <= 0o777) {
+    if (node.kind === "number" && Number.isInteger(node.value) && node.value >= 0 && node.value <= PERMISSION_BITS) {
       return node.value || undefined;
     }
     return this.report(`${key} must be a file mode such as "0640"`, node.at);
@@ -156,13 +157,13 @@ export class Section {
     if (words === undefined) return undefined;
     const [first = ""] = words;
     if (first.trim() === "") return undefined;
-    return words.length === 1 && /\s/.test(first) ? ["/bin/sh", "-c", first] : words;
+    return words.length === 1 && /\s/.test(first) ? shellCommand(first) : words;
   }
 
   signal(key: string): NodeJS.Signals | undefined {
     const at = this.at(key);
     const name = this.text(key)?.toUpperCase();
-    if (name === undefined || Object.hasOwn(constants.signals, name)) return name as NodeJS.Signals | undefined;
+    if (name === undefined || isSignal(name)) return name;
     return this.report(`${key} must be a signal such as SIGHUP`, at);
   }
 

@@ -2,13 +2,15 @@
  * The files that the agent has written, each with the template or sink that owns it. It notices a file that was removed or
  * changed, and writes it again from memory, which needs no cluster.
  */
+
 import { lstatSync, type Stats } from "node:fs";
 import { resolve } from "node:path";
 import { parseObject } from "@strongroom/delivery";
 import { asError, concatBytes, type Logger, orUndefined } from "@strongroom/runtime";
 import { sha256Hex } from "@strongroom/runtime/node";
+import { rightsOf } from "@strongroom/runtime/system";
 import { AgentError } from "../errors.ts";
-import { distinctOutputs, MODE_BITS, type OutputFile, readOutput, writeOutputs } from "./output-file.ts";
+import { distinctOutputs, type OutputFile, readOutput, writeOutputs } from "./output-file.ts";
 import type { SavedText } from "./persistent-cache.ts";
 
 export interface OwnedFile extends OutputFile {
@@ -123,7 +125,8 @@ export class KeptFiles {
   #withRights(file: OwnedFile): OwnedFile {
     const stats = this.#owners.get(file.owner)?.get(resolve(file.path))?.stats;
     if (stats === undefined || statsOf(file.path) !== undefined) return file;
-    const { mode = stats.mode & MODE_BITS, user = String(stats.uid), group = String(stats.gid) } = file;
+    const had = rightsOf(stats);
+    const { mode = had.mode, user = had.uid?.toString(), group = had.gid?.toString() } = file;
     return { ...file, mode, user, group };
   }
 

@@ -1,7 +1,9 @@
 /** The file of `log_file`, rotated by size and age. */
+
 import { closeSync, fstatSync, openSync, readdirSync, renameSync, rmSync, statSync, writeSync } from "node:fs";
 import { join, parse } from "node:path";
 import type { Clock } from "@strongroom/runtime";
+import { MODE } from "@strongroom/runtime/system";
 import type { LogFileConfig } from "../config/agent-config.ts";
 import { orFail } from "../errors.ts";
 
@@ -40,7 +42,7 @@ export class LogFile {
 
   #openFile(): { descriptor: number; sinceMs: number; bytes: number } {
     const { dir, name, ext } = this.#name;
-    const descriptor = openSync(join(dir, name + ext), "a", 0o640);
+    const descriptor = openSync(join(dir, name + ext), "a", MODE.group);
     return { descriptor, sinceMs: this.#clock.wallMs(), bytes: fstatSync(descriptor).size };
   }
 

@@ -1,21 +1,10 @@
 /** Writes the files that hold secrets. A file is replaced atomically, and only if its bytes change. */
-import {
-  closeSync,
-  constants,
-  fchmodSync,
-  fchownSync,
-  fstatSync,
-  lstatSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  rmSync,
-  type Stats,
-  statSync,
-} from "node:fs";
+
+import { closeSync, constants, fstatSync, lstatSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { asError, orUndefined } from "@strongroom/runtime";
 import { replaceFile, type StagedFile, stageFile } from "@strongroom/runtime/files";
+import { adjustRights, type FileRights, MODE, rightsOfReplacement } from "@strongroom/runtime/system";
 import { AgentError } from "../errors.ts";
 import { idOf } from "./owners.ts";
 
@@ -33,8 +22,6 @@ export interface OutputFile {
   readonly appended?: Uint8Array | undefined;
 }
 
-const DEFAULT_MODE = 0o644;
-export const MODE_BITS = 0o7777;
 /** Templates that only call `writeToFile` often have this destination. */
 const DISCARDED = "/dev/null";
 
@@ -119,55 +106,29 @@ function explained<T>({ path }: OutputFile, step: () => T): T {
 /** Undefined if the file has the right bytes already. */
 function stage(file: OutputFile): Replacement | undefined {
   const { path, bytes } = file;
-  const wanted = { uid: idOf("passwd", file.user), gid: idOf("group", file.group) };
+  const wanted = { mode: file.mode, uid: idOf("passwd", file.user), gid: idOf("group", file.group) };
   const found = lstatSync(path, { throwIfNoEntry: false });
   if (found !== undefined && !found.isFile() && !found.isSymbolicLink()) throw new Error("it is not a regular file");
   const existing = found?.isFile() === true ? found : undefined;
   const previous = existing && readAndAdjust(file, wanted);
   if (previous?.equals(bytes) === true) return undefined;
   if (found === undefined && file.createsDirectories === true)
-    mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
-  const mode = file.mode ?? (existing === undefined ? modeOfNewFile(path) : existing.mode & MODE_BITS);
-  const owner = { uid: wanted.uid ?? keptUser(existing), gid: wanted.gid ?? keptGroup(existing, mode) };
+    mkdirSync(dirname(path), { recursive: true, mode: MODE.sharedScript });
+  const { mode, owner } = rightsOfReplacement(path, existing, wanted);
   if (file.backup === true && previous !== undefined) replaceFile(`${path}.bak`, previous, mode, { owner });
   return { file, previous, staged: stageFile(path, bytes, mode, { flush: true, owner }) };
 }
 
 /** Reads the existing file. If it has the right bytes already, it gets the configured mode and owner in place. */
-function readAndAdjust(
-  { path, bytes, mode }: OutputFile,
-  wanted: { uid: number | undefined; gid: number | undefined },
-): Buffer | undefined {
+function readAndAdjust({ path, bytes }: OutputFile, wanted: FileRights): Buffer | undefined {
   const descriptor = openOutput(path);
   // A file that the agent may not read can still be replaced.
   if (descriptor === undefined) return undefined;
   try {
     const contents = readFileSync(descriptor);
-    if (!contents.equals(bytes)) return contents;
-    const now = fstatSync(descriptor);
-    const { uid = now.uid, gid = now.gid } = wanted;
-    if (uid !== now.uid || gid !== now.gid) fchownSync(descriptor, uid, gid);
-    if (mode !== undefined && mode !== (now.mode & MODE_BITS)) fchmodSync(descriptor, mode);
+    if (contents.equals(bytes)) adjustRights(descriptor, wanted);
     return contents;
   } finally {
     closeSync(descriptor);
   }
-}
-
-/** A file that replaces a link is no more readable than the link's target. */
-function modeOfNewFile(path: string): number {
-  return (statSync(path, { throwIfNoEntry: false })?.mode ?? DEFAULT_MODE) & DEFAULT_MODE;
-}
-
-/** Only root can give a file to another user. */
-function keptUser(existing: Stats | undefined): number {
-  return existing !== undefined && process.geteuid?.() === 0 ? existing.uid : -1;
-}
-
-/** A group with rights of its own must stay, so the write fails if the agent is no member of it. */
-function keptGroup(existing: Stats | undefined, mode: number): number {
-  if (existing === undefined) return -1;
-  const hasOwnRights = ((mode >> 3) & 0o7) !== (mode & 0o7);
-  const mayKeep = process.geteuid?.() === 0 || process.getgroups?.().includes(existing.gid) === true;
-  return hasOwnRights || mayKeep ? existing.gid : -1;
 }

@@ -1,10 +1,12 @@
 /** The encrypted file from which a restarted agent takes its token and leases. See docs/formats/agent-cache.md. */
+
 import { hkdfSync } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type CacheKey, decryptCache, encryptCache } from "@strongroom/delivery/host";
 import { asError, type Entropy, type Logger } from "@strongroom/runtime";
 import { replaceFile } from "@strongroom/runtime/files";
+import { MODE, writePrivateFile } from "@strongroom/runtime/system";
 import type { PersistConfig } from "../config/proxy-config.ts";
 import { AgentError, orFail } from "../errors.ts";
 
@@ -35,7 +37,7 @@ export class PersistentCache {
     this.#path = join(config.directory, FILE_NAME);
     this.#entropy = entropy;
     this.#key = orFail(`cannot use the cache in ${config.directory}`, () => {
-      mkdirSync(config.directory, { recursive: true, mode: 0o700 });
+      mkdirSync(config.directory, { recursive: true, mode: MODE.privateScript });
       if (!config.keyRotates && !existsSync(config.keyFile) && !existsSync(this.#path)) this.#createKey();
       return this.#readKey();
     });
@@ -63,16 +65,16 @@ export class PersistentCache {
   followKey(): void {
     const key = this.#readKey();
     if (key.equals(this.#key) && existsSync(this.#path)) return;
-    mkdirSync(this.#config.directory, { recursive: true, mode: 0o700 });
+    mkdirSync(this.#config.directory, { recursive: true, mode: MODE.privateScript });
     this.#write(key);
     this.#key = key;
   }
 
   #createKey(): void {
     const { keyFile } = this.#config;
-    mkdirSync(dirname(keyFile), { recursive: true, mode: 0o700 });
+    mkdirSync(dirname(keyFile), { recursive: true, mode: MODE.privateScript });
     const text = `${Buffer.from(this.#entropy.bytes(BYTES.key)).toString("base64")}\n`;
-    writeFileSync(keyFile, text, { mode: 0o600, flag: "wx", flush: true });
+    writePrivateFile(keyFile, text, { flush: true });
   }
 
   #readKey(): Buffer {
@@ -83,7 +85,7 @@ export class PersistentCache {
 
   #write(key: Buffer): void {
     const file = Buffer.concat([HEADER, encryptCache(this.#parts, cacheKey(key), this.#entropy)]);
-    orFail(`cannot write the cache ${this.#path}`, () => replaceFile(this.#path, file, 0o600, { flush: true }));
+    orFail(`cannot write the cache ${this.#path}`, () => replaceFile(this.#path, file, MODE.private, { flush: true }));
   }
 
   #decrypt(file: Buffer): Partial<Record<CachePart, string>> {

@@ -76,7 +76,7 @@ describe("LeaseCache", () => {
 });
 
 /** The cache has the lease `own` of the agent's token, a token `child` with the lease `below`, and its child `last`. */
-function family(grant: (request: Forwarded) => number | { seconds: number } = () => ({ seconds: 90 })) {
+function family(grant: (request: Forwarded) => number | string | { seconds: number } = () => ({ seconds: 90 })) {
   const time = new VirtualTime();
   const sent: string[] = [];
   const saved = {
@@ -90,6 +90,9 @@ function family(grant: (request: Forwarded) => number | { seconds: number } = ()
     const { target, headers, body = utf8("") } = request;
     sent.push(`${target} ${Object.values(headers).join(" ")} ${fromUtf8(body)}`.trim());
     const granted = grant(request);
+    if (typeof granted === "string") {
+      return { address: "", status: 500, headers: { "strongroom-code": granted }, body: utf8("{}") };
+    }
     if (typeof granted === "number") return { address: "", status: granted, headers: {}, body: utf8("{}") };
     return {
       address: "",
@@ -173,7 +176,7 @@ describe("a cached credential", () => {
     ["at a refusal", 400, 60, 1],
     ["at its end if the cluster fails", 500, 90, 16],
     ["at its end if the cluster throttles", 429, 90, 16],
-    ["at the end of a shortened lifetime", { seconds: 20 }, 80, 1],
+    ["when no time is granted", { seconds: 0 }, 61, 1],
   ])("is dropped %s", async (_, answer, seconds, attempts) => {
     const { cache, sent, pass } = family(({ headers }) =>
       headers["x-vault-token"] === "own" ? answer : { seconds: 90 },
@@ -182,6 +185,18 @@ describe("a cached credential", () => {
     expect(cache.size).toBe(4);
     await pass(1);
     expect([cache.size, sent.filter((line) => line.includes("db/own")).length]).toEqual([3, attempts]);
+  });
+
+  it.each([
+    ["after its TTL was lowered", { seconds: 20 }],
+    ["while its database is away", "external_error"],
+  ])("is still renewed %s", async (_, answer) => {
+    const { cache, sent, pass } = family(({ headers }) =>
+      headers["x-vault-token"] === "own" ? answer : { seconds: 90 },
+    );
+    await pass(200);
+    expect(cache.size).toBe(4);
+    expect(sent.filter((line) => line.includes("db/own")).length).toBeGreaterThan(9);
   });
 
   it.each([

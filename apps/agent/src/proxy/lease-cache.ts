@@ -28,8 +28,6 @@ interface Entry {
   /** The first lifetime, which each renewal asks for again. */
   readonly ttlMs: number;
   endMs: number;
-  /** True once a renewal has granted less than `ttlMs`. */
-  isCapped: boolean;
 }
 
 export const CRITERIA = ["all", "request_path", "lease", "token", "token_accessor"] as const;
@@ -152,7 +150,6 @@ export class LeaseCache {
       storedMs: sentMs,
       ttlMs,
       endMs: sentMs + ttlMs,
-      isCapped: false,
     };
     const equal = this.#all.filter((old) => old.key.startsWith(key));
     const replaced = isOwnEntry ? equal.slice(0, 1 - EQUAL_LOGINS_MAX) : equal;
@@ -178,14 +175,14 @@ export class LeaseCache {
     const grantedMs = lifetimeMs(response);
     if (entry === undefined || this.#entries.get(entry.key) !== entry) return;
     entry.endMs = sentMs + grantedMs;
-    entry.isCapped = own !== undefined && grantedMs < entry.ttlMs;
     this.#plan(entry);
     this.#saveSoon();
   }
 
+  /** A shorter lifetime ends no renewals: it may be the maximum, or a TTL that an operator has lowered. */
   #plan(entry: Entry): void {
     const leftMs = entry.endMs - this.#parts.clock.wallMs();
-    if (entry.isCapped || leftMs <= 0) this.#schedule(entry, leftMs, () => this.#evict((one) => one === entry));
+    if (leftMs <= 0) this.#schedule(entry, 0, () => this.#evict((one) => one === entry));
     else this.#schedule(entry, (leftMs * 2) / 3, () => void this.#renew(entry));
   }
 
@@ -199,10 +196,15 @@ export class LeaseCache {
     await Promise.all(doubted.map((entry) => this.#renew(entry)));
   }
 
-  async #send(request: Forwarded): Promise<{ status: number; text: string }> {
+  async #send(request: Forwarded): Promise<{ status: number; code: unknown; text: string }> {
     const signal = AbortSignal.any([this.#stop.signal, AbortSignal.timeout(RENEWAL_TIMEOUT_MS)]);
     const response = await this.#parts.upstream.open(request, signal);
-    return { status: response.status, text: (await bodyOf(response, BODY_BYTES_MAX))?.toString() ?? "" };
+    const { status, headers } = response;
+    return {
+      status,
+      code: headers["strongroom-code"],
+      text: (await bodyOf(response, BODY_BYTES_MAX))?.toString() ?? "",
+    };
   }
 
   async #renew(entry: Entry): Promise<void> {
@@ -216,9 +218,11 @@ export class LeaseCache {
     const body = utf8(JSON.stringify({ ...(token === "" && { lease_id: leaseId }), increment: ttlMs / 1000 }));
     const sentMs = clock.wallMs();
     try {
-      const { status, text } = await this.#send({ method: "PUT", target, headers, body });
+      const { status, code, text } = await this.#send({ method: "PUT", target, headers, body });
       metrics.count("renew");
       if (status === 200) return this.#renewed(parseObject(text), sentMs, entry);
+      // The server has renewed the lease before the other system failed.
+      if (code === "external_error") entry.endMs = Math.max(entry.endMs, clock.wallMs() + RETRY_MS);
       if (status >= 500 || status === 429) throw new Error(`the cluster answered ${status}`);
       logger.info("a cached credential has ended", { path, status });
       this.#evict((one) => one === entry);

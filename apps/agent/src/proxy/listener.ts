@@ -1,13 +1,15 @@
 /** One `listener` block: a TCP port or a Unix socket, with or without TLS. */
+
 import { once } from "node:events";
-import { chmodSync, chownSync, lstatSync, readFileSync, rmSync } from "node:fs";
+import { lstatSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createTlsServer, Server as TlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import type { SecureContextOptions } from "node:tls";
 import { ClientAuthorities, dateProblem, lostNames, renewalProblem } from "@strongroom/network/listener-tls";
 import { MethodShim } from "@strongroom/network/method-shim";
-import { asError, present } from "@strongroom/runtime";
+import { asError, decodeTextLoosely, present } from "@strongroom/runtime";
+import { createSocket, requireUnix } from "@strongroom/runtime/system";
 import type { ListenerConfig, ListenerTls, SocketFile } from "../config/proxy-config.ts";
 import { AgentError } from "../errors.ts";
 import { idOf } from "../host/owners.ts";
@@ -125,16 +127,11 @@ export class Listener {
   }
 
   async #openSocket({ path, mode, user, group }: SocketFile): Promise<string> {
-    const [uid = -1, gid = -1] = [idOf("passwd", user), idOf("group", group)];
+    requireUnix("A Unix socket", "Use a listener of the type tcp.");
+    const rights = { mode, uid: idOf("passwd", user), gid: idOf("group", group) };
     // An agent that was killed leaves its socket behind.
     if (lstatSync(path, { throwIfNoEntry: false })?.isSocket() === true) rmSync(path);
-    // No other user may connect before the mode is set.
-    const mask = mode === undefined ? undefined : process.umask(0o177);
-    this.#server.listen({ path });
-    if (mask !== undefined) process.umask(mask);
-    await once(this.#server, "listening");
-    if (uid >= 0 || gid >= 0) chownSync(path, uid, gid);
-    if (mode !== undefined) chmodSync(path, mode);
+    await createSocket(path, rights, () => once(this.#server.listen({ path }), "listening"));
     return `unix://${path}`;
   }
 
@@ -184,12 +181,12 @@ function createNodeServer(
 
 function contextOf(tls: ListenerTls): TlsContext {
   const { certFile, keyFile, clientCaFile, minVersion, maxVersion, ciphers } = tls;
-  const ca = clientCaFile === undefined ? undefined : readFileSync(clientCaFile, "utf8");
+  const ca = clientCaFile === undefined ? undefined : decodeTextLoosely(readFileSync(clientCaFile));
   // An empty text would select the system's authorities.
   if (tls.requiresClientCert && ca === "") throw new AgentError(`${clientCaFile} holds no certificate`);
   return {
-    cert: readFileSync(certFile, "utf8"),
-    key: readFileSync(keyFile, "utf8"),
+    cert: decodeTextLoosely(readFileSync(certFile)),
+    key: decodeTextLoosely(readFileSync(keyFile)),
     ca,
     minVersion,
     maxVersion,

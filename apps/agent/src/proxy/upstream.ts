@@ -19,14 +19,14 @@ export interface Forwarded {
   readonly body: Uint8Array | undefined;
 }
 
-/** With other nodes to try, a read or a handshake waits this long for one that is silent. */
+/** With other nodes to try, a read or a handshake waits this long by default for one that is silent. */
 const SILENCE_MS = 10_000;
 
 export class Upstream {
   readonly #caller: HttpCaller;
   readonly #silenceMs: number | undefined;
 
-  constructor({ addresses, retries }: ClusterConfig, tls: () => ClientTls, parts: Parts) {
+  constructor({ addresses, retries, timeoutMs = SILENCE_MS }: ClusterConfig, tls: () => ClientTls, parts: Parts) {
     const http = (): Pick<HttpClient, "send" | "open" | "close"> => {
       const client = new HttpClient({ proxyFor: parts.proxy && (() => parts.proxy) });
       return {
@@ -39,7 +39,7 @@ export class Upstream {
     const limits = { maxTries, deadlineMs: Number.POSITIVE_INFINITY, retryAfterMsMax: SILENCE_MS };
     const backoff = { firstDelayMs: 50, maxDelayMs: 1000 };
     this.#caller = new HttpCaller({ addresses, tls, inOrder: true, backoff, ...limits }, { ...parts, http });
-    this.#silenceMs = addresses.length > 1 ? SILENCE_MS : undefined;
+    this.#silenceMs = addresses.length > 1 ? timeoutMs : undefined;
   }
 
   /** Throws `CallError` if no node answers. */

@@ -2,10 +2,12 @@
  * The templates whose files have changed since their command or signal last succeeded. An empty marker lies beside each such
  * file, from before the change, so that the reaction survives any end of the agent.
  */
+
 import { existsSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { asError, type Logger } from "@strongroom/runtime";
 import { replaceFile } from "@strongroom/runtime/files";
+import { MODE } from "@strongroom/runtime/system";
 import type { SavedText } from "../host/persistent-cache.ts";
 
 export class OwedReactions {
@@ -34,7 +36,7 @@ export class OwedReactions {
   /** Notes that a file of the template is about to change. Throws errors of the file system. */
   add(name: string, path: string): void {
     const marker = markerOf(path);
-    replaceFile(marker, "", 0o600, { flush: true });
+    replaceFile(marker, "", MODE.private, { flush: true });
     this.#note(name, marker);
   }
 

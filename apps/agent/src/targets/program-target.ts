@@ -1,10 +1,12 @@
 /** Runs the program of `exec` with the variables of `env_template` and `env_folders`, and restarts it when they change. */
+
 import { closeSync, openSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { type Origin, parseObject, type Reader, readFolder } from "@strongroom/delivery";
 import { fitsVariable, Program } from "@strongroom/delivery/host";
 import { asError } from "@strongroom/runtime";
-import { folderVariables, loadsCode } from "@strongroom/runtime/env-file";
+import { folderVariables } from "@strongroom/runtime/env-file";
+import { loadsCodeHere, MODE, mergeEnvironments, variableKey } from "@strongroom/runtime/system";
 import type { ExecConfig, TemplateSource } from "../config/template-config.ts";
 import { AgentError } from "../errors.ts";
 import type { SavedText } from "../host/persistent-cache.ts";
@@ -81,7 +83,7 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
     for (const source of this.#sources) rendered.set(source.name, await this.#parts.templates.render(source, reader));
     for (const [name, value] of await this.#folderVariables(reader)) {
       if (rendered.has(name)) continue;
-      if (loadsCode(name, value)) {
+      if (loadsCodeHere(name, value)) {
         throw new AgentError(
           `a secret in env_folders sets ${name}, which can change the program that runs. Remove it, or set it with env_template`,
         );
@@ -96,7 +98,7 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
     const secrets = await Promise.all(envFolders.map((folder) => readFolder(reader, folder)));
     const empty = envFolders.find((_, i) => secrets[i]?.length === 0);
     if (empty !== undefined) throw new AgentError(`the folder ${empty} has no secrets`);
-    return folderVariables(secrets.flat());
+    return folderVariables(secrets.flat(), { keyOf: variableKey });
   }
 
   protected override plan(rendered: ReadonlyMap<string, Rendered>): Plan {
@@ -137,11 +139,11 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
     const { command, stdoutFile, stderrFile } = this.#config;
     const { environment, timers, onEnd } = this.#parts;
     const outputs = [stdoutFile, stderrFile].map((path) =>
-      path === undefined ? "inherit" : openSync(path, "a", 0o640),
+      path === undefined ? "inherit" : openSync(path, "a", MODE.group),
     );
     const program = new Program(
       command,
-      { env: { ...environment, ...variables }, stdio: ["inherit", ...outputs] },
+      { env: mergeEnvironments(environment, variables), stdio: ["inherit", ...outputs] },
       timers,
     );
     for (const output of outputs) if (output !== "inherit") closeSync(output);

@@ -1,7 +1,9 @@
 /** Runs the commands, and sends the signals and requests, that follow changed files. Equal ones of one moment run once. */
+
 import { readFileSync } from "node:fs";
 import { Program } from "@strongroom/delivery/host";
 import { asError, type Cancel } from "@strongroom/runtime";
+import { sendSignal } from "@strongroom/runtime/system";
 import type { Reaction } from "../config/template-config.ts";
 import { AgentError } from "../errors.ts";
 import { exitOf } from "../host/program-exit.ts";
@@ -126,7 +128,7 @@ function signalByFile(pidFile: string, signal: NodeJS.Signals): void {
     const text = readFileSync(pidFile, "latin1").trim();
     // To kill(2), 0 and negative numbers mean whole groups.
     if (!/^[1-9]\d{0,8}$/.test(text)) throw new Error("it holds no process id");
-    process.kill(Number(text), signal);
+    sendSignal(Number(text), signal);
   } catch (cause) {
     const { code, message }: NodeJS.ErrnoException = asError(cause);
     if (code === "ENOENT" || code === "ESRCH") return;

@@ -1,9 +1,10 @@
 /** Tells an application of a changed file without a shell: by a signal to a named process, or by an HTTP request. */
-import { readdirSync, readFileSync } from "node:fs";
-import { basename } from "node:path";
+
 import { describeNetworkFailure, networkFailureOf } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
 import { asError, type Timers } from "@strongroom/runtime";
+import { sendSignal } from "@strongroom/runtime/system";
+import { processesNamed } from "@strongroom/runtime/system/programs";
 import type { HttpReaction } from "../config/template-config.ts";
 import { AgentError } from "../errors.ts";
 
@@ -23,7 +24,7 @@ export function signalByName(name: string, signal: NodeJS.Signals): boolean {
   const parents = processesNamed(name);
   for (const [pid, parent] of parents) {
     try {
-      if (!parents.has(parent)) process.kill(pid, signal);
+      if (!parents.has(parent)) sendSignal(pid, signal);
     } catch (cause) {
       const { code }: NodeJS.ErrnoException = asError(cause);
       if (code === "ESRCH") continue;
@@ -56,25 +57,4 @@ export async function requestReload(
     http.close();
   }
   if (status < 200 || status >= 300) throw new AgentError(`the reload at ${new URL(url).origin} answered ${status}`);
-}
-
-/** Returns the parent of each other process whose name or program is `name`, by their ids. */
-function processesNamed(name: string): Map<number, number> {
-  const ids = readdirSync("/proc")
-    .map(Number)
-    .filter((pid) => pid > 0 && pid !== process.pid);
-  const found = new Map<number, number>();
-  for (const pid of ids) {
-    try {
-      // The line is `PID (NAME) STATE PARENT …`, and Linux cuts that name to 15 bytes.
-      const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-      const end = stat.lastIndexOf(")");
-      const [program = ""] = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0", 1);
-      const names = [stat.slice(stat.indexOf("(") + 1, end), basename(program)];
-      if (names.includes(name)) found.set(pid, Number(stat.slice(end).split(" ")[2]));
-    } catch {
-      // The process has ended meanwhile.
-    }
-  }
-  return found;
 }

@@ -1,7 +1,7 @@
 /** The compiled templates of a configuration. */
 import { readFileSync } from "node:fs";
 import type { Reader } from "@strongroom/delivery";
-import { asError, present } from "@strongroom/runtime";
+import { asError, asUtf8, present } from "@strongroom/runtime";
 import { TemplateError, textOf } from "@strongroom/template";
 import type { TemplateConfig, TemplateSource } from "../config/template-config.ts";
 import { AgentError, orFail } from "../errors.ts";
@@ -72,7 +72,7 @@ export class TemplateSet {
 function compile(config: TemplateSource | TemplateConfig): AgentTemplate {
   const { text, name } = config;
   return orFail(`the template for ${name} cannot be used`, () => {
-    const source = "file" in text ? textOf(readFileSync(text.file)) : text.contents;
+    const source = "file" in text ? textOf(asUtf8(readFileSync(text.file))) : text.contents;
     return compileTemplate({ ...config, source, name: "file" in text ? text.file : name });
   });
 }

@@ -2,6 +2,7 @@ import { accessSync, constants, existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { DAY_MS, VERSION } from "@strongroom/runtime";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
+import { onSignals } from "@strongroom/runtime/system";
 import { writeArchive, writeFolder } from "../debug/bundle-file.ts";
 import { type Collected, type CollectOptions, Collector, TARGETS, type Target } from "../debug/collector.ts";
 import { REDACTIONS } from "../debug/redact.ts";
@@ -101,11 +102,14 @@ async function collectFor(
   const period = new AbortController();
   const end = (): void => period.abort();
   const cancel = nodeTimers.after(durationMs, end);
-  process.once("SIGINT", end);
+  const interrupt = onSignals(["SIGINT"], () => {
+    interrupt[Symbol.dispose]();
+    end();
+  });
   try {
     return await new Collector(connection, { ...options, signal: period.signal }).collect();
   } finally {
     cancel();
-    process.off("SIGINT", end);
+    interrupt[Symbol.dispose]();
   }
 }

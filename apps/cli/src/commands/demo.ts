@@ -3,12 +3,12 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { asError } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
+import { isIgnored, onSignals, requireLinux } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../command.ts";
 import { LocalCluster } from "../demo/local-cluster.ts";
 import { setUp } from "../demo/setup.ts";
 import { tour } from "../demo/tour.ts";
 import { EXIT, LocalError } from "../errors.ts";
-import { isIgnored } from "../ignored-signals.ts";
 import type { Context } from "../input/context.ts";
 import { table } from "../output/output.ts";
 import { Steps } from "../output/steps.ts";
@@ -49,6 +49,7 @@ Show how the cluster survives the loss of its leader, then exit:
     },
   },
   async run(context, { flags }) {
+    requireLinux("The demo cluster", "Use strongroom server -dev.");
     const startMs = nodeClock.monotonicMs();
     const nodes = flags.nodes ?? DEFAULT_NODES;
     if (flags.tour && nodes < 3) throw new LocalError("The tour kills a node, so it needs at least 3 nodes.");
@@ -138,12 +139,14 @@ const SAME_SIGNAL_MS = 500;
 /** Turns the first signal into an exception in the code that waits; a second signal exits at once. */
 class Interruption {
   readonly #interrupted: PromiseWithResolvers<never> = Promise.withResolvers();
+  readonly #handler: Disposable;
   #firstMs: number | undefined;
 
   constructor() {
     // Avoids an unhandled rejection while no code waits.
     this.#interrupted.promise.catch(() => undefined);
-    for (const signal of SIGNALS) if (signal !== "SIGHUP" || !isIgnored(signal)) process.on(signal, this.#onSignal);
+    const signals = SIGNALS.filter((signal) => signal !== "SIGHUP" || !isIgnored(signal));
+    this.#handler = onSignals(signals, this.#onSignal);
   }
 
   async race<T>(work: Promise<T>): Promise<T> {
@@ -151,7 +154,7 @@ class Interruption {
   }
 
   stop(): void {
-    for (const signal of SIGNALS) process.off(signal, this.#onSignal);
+    this.#handler[Symbol.dispose]();
   }
 
   readonly #onSignal = (): void => {

@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { renderOnce, writeOutput } from "@strongroom/agent";
 import { auth } from "@strongroom/delivery";
 import { StrongroomError } from "@strongroom/runtime";
+import { requireUnix } from "@strongroom/runtime/system";
 import { attempt, EXIT, LocalError, RemoteError } from "../errors.ts";
 import { commandError, openDelivery } from "../run/open-delivery.ts";
 import { type Command, defineApiCommand } from "./common/api-command.ts";
@@ -32,6 +33,7 @@ Credentials that the template requests are real, also with -dry-run. Their lease
     const { out, perms = "0600", "dry-run": isDry } = flags;
     if (!/^0?[0-7]{3}$/.test(perms)) throw new LocalError(`Invalid -perms "${perms}": give a mode such as 0640.`);
     if (out === undefined && flags.perms !== undefined) throw new LocalError("-perms needs -out=FILE.");
+    if (flags.perms !== undefined) requireUnix("-perms", "Only you can read the file there.");
     const settings = {
       source:
         file === "-" ? await terminal.readInput() : attempt("Cannot read the template", () => readFileSync(file), "."),

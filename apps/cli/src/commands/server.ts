@@ -1,3 +1,4 @@
+import { requireLinux } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../command.ts";
 import { fromEnvironment } from "../input/environment.ts";
 import { unsupported } from "../input/flags.ts";
@@ -82,6 +83,8 @@ VAULT_API_ADDR, VAULT_CLUSTER_ADDR, VAULT_RAFT_PATH and VAULT_RAFT_NODE_ID take 
     "log-level": LOG_FLAGS["log-level"],
   },
   async run({ terminal, environment }, { flags }) {
+    const dev = flags.dev || flags["dev-tls"];
+    if (!dev) requireLinux("A server with -config", "Use strongroom server -dev to try Strongroom here.");
     // Loading the server takes a while on a busy machine.
     terminal.out("==> Strongroom server is starting\n");
     const { runServer } = await import("@strongroom/server");
@@ -90,7 +93,7 @@ VAULT_API_ADDR, VAULT_CLUSTER_ADDR, VAULT_RAFT_PATH and VAULT_RAFT_NODE_ID take 
     return runServer({
       configFiles: flags.config,
       joinToken: flags.join || fromEnvironment(environment, "JOIN_TOKEN"),
-      dev: flags.dev || flags["dev-tls"],
+      dev,
       devTls: flags["dev-tls"],
       devTlsCertDir: flags["dev-tls-cert-dir"],
       devClusterJson: flags["dev-cluster-json"],

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { parseDuration } from "@strongroom/runtime";
+import { requireLinux } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../command.ts";
 import { LocalError } from "../errors.ts";
 import { CONNECTION_FLAGS } from "../http/connection.ts";
@@ -85,6 +86,7 @@ At a terminal it asks for the settings that you did not give as options. Without
     "ca-cert": CONNECTION_FLAGS["ca-cert"],
   },
   async run(context, { flags }) {
+    requireLinux("strongroom setup", "Use strongroom server -dev to try Strongroom here.");
     const { terminal, environment } = context;
     const { nodes = FOUNDING_FLAGS.nodes.default, "join-ttl": joinTtl } = flags;
     if (nodes < 1 || nodes > NODES_MAX) throw new LocalError(`-nodes must be from 1 to ${NODES_MAX}.`);

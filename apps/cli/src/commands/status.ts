@@ -143,5 +143,7 @@ async function faultOf(api: ServerApi): Promise<string | undefined> {
   if (health?.["removed_from_cluster"] === true) return "This node was removed from the cluster.";
   if (health?.["ha_connection_healthy"] === false)
     return `This node ${health["data_damaged"] === true ? "has damaged data" : "has no contact to a leader"}, so it serves no requests.`;
+  if (health?.["audit_unavailable"] === true)
+    return "This node cannot write its audit records, so it serves no requests.";
   return undefined;
 }

@@ -1,8 +1,10 @@
 /** Writes a support bundle, as an archive or a folder that only its owner can read. Nothing is overwritten. */
-import { mkdirSync, writeFileSync } from "node:fs";
+
+import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { utf8 } from "@strongroom/runtime";
+import { createPrivateDirectory, MODE, writePrivateFile } from "@strongroom/runtime/system";
 import { encodeTarHeader, TAR_BLOCK_BYTES, tarPadding } from "@strongroom/runtime/tar";
 
 const ARCHIVE_FOLDER = "strongroom-debug";
@@ -14,13 +16,13 @@ export function writeArchive(path: string, files: ReadonlyMap<string, string>, n
     return [header, content, new Uint8Array(tarPadding(content.length))];
   });
   const archive = gzipSync(Buffer.concat([...blocks, new Uint8Array(2 * TAR_BLOCK_BYTES)]));
-  writeFileSync(path, archive, { mode: 0o600, flag: "wx" });
+  writePrivateFile(path, archive);
 }
 
 export function writeFolder(path: string, files: ReadonlyMap<string, string>): void {
-  mkdirSync(path, { mode: 0o700 });
+  createPrivateDirectory(path);
   for (const [name, text] of files) {
-    mkdirSync(dirname(join(path, name)), { recursive: true, mode: 0o700 });
-    writeFileSync(join(path, name), text, { mode: 0o600 });
+    mkdirSync(dirname(join(path, name)), { recursive: true, mode: MODE.privateScript });
+    writePrivateFile(join(path, name), text);
   }
 }

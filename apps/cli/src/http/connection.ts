@@ -323,7 +323,8 @@ function parseAddress(text: string): URL {
 }
 
 /** Returns milliseconds; 0, no limit, for a time that exceeds Node's timers. */
-function parseTimeout({ name, value }: Variable): number {
+/** Returns 0 for no limit. Throws `LocalError`. */
+export function parseTimeout({ name, value }: Variable): number {
   const ms = parseDurationMs(value);
   if (ms === undefined || ms < 0) {
     throw new LocalError(`Invalid ${name} "${value}": give a number of seconds, or a duration such as 2m.`);

@@ -7,6 +7,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { decodeText, orUndefined } from "@strongroom/runtime";
 import { replaceFile, writeTarget } from "@strongroom/runtime/files";
+import { MODE } from "@strongroom/runtime/system";
 import { attempt } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 import { fromEnvironment } from "../input/environment.ts";
@@ -28,7 +29,7 @@ export function storeToken(environment: Context["environment"], token: string): 
   const file = fileOf(environment);
   const store = (): void => {
     const { kind, path } = writeTarget(file);
-    if (kind === "file") replaceFile(path, token, 0o600);
+    if (kind === "file") replaceFile(path, token, MODE.private);
     else writeFileSync(path, token, { flag: "r+" });
   };
   attempt(`Cannot store the token in ${file}`, store, ". Use -no-store and VAULT_TOKEN.");

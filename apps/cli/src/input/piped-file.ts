@@ -1,9 +1,8 @@
 /** Lets a command read a pipe more than once. */
-import { randomUUID } from "node:crypto";
-import { closeSync, createReadStream, openSync, statSync, unlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+
+import { closeSync, createReadStream, statSync, writeFileSync } from "node:fs";
 import { asError, orUndefined } from "@strongroom/runtime";
+import { STANDARD_INPUT_PATH } from "@strongroom/runtime/system";
 import { LocalError } from "../errors.ts";
 import type { Terminal } from "./terminal.ts";
 
@@ -17,39 +16,29 @@ export function isPiped(place: string): boolean {
 /** Returns the bytes of standard input for `-`, and otherwise those of the path. Throws `LocalError` for a terminal. */
 export function bytesAt(terminal: Terminal, place: string): AsyncIterable<Uint8Array> {
   // Standard input may be a socket, which cannot be opened by its path.
-  if (place !== "-" && place !== "/dev/stdin") return createReadStream(place);
+  if (place !== "-" && place !== STANDARD_INPUT_PATH) return createReadStream(place);
   if (terminal.inputIsTerminal === true)
     throw new LocalError("Standard input is a terminal. Redirect it, or give a file.");
   return terminal.inputBytes();
 }
 
 /**
- * Returns `place`, or for a pipe the path of a copy. The copy has no name, so it ends with the process. It lies in the first of
- * `folders` that can be written, or else in the temporary directory. Throws `LocalError`.
+ * Returns `place`, or for a pipe the path of a copy that ends with the process. `folders` are the preferred places for it.
+ * Throws `LocalError`.
  */
 export async function rereadable(terminal: Terminal, place: string, folders: readonly string[] = []): Promise<string> {
   if (!isPiped(place)) return place;
   const bytes = bytesAt(terminal, place);
+  const { scratchFile } = await import("@strongroom/runtime/system/programs");
   let copy: number | undefined;
   try {
-    copy = namelessFile(folders);
+    const { descriptor, path } = scratchFile(folders);
+    copy = descriptor;
     for await (const piece of bytes) writeFileSync(copy, piece);
-    return `/proc/self/fd/${copy}`;
+    return path;
   } catch (cause) {
     if (copy !== undefined) closeSync(copy);
     const advice = "TMPDIR names the folder for it.";
     throw new LocalError(`Cannot keep a copy of the pipe ${place}: ${asError(cause).message}. ${advice}`, { cause });
-  }
-}
-
-function namelessFile([folder, ...others]: readonly string[]): number {
-  const path = join(folder ?? tmpdir(), `.strongroom-${randomUUID()}`);
-  try {
-    const file = openSync(path, "wx", 0o600);
-    unlinkSync(path);
-    return file;
-  } catch (error) {
-    if (folder === undefined) throw error;
-    return namelessFile(others);
   }
 }

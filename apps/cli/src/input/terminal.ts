@@ -4,6 +4,7 @@ import { fstatSync } from "node:fs";
 import type { Readable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
 import type { ReadStream } from "node:tty";
+import { untilEndOfInput } from "@strongroom/runtime/system";
 import { LocalError } from "../errors.ts";
 import { TypedLine } from "./typed-line.ts";
 
@@ -50,11 +51,11 @@ export function processTerminal(): Terminal {
     get ask() {
       return process.stdin.isTTY ? askVisibly : undefined;
     },
-    inputBytes: () => process.stdin,
+    inputBytes: () => untilEndOfInput(process.stdin),
     async readInput() {
-      const chunks: Buffer[] = [];
+      const chunks: Uint8Array[] = [];
       let length = 0;
-      for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
+      for await (const chunk of untilEndOfInput(process.stdin)) {
         length += chunk.length;
         if (length > INPUT_BYTES_MAX) throw new LocalError("Standard input is larger than 32 MiB.");
         chunks.push(chunk);
@@ -83,14 +84,18 @@ async function askVisibly(question: string): Promise<string | undefined> {
   return line;
 }
 
-/** Reads one line, and leaves the rest of the input for the next prompt. Returns undefined at the end of the input. */
+/**
+ * Reads one line, and leaves the rest of the input for the next prompt. Returns undefined at the end of the input.
+ * PowerShell may begin the line with a byte order mark.
+ */
 export function nextLine(input: Readable): Promise<string | undefined> {
   if (input.readableEnded) return Promise.resolve(undefined);
   const chunks: Buffer[] = [];
   return new Promise((resolve, reject) => {
     const finish = (): void => {
       input.off("data", onData).off("end", finish).off("error", reject).pause();
-      resolve(chunks.length === 0 ? undefined : Buffer.concat(chunks).toString().replace(/\r$/, ""));
+      const line = Buffer.concat(chunks).toString();
+      resolve(chunks.length === 0 ? undefined : line.replaceAll(/^\uFEFF|\r$/g, ""));
     };
     const onData = (chunk: Buffer): void => {
       const end = chunk.indexOf("\n");

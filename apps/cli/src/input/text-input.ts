@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { decodeText } from "@strongroom/runtime";
+import { END_OF_INPUT_KEYS } from "@strongroom/runtime/system";
 import { attempt, LocalError } from "../errors.ts";
 import type { Context } from "./context.ts";
 
@@ -19,7 +20,9 @@ export function readPem(path: string, what: string): string {
 
 /** Reads a document from standard input, up to its end. Throws `LocalError`. */
 export async function readInputText({ terminal }: Context, what: string, advice?: string): Promise<string> {
-  if (terminal.inputIsTerminal === true) terminal.error(`Enter ${what}, and end with Ctrl-D. The text is shown.\n`);
+  if (terminal.inputIsTerminal === true) {
+    terminal.error(`Enter ${what}, and end with ${END_OF_INPUT_KEYS}. The text is shown.\n`);
+  }
   return textOf(await terminal.readInput(), `${what} from standard input`, advice);
 }
 

@@ -6,7 +6,7 @@ type Variables = Readonly<Record<string, string>>;
 export const CONNECTION_VARIABLES: Variables = {
   VAULT_TOKEN: "Token (default: the one that `login` stored in ~/.vault-token).",
   VAULT_CLIENT_TIMEOUT:
-    "Time to wait for a response, in seconds or as a duration such as 2m; 0 for no limit (default 60s).",
+    "Time to wait for a response, in seconds or as a duration such as 2m; 0 for no limit (default 60s, and 10s in the agent). The agent and `run` add the time that a healthy node needs for a credential.",
   VAULT_MAX_RETRIES:
     "Number of retries of a failed request at each address (default 0). A read is retried if it may succeed later, a write only if it cannot take effect twice.",
   VAULT_PROXY_ADDR: "Proxy for all requests.",

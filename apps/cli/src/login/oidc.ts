@@ -1,12 +1,13 @@
 /** Logs in at an OIDC provider in the browser. The arguments are those of Vault's and OpenBao's tools. */
+
 import { randomBytes } from "node:crypto";
+import { openBrowser } from "@strongroom/runtime/system/programs";
 import { LocalError, RemoteError } from "../errors.ts";
 import type { ApiBody, ServerApi } from "../http/server-api.ts";
 import type { Context } from "../input/context.ts";
 import { dataMembers } from "../input/data-arguments.ts";
 import { display } from "../output/output.ts";
 import { pause } from "../wait.ts";
-import { openBrowser } from "./browser.ts";
 import { CallbackListener } from "./callback-listener.ts";
 import type { LoginMethod } from "./login-method.ts";
 

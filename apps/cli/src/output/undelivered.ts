@@ -1,18 +1,19 @@
 /** Saves output that cannot be delivered in a private file. Standard error often goes to a log, so it gets only the path. */
+
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { asError } from "@strongroom/runtime";
+import { MODE, temporaryDirectory } from "@strongroom/runtime/system";
 import { UndeliveredError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
-import { privateDirectory } from "./private-directory.ts";
 
 export async function savingUndelivered(context: Context, run: (context: Context) => Promise<number>): Promise<number> {
   const { terminal, environment } = context;
   let file: string | undefined;
   const save = (text: string): string => {
     try {
-      file ??= join(privateDirectory(environment, "strongroom-undelivered-", { inMemory: true }), "output");
-      appendFileSync(file, text, { mode: 0o600 });
+      file ??= join(temporaryDirectory("strongroom-undelivered-", { inMemory: environment }), "output");
+      appendFileSync(file, text, { mode: MODE.private });
       return `The server may not repeat its response. It is saved in ${file}, which you must delete after use.`;
     } catch (error) {
       return `The response could not be saved: ${asError(error).message}`;

@@ -1,11 +1,10 @@
 /** Lets pods join the cluster and leave it. Each step looks at the members first, so it can be repeated. */
+
 import { isReady, type Release } from "@strongroom/kubernetes/release";
+import { onInterrupt } from "@strongroom/runtime/system";
 import { LocalError } from "../errors.ts";
-import { isIgnored } from "../ignored-signals.ts";
 import { type Caller, joinToken, read, write } from "../setup/cluster-calls.ts";
 import type { PodCluster } from "./pod-cluster.ts";
-
-const INTERRUPTS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /** The capabilities that each path below `sys/storage/raft/` requires. */
 const CAPABILITIES = {
@@ -170,11 +169,10 @@ export async function joinPods(cluster: PodCluster, pods: readonly string[], api
     if (needsTokens) for (const pod of pods) await release.setJoinToken(pod, null);
   };
   // A token that an interrupted command left behind would unseal a node until it expires.
-  const stop = (signal: NodeJS.Signals): void => {
+  using _interrupt = onInterrupt(() => {
     isStopping = true;
-    void Promise.allSettled([withdraw()]).then(() => process.kill(process.pid, signal));
-  };
-  for (const signal of INTERRUPTS) if (!isIgnored(signal)) process.once(signal, stop);
+    return withdraw();
+  });
   const waiting = new Set(pods);
   try {
     await release.until(async () => {
@@ -191,8 +189,6 @@ export async function joinPods(cluster: PodCluster, pods: readonly string[], api
     // The new claims become owners of the notes.
     await release.setNotes({ "was-ready": "true" });
   } finally {
-    await withdraw().finally(() => {
-      for (const signal of INTERRUPTS) process.off(signal, stop);
-    });
+    await withdraw();
   }
 }

@@ -2,6 +2,7 @@
  * Makes a new cluster of the best survivor, or of a backup, while all servers are stopped. The release's notes say how far it
  * has come, and which pod may start. The others wait in their init container, so a sync or an upgrade starts no server.
  */
+
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -17,6 +18,7 @@ import {
   requirePermissions,
 } from "@strongroom/kubernetes/release";
 import { asError, present } from "@strongroom/runtime";
+import { MODE } from "@strongroom/runtime/system";
 import { LocalError, RemoteError } from "../errors.ts";
 import {
   confirmVoters,
@@ -219,7 +221,7 @@ export class Recovery {
     this.#offline = pods.map((pod) => new OfflinePod(release, pod));
     if (this.#offline.length === 0) throw new LocalError(`No claim is left to work on. ${this.#abortHint()}`);
     await Promise.all(this.#offline.map((pod) => pod.untilHeld()));
-    await mkdir(this.#options.folder, { recursive: true, mode: 0o700 });
+    await mkdir(this.#options.folder, { recursive: true, mode: MODE.privateScript });
   }
 
   async #copyAudit(): Promise<void> {

@@ -7,6 +7,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { CacheFile } from "./cache-file.ts";
 
 const VARIABLES = new Map([["PASSWORD", "hunter2 ä\n"]]);
+const VALUES = { variables: VARIABLES, bySource: new Map() };
 
 function saved() {
   const directory = mkdtempSync(join(tmpdir(), "strongroom-cache-test-"));
@@ -15,7 +16,7 @@ function saved() {
   const parts = { clock: new VirtualTime(), entropy: new SeededRandom(1) };
   const open = (options = {}) =>
     new CacheFile({ path, key: "key", scopes: ["scope"], maxAgeMs: 1000, ...options }, parts);
-  open().save(VARIABLES);
+  open().save(VALUES);
   const sealed = Buffer.from(readFileSync(path, "latin1").split(" ")[2] ?? "", "base64");
   return { path, open, sealed, clock: parts.clock };
 }
@@ -57,7 +58,7 @@ describe("CacheFile", () => {
   it("does not overwrite another kind of file", () => {
     const { path, open } = saved();
     writeFileSync(path, "notes");
-    expect(() => open().save(VARIABLES)).toThrow("another kind of file");
+    expect(() => open().save(VALUES)).toThrow("another kind of file");
     expect(readFileSync(path, "utf8")).toBe("notes");
   });
 });

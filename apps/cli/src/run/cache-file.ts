@@ -1,11 +1,14 @@
 /** The encrypted file from which `run` starts while the cluster is unavailable. See docs/formats/run-cache.md. */
+
 import { scryptSync } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";
 import { type CacheKey, decryptCache, encryptCache } from "@strongroom/delivery/host";
 import { type Clock, type Entropy, present } from "@strongroom/runtime";
+import { variableText } from "@strongroom/runtime/env-file";
 import { replaceFile, writeTarget } from "@strongroom/runtime/files";
+import { MODE } from "@strongroom/runtime/system";
 import { attempt } from "../errors.ts";
-import type { Variables } from "./sources.ts";
+import type { SourceValue, Values } from "./source-values.ts";
 
 interface CacheOptions {
   readonly path: string;
@@ -18,6 +21,8 @@ interface CacheOptions {
 interface Contents {
   readonly saved_ms: number;
   readonly variables: readonly (readonly [string, string])[];
+  /** Missing in a file of release 0.6.0 or earlier. */
+  readonly sources?: readonly (readonly [string, SourceValue])[];
 }
 
 const MAGIC = "strongroom-run-cache";
@@ -34,22 +39,23 @@ export class CacheFile {
   }
 
   /** Replaces the file atomically. Throws `LocalError`. */
-  save(variables: Variables): void {
-    const contents: Contents = { saved_ms: this.#parts.clock.wallMs(), variables: [...variables] };
+  save({ variables, bySource }: Values): void {
+    const sources = Array.from(bySource, ([key, value]) => [key, savedForm(value)] as const);
+    const contents: Contents = { saved_ms: this.#parts.clock.wallMs(), variables: [...variables], sources };
     const scope = present(this.#options.scopes[0], "a connection has an address");
     const sealed = encryptCache(contents, this.#key(scope), this.#parts.entropy);
     const text = `${MAGIC} ${VERSION} ${sealed.toString("base64")}\n`;
-    const write = (): void => replaceFile(this.#find().path, text, 0o600, { flush: true });
+    const write = (): void => replaceFile(this.#find().path, text, MODE.private, { flush: true });
     attempt(`Cannot write the cache ${this.#options.path}`, write, ".");
   }
 
   /** Reads the cached secrets. Throws `LocalError` if the file cannot be used. */
-  load(): { readonly variables: Variables; readonly savedAt: Date } {
+  load(): Values & { readonly savedAt: Date } {
     const read = () => {
-      const { saved_ms: savedMs, variables } = this.#decrypt(this.#find().text);
+      const { saved_ms: savedMs, variables, sources } = this.#decrypt(this.#find().text);
       if (this.#parts.clock.wallMs() - savedMs > this.#options.maxAgeMs)
         throw new Error("it is older than -cache-max-age");
-      return { variables: new Map(variables), savedAt: new Date(savedMs) };
+      return { variables: new Map(variables), bySource: new Map(sources), savedAt: new Date(savedMs) };
     };
     return attempt(`Cannot use the cache ${this.#options.path}`, read, ".");
   }
@@ -92,4 +98,13 @@ export class CacheFile {
     const derive: CacheKey["derive"] = (salt, length) => scryptSync(key, salt, length, { N: 2 ** 14, r: 8, p: 1 });
     return { saltBytes: SALT_BYTES, associated: Buffer.from(scope), derive };
   }
+}
+
+/** Values are saved as text, which keeps the exact digits of numbers. */
+function savedForm({ secrets, reports }: SourceValue): SourceValue {
+  const texts = secrets.map(({ path, data }) => ({
+    path,
+    data: Object.fromEntries(Object.entries(data).map(([key, value]) => [key, variableText(key, value)])),
+  }));
+  return { secrets: texts, reports };
 }

@@ -3,8 +3,9 @@ import { once } from "node:events";
 import { Rollout, type RolloutSettings } from "@strongroom/delivery";
 import { healthProbe } from "@strongroom/delivery/host";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
+import type { Following } from "./run-mode.ts";
 import type { SecretFeed } from "./secret-feed.ts";
-import type { Reaction, Supervisor } from "./supervisor.ts";
+import type { Supervisor } from "./supervisor.ts";
 
 interface RolloutOptions {
   /** The variables of the health command. */
@@ -33,14 +34,16 @@ export function openRollout(
 export function followChanges(
   feed: SecretFeed,
   supervisor: Supervisor,
-  { reaction, stopTimeoutMs }: { readonly reaction: Reaction; readonly stopTimeoutMs: number },
+  { reaction, stopTimeoutMs, keepsFirstValues }: Following,
 ): void {
   const rollout = feed.rollout();
   feed.onChange = async (variables, { superseded: signal, difference }) => {
     if (!supervisor.needs(variables)) return;
     const update = (): Promise<void> => supervisor.update(variables, reaction);
     const validForMs = (): number => feed.validForMs;
-    const change = { name: "program", signal, validForMs, durationMs: stopTimeoutMs, differences: [difference] };
+    // A program that does not get the new versions cannot prove them healthy.
+    const versions = keepsFirstValues ? {} : { differences: [difference] };
+    const change = { name: "program", signal, validForMs, durationMs: stopTimeoutMs, ...versions };
     // Without turns, a value that arrives while the program stops is the one that it starts with.
     await (rollout?.inTurn(change, update) ?? Promise.race([update(), once(signal, "abort")]));
   };

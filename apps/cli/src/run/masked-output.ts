@@ -1,11 +1,10 @@
 /** The standard output and error of a program under `run -mask`. They stay the same across its restarts. */
 import type { StdioOptions } from "node:child_process";
-import { fstatSync } from "node:fs";
 import { MASKED_BYTES_MIN, MaskedValues, Masker } from "@strongroom/leaks/mask";
-import { LocalError } from "../errors.ts";
+import { hasOneOutput } from "@strongroom/runtime/files";
+import { attempt, LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 import { MaskedPipe } from "./masked-pipe.ts";
-import { SecretFiles } from "./secret-files.ts";
 import type { Variables } from "./sources.ts";
 
 export class MaskedOutput {
@@ -19,18 +18,11 @@ export class MaskedOutput {
   /** Throws `LocalError`. */
   constructor(environment: Context["environment"], warn: (text: string) => void) {
     this.#warn = warn;
-    const [out, error] = [fstatSync(1), fstatSync(2)];
     // With one destination, only one pipe keeps the order of the lines.
-    const targets =
-      out.dev === error.dev && out.ino === error.ino ? [process.stdout] : [process.stdout, process.stderr];
-    // Node would give the program sockets, for which a script cannot open /dev/stdout or /dev/stderr.
-    const files = new SecretFiles(environment);
-    try {
-      const paths = targets.map((target) => [files.makePipe(String(target.fd)), target] as const);
-      this.#pipes = paths.map(([path, target]) => new MaskedPipe(path, target, new Masker(this.#values)));
-    } finally {
-      files.remove();
-    }
+    const targets = hasOneOutput() ? [process.stdout] : [process.stdout, process.stderr];
+    this.#pipes = targets.map((target) =>
+      attempt("Cannot create a pipe", () => new MaskedPipe(environment, target, new Masker(this.#values))),
+    );
     this.stdio = ["inherit", this.#pipes[0]?.input, this.#pipes.at(-1)?.input];
   }
 

@@ -60,5 +60,15 @@ export async function commandError(
   const response = { status: reply.status, address: new URL(error.address), refusal: refusalOf(reply), text };
   const gate = "This command cannot ask for an approval. Use: strongroom kv get -approval-reason=TEXT PATH";
   const api = new ServerApi({ ...connection, advice: { ...(connection.advice ?? DEFAULT_ADVICE), gate } });
-  return api.failure({ method, path }, { ...response, json: parseBody(text) });
+  return Object.assign(api.failure({ method, path }, { ...response, json: parseBody(text) }), { cause: error });
+}
+
+/** Like `commandError`, for the error of a login. */
+export async function commandErrorOfLogin(thrown: Error, connection: Connection): Promise<Error> {
+  const error = await commandError(thrown, connection);
+  return error instanceof RemoteError ? cannotLogIn(error, error.status) : error;
+}
+
+export function cannotLogIn({ message, cause }: RemoteError, status: number): RemoteError {
+  return new RemoteError(`Cannot log in: ${message}`, status, { cause });
 }

@@ -1,6 +1,5 @@
-/** The flags of `run`. The functions throw `LocalError` for invalid values. */
+/** The flags of both modes of `run`. The functions throw `LocalError` for invalid values. */
 import { readFileSync } from "node:fs";
-import { type RolloutSettings, rolloutSettingsOf } from "@strongroom/delivery";
 import { DAY_MS, parseDuration } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 import { attempt, LocalError } from "../errors.ts";
@@ -10,7 +9,6 @@ import type { FlagValues } from "../input/flags.ts";
 import { CacheFile } from "./cache-file.ts";
 import { RUN_LOGIN_METHODS } from "./run-login.ts";
 import type { Source } from "./sources.ts";
-import type { Reaction } from "./supervisor.ts";
 
 export const RUN_FLAGS = {
   "env-file": {
@@ -37,44 +35,11 @@ export const RUN_FLAGS = {
     value: "KEY=VALUE",
     help: "Argument of the login, such as role=NAME or secret_id=@FILE. Can be repeated.",
   },
-  "on-change": {
-    kind: "string",
-    value: "ACTION",
-    values: ["restart", "SIGHUP", "SIGUSR1", "SIGUSR2", "SIGINT", "SIGQUIT", "SIGTERM"],
-    help: "Reaction to a changed secret: restart, or a signal such as SIGHUP. Only -files gives new values to a command that keeps running.",
-  },
-  "stop-timeout": {
+  "start-timeout": {
     kind: "string",
     value: "DURATION",
-    default: "10s",
-    help: "Time between SIGTERM and SIGKILL in a restart.",
+    help: "Time for which the start waits for a cluster that is unavailable, before it fails or uses the cache. Default: none.",
   },
-  group: { kind: "string", value: "NAME", help: "React in turn with the other instances of this group." },
-  "max-unavailable": {
-    kind: "integer",
-    value: "COUNT",
-    help: "Instances of the group that may restart at the same time.",
-    default: 1,
-  },
-  "health-url": { kind: "string", value: "URL", help: "URL that answers with 2xx while this instance is healthy." },
-  "health-command": {
-    kind: "string",
-    value: "COMMAND",
-    help: "Shell command that exits with 0 while this instance is healthy.",
-  },
-  "min-healthy-time": {
-    kind: "string",
-    value: "DURATION",
-    default: "5s",
-    help: "Time for which this instance must stay healthy before the next one begins.",
-  },
-  "health-timeout": {
-    kind: "string",
-    value: "DURATION",
-    default: "2m",
-    help: "Time after which an instance that is not healthy stops the rollout.",
-  },
-  splay: { kind: "string", value: "DURATION", help: "Longest random delay before a reaction. Default: none." },
   cache: { kind: "string", value: "FILE", help: "Encrypted copy of the secrets, used if the cluster is unavailable." },
   "cache-key-file": {
     kind: "string",
@@ -92,48 +57,8 @@ type RunFlags = FlagValues<typeof RUN_FLAGS>;
 
 const KEY_BYTES_MIN = 16;
 
-export function reactionFrom({ "on-change": given }: RunFlags): Reaction | undefined {
-  if (given === undefined) return undefined;
-  const { values } = RUN_FLAGS["on-change"];
-  const reaction = values.find((value) => value === given || value === `SIG${given}`);
-  if (reaction === undefined) throw new LocalError(`Invalid -on-change "${given}": use one of ${values.join(", ")}.`);
-  return reaction;
-}
-
-export function stopTimeoutFrom({ "stop-timeout": given, "on-change": reaction }: RunFlags): number {
-  if (given !== undefined && reaction !== "restart") throw new LocalError("-stop-timeout needs -on-change=restart.");
-  const timeoutMs = durationMs("stop-timeout", given ?? RUN_FLAGS["stop-timeout"].default);
-  if (timeoutMs > DAY_MS) throw new LocalError("-stop-timeout can be at most 24h.");
-  return timeoutMs;
-}
-
-/** Undefined if the program reacts at once. */
-export function rolloutFrom(flags: RunFlags): RolloutSettings | undefined {
-  const duration = (flag: "min-healthy-time" | "health-timeout" | "splay"): number | undefined => {
-    const text = flags[flag];
-    return text === undefined ? undefined : durationFlagMs(flag, text, { minMs: 0, maxMs: DAY_MS });
-  };
-  const { group, "health-command": command } = flags;
-  if (command?.trim() === "") throw new LocalError("-health-command is empty.");
-  const given = {
-    group,
-    max_unavailable: flags["max-unavailable"],
-    health_url: flags["health-url"],
-    health_command: command === undefined ? undefined : ["/bin/sh", "-c", command],
-    min_healthy_time: duration("min-healthy-time"),
-    health_timeout: duration("health-timeout"),
-    splay: duration("splay"),
-  };
-  const settings = rolloutSettingsOf(
-    given,
-    (key) => `-${key.replaceAll("_", "-")}`,
-    (problem) => {
-      throw new LocalError(`Invalid flags: ${problem}.`);
-    },
-  );
-  if (group === undefined && flags.splay === undefined) return undefined;
-  if (flags["on-change"] === undefined) throw new LocalError("-group and -splay need -on-change.");
-  return settings;
+export function startTimeoutFrom({ "start-timeout": given }: RunFlags): number {
+  return given === undefined ? 0 : durationFlagMs("start-timeout", given, { minMs: 0, maxMs: DAY_MS });
 }
 
 export function cacheFrom(flags: RunFlags, connection: Connection, sources: readonly Source[]): CacheFile | undefined {
@@ -151,7 +76,7 @@ export function cacheFrom(flags: RunFlags, connection: Connection, sources: read
   const scopes = addressesOf(connection).map(({ origin }) =>
     JSON.stringify([origin, connection.namespace ?? "", prefix, upper, texts]),
   );
-  const maxAgeMs = maxAge === undefined ? Number.POSITIVE_INFINITY : durationMs("cache-max-age", maxAge);
+  const maxAgeMs = maxAge === undefined ? Number.POSITIVE_INFINITY : wholeSecondsMs("cache-max-age", maxAge);
   return new CacheFile({ path, key, scopes, maxAgeMs }, { clock: nodeClock, entropy: nodeEntropy });
 }
 
@@ -161,7 +86,7 @@ function readKey(file: string): Uint8Array {
   return key;
 }
 
-function durationMs(flag: string, text: string): number {
+export function wholeSecondsMs(flag: string, text: string): number {
   const seconds = parseDuration(text) ?? 0;
   if (seconds < 1)
     throw new LocalError(`Invalid -${flag} "${text}": give a duration of at least 1s, such as 30s or 24h.`);

@@ -1,11 +1,13 @@
 /** Runs a program in place of this one: with its streams, its signals and its exit code. */
+
 import type { StdioOptions } from "node:child_process";
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { exitCodeOf, hasTerminal, ownsTerminal, Program } from "@strongroom/delivery/host";
+import { Program } from "@strongroom/delivery/host";
 import { nodeTimers } from "@strongroom/runtime/node";
+import { exitCodeOf, isIgnored, onSignals, raise, SYSTEM } from "@strongroom/runtime/system";
+import { ignoringSignals, terminalState } from "@strongroom/runtime/system/programs";
 import { LocalError } from "../errors.ts";
-import { ignoringSignals, isIgnored } from "../ignored-signals.ts";
 import type { Context } from "../input/context.ts";
 import { pause } from "../wait.ts";
 
@@ -31,6 +33,8 @@ const REPEATED: ReadonlySet<string> = new Set(["SIGINT", "SIGTERM", "SIGHUP"]);
 const EXIT = { notExecutable: 126, notFound: 127 } as const;
 const SIGNAL_MS = 1000;
 
+const NOT_FOR_CMD =
+  'on Windows its path cannot contain ", ^ or %, and the arguments of a script cannot contain a line break.';
 export const TOO_LONG = "The secrets are too long for the environment. Pass them in files with -files.";
 
 interface RunOptions {
@@ -53,16 +57,15 @@ export async function runProgram(
   const ignoring = ignoringSignals([name, ...args]);
   const program = new Program(ignoring ?? [name, ...args], { env, stdio, keepsTerminal: true }, nodeTimers);
   onStart?.(program);
-  const inForeground = ownsTerminal();
+  const place = terminalState();
   const forward = (signal: NodeJS.Signals): void => {
     // A program that ignores the signal too decides by itself whether to handle it.
     if (ignoring === undefined && isIgnored(signal)) return;
-    if (!inForeground || !FROM_TERMINAL.has(signal)) program.signal(signal);
+    if (place !== "foreground" || !FROM_TERMINAL.has(signal)) program.signal(signal);
   };
-  const forwarded = hasTerminal() ? FORWARDED : [...FORWARDED, ...JOB_CONTROL];
-  for (const signal of forwarded) process.on(signal, forward);
+  const forwarding = onSignals(place === "none" ? [...FORWARDED, ...JOB_CONTROL] : FORWARDED, forward);
   const ended = await program.ended;
-  for (const signal of forwarded) process.off(signal, forward);
+  forwarding[Symbol.dispose]();
   if (typeof ended !== "object") return ended;
   const { errorCode } = ended;
   if (errorCode === "ENOENT" || errorCode === "EACCES") {
@@ -70,6 +73,8 @@ export async function runProgram(
     terminal.error(`Cannot run ${name}: ${isMissing ? "command not found" : "permission denied"}.\n`);
     return isMissing ? EXIT.notFound : EXIT.notExecutable;
   }
+  if (errorCode === "ERR_INVALID_ARG_VALUE" && SYSTEM === "windows")
+    throw new LocalError(`Cannot run ${name}: ${NOT_FOR_CMD}`);
   throw new LocalError(errorCode === "E2BIG" ? TOO_LONG : `Cannot run ${name}: ${errorCode}.`);
 }
 
@@ -85,7 +90,7 @@ function isMissingFromPath(name: string, { PATH }: NodeJS.ProcessEnv): boolean {
  */
 export async function endAs(ended: number | NodeJS.Signals): Promise<number> {
   if (typeof ended === "string" && REPEATED.has(ended)) {
-    process.kill(process.pid, ended);
+    raise(ended);
     await pause(SIGNAL_MS);
   }
   return exitCodeOf(ended);

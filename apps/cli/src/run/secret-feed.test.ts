@@ -42,7 +42,7 @@ async function open() {
     const feed = new SecretFeed({
       connection: connection as Connection,
       login: auth.token(token),
-      sources: [sourceOf(path)],
+      sources: path.split(" ").map(sourceOf),
       names: {},
       follows,
       cache,
@@ -60,15 +60,17 @@ describe("SecretFeed", () => {
   it("passes each new value on, and keeps the last one with a warning when the secret is deleted", async () => {
     const { node, put, warnings, feedOf } = await open();
     const feed = feedOf({ follows: true });
-    const passed: unknown[] = [];
-    feed.onChange = async (variables) => void passed.push(variables.get("password"));
+    const passed = new Set<unknown>();
+    feed.onChange = async (variables) => void passed.add(variables.get("password"));
     expect(feed.hasDelivered).toBe(false);
     expect(await feed.start()).toEqual(new Map([["password", "first"]]));
     await put({ password: "second" });
-    await expect.poll(() => passed).toEqual(["second"]);
+    await expect.poll(() => [...passed]).toEqual(["second"]);
     await node.call("delete", "secret/data/app");
-    await expect.poll(() => warnings).toEqual(["The command keeps its current secrets. No data found at secret/app"]);
-    expect([passed, feed.hasDelivered, feed.validForMs]).toEqual([["second"], true, Number.POSITIVE_INFINITY]);
+    await expect
+      .poll(() => warnings)
+      .toEqual(["The command keeps its values of secret/app. No data found at secret/app"]);
+    expect([[...passed], feed.hasDelivered, feed.validForMs]).toEqual([["second"], true, Number.POSITIVE_INFINITY]);
   });
 
   it("starts from the cache in an outage, and removes the cache once the secret is gone", async () => {
@@ -119,4 +121,45 @@ it("follows the secrets that are added to a folder", async () => {
   };
   await put({ value: "k" }, "API_KEY");
   await expect.poll(() => Object.fromEntries(variables)).toEqual({ password: "first", API_KEY: "k" });
+});
+
+describe("a source that fails", () => {
+  async function follow(path: string, secrets: Readonly<Record<string, object>>) {
+    const world = await open();
+    for (const [name, data] of Object.entries(secrets)) await world.put(data, name);
+    const feed = world.feedOf({ path, follows: true });
+    let variables = await feed.start();
+    feed.onChange = async (next) => {
+      variables = next;
+    };
+    const has = (expected: object) => expect.poll(() => Object.fromEntries(variables)).toEqual(expected);
+    return { ...world, has };
+  }
+
+  it.each([
+    ["loses a key", "db", { user: "v", renamed: "q" }, 'has no key "pw"'],
+    ["has a value that is too long", "db", { user: "v", pw: "x".repeat(200_000) }, "too long"],
+    ["gets a copy of a secret", "one/copy", { A: "a" }, "both set A"],
+    ["gets a variable of another folder", "one/env", { A: "x", B: "x" }, "both set B"],
+    ["gets a variable that loads code", "one/env", { A: "x", LD_PRELOAD: "x" }, "LD_PRELOAD"],
+  ])("keeps all its values when it %s, and stops no other", async (_, name, data, reason) => {
+    const secrets = { db: { user: "u", pw: "p" }, "one/env": { A: "a" }, "two/env": { B: "b" } };
+    const path = "U=secret/db#user P=secret/db#pw secret/one/ secret/two/ secret/app";
+    const { put, has, warnings } = await follow(path, secrets);
+    await put(data, name);
+    await put({ password: "second" });
+    await has({ U: "u", P: "p", A: "a", B: "b", password: "second" });
+    await put({ B: "c" }, "two/env");
+    await has({ U: "u", P: "p", A: "a", B: "c", password: "second" });
+    expect(warnings).toEqual([expect.stringContaining(reason)]);
+  });
+
+  it("does not hold up a variable that moves between two other folders", async () => {
+    const secrets = { "one/env": { A: "a" }, "two/env": { B: "b", C: "c" } };
+    const { node, put, has } = await follow("secret/one/ secret/two/ secret/app", secrets);
+    await node.call("delete", "secret/data/app");
+    await put({ A: "a", C: "moved" }, "one/env");
+    await put({ B: "b" }, "two/env");
+    await has({ A: "a", B: "b", C: "moved", password: "first" });
+  });
 });

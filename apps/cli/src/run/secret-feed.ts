@@ -3,7 +3,7 @@
  * stops the program. The cache covers outages, never refusals.
  */
 
-import { PermissionDeniedError } from "@strongroom/client/http";
+import { isDeepStrictEqual } from "node:util";
 import type {
   CallError,
   Delivery,
@@ -11,19 +11,21 @@ import type {
   DeliveryParts,
   Handover,
   LoginMethod,
+  PartedReader,
   Reader,
   Rollout,
   Subscription,
 } from "@strongroom/delivery";
-import { isRetryable, readFolder, valuesOf } from "@strongroom/delivery";
-import { asError, sleep } from "@strongroom/runtime";
-import type { NamedValues } from "@strongroom/runtime/env-file";
-import { nodeTimers } from "@strongroom/runtime/node";
-import { isTemporary, LocalError, RemoteError } from "../errors.ts";
+import { isRetryable } from "@strongroom/delivery";
+import { asError, type Cancel, formatDuration, sleep } from "@strongroom/runtime";
+import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
+import { isTemporary, RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
 import type { CacheFile } from "./cache-file.ts";
-import { commandError, openDelivery } from "./open-delivery.ts";
-import { isFolder, type Source, type SourceOptions, type Variables, variablesFrom } from "./sources.ts";
+import { cannotLogIn, commandError, commandErrorOfLogin, openDelivery } from "./open-delivery.ts";
+import { isRefusal, readSource } from "./source-reader.ts";
+import { type Renewal, renewValues, type Values } from "./source-values.ts";
+import type { Source, SourceOptions, Variables } from "./sources.ts";
 
 interface FeedOptions extends Pick<DeliveryOptions, "consumer" | "follows" | "overlapMs"> {
   readonly connection: Connection;
@@ -31,6 +33,10 @@ interface FeedOptions extends Pick<DeliveryOptions, "consumer" | "follows" | "ov
   readonly sources: readonly Source[];
   readonly names: SourceOptions;
   readonly cache: CacheFile | undefined;
+  /** The time for which the start is repeated while the cluster is unavailable. Default: none. */
+  readonly startTimeoutMs?: number;
+  /** `onChange` cannot give the program new values, so its reports and credentials stay those of its start. */
+  readonly keepsFirstValues?: boolean;
   /** The program receives the token. */
   readonly sharesToken: boolean;
   readonly openRollout: ((feed: SecretFeed) => Rollout) | undefined;
@@ -42,15 +48,27 @@ interface FeedOptions extends Pick<DeliveryOptions, "consumer" | "follows" | "ov
 const KEEPS_SECRETS = "The command keeps its current secrets. ";
 /** Changes within this time cause one update. */
 const SETTLE_MS = 250;
-/** The secret whose read has failed with an error. */
-const PATHS = new WeakMap<Error, string>();
+/** The pause between two attempts of a start that waits for the cluster. */
+const START_PAUSE_MS = 2000;
 
 export class SecretFeed {
-  /** Receives each later set of values, and resolves when it is in use. If it throws, the program keeps the previous one. */
+  /**
+   * Receives each later set of values, which may equal the previous one, and resolves when it is in use. If it throws, the
+   * program keeps the previous one.
+   */
   onChange: (variables: Variables, handover: Handover) => Promise<void> = async () => {};
   readonly delivery: Delivery;
   readonly #options: FeedOptions;
   readonly #first = Promise.withResolvers<Variables>();
+  readonly #time: Pick<DeliveryParts, "clock" | "timers">;
+  readonly #startEndMs: number;
+  /** The values with which the program has started. */
+  #firstValues: Variables | undefined;
+  /** The value of each source that was last passed on. */
+  #last: Values["bySource"] = new Map();
+  #isInEffect = true;
+  /** Set once the start waits for the cluster. */
+  #cancelAttempt: Cancel | undefined;
   #subscription: Subscription | undefined;
   #rollout: Rollout | undefined;
   #hasStarted = false;
@@ -58,13 +76,17 @@ export class SecretFeed {
   #isLoggedOut = false;
   /** Values that were read before a refusal are not saved after it. */
   #refusals = 0;
-  /** The causes of the warnings since the last update. Retries do not repeat them. */
-  readonly #warned = new Set<string>();
+  /** The causes of the warnings about lasting failures, each with the key of its source if it has one. Retries do not repeat them. */
+  readonly #warned = new Map<string, string | undefined>();
+  /** A failed login fails each source too, and is reported only as that of the login. */
+  readonly #loginErrors = new WeakSet<Error>();
 
   /** Starts to log in. */
   constructor(options: FeedOptions) {
     const { connection, consumer, login, follows, overlapMs, sharesToken } = options;
     this.#options = options;
+    this.#time = options.parts ?? { clock: nodeClock, timers: nodeTimers };
+    this.#startEndMs = this.#time.clock.monotonicMs() + (options.startTimeoutMs ?? 0);
     this.delivery = openDelivery(
       connection,
       {
@@ -111,9 +133,11 @@ export class SecretFeed {
   /** Returns the first values, from the cache if the cluster is unavailable. Throws `RemoteError` and `LocalError`. */
   async start(): Promise<Variables> {
     const { connection, cache, follows, warn } = this.#options;
-    const subscription = this.delivery.subscribe({
+    const subscription = this.delivery.subscribe<Renewal>({
       render: (reader) => this.#render(reader),
-      deliver: (variables, handover) => this.#deliver(variables, handover),
+      deliver: (renewal, handover) => this.#deliver(renewal, handover),
+      isInEffect: () => this.#isInEffect,
+      ended: ({ path }) => warn(`The credential from ${path} has ended, but the command still has it.`),
       failed: (error) => this.#failed(error),
       startsIn: () => (this.#hasStarted ? undefined : this.rollout()),
     });
@@ -127,13 +151,17 @@ export class SecretFeed {
       if (!follows) await subscription.close();
       if (cache === undefined || !isTemporary(error)) throw error;
       try {
-        const { variables, savedAt } = cache.load();
+        const { variables, bySource, savedAt } = cache.load();
+        this.#firstValues = variables;
+        this.#last = bySource;
+        this.#reportCached();
         warn(`The cluster is unavailable. Using the secrets cached at ${savedAt.toISOString()}.`);
         return variables;
       } catch (cause) {
         throw new RemoteError(`${error.message}\n${asError(cause).message}`, error.status, { cause });
       }
     } finally {
+      this.#cancelAttempt?.();
       // Nothing needs the token any more.
       if (this.#onlyReports && !this.delivery.status.isReporting) void this.close();
     }
@@ -152,115 +180,101 @@ export class SecretFeed {
 
   /** True if the program runs, and depends on further requests. */
   get #needsCluster(): boolean {
-    return this.#hasStarted && !(this.#onlyReports && this.hasDelivered);
+    return this.#hasStarted && !(this.#onlyReports && this.#firstValues !== undefined);
   }
 
-  async #render(reader: Reader): Promise<Variables> {
-    const { connection, sources, names } = this.#options;
-    if (this.#hasStarted) await sleep(this.#options.parts?.timers ?? nodeTimers, SETTLE_MS);
+  async #render(reader: PartedReader): Promise<Renewal> {
+    const { connection, sources, names, cache } = this.#options;
+    if (this.#hasStarted) await sleep(this.#time.timers, SETTLE_MS);
     if (this.token === undefined) {
       await this.delivery.authenticated().catch(async (thrown: unknown) => {
-        const error = await commandError(asError(thrown), connection);
-        throw error instanceof RemoteError ? cannotLogIn(error, error.status) : error;
+        throw await commandErrorOfLogin(asError(thrown), connection);
       });
     }
-    return variablesFrom((source) => this.#read(reader, source), sources, names);
+    const how = { delivery: this.delivery, connection, isCached: cache !== undefined, isStart: !this.#hasStarted };
+    const isOfLogin = (error: unknown): boolean => this.#isOfLogin(error);
+    const read = (part: Reader, source: Source) => readSource(part, source, { ...how, isOfLogin });
+    return renewValues(reader, { sources, options: names, read }, this.#last);
   }
 
-  async #read(reader: Reader, source: Source): Promise<readonly NamedValues[]> {
-    const { path, single } = source;
-    const worded: Pick<Reader, "list" | "secret"> = {
-      list: (folder) => reader.list(folder).catch((error: unknown) => this.#fail(error, folder, "LIST")),
-      secret: (name, ...rest) => reader.secret(name, ...rest).catch((error: unknown) => this.#fail(error, name, "GET")),
-    };
-    if (isFolder(source)) {
-      const secrets = await readFolder(worded, path);
-      if (secrets.length > 0) return secrets;
-      throw new RemoteError(
-        `No data found in ${path}. Subfolders are not read. See them with: strongroom kv list ${path}`,
-        404,
-      );
+  async #deliver(renewal: Renewal, handover: Handover): Promise<void> {
+    const { variables, bySource, failures } = renewal;
+    for (const [key, { path, error }] of failures) {
+      this.#dropCacheAfter(error);
+      if (isTemporary(error) || this.#isOfLogin(error)) continue;
+      this.#warnOnce(error, `The command keeps its values of ${path}. `, key);
     }
-    try {
-      return [await this.#readOne(worded, source)];
-    } catch (error) {
-      if (this.#hasStarted || single || !(error instanceof RemoteError) || ![403, 404].includes(error.status))
-        throw error;
-      if ((await reader.list(path).catch(() => [])).length === 0) throw error;
-      throw new RemoteError(`${error.message}\nTo read all secrets of that folder, write ${path}/`, error.status);
-    }
-  }
-
-  async #fail(error: unknown, path: string, method: "GET" | "LIST"): Promise<never> {
-    const resolve = () =>
-      method === "LIST" ? this.delivery.resolveFolder(path) : this.delivery.resolve(path, { isName: true });
-    const sent = error instanceof PermissionDeniedError ? await resolve().catch(() => path) : path;
-    const worded = await commandError(asError(error), this.#options.connection, sent, method);
-    PATHS.set(worded, path);
-    throw worded;
-  }
-
-  async #readOne(reader: Pick<Reader, "secret">, { path, version }: Source): Promise<NamedValues> {
-    const query = version === undefined ? undefined : { version };
-    const secret = await reader.secret(path, query, { isName: true, method: "GET" });
-    // Other engines ignore the version, and return their current value.
-    if (version !== undefined && secret !== undefined && secret.kvVersion !== 2) {
-      throw new LocalError(`${path} has no versions. Only KV version 2 keeps them.`);
-    }
-    if (secret?.leaseId && this.#options.cache !== undefined) {
-      throw new LocalError(`${path} has a lease, which ends with the command, so -cache cannot keep it.`);
-    }
-    const values = valuesOf(secret);
-    if (values === undefined) {
-      const meant = path.includes("/data/") ? `. Did you mean ${path.replace("/data/", "/")}?` : "";
-      throw new RemoteError(
-        `No data found at ${path}${version === undefined ? "" : ` in version ${version}`}${meant}`,
-        404,
-      );
-    }
-    // The time until a static role rotates differs at each read, which must not restart the program.
-    const changing = secret?.kvVersion === undefined && "last_vault_rotation" in values ? "ttl" : undefined;
-    return { path, data: Object.fromEntries(Object.entries(values).filter(([key]) => key !== changing)) };
-  }
-
-  async #deliver(variables: Variables, handover: Handover): Promise<void> {
     const refusals = this.#refusals;
     const save = (): void => {
-      if (this.#refusals === refusals) this.#updateCache((cache) => cache.save(variables));
+      if (failures.size === 0 && this.#refusals === refusals) this.#updateCache((cache) => cache.save(renewal));
     };
     // A start from the cache takes no turn, so the cache of a group has only values that have passed one.
     const group = this.#rollout?.start === undefined ? undefined : this.#rollout;
     if (group === undefined) save();
     if (this.#hasStarted) await this.onChange(variables, handover);
-    void group?.isHealthy().then((isHealthy) => isHealthy && save());
+    this.#firstValues ??= variables;
+    this.#isInEffect = this.#options.keepsFirstValues !== true || isDeepStrictEqual(variables, this.#firstValues);
+    this.#last = bySource;
+    if (this.#isInEffect) this.#reportCached();
+    if (this.#isInEffect) void group?.isHealthy().then((isHealthy) => isHealthy && save());
     this.#hasStarted = true;
-    this.#warned.clear();
+    for (const [cause, key] of this.#warned) {
+      if (key === undefined ? failures.size === 0 : !failures.has(key)) this.#warned.delete(cause);
+    }
     this.#first.resolve(variables);
   }
 
+  /** The subscription reports only the values that it has read. */
+  #reportCached(): void {
+    this.delivery.report([...this.#last.values()].flatMap(({ reports, versions }) => (versions ? [] : reports)));
+  }
+
   #failed(error: Error): void {
-    // A revoked token or a deleted secret must not return in the next outage.
-    if (error instanceof RemoteError && [403, 404].includes(error.status)) {
-      this.#refusals++;
-      this.#updateCache((cache) => cache.remove());
+    this.#dropCacheAfter(error);
+    if (this.#hasStarted) {
+      if (!isTemporary(error)) this.#warnOnce(error, KEEPS_SECRETS);
+    } else if (isTemporary(error) && this.#time.clock.monotonicMs() < this.#startEndMs) {
+      this.#waitForCluster(error);
+    } else {
+      this.#first.reject(error);
+      this.#hasStarted = true;
     }
-    if (!this.#hasStarted) this.#first.reject(error);
-    else if (!isTemporary(error)) this.#warnOnce(error, KEEPS_SECRETS);
-    this.#hasStarted = true;
+  }
+
+  /** The subscription's own pauses grow too long for a start. */
+  #waitForCluster(error: Error): void {
+    const limit = formatDuration((this.#options.startTimeoutMs ?? 0) / 1000);
+    if (this.#cancelAttempt === undefined)
+      this.#options.warn(`Waiting up to ${limit} for the cluster. ${error.message}`);
+    this.#cancelAttempt?.();
+    this.#cancelAttempt = this.#time.timers.after(START_PAUSE_MS, () => this.#subscription?.refresh());
+  }
+
+  /** A revoked token or a deleted secret must not return in the next outage. */
+  #dropCacheAfter(error: Error): void {
+    if (!isRefusal(error)) return;
+    this.#refusals++;
+    this.#updateCache((cache) => cache.remove());
   }
 
   /** Reports a failed login, renewal, watch or revocation. Before the start, `start` throws the reason instead. */
   async #report(thrown: Error): Promise<void> {
     if (!this.#needsCluster || this.#leavesNoToken(thrown)) return;
-    this.#options.warn((await commandError(thrown, this.#options.connection)).message);
+    const word = this.#isOfLogin(thrown) ? commandErrorOfLogin : commandError;
+    this.#options.warn((await word(thrown, this.#options.connection)).message);
   }
 
   async #loginFailed(thrown: Error): Promise<void> {
+    this.#loginErrors.add(thrown);
     if (!this.#needsCluster || !this.#leavesNoToken(thrown)) return;
     this.#isLoggedOut = true;
     const error = await commandError(thrown, this.#options.connection);
     if (error instanceof RemoteError && !isTemporary(error)) this.#failed(cannotLogIn(error, 403));
     else this.#warnOnce(error, KEEPS_SECRETS);
+  }
+
+  #isOfLogin(error: unknown): boolean {
+    return error instanceof Error && (this.#loginErrors.has(error) || this.#isOfLogin(error.cause));
   }
 
   /** The discovery may be faster than the first read, which shows whether the program depends on the cluster. */
@@ -275,10 +289,10 @@ export class SecretFeed {
     return error === loginError && !authenticated && !isRetryable(error);
   }
 
-  #warnOnce(error: Error, introduction = ""): void {
+  #warnOnce(error: Error, introduction = "", sourceKey?: string): void {
     const cause = introduction + causeOf(error);
     if (!this.#warned.has(cause)) this.#options.warn(introduction + error.message);
-    this.#warned.add(cause);
+    this.#warned.set(cause, sourceKey);
   }
 
   /** A cache that cannot be updated causes only a warning. */
@@ -291,15 +305,9 @@ export class SecretFeed {
   }
 }
 
-function cannotLogIn({ message, cause }: RemoteError, status: number): RemoteError {
-  return new RemoteError(`Cannot log in: ${message}`, status, { cause });
-}
-
-/** The text of a refusal differs at each attempt, by the ID of its request and by the node, so its code and path stand for it. */
+/** The text of a refusal differs at each attempt, by the ID of its request and by the node, so its code stands for it. */
 function causeOf(error: Error): string {
-  const path = PATHS.get(error);
-  if (!(error instanceof RemoteError)) return error.message;
-  if (path === undefined && error.cause === undefined) return error.message;
-  const { code, subcode } = error.refusal ?? (error.cause as Partial<CallError> | undefined) ?? {};
-  return JSON.stringify([error.status, code, subcode, path]);
+  if (!(error instanceof RemoteError) || (error.refusal ?? error.cause) === undefined) return error.message;
+  const { code, subcode } = error.refusal ?? (error.cause as Partial<CallError>);
+  return JSON.stringify([error.status, code, subcode]);
 }

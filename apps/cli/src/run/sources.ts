@@ -1,17 +1,20 @@
 /** Turns the arguments PATH, FOLDER/ and NAME=PATH#KEY of `run`, and the references of its files, into variables. */
+
+import { fitsVariable } from "@strongroom/delivery/host";
 import { asError, present } from "@strongroom/runtime";
 import {
   checkVariableName,
   keyVariables,
-  loadsCode,
   type NamedValues,
   type VariableNames,
   valueVariables,
   variablesOf,
   variableText,
 } from "@strongroom/runtime/env-file";
+import { distinctVariables, loadsCodeHere } from "@strongroom/runtime/system";
 import { isTemporary, LocalError, RemoteError } from "../errors.ts";
 import { fullPath } from "../http/kv-path.ts";
+import { TOO_LONG } from "./run-program.ts";
 
 export type Variables = ReadonlyMap<string, string>;
 
@@ -76,14 +79,16 @@ export async function variablesFrom(
   if (options.override !== true) keyVariables(inFolders.flat(), options, CLASH_OF_FOLDERS);
   const named = namedIn(sources);
   const vetted = sources.flatMap((source, i) => {
-    const variables = [...(options.override === true ? (defaults[i] ?? []) : []), ...(found[i] ?? [])];
-    if (source.single !== undefined) return variables;
-    refuseCode(new Map(variables), source.text, sources, options);
+    const own = [...(options.override === true ? (defaults[i] ?? []) : []), ...(found[i] ?? [])];
+    if (source.single !== undefined) return own;
+    refuseCode(new Map(own), source.text, sources, options);
     // Only the key that was named may set such a variable, whatever the order of the sources.
-    return variables.filter(([name, value]) => !(named.has(name) && isCode(name, value, options)));
+    return own.filter(([name, value]) => !(named.has(name) && isCode(name, value, options)));
   });
   const fallbacks = defaults.flatMap((each) => [...each]).filter(([name, value]) => !isCode(name, value, options));
-  return new Map([...fallbacks, ...vetted]);
+  const variables = distinctVariables([...fallbacks, ...vetted]);
+  if (options.files === true || [...variables].every(([name, value]) => fitsVariable(name, value))) return variables;
+  throw new LocalError(TOO_LONG);
 }
 
 /**
@@ -139,5 +144,5 @@ function namedIn(sources: readonly Source[]): ReadonlySet<string> {
 }
 
 function isCode(name: string, value: string, { files }: SourceOptions): boolean {
-  return loadsCode(files === true ? `${name}_FILE` : name, value);
+  return loadsCodeHere(files === true ? `${name}_FILE` : name, value);
 }

@@ -1,12 +1,11 @@
 /** Runs a program with secrets, and restarts or signals it when they change. */
 
 import { isDeepStrictEqual } from "node:util";
-import { fitsVariable, type Program } from "@strongroom/delivery/host";
-import { LocalError } from "../errors.ts";
-import { isIgnored } from "../ignored-signals.ts";
+import type { Program } from "@strongroom/delivery/host";
+import { ENDS_TREE, isIgnored, mergeEnvironments, onSignals } from "@strongroom/runtime/system";
 import type { Context } from "../input/context.ts";
 import type { MaskedOutput } from "./masked-output.ts";
-import { runProgram, TOO_LONG } from "./run-program.ts";
+import { runProgram } from "./run-program.ts";
 import type { SecretFiles } from "./secret-files.ts";
 import type { Variables } from "./sources.ts";
 
@@ -57,10 +56,13 @@ export class Supervisor {
     const end = (signal: NodeJS.Signals): void => {
       this.#ending = signal;
     };
-    for (const signal of ENDING) if (!isIgnored(signal)) process.on(signal, end);
+    using _ending = onSignals(
+      ENDING.filter((signal) => !isIgnored(signal)),
+      end,
+    );
     try {
       for (;;) {
-        const env = { ...environment(), ...this.#pass(this.#variables) };
+        const env = mergeEnvironments(environment(), this.#pass(this.#variables));
         const ended = await runProgram(context, program, args, env, {
           stdio: [...(output?.stdio ?? [0, 1, 2]), ...descriptors],
           onStart: (started) => {
@@ -69,23 +71,20 @@ export class Supervisor {
           },
         });
         const restarts = this.#stopped !== undefined;
-        // A wrapper script that ends at SIGTERM would leave its server running.
-        if (this.#ending === "SIGTERM") this.#stopped ??= this.#running?.stop("SIGTERM", stopTimeoutMs);
+        // A wrapper script that ends at this signal would leave its server running.
+        if (this.#ending === ENDS_TREE) this.#stopped ??= this.#running?.stop(ENDS_TREE, stopTimeoutMs);
         await this.#stopped;
         this.#stopped = undefined;
         if (!restarts || this.#ending !== undefined) return ended;
       }
     } finally {
       this.#running = undefined;
-      for (const signal of ENDING) process.off(signal, end);
     }
   }
 
-  /** True if the program has other values. Throws `LocalError` if these cannot be passed. */
+  /** True if the program runs, and has not been restarted or signalled for these values. */
   needs(variables: Variables): boolean {
-    if (this.#running === undefined || isDeepStrictEqual(variables, this.#variables)) return false;
-    this.#check(variables);
-    return true;
+    return this.#running !== undefined && !isDeepStrictEqual(variables, this.#variables);
   }
 
   /**
@@ -93,13 +92,15 @@ export class Supervisor {
    * values cannot be passed; the program then keeps running.
    */
   async update(variables: Variables, reaction: Reaction): Promise<void> {
-    const { program, stopTimeoutMs, warn } = this.#options;
+    const { program, files, stopTimeoutMs, warn } = this.#options;
     const running = this.#running;
     if (running === undefined) return;
     this.#pass(variables);
     this.#variables = variables;
     if (reaction !== "restart") {
-      warn(`The secrets have changed. Sending ${reaction} to ${program}.`);
+      const limit =
+        files === undefined ? " It keeps the old values, because only -files or a restart brings new ones." : "";
+      warn(`The secrets have changed. Sending ${reaction} to ${program}.${limit}`);
       running.signal(reaction);
     } else if (this.#stopped === undefined && this.#ending === undefined) {
       warn(`The secrets have changed. Restarting ${program}.`);
@@ -111,15 +112,9 @@ export class Supervisor {
 
   /** Writes the files, if any, and returns the variables for the program. */
   #pass(variables: Variables): Record<string, string> {
-    this.#check(variables);
     this.#options.output?.hide(variables);
     const paths = this.#options.files?.replaceAll(variables);
     if (paths !== undefined) return Object.fromEntries([...paths].map(([name, path]) => [`${name}_FILE`, path]));
     return Object.fromEntries(variables);
-  }
-
-  #check(variables: Variables): void {
-    if (this.#options.files !== undefined) return;
-    if (![...variables].every(([name, value]) => fitsVariable(name, value))) throw new LocalError(TOO_LONG);
   }
 }

@@ -55,7 +55,8 @@ export async function findAccess(options: AccessOptions, clock: Clock): Promise<
 
 async function findCluster(options: AccessOptions): Promise<ClusterAccess> {
   const { kubeconfig, context, environment, podFolder = POD_FOLDER } = options;
-  const { KUBECONFIG = "", KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port = "443", HOME } = environment;
+  const { KUBECONFIG = "", KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port = "443" } = environment;
+  const { USERPROFILE, HOME = USERPROFILE } = environment;
   const files = kubeconfig ? [kubeconfig] : KUBECONFIG.split(delimiter).filter((file) => file !== "");
   if (files.length > 0) return readKubeconfig(files, options);
   const otherwise = host && context === undefined ? () => ownCluster({ host, port, podFolder }) : undefined;

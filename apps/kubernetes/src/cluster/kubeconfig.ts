@@ -1,4 +1,5 @@
 /** Reads kubeconfig files as kubectl does: tokens, client certificates and credential plugins. */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
@@ -6,6 +7,7 @@ import { dirname, resolve } from "node:path";
 import { isatty } from "node:tty";
 import { type ApiServer, isRecord, isTextList } from "@strongroom/cloud/kubernetes";
 import { parseObject } from "@strongroom/network/provider";
+import { decodeTextLoosely } from "@strongroom/runtime";
 import { SetupError } from "./errors.ts";
 
 export interface Credentials {
@@ -67,10 +69,12 @@ export async function readKubeconfig(
 }
 
 async function readConfig(path: string): Promise<Entry | undefined> {
-  const source = await readFile(path, "utf8").catch((cause: NodeJS.ErrnoException) => {
-    if (cause.code === "ENOENT") return undefined;
-    throw new SetupError(`cannot read the kubeconfig ${path} (${cause.code})`, { cause });
-  });
+  const source = await readFile(path)
+    .then(decodeTextLoosely)
+    .catch((cause: NodeJS.ErrnoException) => {
+      if (cause.code === "ENOENT") return undefined;
+      throw new SetupError(`cannot read the kubeconfig ${path} (${cause.code})`, { cause });
+    });
   if (source === undefined) return undefined;
   const { default: yaml } = await import("yaml");
   const document = yaml.parseDocument(source);
@@ -160,9 +164,11 @@ async function pem(entry: Entry, name: string): Promise<string> {
 async function fileOf(entry: Entry, name: string): Promise<string> {
   if (text(entry, name) === "") return "";
   const path = resolve(entry.folder, text(entry, name));
-  return readFile(path, "utf8").catch((cause: unknown) => {
-    throw new SetupError(`cannot read ${path}, the kubeconfig's ${name}`, { cause });
-  });
+  return readFile(path)
+    .then(decodeTextLoosely)
+    .catch((cause: unknown) => {
+      throw new SetupError(`cannot read ${path}, the kubeconfig's ${name}`, { cause });
+    });
 }
 
 function text({ fields }: Entry, name: string): string {

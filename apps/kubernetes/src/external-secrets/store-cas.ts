@@ -1,7 +1,9 @@
 /** The authorities that the operator gives the controller for some servers, so that their stores need none. */
+
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { parseHttpUrl } from "@strongroom/network/http";
+import { decodeTextLoosely } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
 
 /** Returns the present content of a server's file in PEM, or "" if the server has none. Throws `SetupError`. */
@@ -25,7 +27,7 @@ export function storeCasOf(entries: readonly string[]): StoreCas {
 
 function read(file: string): string {
   try {
-    const pem = readFileSync(file, "utf8");
+    const pem = decodeTextLoosely(readFileSync(file));
     void new X509Certificate(pem);
     return pem;
   } catch (cause) {

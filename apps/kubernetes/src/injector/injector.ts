@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
-import { asError, sleep } from "@strongroom/runtime";
+import { asError, decodeTextLoosely, sleep } from "@strongroom/runtime";
 import { type AccessOptions, findAccess } from "../cluster/access.ts";
 import { orFail, SetupError, statusOf } from "../cluster/errors.ts";
 import { KubeApi } from "../cluster/kube-api.ts";
@@ -85,7 +85,7 @@ async function keepCertificate(keeper: CertificateKeeper, roundMs: number, progr
 
 function readCa({ caCertFile }: InjectorOptions): string | undefined {
   if (caCertFile === undefined) return undefined;
-  const text = orFail("the injector cannot read its -ca-cert", () => readFileSync(caCertFile, "utf8"));
+  const text = orFail("the injector cannot read its -ca-cert", () => decodeTextLoosely(readFileSync(caCertFile)));
   // The text is copied into every pod.
   if (!text.includes("BEGIN CERTIFICATE") || text.includes("PRIVATE KEY")) {
     throw new SetupError(`${caCertFile} must contain certificates in PEM, and no key`);

@@ -2,10 +2,12 @@
  * Reads the files of the console or the manual into memory when a browser first asks for them. A package contains them. A
  * clone builds them then, if they are missing or older than their sources, so a site that is never opened costs no work.
  */
+
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
 import type { ConsoleSource, ConsoleState, Site } from "@strongroom/api";
 import { asError, type RuntimeParts } from "@strongroom/runtime";
+import { portablePath } from "@strongroom/runtime/system";
 import { runBuild } from "./run-build.ts";
 
 interface ConsoleLocation {
@@ -127,7 +129,7 @@ async function readFiles(folder: string): Promise<ReadonlyMap<string, Buffer>> {
   const files = new Map([["index.html", await readFile(join(folder, "index.html"))]]);
   for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath, entry.name);
-    const name = relative(folder, path);
+    const name = portablePath(relative(folder, path));
     if (!entry.isFile() || files.has(name)) continue;
     // Another node's build may be removing the files of the previous one.
     const file = await readFile(path).catch(() => undefined);

@@ -5,7 +5,7 @@
  */
 import { readFileSync } from "node:fs";
 import { hasSnapshotState, NodeIdentity } from "@strongroom/cluster/node";
-import { asError, type Entropy, type RuntimeParts, sleep } from "@strongroom/runtime";
+import { asError, decodeTextLoosely, type Entropy, type RuntimeParts, sleep } from "@strongroom/runtime";
 import { type JoinLeader, requestJoinToken } from "@strongroom/seal";
 import type { PemSource, RetryJoinConfig } from "../config/index.ts";
 import { openKeyServices } from "../seal/configured-key-services.ts";
@@ -94,6 +94,6 @@ export function hasCluster(dataDirectory: string): boolean {
 /** Reads the files each time, since they may appear or change. */
 export function leaderOf({ leaderApiAddress, ca, cert, key, serverName }: RetryJoinConfig): JoinLeader {
   const read = (source: PemSource | undefined): string | undefined =>
-    source === undefined || "pem" in source ? source?.pem : readFileSync(source.file, "utf8");
+    source === undefined || "pem" in source ? source?.pem : decodeTextLoosely(readFileSync(source.file));
   return { apiAddress: leaderApiAddress, ca: read(ca), cert: read(cert), key: read(key), serverName };
 }

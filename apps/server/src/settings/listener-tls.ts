@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { createSecureContext, getCACertificates } from "node:tls";
 import { certificateSource, hasSnapshotState, isWildcardHost, readNodeCertificate } from "@strongroom/cluster/node";
-import { asError, type Clock, type Entropy } from "@strongroom/runtime";
+import { asError, type Clock, decodeTextLoosely, type Entropy } from "@strongroom/runtime";
 import { EncryptedPemError, type PemKind, plainPem, type ReadBlock, readPem } from "@strongroom/x509/pem";
 import type { ListenerConfig, ServerConfig, TlsFilesConfig } from "../config/index.ts";
 import { nodeAddresses } from "./node-addresses.ts";
@@ -181,7 +181,7 @@ function requireOwnCertificateFirst(
 
 function readFileOf(key: string, path: string): string {
   try {
-    return readFileSync(path, "utf8");
+    return decodeTextLoosely(readFileSync(path));
   } catch (cause) {
     throw new SettingsError(`${key} ${path} cannot be read: ${asError(cause).message}`, { cause });
   }

@@ -1,4 +1,5 @@
 /** Requests that the listener refuses are recorded like those that the core refuses. */
+import type { VirtualTime } from "@strongroom/runtime/testing";
 import { kvFactory } from "@strongroom/secrets";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { RawClient } from "./testing/raw-client.ts";
@@ -142,6 +143,18 @@ describe("the HTTP listener", () => {
     expect(refused.status).toBe(500);
     expect(refused.body.toString()).toContain("audit_unavailable");
     expect((await server.request("GET", "/v1/secret/data/a")).status).toBe(500);
+  });
+
+  it("is not healthy while it cannot record requests", async () => {
+    const { auditDisk, store } = server.node;
+    const { freeBytes } = auditDisk;
+    auditDisk.freeBytes = 10;
+    await server.request("GET", "/v1/secret/data/a");
+    const health = await server.request("GET", "/v1/sys/health");
+    expect([health.status, JSON.parse(health.body.toString())]).toMatchObject([503, { audit_unavailable: true }]);
+    expect((await server.request("GET", "/v1/sys/health?haunhealthycode=200")).status).toBe(200);
+    auditDisk.freeBytes = freeBytes;
+    (store.timers as VirtualTime).advance(1000);
     expect((await server.request("GET", "/v1/sys/health")).status).toBe(200);
   });
 

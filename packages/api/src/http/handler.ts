@@ -265,6 +265,7 @@ export class HttpHandler {
       remotePort: incoming.remotePort,
       header: incoming.header,
       clientCertificates: () => this.#clientCertificates(request),
+      hasClientLeft: () => !request.socket.writable,
       answerHeaders: (added) => {
         incoming.answerHeaders = added;
       },

@@ -1,9 +1,20 @@
 /** Calls the handlers of the gRPC services without a socket, for clients on virtual time. */
 import type { Metadata } from "@grpc/grpc-js";
-import { create, type DescMethod, KvService, LogicalService, TokenService, WatchService } from "@strongroom/proto";
+import {
+  create,
+  DatabaseService,
+  type DescMethod,
+  KvService,
+  LeaseService,
+  LogicalService,
+  TokenService,
+  WatchService,
+} from "@strongroom/proto";
 import { asError, present, silentLogger } from "@strongroom/runtime";
 import { type Call, CoreCaller, type CoreCallerParts } from "../grpc/core-caller.ts";
+import { databaseHandlers } from "../grpc/database-service.ts";
 import { kvHandlers } from "../grpc/kv-service.ts";
+import { leaseHandlers } from "../grpc/lease-service.ts";
 import { logicalHandlers } from "../grpc/logical-service.ts";
 import { refusalStatus } from "../grpc/refusal.ts";
 import { tokenHandlers } from "../grpc/token-service.ts";
@@ -28,7 +39,9 @@ export class DirectGrpc {
     const core = new CoreCaller(parts, DURATION_MS, new PeerCertificates());
     this.#core = core;
     this.#services = new Map<unknown, object>([
+      [DatabaseService, databaseHandlers(core)],
       [KvService, kvHandlers(core)],
+      [LeaseService, leaseHandlers(core)],
       [LogicalService, logicalHandlers(core)],
       [TokenService, tokenHandlers(core)],
       [WatchService, watchHandlers(core)],

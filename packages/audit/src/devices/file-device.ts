@@ -3,10 +3,12 @@
  * once when the device is reopened. It only writes to a regular file of audit records that belongs to this process.
  * On the node's own disk it pauses before it would take the space that the node keeps free.
  */
+
 import { constants } from "node:fs";
 import { type FileHandle, open, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { type Clock, LINE_FEED, type Slots } from "@strongroom/runtime";
+import { isOwnFile } from "@strongroom/runtime/system";
 import { diskLevel, mebibytes, sharesDisk, spareBytes } from "@strongroom/storage";
 import { DeviceFailedError, DevicePausedError } from "../errors.ts";
 import { RECORD_START } from "../stream/lines.ts";
@@ -113,8 +115,8 @@ export class FileDevice implements AuditDevice {
     try {
       const found = await handle.stat();
       if (!found.isFile()) throw new DeviceFailedError(`${this.#path} is not a regular file`);
-      const { dev: device, ino: inode, size, mode, uid } = found;
-      if (uid !== process.getuid?.()) throw new DeviceFailedError(`${this.#path} belongs to another user`);
+      const { dev: device, ino: inode, size, mode } = found;
+      if (!isOwnFile(found)) throw new DeviceFailedError(`${this.#path} belongs to another user`);
       if (size > 0) {
         const { bytesRead, buffer } = await handle.read(Buffer.alloc(RECORD_START.length), 0, RECORD_START.length, 0);
         if (buffer.toString("latin1", 0, bytesRead) !== RECORD_START) {

@@ -9,6 +9,7 @@ import {
   type LogicalStorage,
   NEEDS_PREPARE,
   noEffect,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   refused,
@@ -48,6 +49,7 @@ interface Identified {
 
 export const pathLogin: PathDefinition = loginPath({
   fields: FIELDS,
+  longestMs: OUTSIDE_LIMIT_MS,
   prepare: (context, _request, fields) => identify(context, fields),
   handler: ({ storage, prepared }, { remoteAddress }) => {
     const { login, client } = prepared as Identified;

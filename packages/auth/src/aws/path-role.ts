@@ -9,6 +9,7 @@ import {
   NEEDS_PREPARE,
   noEffect,
   type OperationDefinition,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   readBack,
@@ -58,6 +59,7 @@ interface Change {
 
 const write: OperationDefinition<typeof FIELDS> = {
   summary: "Create or change a role; omitted settings are kept.",
+  longestMs: OUTSIDE_LIMIT_MS,
   prepare: (context, _request, fields) => changeOf(context, fields),
   handler: ({ storage, prepared }, _request, fields) => {
     const { before, after } = prepared as Change;

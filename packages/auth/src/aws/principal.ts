@@ -1,6 +1,6 @@
 /** IAM users and roles: their ARNs, and what only IAM knows about them. */
 import { type AwsConnection, ignoreMissing, keysOf, withIam, withSts } from "@strongroom/cloud/aws";
-import { connectionFor } from "@strongroom/cloud/engines";
+import { connectionForClient } from "@strongroom/cloud/engines";
 import { invalid, type PrepareContext } from "@strongroom/logical";
 import { ACCOUNTS, type AccountRow, CLIENT, DEFAULT_CLIENT } from "./client-row.ts";
 
@@ -41,11 +41,12 @@ export async function lookUpPrincipal(
 
 /** Returns undefined if IAM has no such principal. Throws `LogicalError`. */
 export async function findPrincipal(
-  { storage, mount }: PrepareContext,
+  context: PrepareContext,
   { accountId, type, name }: Principal,
   signal: AbortSignal,
 ): Promise<KnownPrincipal | undefined> {
-  const own = connectionFor(mount, (CLIENT.read(storage) ?? DEFAULT_CLIENT).connection);
+  const { storage } = context;
+  const own = connectionForClient(context, (CLIENT.read(storage) ?? DEFAULT_CLIENT).connection);
   const account = ACCOUNTS.read(storage, accountId);
   const connection = account === undefined ? own : await assumeRole(own, account, signal);
   const found = await withIam(connection, signal, (iam) =>

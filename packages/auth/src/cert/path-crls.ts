@@ -1,5 +1,12 @@
 /** `crls/:name`: stores, shows and deletes revocation lists. */
-import { definePath, type Fields, type PathDefinition, publicAddress, refused } from "@strongroom/logical";
+import {
+  definePath,
+  type Fields,
+  OUTSIDE_LIMIT_MS,
+  type PathDefinition,
+  publicAddress,
+  refused,
+} from "@strongroom/logical";
 import { parseHttpUrl } from "@strongroom/logical/http";
 import { utf8 } from "@strongroom/runtime";
 import { nameOf } from "../common/names.ts";
@@ -43,6 +50,7 @@ export const pathCrls: PathDefinition = definePath({
     },
     update: {
       summary: "Store a list.",
+      longestMs: OUTSIDE_LIMIT_MS,
       prepare: async ({ storage, signal }, _request, fields): Promise<CrlRow> => {
         const [crl, url] = [fields.get("crl"), fields.get("url")];
         const serials = fields.get("serials");

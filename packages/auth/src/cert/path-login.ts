@@ -5,6 +5,7 @@ import {
   type LogicalRequest,
   type LogicalResponse,
   NEEDS_PREPARE,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RequestContext,
   refused,
@@ -23,6 +24,7 @@ const MAX_DESCRIBED_LENGTH = 100;
 export function pathLogin(ocsp: OcspClient): PathDefinition {
   return loginPath({
     fields: { name: { type: "string", description: "The role (default: the first that admits the certificate)." } },
+    longestMs: OUTSIDE_LIMIT_MS,
     prepare: async (context, request, fields) => {
       const presented = presentedChain(request.clientCertificates);
       const name = fields.get("name");

@@ -2,12 +2,18 @@
 import { definePath, type FieldSchemas, type OperationDefinition, type PathDefinition } from "@strongroom/logical";
 
 type Login<S extends FieldSchemas> = Omit<PathDefinition<S>, "access" | "operations" | "pattern"> &
-  Pick<OperationDefinition<S>, "preparesOnDemand"> &
+  Pick<OperationDefinition<S>, "longestMs" | "preparesOnDemand"> &
   Required<Pick<OperationDefinition<S>, "handler" | "prepare">> & { pattern?: string; summary?: string };
 
 export function loginPath<const S extends FieldSchemas>(login: Login<S>): PathDefinition {
-  const { pattern = "login", summary = "Log in.", prepare, preparesOnDemand, handler, ...path } = login;
-  const update = { summary, prepare, handler, ...(preparesOnDemand && { preparesOnDemand }) };
+  const { pattern = "login", summary = "Log in.", longestMs, prepare, preparesOnDemand, handler, ...path } = login;
+  const update = {
+    summary,
+    prepare,
+    handler,
+    ...(longestMs && { longestMs }),
+    ...(preparesOnDemand && { preparesOnDemand }),
+  };
   return definePath({ ...path, pattern, access: "login", operations: { update } });
 }
 

@@ -12,6 +12,7 @@ import {
   invalid,
   type NamedRows,
   NEEDS_PREPARE,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -101,6 +102,7 @@ export function workloadLogin<
   };
   const path = loginPath<S>({
     fields: method.fields,
+    longestMs: OUTSIDE_LIMIT_MS,
     async prepare(context, _request, fields) {
       const given = fields.get("role") as string | undefined;
       if (!given) throw invalid("missing role");

@@ -5,6 +5,7 @@ import {
   boundedWait,
   definePath,
   NEEDS_PREPARE,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   publicAddress,
   refusedField,
@@ -39,6 +40,7 @@ export function pathConfig(github: Github): PathDefinition {
       }),
       update: {
         summary: "Configure the method; omitted settings are kept.",
+        longestMs: OUTSIDE_LIMIT_MS,
         async prepare({ storage, signal }, _request, fields): Promise<Change> {
           const before = CONFIG.read(storage);
           const organization = fields.get("organization") ?? before?.organization ?? "";

@@ -4,6 +4,7 @@ import {
   boundedWait,
   invalid,
   NEEDS_PREPARE,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -28,6 +29,7 @@ export function pathLogin(github: Github): PathDefinition {
     fields: {
       token: { type: "string", secret: true, description: "A personal access token with the scope read:org." },
     },
+    longestMs: OUTSIDE_LIMIT_MS,
     prepare: (context, _request, fields) => verify(github, context, fields.get("token") ?? ""),
     handler: (context, { remoteAddress }) =>
       isStale(CONFIG, context) ? NEEDS_PREPARE : { kind: "auth", grant: grantFor(context, remoteAddress) },

@@ -9,6 +9,7 @@ import {
   NEEDS_PREPARE,
   noEffect,
   type OperationDefinition,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RowReader,
   readBack,
@@ -60,6 +61,7 @@ export function pathConfig(providers: ProviderCache): PathDefinition {
     operations: {
       read: {
         summary: "Show the configuration, and whether its keys can be loaded.",
+        longestMs: OUTSIDE_LIMIT_MS,
         prepare: async ({ storage, nowMs, mount }) => {
           const config = CONFIG.read(storage);
           return config === undefined ? [] : problemsOf(providers.of(config, mount), nowMs);
@@ -90,6 +92,7 @@ function writeOperation(
 ): OperationDefinition<typeof FIELDS> {
   return {
     summary,
+    longestMs: OUTSIDE_LIMIT_MS,
     prepare: async ({ storage, nowMs, mount }, _request, fields) => {
       const config = configOf(storage, fields);
       checkKeys(config);

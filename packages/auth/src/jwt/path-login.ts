@@ -3,6 +3,7 @@ import {
   type Fields,
   NEEDS_PREPARE,
   noEffect,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   refused,
@@ -36,6 +37,7 @@ export function pathLogin(providers: ProviderCache): PathDefinition {
         size: "medium",
       },
     },
+    longestMs: OUTSIDE_LIMIT_MS,
     prepare: (context, _request, fields) => verifyLogin(providers, context, fields),
     handler: ({ storage, nowMs, prepared }, { remoteAddress }) => {
       const { config, roleName, claims } = prepared as VerifiedLogin;

@@ -7,6 +7,7 @@ import {
   type LogicalRequest,
   type LogicalResponse,
   NEEDS_PREPARE,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -39,12 +40,14 @@ export const pathLogin: PathDefinition = definePath({
   operations: {
     read: {
       summary: "Log in with the Authorization header.",
+      longestMs: OUTSIDE_LIMIT_MS,
       writes: true,
       prepare: (context, request) => prepare(context, tokenOf(request)),
       handler: logIn,
     },
     update: {
       summary: "Log in.",
+      longestMs: OUTSIDE_LIMIT_MS,
       prepare: (context, request, fields) => prepare(context, tokenOf(request, fields.get("authorization"))),
       handler: logIn,
     },

@@ -11,6 +11,7 @@ import {
   matchesGlob,
   metadataOf,
   NEEDS_PREPARE,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   refused,
@@ -59,6 +60,7 @@ export const pathLogin: PathDefinition = loginPath({
     role: { type: "string", description: "The name of the role.", default: "" },
     jwt: credentialField("The token of the service account."),
   },
+  longestMs: OUTSIDE_LIMIT_MS,
   prepare: (context, _request, fields) => {
     const missing = (["role", "jwt"] as const).find((name) => fields.get(name) === "");
     if (missing !== undefined) throw invalid(`missing ${missing}`);

@@ -4,6 +4,7 @@ import {
   type AuthResponse,
   boundedWait,
   LogicalError,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   type RowReader,
@@ -48,6 +49,7 @@ export const pathLogin: PathDefinition = loginPath({
   names: { username: canonicalUsername },
   keepsSpelling: true,
   fields: { username: { type: "string", description: "The user's name in the directory." }, password: PASSWORD_FIELD },
+  longestMs: OUTSIDE_LIMIT_MS,
   prepare: (context, _request, fields) =>
     prepareLogin(context, credentialsOf(fields.get("username"), fields.get("password"))),
   handler: login.handler,

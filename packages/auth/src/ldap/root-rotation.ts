@@ -15,6 +15,7 @@ import {
   definePath,
   type EngineTransactions,
   type JobKind,
+  OUTSIDE_LIMIT_MS,
   OutsideChange,
   type PublicPart,
   publicAddress,
@@ -80,6 +81,7 @@ export const SEARCH_ACCOUNT: RootCredential = {
     operations: {
       update: {
         summary: "Rotate the password of binddn. The new one cannot be read.",
+        longestMs: OUTSIDE_LIMIT_MS,
         handler: ({ storage }) => {
           rotatable(storage);
           return { kind: "effect", run: (effect) => rotate(effect, () => true).then(() => ({ kind: "empty" })) };

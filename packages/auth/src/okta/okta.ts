@@ -46,7 +46,7 @@ interface Challenge {
 }
 
 /** Below the minute that clients wait by default. */
-const PUSH_LIMIT_MS = 55_000;
+export const PUSH_LIMIT_MS = 55_000;
 const POLL_MS = 500;
 /** Also for a locked account, so that the answer does not tell which names exist. */
 const REFUSED = "Okta has refused the login";

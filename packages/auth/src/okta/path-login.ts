@@ -2,6 +2,7 @@
 import {
   type AuthResponse,
   definePath,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   type RowReader,
@@ -18,7 +19,7 @@ import { loginPath } from "../common/login-path.ts";
 import { readMappings } from "../common/mappings.ts";
 import { PASSWORD_FIELD } from "../common/password-field.ts";
 import { grantOf, loginSettings } from "../common/token-settings.ts";
-import type { Okta, SecondFactor, Verdict } from "./okta.ts";
+import { type Okta, PUSH_LIMIT_MS, type SecondFactor, type Verdict } from "./okta.ts";
 import { CONFIG, GROUPS, type OktaConfig, USERS } from "./rows.ts";
 
 interface Prepared extends Verdict {
@@ -52,6 +53,7 @@ export function pathLogin(okta: Okta, { handler }: PasswordLogin): PathDefinitio
       provider: { type: "string", description: "The provider of the second factor (OKTA or GOOGLE), or its ID." },
       nonce: NONCE_FIELD,
     },
+    longestMs: PUSH_LIMIT_MS + OUTSIDE_LIMIT_MS,
     prepare: (context, _request, fields) => {
       const credentials = credentialsOf(fields.get("username"), fields.get("password"));
       lockoutOf(context, credentials.username).check();

@@ -13,7 +13,7 @@ import { loginPath } from "../common/login-path.ts";
 import { readMappings } from "../common/mappings.ts";
 import { PASSWORD_FIELD } from "../common/password-field.ts";
 import { grantOf, loginSettings } from "../common/token-settings.ts";
-import { requestAccess } from "./request-access.ts";
+import { RADIUS_LIMIT_MS, requestAccess } from "./request-access.ts";
 import { CONFIG, type RadiusConfig, USERS } from "./rows.ts";
 
 interface Prepared {
@@ -35,6 +35,7 @@ export const loginPaths: readonly PathDefinition[] = ["login", "login/*username"
     pattern,
     ...(pattern !== "login" && { names: { username: canonicalUsername }, keepsSpelling: true }),
     fields: { username: { type: "string", description: "The user's name." }, password: PASSWORD_FIELD },
+    longestMs: RADIUS_LIMIT_MS,
     prepare: (context, _request, fields) => {
       const credentials = credentialsOf(fields.get("username"), fields.get("password"));
       lockoutOf(context, credentials.username).check();

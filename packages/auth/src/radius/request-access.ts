@@ -10,7 +10,7 @@ import type { RadiusSettings } from "./rows.ts";
 
 const RETRANSMIT_MS = 2000;
 /** The server may wait for the user to approve a push message. The limit is that of login MFA. */
-const LIMIT_MS = 75_000;
+export const RADIUS_LIMIT_MS = 75_000;
 
 /** Asks the server to authenticate a user. Throws `LogicalError` if no authentic reply arrives in time. */
 export async function requestAccess(
@@ -22,9 +22,9 @@ export async function requestAccess(
   const { host, port } = settings;
   const request = encodeRequest(settings, credentials, context.entropy);
   const done = new AbortController();
-  const limits = [done.signal, AbortSignal.timeout(LIMIT_MS), ...(context.signal ? [context.signal] : [])];
+  const limits = [done.signal, AbortSignal.timeout(RADIUS_LIMIT_MS), ...(context.signal ? [context.signal] : [])];
   const within = (seconds: number): AbortSignal =>
-    AbortSignal.any([...limits, AbortSignal.timeout(Math.min(seconds * 1000 || LIMIT_MS, LIMIT_MS))]);
+    AbortSignal.any([...limits, AbortSignal.timeout(Math.min(seconds * 1000 || RADIUS_LIMIT_MS, RADIUS_LIMIT_MS))]);
   // Errors are reported by the waits below. One that arrives after them must not end the process.
   const socket = createSocket({ type: isIPv6(host) ? "udp6" : "udp4", signal: done.signal }).on(
     "error",

@@ -233,6 +233,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"policy/*name","operations":["read","update","list","delete"],"effects":{"read":{"class":"none","sameAs":"policies/acl/*name"},"update":{"class":"access","sameAs":"policies/acl/*name"},"list":{"class":"none","sameAs":"policies/acl/*name"},"delete":{"class":"access","sameAs":"policies/acl/*name"}}},
     {"pattern":"rollouts/join","operations":["update"],"effects":{"update":{"class":"session"}}},
     {"pattern":"rollouts/start","operations":["update"],"effects":{"update":{"class":"session"}}},
+    {"pattern":"rollouts/start-folder","operations":["update"],"effects":{"update":{"class":"session"}}},
     {"pattern":"rollouts/take","operations":["update"],"effects":{"update":{"class":"session"}}},
     {"pattern":"rollouts/finish","operations":["update"],"effects":{"update":{"class":"session"}}},
   ]},

@@ -1,10 +1,6 @@
 """The errors of the library. Their classes group the stable codes by the reaction that they need."""
 
-#: After these codes another node, or the same one a moment later, may succeed.
-FAILS_OVER = frozenset(
-    {"sealed", "unavailable", "leadership_lost", "closing", "overloaded", "data_damaged", "not_committed"}
-)
-_TEMPORARY = FAILS_OVER | {"disk_full", "audit_unavailable", "prepared_stale", "revocation_pending"}
+from ._declared import RECOVERIES
 
 FORKED = "this client belongs to the parent process: create a new one after the fork"
 
@@ -27,7 +23,12 @@ class StrongroomError(Exception):
     @property
     def retryable(self) -> bool:
         """Whether the same call may succeed later, and is safe to repeat."""
-        return self.code in _TEMPORARY
+        return self._recovery in ("now", "elsewhere", "later")
+
+    @property
+    def _recovery(self) -> str:
+        """What can help, as the server declares it for the code. It is empty if nothing does."""
+        return RECOVERIES.get(self.code, "")
 
 
 class NotFoundError(StrongroomError):
@@ -99,7 +100,7 @@ def refusal(code: str, message: str, subcode: str = "", request_id: str = "") ->
     """Returns the error that a node has sent."""
     error = _CLASSES.get(code, StrongroomError)(message)
     error.code, error.subcode, error.request_id = code, subcode, request_id
-    error._uncertain = code in ("outcome_unknown", "audit_outcome_unknown")
+    error._uncertain = error._recovery == "uncertain"
     # Before 0.4.0, only the message shows that the token is invalid.
     if code == "permission_denied" and message == "permission denied":
         error.subcode = subcode or "invalid_token"

@@ -18,6 +18,9 @@ T = TypeVar("T")
 
 log = logging.getLogger("strongroom")
 
+#: Prevents a busy loop if the server grants almost no time.
+_SHORTEST_PAUSE = 0.2
+
 
 def backoff(failures: int, limit: float) -> float:
     """Returns a random pause in seconds, whose bound doubles with each failure up to the limit."""
@@ -159,41 +162,78 @@ class Keeper(Generic[T]):
         return None
 
     async def _keep(self, grant: Grant[T], start: float) -> None:
-        ends = [self._tasks.start(self._renew_until_due(grant, start))]
-        ends += [self._tasks.start(grant.revoked())] if grant.revoked else []
+        due = _Alarm()
+        ends = [grant.superseded.wait(), due.rung.wait(), *([grant.revoked()] if grant.revoked else [])]
+        waits = [self._tasks.start(end) for end in ends]
+        renewals = self._tasks.start(self._renew(grant, start, due))
         try:
-            await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
-        finally:
-            for task in ends:
-                task.cancel()
-        for failures in itertools.count():
-            if await self.attempt(grant):
-                return
-            await asyncio.sleep(1 + backoff(failures, 9))
-
-    async def _renew_until_due(self, grant: Grant[T], start: float) -> None:
-        """Renews when about a third of the TTL is left. Returns when the grant must be replaced."""
-        if grant.ttl is None:
-            await grant.superseded.wait()
-            return
-        expiry, renew, failures, causes = start + grant.ttl, grant.renew, 0, Causes()
-        reserve = grant.ttl * random.uniform(0.33, 0.43)
-        while not await wait(grant.superseded, max(expiry - reserve - time.monotonic(), 0.2, backoff(failures, 10))):
-            # In an outage, the end of the lifetime is kept for a replacement.
-            start = time.monotonic()
-            if renew is None or (left := expiry - min(reserve / 2, 30) - start) <= 0:
-                return
-            try:
-                async with asyncio.timeout(left):
-                    ttl = await renew()
-            except TimeoutError:
-                return
-            except StrongroomError as error:
-                causes.warn(f"the {self._kind} could not be renewed", error)
-                if not error.retryable:
+            await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
+            for failures in itertools.count():
+                if await self.attempt(grant):
                     return
-                failures += 1
-            else:
-                expiry, failures = start + ttl, 0
-                causes.clear()
-                renew = renew if ttl >= grant.ttl else None  # A shorter TTL means that the maximum is reached.
+                await asyncio.sleep(1 + backoff(failures, 9))
+        finally:
+            due.cancel()
+            for task in (*waits, renewals):
+                task.cancel()
+
+    async def _renew(self, grant: Grant[T], start: float, due: "_Alarm") -> None:
+        """Renews when about a third of the TTL is left, and sets the alarm to the time at which a successor is due.
+
+        None may be available, so it goes on until one is in use, or the server says that the grant has ended.
+        """
+        if (full := grant.ttl) is None:
+            return
+        lifetime: tuple[float, float] | None = (start, full)
+        while lifetime is not None:
+            (start, ttl), share = lifetime, random.uniform(0.33, 0.43)
+            left, reserve = start + ttl - time.monotonic(), full * share
+            # A shorter TTL means that the maximum is near, or that an operator has lowered the TTL.
+            if grant.renew is not None and ttl >= full:
+                reserve = min(reserve / 2, 30)  # In an outage, the end of the lifetime is kept for a replacement.
+            due.set(max(left - reserve, _SHORTEST_PAUSE))
+            if grant.renew is None or ttl == 0:
+                return
+            await asyncio.sleep(max(left - ttl * share, _SHORTEST_PAUSE))
+            lifetime = await self._renew_once(grant.renew, start + ttl, due, shortened=ttl < full)
+
+    async def _renew_once(
+        self, renew: Callable[[], Awaitable[float]], expiry: float, due: "_Alarm", *, shortened: bool
+    ) -> tuple[float, float] | None:
+        """Tries until a renewal succeeds or the grant has ended. Returns the start and the seconds of the new TTL."""
+        causes, failures = Causes(), 0
+        while True:
+            start, failures = time.monotonic(), failures + 1
+            try:
+                return start, await renew()
+            except StrongroomError as error:
+                left = expiry - time.monotonic()
+                # The server states a TTL in whole seconds. It is no fault that a grant reaches its maximum.
+                is_over = not error._recovery and left < 1
+                if not (is_over and shortened):
+                    causes.warn(f"the {self._kind} could not be renewed", error)
+                if error._recovery:
+                    # The known expiry is no reason to stop: the server may have renewed the lease before it failed.
+                    pause = backoff(failures, min(10, left / 2) if left > 0 else 10)
+                else:
+                    due.set(0)
+                    if is_over or error.subcode == "invalid_token":
+                        return None
+                    pause = left / 2  # An operator may mend the policy or the role in time.
+            await asyncio.sleep(max(pause, _SHORTEST_PAUSE))
+
+
+class _Alarm:
+    """An event that is set at a time, which can be moved until then."""
+
+    def __init__(self) -> None:
+        self.rung = asyncio.Event()
+        self._timer: asyncio.TimerHandle | None = None
+
+    def set(self, seconds: float) -> None:
+        self.cancel()
+        self._timer = asyncio.get_running_loop().call_later(seconds, self.rung.set)
+
+    def cancel(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()

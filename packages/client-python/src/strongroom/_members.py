@@ -12,7 +12,7 @@ import math
 import random
 import time
 from collections.abc import Callable, Generator
-from typing import Any
+from typing import Any, Literal
 
 from ._errors import StrongroomError
 from ._keeper import Causes, Tasks, backoff, log, wait
@@ -23,7 +23,7 @@ from .v1 import logical_pb2 as pb
 
 Body = dict[str, Any]
 
-_PROBE_SECONDS = 2
+PROBE_SECONDS = 2
 #: In a longer time without a response, another server could have taken a member's address.
 _PROOF_SECONDS = 10
 _REFRESH_SECONDS = 60
@@ -70,7 +70,7 @@ class Member(Node):
         """Asks for a sign of life: the answer to a knock, or else a read of its health."""
         return await self.knock() or _serves(await self.read("sys/health", seconds=LONGEST_SECONDS) or {})
 
-    async def read(self, path: str, token: str = "", *, seconds: float = _PROBE_SECONDS) -> Body | None:
+    async def read(self, path: str, token: str = "", *, seconds: float = PROBE_SECONDS) -> Body | None:
         """Makes one attempt. Returns the body of the response, or None after a failure."""
         request = pb.ExecuteRequest(operation=pb.OPERATION_READ, path=path).SerializeToString()
         method, headers = "strongroom.v1.LogicalService/Execute", (("x-vault-token", token),)
@@ -117,7 +117,7 @@ class Members:
         while (node := self.usable[0]).needs_proof:
             health = None
             with node.streaming(), contextlib.suppress(TimeoutError):
-                async with while_alive(_PROBE_SECONDS, node.knock):
+                async with while_alive(PROBE_SECONDS, node.knock):
                     health = await node.read("sys/health", seconds=LONGEST_SECONDS)
             self._judge(node, health)
         return node
@@ -143,6 +143,10 @@ class Members:
         await asyncio.wait([probing := node.probing])
         return None if probing.cancelled() else probing.result()
 
+    async def is_serving(self, node: Member) -> bool:
+        """Asks twice, since the first probe may be a shared one whose time is almost over."""
+        return _serves(await self.probe(node) or await self.probe(node) or {})
+
     async def discover(self, token: Callable[[], str]) -> None:
         """Keeps the members current until it is cancelled."""
         await self._list(token)
@@ -158,9 +162,10 @@ class Members:
             if settled and self._rests > 0 and self._only_watches():
                 self._rests -= 1
                 continue
+            listing = await self._list(token)
             # Trials would add to the load of a node that is too busy to answer.
-            if (settled := await self._list(token)) or not self._has_stream():
-                settled = await self._measure() and settled
+            is_busy = listing == "failed" and self._has_stream()
+            settled = not is_busy and await self._measure() and listing == "complete"
 
     def close(self) -> None:
         for node in self._all:
@@ -194,23 +199,23 @@ class Members:
             node.aside = not node.given
             self.leave(node)
 
-    async def _list(self, token: Callable[[], str]) -> bool:
-        """Returns whether there is nothing more to learn."""
+    async def _list(self, token: Callable[[], str]) -> Literal["complete", "failed", "unserved"]:
+        """Returns whether there is nothing more to learn, a node has not answered, or no node in use serves."""
         # A node with a stream needs no new connection. If it is slow, a fleet must not connect to the others as well.
         for node in sorted(self.usable, key=lambda each: -each.streams):
             health = await self.probe(node, routine=True)
             if health is None and node.streams:
-                return False
+                return "failed"
             if health is None or not _serves(health) or node.needs_proof:
                 continue
             if (digest := health.get("members_digest", self._digest)) == self._digest:
-                return True
+                return "complete"
             if not token() or (body := await node.read("sys/members", token())) is None:
-                return False
+                return "failed"
             self._digest = digest
             self._learn(body["data"]["cluster_id"], [each["grpc_address"].lower() for each in body["data"]["members"]])
-            return True
-        return False
+            return "complete"
+        return "unserved"
 
     def _learn(self, cluster_id: str, addresses: list[str]) -> None:
         settings = self._settings
@@ -272,4 +277,5 @@ class Members:
 
 def _serves(health: Body) -> bool:
     has_leader = health.get("ha_connection_healthy") is not False
-    return health.get("sealed") is False and has_leader and not health.get("data_damaged")
+    is_faulty = health.get("data_damaged") or health.get("audit_unavailable")
+    return health.get("sealed") is False and has_leader and not is_faulty

@@ -81,6 +81,10 @@ class Node:
         self._heard: float | None = None
         self._closed = False
 
+    @property
+    def is_connecting(self) -> bool:
+        return self._heard is not None
+
     async def call(self, method: str, request: bytes, headers: Headers, timeout: float, *, batchable: bool) -> bytes:
         """Makes one attempt. Frequent calls share a stream, which takes far less CPU time on both sides."""
         async with _forks.Outside():

@@ -30,20 +30,25 @@ async def knock(address: str) -> bool:
 
 
 @contextlib.asynccontextmanager
-async def while_alive(seconds: float, is_alive: Callable[[], Awaitable[bool]]) -> AsyncGenerator[None]:
+async def while_alive(
+    seconds: float, is_alive: Callable[[], Awaitable[bool]], longest: float = LONGEST_SECONDS
+) -> AsyncGenerator[None]:
     """Works like `asyncio.timeout`. After half of the time it asks for a sign of life, with which that begins again."""
     loop = asyncio.get_running_loop()
-    end, grace = loop.time() + LONGEST_SECONDS, max(seconds, CONNECT_SECONDS)
+    end, grace = loop.time() + longest, max(seconds, CONNECT_SECONDS)
 
     async def ask() -> None:
-        await asyncio.sleep(seconds / 2)
         while await is_alive() and not limit.expired():
             limit.reschedule(min(end, loop.time() + grace))
             await asyncio.sleep(grace / 2)
 
     async with asyncio.timeout(seconds) as limit:
-        asking = loop.create_task(ask())
+        # Most work ends before the first question, and then costs no task.
+        asking: list[asyncio.Task[None]] = []
+        first = loop.call_later(seconds / 2, lambda: asking.append(loop.create_task(ask())))
         try:
             yield
         finally:
-            asking.cancel()
+            first.cancel()
+            for task in asking:
+                task.cancel()

@@ -14,8 +14,8 @@ from typing import Any, NamedTuple, TypeVar
 from google.protobuf.message import Message
 
 from . import _green
+from ._declared import SLOW_METHODS, SLOW_ROUTES
 from ._errors import (
-    FAILS_OVER,
     FORKED,
     ForkError,
     NotCommittedError,
@@ -29,10 +29,11 @@ from ._errors import (
     without_frames,
 )
 from ._keeper import Grant, Keeper, Tasks, backoff, wait
-from ._members import Member, Members
+from ._members import PROBE_SECONDS, Member, Members
 from ._methods import TokenFile, WrappedAppRole
 from ._node import Headers
 from ._paths import NODE_PATH, REPEATABLE
+from ._patience import while_alive
 from ._refusals import Refusals
 from ._settings import Settings, checked_token
 from ._types import Response, encode
@@ -45,6 +46,7 @@ _SETTLING = {"check_and_set_mismatch", "check_and_set_required", "invalid_reques
 #: The server might execute a repeated write to these paths twice.
 _IGNORES_KEY = re.compile(rf"(?!sys/({REPEATABLE}))(?is:(.*/)?sys/)")
 _NODE_PATH = re.compile(NODE_PATH)
+_SLOW_ROUTES = [(is_write, seconds, re.compile(pattern)) for is_write, seconds, pattern in SLOW_ROUTES]
 _TOKEN_FILE_SECONDS = 2
 
 _timeout: ContextVar[float | None] = ContextVar("timeout", default=None)
@@ -52,7 +54,7 @@ _timeout: ContextVar[float | None] = ContextVar("timeout", default=None)
 
 @contextlib.contextmanager
 def timeout(seconds: float) -> Iterator[None]:
-    """Gives each call in the block this time limit, in place of its client's."""
+    """Gives each call in the block this time limit, in place of its client's. Nothing extends it."""
     if not seconds > 0:
         raise OptionsError("the timeout must be positive")
     previous = _timeout.set(seconds)
@@ -173,6 +175,9 @@ class Session:
         left = max(0.001, deadline - time.monotonic())
         share, members = max(1, left / 3), self.members
         given = isinstance(request, logical_pb2.ExecuteRequest) and bool(_NODE_PATH.match(request.path))
+        route_seconds = _route_seconds(method, request)
+        # A node does not learn that a client has left a call on a shared stream.
+        batchable = batchable and not route_seconds
         members.called = True
         last: StrongroomError | None = None
         doubt: StrongroomError | None = None
@@ -185,23 +190,23 @@ class Session:
                     node = await self._proven(node, left)
                 start = time.monotonic()
                 left = max(0.001, deadline - start)
-                # A node that hangs leaves time for the others.
-                limit = min(share, left) if len(members.given) > 1 else left
+                quiet, limit = self._limits(left, share, route_seconds, has_others=len(nodes) > 1)
                 call = node.call(method, data, headers, limit, batchable=batchable)
-                reply = await (self._while_alive(node, call, share) if len(nodes) > 1 and limit > share else call)
+                reply = await (self._while_alive(node, call, quiet, limit) if limit > quiet else call)
                 node.proven = start
                 return reply
             except StrongroomError as error:
                 error.address = node.address
                 doubt = error if error._uncertain else doubt
-                final = error.code not in FAILS_OVER and error.code != "outcome_unknown"
+                final = error._recovery not in ("now", "elsewhere", "uncertain")
+                needs_operator = error._recovery == "elsewhere"
                 last = error if last is None or final else _more_telling(last, error, deadline)
             if final:
                 break
             members.leave(node)
             nodes = members.given if given else members.usable
-            sealed = sealed | {node} if last.code == "sealed" else sealed - {node}
-            # Only an operator can unseal a node, so the call does not wait for that.
+            sealed = sealed | {node} if needs_operator else sealed - {node}
+            # Only an operator can unseal or repair a node, so the call does not wait for that.
             if sealed.issuperset(nodes) or (doubt and _ignores_key(request)):
                 break
             if tries % len(nodes) == 0 and not self.closed:
@@ -217,28 +222,22 @@ class Session:
         except TimeoutError:
             raise no_response(first.address, "the deadline has passed", sent=False) from None
 
-    async def _while_alive(self, node: Member, call: Awaitable[bytes], seconds: float) -> bytes:
-        """Waits for an attempt as long as its node responds to a probe after each so many seconds.
+    def _limits(self, left: float, share: float, route_seconds: float, *, has_others: bool) -> tuple[float, float]:
+        """Returns the seconds of an attempt without a sign of life, and with one. A node that hangs leaves time."""
+        # Members that it has learned must not shorten the time that a client with one address gives a slow call.
+        is_alone = len(self.members.given) == 1
+        quiet = min(left, (share + PROBE_SECONDS if has_others else left) if is_alone else share)
+        if route_seconds:
+            return quiet, left + (0 if _timeout.get() else route_seconds)
+        return quiet, left if is_alone else quiet
 
-        Members that it has learned must not shorten the time that a client with one address gives a slow call.
-        """
-        loop, checks = asyncio.get_running_loop(), list[asyncio.Task[None]]()
-
-        async def check() -> None:
-            while await self.members.probe(node) is not None:  # noqa: ASYNC110
-                await asyncio.sleep(seconds)
-            limit.reschedule(loop.time())
-
-        timer = loop.call_later(seconds, lambda: checks.append(self.tasks.start(check())))
+    async def _while_alive(self, node: Member, call: Awaitable[bytes], quiet: float, longest: float) -> bytes:
+        """Waits for an attempt beyond the quiet time only while its node serves."""
         try:
-            async with asyncio.timeout(None) as limit:
+            async with while_alive(quiet, lambda: self.members.is_serving(node), longest):
                 return await call
         except TimeoutError:
-            raise no_response(node.address, "it hangs", sent=True) from None
-        finally:
-            timer.cancel()
-            for task in checks:
-                task.cancel()
+            raise no_response(node.address, "it hangs", sent=not node.is_connecting) from None
 
     async def _discover(self) -> None:
         if self.token.current is None:
@@ -299,6 +298,14 @@ class Session:
         return Grant(token, ttl, renew if renewable else None)
 
 
+def _route_seconds(method: str, request: Message) -> float:
+    """Returns the time that the server may spend at another system. A mount can have any path, so the end decides."""
+    if not isinstance(request, logical_pb2.ExecuteRequest):
+        return SLOW_METHODS.get(method, 0)
+    writes, path = request.operation not in (logical_pb2.OPERATION_READ, logical_pb2.OPERATION_LIST), f"/{request.path}"
+    return next((seconds for is_write, seconds, route in _SLOW_ROUTES if is_write == writes and route.search(path)), 0)
+
+
 def _more_telling(before: StrongroomError, error: StrongroomError, deadline: float) -> StrongroomError:
     """An attempt that the deadline has cut short says little. A node that is down says less than an untrusted one."""
     hides_certificate = before.subcode == "untrusted" and error.code == "unavailable"
@@ -314,12 +321,12 @@ def _verdict(request: Message, last: StrongroomError, doubt: StrongroomError | N
     """Returns the error of a call from its last attempt, and from one that may have taken effect."""
     error: StrongroomError
     if not getattr(request, "request_id", ""):
-        if last.code not in ("leadership_lost", "closing", "outcome_unknown"):
+        if last.code not in ("leadership_lost", "closing") and last._recovery != "uncertain":
             return last
         error = UnavailableError(str(last))
     elif doubt is not None and last.code not in _SETTLING:
         error, last = OutcomeUnknownError(f"the write may have taken effect; read before you repeat it: {doubt}"), doubt
-    elif last.code in FAILS_OVER and last.code != "sealed":
+    elif last._recovery == "now":
         error = NotCommittedError(str(last))
         error.subcode = last.subcode
     else:

@@ -61,7 +61,8 @@ class Options(TypedDict, total=False):
     auth: Method
     #: Default: VAULT_NAMESPACE.
     namespace: str
-    #: The seconds for a call with all its attempts. Default: 10.
+    #: The seconds for a call with all its attempts. Default: 10. A call that waits for another system, such as one
+    #: for a credential, also gets the time that the server may take, while its node is healthy.
     timeout: float
     #: Makes `KV.get` serve secrets from memory. One watch for each mount removes those that change.
     cache: Cache

@@ -151,6 +151,7 @@ export class KeptLease<Data = JsonObject> {
     for (const cancel of this.#overlapping.values()) cancel();
     await Promise.all([...this.#overlapping.keys(), this.#current].map((leased) => this.#revoke(leased, options)));
     this.#overlapping.clear();
+    this.#session.context.recovered?.(this);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -189,7 +190,7 @@ export class KeptLease<Data = JsonObject> {
 
   /** Waits for the revocation only if there is no overlap. */
   async #retire(leased: Leased<Data>, overlapMs: number): Promise<void> {
-    const { backgroundTimers, report } = this.#session.context;
+    const { backgroundTimers, report, recovered } = this.#session.context;
     if (overlapMs > 0) {
       this.#overlapping.set(
         leased,
@@ -198,7 +199,10 @@ export class KeptLease<Data = JsonObject> {
       return;
     }
     // A lease that cannot be revoked still expires.
-    await this.#revoke(leased, {}).catch(report);
+    await this.#revoke(leased, {}).then(
+      () => recovered?.(this),
+      (error: Error) => report(error, this),
+    );
     this.#overlapping.delete(leased);
   }
 

@@ -41,3 +41,14 @@ export async function waitFor<T>(
     waiting.abort();
   }
 }
+
+/** Waits in the background until a monotonic time, however far away, or until `signal` aborts. */
+export async function sleepUntil(
+  { clock, backgroundTimers }: Context,
+  atMs: number,
+  signal: AbortSignal,
+): Promise<void> {
+  while (!signal.aborted && clock.monotonicMs() < atMs) {
+    await sleep(backgroundTimers, Math.min(Math.ceil(atMs - clock.monotonicMs()), TIMER_MS_MAX), signal);
+  }
+}

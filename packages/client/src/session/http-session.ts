@@ -9,8 +9,9 @@ import { linkedController } from "../transport/signals.ts";
 import type { CallOptions, JsonObject, LoginMethod } from "../types.ts";
 import { type Context, waitFor } from "./context.ts";
 import { ENDLESS, httpTokenCalls } from "./http-token-calls.ts";
-import { type Backoff, type Grant, Keeper, type Lifetime } from "./keeper.ts";
+import { type Backoff, type Grant, Keeper } from "./keeper.ts";
 import { type Login, logIn, type TokenCalls } from "./login.ts";
+import type { Lifetime } from "./renewals.ts";
 import { type ResumeOptions, resume } from "./resume.ts";
 import { TokenSession } from "./token-session.ts";
 
@@ -24,11 +25,17 @@ export interface HttpIdentity {
   readonly backoff: Backoff | undefined;
   /** An existing token is not looked up, and so not renewed, before `keepAlive`. That saves one of its uses. */
   readonly defersLookup: boolean;
-  /** Called when the session has a new token. */
-  readonly onLogin: (login: Login) => void;
+  /** Called when the session has a new token. One that a login created is renewed until `release`, also once it is replaced. */
+  readonly onLogin: (login: Login, release: () => void) => void;
   readonly onRenewal: () => void;
   /** Called after each failed login, also if a refusal was only remembered. */
   readonly onFailure?: ((error: Error) => void) | undefined;
+}
+
+interface TokenLife {
+  /** The monotonic time at which the token ends. */
+  endMs: number;
+  readonly released: AbortController;
 }
 
 /** A server that refuses each new token at once must not cause a flood of logins. */
@@ -40,9 +47,8 @@ export class HttpSession extends TokenSession {
   readonly #calls: TokenCalls;
   readonly #keeper: Keeper | undefined;
   #savedToken: string | undefined;
-  /** The monotonic time at which the token ends. */
-  #endMs = Number.NEGATIVE_INFINITY;
-  #replacedEndMs = Number.POSITIVE_INFINITY;
+  #life = lifeUntil(Number.NEGATIVE_INFINITY);
+  #replacedLife = lifeUntil(Number.POSITIVE_INFINITY);
   /** True while there is no token, or the server has refused it. */
   #lost = true;
   #loginError: Error | undefined;
@@ -73,12 +79,12 @@ export class HttpSession extends TokenSession {
 
   /** True while the session has a token that has not ended. */
   get isAuthenticated(): boolean {
-    return !this.#lost && this.context.clock.monotonicMs() < this.#endMs;
+    return !this.#lost && this.context.clock.monotonicMs() < this.#life.endMs;
   }
 
-  /** The monotonic time at which the token before the current one ends. It is no longer renewed. */
-  get replacedTokenEndMs(): number {
-    return this.#replacedEndMs;
+  /** The token before the current one. Its end is a monotonic time, which moves with its renewals. */
+  get replacedToken(): { readonly endMs: number } {
+    return this.#replacedLife;
   }
 
   /** The failure of the last login, until one succeeds. */
@@ -217,24 +223,27 @@ export class HttpSession extends TokenSession {
   #grant(login: Login, startMs: number): Grant {
     const { clock } = this.context;
     const grant = this.grantOf(login, this.#calls);
+    const life = lifeUntil(startMs + login.ttlSeconds * 1000);
     return {
       ...grant,
+      ...(login.created && { released: life.released.signal }),
       renew: async (options) => {
         const nowMs = clock.monotonicMs();
         const lifetime = await grant.renew(options);
-        if (login.token === this.token) this.#endMs = nowMs + lifetime.ttlSeconds * 1000;
+        life.endMs = nowMs + lifetime.ttlSeconds * 1000;
         this.#identity.onRenewal();
         return lifetime;
       },
       adopt: () => {
         const isNew = login.token !== this.token;
-        if (isNew) this.#replacedEndMs = this.#lost ? Number.NEGATIVE_INFINITY : this.#endMs;
-        this.#endMs = startMs + login.ttlSeconds * 1000;
+        if (this.#lost || !isNew) this.#life.released.abort();
+        if (isNew) this.#replacedLife = this.#lost ? lifeUntil(Number.NEGATIVE_INFINITY) : this.#life;
+        this.#life = life;
         this.#lastLoginMs = clock.monotonicMs();
         this.#lost = false;
         this.#endAttempt(undefined);
         void grant.adopt();
-        if (isNew) this.#identity.onLogin(login);
+        if (isNew) this.#identity.onLogin(login, () => life.released.abort());
       },
     };
   }
@@ -244,4 +253,8 @@ export class HttpSession extends TokenSession {
     this.#attempt.resolve();
     this.#attempt = Promise.withResolvers();
   }
+}
+
+function lifeUntil(endMs: number): TokenLife {
+  return { endMs, released: linkedController() };
 }

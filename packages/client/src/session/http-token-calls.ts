@@ -2,8 +2,8 @@
 import { PermissionDeniedError } from "../errors.ts";
 import { isInvalidToken } from "../transport/failure.ts";
 import type { HttpCaller } from "../transport/http-caller.ts";
-import type { Lifetime } from "./keeper.ts";
 import type { LoginBody, TokenCalls } from "./login.ts";
+import type { Lifetime } from "./renewals.ts";
 
 /** Stands for the lifetime of a token whose end is unknown. */
 export const ENDLESS: Lifetime = { ttlSeconds: Number.POSITIVE_INFINITY, renewable: false };

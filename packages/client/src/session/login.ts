@@ -5,8 +5,8 @@ import { checkToken } from "../settings.ts";
 import { uuidV7 } from "../transport/uuid-v7.ts";
 import type { CallOptions, JsonObject, LoginMethod, LoginTools } from "../types.ts";
 import { type Context, waitFor } from "./context.ts";
-import type { Lifetime } from "./keeper.ts";
 import type { Refusals } from "./refusals.ts";
+import type { Lifetime } from "./renewals.ts";
 
 export interface Login extends Lifetime {
   readonly token: string;
@@ -45,7 +45,7 @@ export async function logIn(
   context: Context,
   refusals: Refusals,
 ): Promise<Login> {
-  const options = { deadlineMs: context.deadlineMs, signal: context.closed };
+  const options = { signal: context.closed };
   // With the idempotency key, retries use a single-use secret ID only once.
   const post = (path: string, data: JsonObject, token?: string): Promise<LoginBody> =>
     refusals.guard({ path, data }, () =>
@@ -61,7 +61,7 @@ export async function logIn(
       return (await post("sys/wrapping/unwrap", {}, token)).data ?? {};
     },
   };
-  const given = await waitFor(context, method(tools), options);
+  const given = await waitFor(context, method(tools), { ...options, deadlineMs: context.deadlineMs });
   if ("token" in given) {
     checkToken(given.token);
     const lookUp = (): Promise<Lifetime> => calls.lookUp(given.token, options);

@@ -2,8 +2,10 @@
  * Tells apart the processes that report under one name. Each takes the lowest free number, so that a restarted process
  * replaces the reports of its predecessor. The libraries for Go and Python use the same sockets.
  */
+
 import { createHash, randomUUID } from "node:crypto";
 import { createServer } from "node:net";
+import { SYSTEM } from "@strongroom/runtime/system";
 import type { ConsumerName } from "../types.ts";
 
 const SLOTS_MAX = 1000;
@@ -29,7 +31,7 @@ export async function claimProcessSlot({ host, instance }: ConsumerName): Promis
 export async function claimSlot(
   socketOf: (slot: number) => string,
 ): Promise<{ readonly slot: number; readonly release: () => void } | undefined> {
-  for (let slot = 1; slot <= SLOTS_MAX && process.platform === "linux"; slot++) {
+  for (let slot = 1; slot <= SLOTS_MAX && SYSTEM === "linux"; slot++) {
     const server = createServer((socket) => socket.destroy()).unref();
     const error = await new Promise<NodeJS.ErrnoException | undefined>((resolve) => {
       // Without `exclusive`, the workers of `node:cluster` would share one socket.

@@ -1,5 +1,6 @@
 /** The part of a session that is the same for gRPC and HTTP: its token, and calls that survive the token's end. */
 import { sleep } from "@strongroom/runtime";
+import type { CallLimits } from "../transport/failover.ts";
 import { linkedController } from "../transport/signals.ts";
 import type { CallOptions, LoginMethod } from "../types.ts";
 import { Causes } from "./causes.ts";
@@ -55,21 +56,20 @@ export abstract class TokenSession {
 
   /** Calls `send`, and once more after a new login if the token has ended. */
   async withToken<T>(
-    options: CallOptions,
-    send: (token: string | undefined, limits: CallOptions) => Promise<T>,
+    options: CallLimits,
+    send: (token: string | undefined, limits: CallLimits) => Promise<T>,
   ): Promise<T> {
     const { clock, deadlineMs } = this.context;
-    const endMs = clock.monotonicMs() + (options.deadlineMs ?? deadlineMs);
+    const endMs = clock.monotonicMs() + (options.deadlineMs ?? options.softDeadlineMs ?? deadlineMs);
     const token = this.#token;
     try {
       return await send(token, options);
     } catch (error) {
-      const rest = (): CallOptions => ({
-        signal: options.signal,
-        deadlineMs: Math.max(1, endMs - clock.monotonicMs()),
-      });
-      await this.recover(error, token, rest());
-      return send(this.#token, rest());
+      const { signal } = options;
+      const leftMs = (): number => Math.max(1, endMs - clock.monotonicMs());
+      await this.recover(error, token, { signal, deadlineMs: leftMs() });
+      const rest = options.deadlineMs === undefined ? { softDeadlineMs: leftMs() } : { deadlineMs: leftMs() };
+      return send(this.#token, { signal, ...rest });
     }
   }
 

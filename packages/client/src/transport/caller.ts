@@ -5,9 +5,11 @@ import {
   LogicalService,
   type MessageInitShape,
   type MessageShape,
+  methodName,
   Operation,
 } from "@strongroom/proto";
 import { fromUtf8 } from "@strongroom/runtime";
+import { SLOW_METHODS } from "../gen/declared.ts";
 import type { CallOptions, JsonObject } from "../types.ts";
 import { formatAddress, isLoopback, parseAddress, type TargetAddress } from "./address.ts";
 import type { CallChannel as Channel, ChannelParts, StreamMethod, Try, UnaryMethod } from "./channel.ts";
@@ -18,6 +20,7 @@ import { readFailure } from "./failure.ts";
 import { type MemberAccess, Members, PROBE_MS, serves } from "./members.ts";
 import { NODE_PATH } from "./node-paths.ts";
 import { LONGEST_WAIT_MS } from "./patience.ts";
+import { routeTimeMs } from "./route-time.ts";
 
 interface CallerOptions extends Pick<FailoverOptions<Channel>, "deadlineMs" | "retry"> {
   readonly addresses: readonly TargetAddress[];
@@ -31,6 +34,11 @@ interface Sender {
   readonly token?: string | undefined;
   /** The call concerns the node itself, so it has no namespace. */
   readonly nodeLocal?: boolean;
+}
+
+interface Executed {
+  readonly operation: Operation;
+  readonly path: string;
 }
 
 export class Caller {
@@ -72,15 +80,15 @@ export class Caller {
     kind: CallKind & Sender,
     options: CallOptions = {},
   ): Promise<MessageShape<O>> {
-    const { signal } = options;
-    const batchable = kind.token !== undefined && kind.nodeLocal !== true;
+    const executed = (method as unknown) === LogicalService.method.execute ? (request as Executed) : undefined;
+    const routeMs = executed === undefined ? (SLOW_METHODS.get(methodName(method)) ?? 0) : executedTimeMs(executed);
+    // A slow call would keep a shared stream open.
+    const batchable = kind.token !== undefined && kind.nodeLocal !== true && routeMs === 0;
     const metadata = batchable ? this.#sharedMetadata(kind) : this.#metadata(kind);
-    const staysWithGiven =
-      kind.nodeLocal === true ||
-      ((method as unknown) === LogicalService.method.execute && NODE_PATH.test((request as { path: string }).path));
+    const staysWithGiven = kind.nodeLocal === true || (executed !== undefined && NODE_PATH.test(executed.path));
     return this.#failover.call(
-      (channel, timeoutMs) => channel.unary(method, request, { metadata, batchable, timeoutMs, signal }),
-      staysWithGiven ? { ...kind, staysWithGiven } : kind,
+      (channel, timeoutMs, signal) => channel.unary(method, request, { metadata, batchable, timeoutMs, signal }),
+      staysWithGiven || routeMs > 0 ? { ...kind, staysWithGiven, routeMs } : kind,
       options,
     );
   }
@@ -149,4 +157,8 @@ export class Caller {
     if (!nodeLocal) for (const [name, value] of Object.entries(this.#consumerHeader)) metadata.set(name, value);
     return metadata;
   }
+}
+
+function executedTimeMs({ operation, path }: Executed): number {
+  return routeTimeMs(path, { isWrite: operation !== Operation.READ && operation !== Operation.LIST });
 }

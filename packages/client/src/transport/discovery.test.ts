@@ -136,6 +136,16 @@ describe("a client that watches", () => {
     expect(reached).toHaveLength(1);
   });
 
+  it("tries a member again that it has set aside, if its own node keeps the stream but no longer serves", async () => {
+    const nodes: Record<string, Node> = { a: {}, b: { state: "down" } };
+    const { watch, call, pass } = await start(nodes);
+    await watch().next();
+    await pass(15_000);
+    Object.assign(nodes, { a: { state: "sealed" }, b: {} });
+    await pass(130_000);
+    expect(await call()).toBe("b");
+  });
+
   it.each<[string, Node, number, string]>([
     ["waits for the proof of a learned member that is busy", { busyMs: 20_000 }, 20_000, "b"],
     ["leaves a learned member that hangs after the time of a probe", { state: "hangs" }, PROBE_MS + 250, "c"],

@@ -16,6 +16,9 @@ export interface DiscoveryParts {
   readonly report: (problem: Error) => void;
 }
 
+/** `complete`: there is nothing more to learn. `failed`: a node has not answered. `unserved`: no node in use serves. */
+type Listing = "complete" | "failed" | "unserved";
+
 const REFRESH_MS = 60_000;
 const RETRY_MS_MIN = 2000;
 /** Failing calls cause a round in this time at most, so that clients add little to an overload. */
@@ -31,21 +34,20 @@ export async function discover<Channel extends Endpoint>(
   let digest: unknown;
   let isBehindProxy = false;
 
-  /** Returns true if there is nothing more to learn. */
-  async function list(): Promise<boolean> {
+  async function list(): Promise<Listing> {
     // A node with a stream needs no new connection. If it is slow, a fleet must not connect to the others as well.
     for (const member of members.usable.toSorted((a, b) => b.streams - a.streams)) {
       const [health, token] = [await members.probe(member, { isRoutine: true }), parts.token()];
-      if (health === undefined && member.streams > 0) return false;
+      if (health === undefined && member.streams > 0) return "failed";
       if (!serves(health) || members.needsProof(member)) continue;
       const current = health["members_digest"];
-      if (current === undefined || current === digest) return true;
+      if (current === undefined || current === digest) return "complete";
       const isMember = token === undefined ? undefined : await members.learnFrom(member, token).catch(() => undefined);
-      if (isMember === undefined) return false;
+      if (isMember === undefined) return "failed";
       [digest, isBehindProxy] = [current, !isMember];
-      return true;
+      return "complete";
     }
-    return false;
+    return "unserved";
   }
 
   /** The first round measures the distances, which a program that ends at once does not need. */
@@ -60,9 +62,10 @@ export async function discover<Channel extends Endpoint>(
       woken.abort();
       if (closed.aborted) return;
       if (isSettled && members.rests()) continue;
-      const isListed = await list();
+      const listing = await list();
       // Trials would add to the load of a node that is too busy to answer.
-      isSettled = (isListed || !members.hasStream) && (await members.measure()) && isListed;
+      const isBusy = listing === "failed" && members.hasStream;
+      isSettled = !isBusy && (await members.measure()) && listing === "complete";
     }
   }
 

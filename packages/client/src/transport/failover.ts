@@ -8,7 +8,8 @@ import { type CallError, ClientOptionsError, NotCommittedError, OutcomeUnknownEr
 import type { CallOptions, RetryOptions } from "../types.ts";
 import { type Failure, isInvalidToken, isUntrusted, REJECTING, unavailable } from "./failure.ts";
 import { status } from "./grpc-status.ts";
-import type { Endpoint, Member, Members } from "./members.ts";
+import { type Endpoint, type Member, type Members, PROBE_MS } from "./members.ts";
+import { whileAlive } from "./patience.ts";
 import { linkedController, TIMER_MS_MAX, throwIfAborted } from "./signals.ts";
 
 /** With several nodes, one attempt may use this part of the remaining time before the next node is tried. */
@@ -51,6 +52,11 @@ export interface CallerParts {
   readonly random: Random;
 }
 
+export interface CallLimits extends CallOptions {
+  /** Replaces the client's time limit. Unlike `deadlineMs`, it is extended by the time of a slow route. */
+  readonly softDeadlineMs?: number | undefined;
+}
+
 export interface CallKind {
   /** Whether the call changes something: then the outcome of a lost attempt matters. */
   readonly write: boolean;
@@ -60,7 +66,21 @@ export interface CallKind {
   readonly atMostOnce?: boolean;
   /** The call may concern the node that receives it, so it goes to no learned member. */
   readonly staysWithGiven?: boolean;
+  /** The time that the server may spend at another system. An attempt gets it too, while its node serves. */
+  readonly routeMs?: number;
   readonly onFailure?: (failure: Failure) => void;
+}
+
+/** Makes one attempt, which must end within `tryMs` and with `signal`. */
+type Attempt<Channel, T> = (channel: Channel, tryMs: number, signal: AbortSignal | undefined) => Promise<T>;
+
+interface AttemptLimits {
+  /** The longest wait without a sign of life. */
+  readonly quietMs: number;
+  readonly longestMs: number;
+  /** The node must learn that the client has left, because it may be creating a credential. */
+  readonly cancels: boolean;
+  readonly signal: AbortSignal | undefined;
 }
 
 export class Failover<Channel extends Endpoint> {
@@ -72,12 +92,9 @@ export class Failover<Channel extends Endpoint> {
     this.#parts = parts;
   }
 
-  /** Repeats `attempt`, which must end within `tryMs`. Throws a `CallError` if the call fails. */
-  async call<T>(
-    attempt: (channel: Channel, tryMs: number) => Promise<T>,
-    kind: CallKind,
-    { deadlineMs = this.#options.deadlineMs, signal }: CallOptions,
-  ): Promise<T> {
+  /** Repeats `attempt`. Throws a `CallError` if the call fails. */
+  async call<T>(attempt: Attempt<Channel, T>, kind: CallKind, options: CallLimits): Promise<T> {
+    const { signal, softDeadlineMs = this.#options.deadlineMs, deadlineMs = softDeadlineMs } = options;
     const { clock } = this.#parts;
     const { members, readFailure, retry, triesEachLearned, retryAfterMsMax = Number.POSITIVE_INFINITY } = this.#options;
     const nodes = (): readonly Member<Channel>[] => (kind.staysWithGiven ? members.given : members.usable);
@@ -98,21 +115,15 @@ export class Failover<Channel extends Endpoint> {
         throw tries.verdict({ error: silence(channel), kind: "clean" });
       }
       try {
-        // Members that it has learned must not shorten the time that a client with one address gives a slow call.
-        const isAlone = members.given.length === 1;
-        const running = attempt(channel, isAlone ? remainingMs : Math.min(remainingMs, shareMs));
-        const isWatched = isAlone && nodes().length > 1 && shareMs < Math.min(remainingMs, TIMER_MS_MAX);
-        const result = await (isWatched ? this.#whileAlive(node, running, shareMs) : running);
+        const limits = this.#limitsOf(kind, options, { remainingMs, shareMs, hasOthers: nodes().length > 1 });
+        const result = await this.#whileAlive(channel, attempt, limits);
         node.provenMs = startMs;
         return result;
       } catch (thrown) {
         // A caller that gives up before the attempt's limit must not leave the next call to a hanging node.
         if (signal?.aborted && clock.monotonicMs() - startMs >= TRY_MS_MIN) members.leave(node);
         throwIfAborted(channel.address, signal);
-        const failure: Failure =
-          thrown === SILENT
-            ? { error: silence(channel), kind: "uncertain" }
-            : readFailure(asError(thrown), channel.address);
+        const failure = thrown instanceof Silence ? thrown.failure : readFailure(asError(thrown), channel.address);
         kind.onFailure?.(failure);
         if (failure.kind !== "final") members.leave(node);
         const next = nodes().map((each) => each.channel);
@@ -172,30 +183,55 @@ export class Failover<Channel extends Endpoint> {
     return Promise.race([probing, limit]).finally(() => waiting.abort());
   }
 
-  /** Waits for an attempt as long as its node responds to a probe after each `everyMs`. Rejects with `SILENT` otherwise. */
-  #whileAlive<T>(node: Member<Channel>, running: Promise<T>, everyMs: number): Promise<T> {
-    const { timers } = this.#parts;
+  #limitsOf(
+    { routeMs = 0 }: CallKind,
+    { deadlineMs, signal }: CallOptions,
+    { remainingMs, shareMs, hasOthers }: { remainingMs: number; shareMs: number; hasOthers: boolean },
+  ): AttemptLimits {
+    // Members that it has learned must not shorten the time that a client with one address gives a slow call.
+    const isAlone = this.#options.members.given.length === 1;
+    const aloneMs = hasOthers ? shareMs + PROBE_MS : remainingMs;
+    const quietMs = Math.min(remainingMs, isAlone ? aloneMs : shareMs);
+    if (routeMs === 0) return { quietMs, longestMs: isAlone ? remainingMs : quietMs, cancels: false, signal };
+    return { quietMs, longestMs: remainingMs + (deadlineMs === undefined ? routeMs : 0), cancels: true, signal };
+  }
+
+  /** Waits for an attempt beyond `quietMs` only while its node serves. Rejects with `Silence` otherwise. */
+  #whileAlive<T>(channel: Channel, attempt: Attempt<Channel, T>, limits: AttemptLimits): Promise<T> {
+    const { quietMs, longestMs, cancels, signal } = limits;
+    if (longestMs <= quietMs || quietMs >= TIMER_MS_MAX) return attempt(channel, longestMs, signal);
+    const { members, readFailure } = this.#options;
+    // A signal of its own would cost a plain read much of its CPU time.
+    const end = cancels ? linkedController(signal) : undefined;
     return new Promise((resolve, reject) => {
-      let isRunning = true;
-      const check = async (): Promise<void> => {
-        if ((await this.#options.members.probe(node)) === undefined) reject(SILENT);
-        else if (isRunning) cancel = timers.after(Math.ceil(everyMs), () => void check());
-      };
-      let cancel = timers.after(Math.ceil(everyMs), () => void check());
-      running
+      const giveUp = (): void => (end === undefined ? reject(new Silence(channel)) : end.abort());
+      const fail = (thrown: unknown): void =>
+        reject(end?.signal.aborted ? new Silence(channel, readFailure(asError(thrown), channel.address)) : thrown);
+      const patience = { limitMs: quietMs, isAlive: (asking: AbortSignal) => members.isServing(channel, asking) };
+      const cancel = whileAlive(this.#parts.timers, patience, giveUp);
+      void attempt(channel, longestMs, end?.signal ?? signal)
+        .then(resolve, fail)
         .finally(() => {
-          isRunning = false;
           cancel();
-        })
-        .then(resolve, reject);
+          end?.abort();
+        });
     });
   }
 }
 
-const SILENT = new Error("the node does not respond");
+/** Ends an attempt whose node gives no sign of life. `cancelled` is the failure of an attempt that was cancelled for it. */
+class Silence extends Error {
+  readonly failure: Failure;
 
-function silence({ address }: Endpoint): CallError {
-  return unavailable(`${address} did not answer in time`, { address, grpcStatus: status.DEADLINE_EXCEEDED });
+  constructor(channel: Endpoint, cancelled?: Failure) {
+    super("the node does not respond");
+    const kind = cancelled?.kind === "clean" ? "clean" : "uncertain";
+    this.failure = { error: silence(channel, cancelled?.error.cause), kind };
+  }
+}
+
+function silence({ address }: Endpoint, cause?: unknown): CallError {
+  return unavailable(`${address} did not answer in time`, { address, grpcStatus: status.DEADLINE_EXCEEDED, cause });
 }
 
 /** What the attempts of a call have shown so far. */

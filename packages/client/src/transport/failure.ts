@@ -10,6 +10,7 @@ import {
   SealedError,
   UnavailableError,
 } from "../errors.ts";
+import { RECOVERIES, type Recovery } from "../gen/declared.ts";
 import { status } from "./grpc-status.ts";
 
 /** The trailing metadata with an error's stable code. */
@@ -34,16 +35,12 @@ export interface Failure {
   readonly kind: "final" | "sealed" | "clean" | "uncertain";
 }
 
-/** Codes after which another node, or the same one a moment later, may succeed. */
-const RETRIED: Readonly<Record<string, Failure["kind"]>> = {
-  sealed: "sealed",
-  unavailable: "clean",
-  leadership_lost: "clean",
-  closing: "clean",
-  data_damaged: "clean",
-  overloaded: "clean",
-  not_committed: "clean",
-  outcome_unknown: "uncertain",
+const KINDS: Readonly<Record<Recovery, Failure["kind"]>> = {
+  now: "clean",
+  elsewhere: "sealed",
+  uncertain: "uncertain",
+  later: "final",
+  outside: "final",
 };
 
 /** The statuses with which a server finds fault with a request or its credential. */
@@ -89,7 +86,8 @@ export function readFailure(thrown: Error, address: string): Failure {
 /** The failure that a server reported with its code. */
 export function refusal(message: string, failure: CallFailure): Failure {
   const ErrorClass = CLASSES.get(failure.code) ?? CallError;
-  return { error: new ErrorClass(message, failure), kind: RETRIED[failure.code] ?? "final" };
+  const recovery = RECOVERIES.get(failure.code);
+  return { error: new ErrorClass(message, failure), kind: recovery === undefined ? "final" : KINDS[recovery] };
 }
 
 /** The error for a response that has not come. */
@@ -112,6 +110,11 @@ export function isUntrusted(error: unknown): boolean {
 
 export function isRetryable(error: unknown): boolean {
   return error instanceof CallError && error.retryable;
+}
+
+/** True if a later try can help a call that does no harm twice, such as a renewal. */
+export function mayPass(error: unknown): boolean {
+  return error instanceof CallError && (error.retryable || RECOVERIES.has(error.code));
 }
 
 /** Turns the error `not_found` into undefined. */

@@ -9,13 +9,14 @@ import { consumerHeader, type ProcessName } from "./consumer-header.ts";
 import { type DiscoveryParts, discover } from "./discovery.ts";
 import { type CallerParts, Failover, type StreamLimits } from "./failover.ts";
 import { type Failure, unavailable } from "./failure.ts";
-import { HttpChannel, type HttpParts } from "./http-channel.ts";
+import { HttpChannel, type HttpParts, type TryLimits } from "./http-channel.ts";
 import { ReplyError, readHttpFailure } from "./http-failure.ts";
 import { parseObject, refusalOf } from "./http-refusal.ts";
 import type { HttpConnection, OpenReply, RawReply, RawRequest } from "./http-types.ts";
 import { honorsKey, KEY_HEADER, KeyedWrite, type KeySource } from "./keyed-write.ts";
 import { type MemberAccess, Members, PROBE_MS } from "./members.ts";
 import { NODE_PATH } from "./node-paths.ts";
+import { routeTimeMs } from "./route-time.ts";
 import { linkedController } from "./signals.ts";
 import { uuidV7 } from "./uuid-v7.ts";
 
@@ -45,7 +46,10 @@ export interface ApiReply {
 export interface OpenOptions extends CallOptions {
   /** The longest wait for one node's response. Default: no limit. */
   readonly silenceMs?: number | undefined;
-  /** Replaces `silenceMs` for reads, including the one that asks whether a node honors idempotency keys. */
+  /**
+   * Replaces `silenceMs` for reads, including the one that asks whether a node honors idempotency keys. The time of a slow
+   * route is added, up to `silenceMs`.
+   */
   readonly readSilenceMs?: number | undefined;
   /**
    * Acts for the end user, not as a relay: gives a write an idempotency key, and also repeats a request after 412 and 429,
@@ -58,7 +62,7 @@ export interface OpenOptions extends CallOptions {
   readonly onFailure?: (error: CallError) => void;
 }
 
-type ExchangeOptions = OpenOptions & { readonly awaitsUnseal?: true };
+type ExchangeOptions = OpenOptions & { readonly awaitsUnseal?: true; readonly routeMs?: number };
 
 /** These routes describe the node, so their 503 is the answer. */
 const NODE_STATE = /^\/v1\/sys\/(?:health|seal-status|unseal|init|leader)\b/;
@@ -117,8 +121,8 @@ export class HttpCaller {
   async call(request: ApiRequest, options: CallOptions): Promise<ApiReply> {
     const raw = this.#withHeaders(rawOf(request));
     const keyed = request.hasKey ? new KeyedWrite(raw, this.#keys) : undefined;
-    const attempt = async (channel: HttpChannel, tryMs: number): Promise<RawReply> => {
-      const send = (sent: RawRequest): Promise<RawReply> => channel.send(sent, { tryMs, signal: options.signal });
+    const attempt = async (channel: HttpChannel, tryMs: number, signal?: AbortSignal): Promise<RawReply> => {
+      const send = (sent: RawRequest): Promise<RawReply> => channel.send(sent, { tryMs, signal });
       const reply = await (keyed === undefined ? send(raw) : keyed.attempt(send));
       if (reply.status >= 300) throw new ReplyError(reply);
       return reply;
@@ -129,7 +133,7 @@ export class HttpCaller {
       keyed.isInDoubt = true;
       doubt ??= error;
     };
-    const kind = { write: false, staysWithGiven: isForNode(raw), onFailure };
+    const kind = { write: false, staysWithGiven: isForNode(raw), routeMs: timeOfRouteMs(raw), onFailure };
     const reply = await this.#failover.call(attempt, kind, options).catch((error: unknown) => {
       const isUnconfirmed = error instanceof CallError && error.cause instanceof ResponseError;
       throw doubt !== undefined && isUnconfirmed ? notRepeated(doubt) : error;
@@ -150,8 +154,9 @@ export class HttpCaller {
   /** Like `open`, but adds the connection's headers and reads the whole response. */
   async forward(request: RawRequest, options: CallOptions): Promise<RawReply> {
     if (!request.target.startsWith("/")) throw new ClientOptionsError("the target of a request must begin with /");
-    const reply = await this.#exchange(this.#withHeaders(request), options, async (channel, sent, tryMs) => ({
-      ...(await channel.send(sent, { tryMs, signal: options.signal })),
+    const timed = { ...options, routeMs: timeOfRouteMs(request) };
+    const reply = await this.#exchange(this.#withHeaders(request), timed, async (channel, sent, limits) => ({
+      ...(await channel.send(sent, limits)),
       address: channel.address,
     }));
     return reply as RawReply;
@@ -163,9 +168,15 @@ export class HttpCaller {
    */
   open(request: RawRequest, options: OpenOptions): Promise<OpenReply> {
     const { silenceMs, readSilenceMs = silenceMs, signal } = options;
-    return this.#exchange(request, { ...options, awaitsUnseal: true }, (channel, sent) =>
-      channel.open(sent, { silenceMs: READS.has(sent.method) ? readSilenceMs : silenceMs, signal }),
-    );
+    return this.#exchange(request, { ...options, awaitsUnseal: true }, (channel, sent) => {
+      if (!READS.has(sent.method) || readSilenceMs === undefined) return channel.open(sent, { silenceMs, signal });
+      const longestMs = Math.min(readSilenceMs + timeOfRouteMs(sent), silenceMs ?? Number.POSITIVE_INFINITY);
+      const patience =
+        longestMs > readSilenceMs
+          ? { longestMs, isAlive: (asking: AbortSignal) => this.#members.isServing(channel, asking) }
+          : undefined;
+      return channel.open(sent, { silenceMs: readSilenceMs, patience, signal });
+    });
   }
 
   /** Streams from one node. Throws a `CallError`; after a temporary one, the next request goes to another node. */
@@ -183,15 +194,15 @@ export class HttpCaller {
   async #exchange(
     request: RawRequest,
     options: ExchangeOptions,
-    send: (channel: HttpChannel, request: RawRequest, tryMs: number) => Promise<OpenReply>,
+    send: (channel: HttpChannel, request: RawRequest, limits: TryLimits) => Promise<OpenReply>,
   ): Promise<OpenReply> {
     const write = !READS.has(request.method);
     const requestId = request.headers?.[KEY_HEADER];
     // A key costs the server a row, which a single attempt does not need.
     const wantsKey = requestId !== undefined || (options.insists === true && this.#connection.maxTries !== 1);
     const keyed = write && wantsKey && honorsKey(request.target) ? new KeyedWrite(request, this.#keys) : undefined;
-    const attempt = async (channel: HttpChannel, tryMs: number): Promise<OpenReply> => {
-      const sendHere = (sent: RawRequest): Promise<OpenReply> => send(channel, sent, tryMs);
+    const attempt = async (channel: HttpChannel, tryMs: number, signal?: AbortSignal): Promise<OpenReply> => {
+      const sendHere = (sent: RawRequest): Promise<OpenReply> => send(channel, sent, { tryMs, signal });
       const reply = await (keyed === undefined ? sendHere(request) : keyed.attempt(sendHere));
       if ("message" in reply || reply.status < 400) return reply;
       throw new ReplyError(reply, kindOf(reply, request, options));
@@ -202,7 +213,15 @@ export class HttpCaller {
       if (keyed !== undefined && failure.kind === "uncertain") keyed.isInDoubt = true;
       options.onFailure?.(failure.error);
     };
-    const kind = { write, requestId, atMostOnce: write && !keyed, staysWithGiven: isForNode(request), onFailure };
+    const { routeMs = 0 } = options;
+    const kind = {
+      write,
+      requestId,
+      atMostOnce: write && !keyed,
+      staysWithGiven: isForNode(request),
+      routeMs,
+      onFailure,
+    };
     try {
       return await this.#failover.call(attempt, kind, options);
     } catch (error) {
@@ -252,8 +271,16 @@ export class HttpCaller {
   }
 }
 
-function isForNode({ target }: RawRequest): boolean {
-  return NODE_PATH.test(target.slice("/v1/".length).replace(/\?.*/s, ""));
+function isForNode(request: RawRequest): boolean {
+  return NODE_PATH.test(pathOf(request));
+}
+
+function timeOfRouteMs(request: RawRequest): number {
+  return routeTimeMs(pathOf(request), { isWrite: !READS.has(request.method) });
+}
+
+function pathOf({ target }: RawRequest): string {
+  return target.slice("/v1/".length).replace(/\?.*/s, "");
 }
 
 function notRepeated(cause: CallError): CallError {

@@ -3,19 +3,32 @@ import type { IncomingMessage } from "node:http";
 import { StringDecoder } from "node:string_decoder";
 import { describeNetworkFailure, NetworkError } from "@strongroom/network";
 import { type HttpClient, type HttpRequest, parseHttpUrl, readResponse } from "@strongroom/network/http";
-import { StrongroomError, type Timers, utf8 } from "@strongroom/runtime";
+import { type Cancel, StrongroomError, type Timers, utf8 } from "@strongroom/runtime";
 import { ClientOptionsError } from "../errors.ts";
 import type { JsonObject } from "../types.ts";
 import type { StreamLimits } from "./failover.ts";
 import { ReplyError } from "./http-failure.ts";
 import { parseObject } from "./http-refusal.ts";
 import type { HttpConnection, OpenReply, RawReply, RawRequest } from "./http-types.ts";
-import { linkedController } from "./signals.ts";
+import { type Patience, whileAlive } from "./patience.ts";
+import { linkedController, TIMER_MS_MAX } from "./signals.ts";
 
 export interface HttpParts {
   readonly timers: Timers;
   /** Creates a client with connections of its own. */
   readonly http: () => Pick<HttpClient, "send" | "open" | "close">;
+}
+
+export interface TryLimits {
+  readonly tryMs: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+interface OpenLimits {
+  readonly silenceMs: number | undefined;
+  /** Extends `silenceMs` while the node is alive. */
+  readonly patience?: Omit<Patience, "limitMs"> | undefined;
+  readonly signal: AbortSignal | undefined;
 }
 
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
@@ -48,9 +61,9 @@ export class HttpChannel {
   }
 
   /** Tries a request once. Throws `NetworkError`. */
-  async send(request: RawRequest, limits: { tryMs: number; signal: AbortSignal | undefined }): Promise<RawReply> {
+  async send(request: RawRequest, limits: TryLimits): Promise<RawReply> {
     const end = linkedController(limits.signal);
-    const cancel = this.#parts.timers.after(Math.ceil(limits.tryMs), () => end.abort());
+    const cancel = this.#parts.timers.after(Math.min(Math.ceil(limits.tryMs), TIMER_MS_MAX), () => end.abort());
     try {
       return await this.#client.send(await this.#request(request, end.signal));
     } finally {
@@ -60,15 +73,12 @@ export class HttpChannel {
   }
 
   /** Tries a request once, and waits `silenceMs` for the beginning of a success or the end of an error. Throws `NetworkError`. */
-  async open(
-    request: RawRequest,
-    limits: { silenceMs: number | undefined; signal: AbortSignal | undefined },
-  ): Promise<OpenReply> {
+  async open(request: RawRequest, limits: OpenLimits): Promise<OpenReply> {
     const { silenceMs } = limits;
     const silence = new AbortController();
     // The signal must outlive this call, to end the response's body.
     const signal = AbortSignal.any([silence.signal, ...(limits.signal ? [limits.signal] : [])]);
-    const cancel = silenceMs === undefined ? undefined : this.#parts.timers.after(silenceMs, () => silence.abort());
+    const cancel = this.#afterSilence(limits, () => silence.abort());
     try {
       const sent = await this.#request(request, signal);
       const message = await this.#client.open(sent);
@@ -113,6 +123,12 @@ export class HttpChannel {
 
   close(): void {
     this.#client.close();
+  }
+
+  #afterSilence({ silenceMs, patience }: OpenLimits, giveUp: () => void): Cancel | undefined {
+    const { timers } = this.#parts;
+    if (silenceMs === undefined) return undefined;
+    return patience ? whileAlive(timers, { ...patience, limitMs: silenceMs }, giveUp) : timers.after(silenceMs, giveUp);
   }
 
   async #request({ method, target, headers, body, upload }: RawRequest, signal: AbortSignal): Promise<HttpRequest> {

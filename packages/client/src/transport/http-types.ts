@@ -21,7 +21,7 @@ export interface HttpConnection {
   readonly tls?: ((url: URL, signal: AbortSignal) => ClientTls | Promise<ClientTls>) | undefined;
   /** Headers for every request, such as those that a proxy needs. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** The time limit of a request, including its retries. Default: 10 s. */
+  /** The time limit of a request, including its retries. The time of a slow route is added. Default: 10 s. */
   readonly deadlineMs?: number | undefined;
   /** The most attempts of a request, on all given nodes together. Each learned member adds one. Default: as many as fit into its time. */
   readonly maxTries?: number | undefined;

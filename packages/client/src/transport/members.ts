@@ -144,6 +144,14 @@ export class Members<Channel extends Endpoint> {
     return member.probing;
   }
 
+  /** Returns true if the node serves. It asks twice, since the first probe may be a shared one whose time is almost over. */
+  async isServing(channel: Channel, signal: AbortSignal): Promise<boolean> {
+    const member = this.#all.find((each) => each.channel === channel);
+    if (member === undefined) return false;
+    const health = await this.probe(member);
+    return serves(health === undefined && !signal.aborted ? await this.probe(member) : health);
+  }
+
   /** Works like `probe`, but waits as long as the node answers knocks. */
   async probePatiently(
     member: Member<Channel>,
@@ -285,7 +293,8 @@ export class Members<Channel extends Endpoint> {
 
 /** True if a response of `sys/health` is that of a node that serves requests. */
 export function serves(health: JsonObject | undefined): health is JsonObject {
-  return health?.["sealed"] === false && health["ha_connection_healthy"] !== false && health["data_damaged"] !== true;
+  if (health?.["sealed"] !== false || health["ha_connection_healthy"] === false) return false;
+  return health["data_damaged"] !== true && health["audit_unavailable"] !== true;
 }
 
 function noneLearned(given: readonly string[], listed: ReadonlySet<string>): DiscoveryError {

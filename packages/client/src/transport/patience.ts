@@ -6,11 +6,11 @@ export const LONGEST_WAIT_MS = 60_000;
 /** A sign of life extends a shorter limit by this time, so that a fleet does not ask too often. */
 const GRACE_MS_MIN = 5000;
 
-interface Patience {
+export interface Patience {
   /** The longest wait without a sign of life. */
   readonly limitMs: number;
-  /** The longest wait with signs of life. */
-  readonly longestMs: number;
+  /** The longest wait with signs of life, unless the work ends by itself. */
+  readonly longestMs?: number | undefined;
   /** Asks for a sign of life. Never rejects. */
   readonly isAlive: (signal: AbortSignal) => Promise<boolean>;
 }
@@ -24,7 +24,7 @@ export function whileAlive(
   let cancelWait: Cancel;
   const cancel = (): void => {
     cancelWait();
-    cancelLongest();
+    cancelLongest?.();
   };
   const end = (): void => {
     cancel();
@@ -44,7 +44,7 @@ export function whileAlive(
     };
     cancelWait = timers.after(ms / 2, () => void ask());
   };
-  const cancelLongest = timers.after(longestMs, end);
+  const cancelLongest = longestMs === undefined ? undefined : timers.after(longestMs, end);
   wait(limitMs);
   return cancel;
 }

@@ -129,7 +129,7 @@ async function clientSettings(
   if (accessKey === "") nodeCredentials.set(id, ofNode);
   return {
     region,
-    isRotating: connection.rotation !== undefined,
+    isRotating: connection.rotation !== undefined || connection.hasNewKey === true,
     credentials: accessKey === "" ? ofNode : awsCredentials(() => ({ keys }), transport),
     ...(endpoint !== "" && { endpoint: endpointUrl(endpoint, field).href }),
     ...(maxRetries >= 0 && { maxAttempts: maxRetries + 1 }),
@@ -211,7 +211,7 @@ async function explained<T>(
     // An earlier attempt may have succeeded in spite of its error, and so have caused this one.
     const earlier = attempts > 1 ? ` (the attempt before: ${ends.at(-2)})` : "";
     const refused = status >= 400 && status < 500 && attempts === 1;
-    // During a rotation the key may be too young or just deleted, and the client's next attempt works.
+    // During a rotation and just after it, the key may be too young or just deleted, and the client's next attempt works.
     const passes = isRotating && error.name === "InvalidClientTokenId";
     const busy = passes && { refused: false, subcode: "provider_busy", retryAfterMs: 2000 };
     throw new AwsError(`AWS ${service}: ${reason}${earlier}`, { refused, unchanged: refused, ...busy });

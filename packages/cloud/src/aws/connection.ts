@@ -12,6 +12,8 @@ export interface AwsConnection {
    * stored.
    */
   readonly mayUseLocalCredentials?: boolean;
+  /** True if the key has replaced another so recently that a server of AWS may not know it. It is never stored. */
+  readonly hasNewKey?: boolean;
   readonly region: string;
   readonly iamEndpoint: string;
   readonly stsEndpoint: string;

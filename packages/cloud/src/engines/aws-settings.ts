@@ -8,12 +8,16 @@ import {
   type MountInfo,
   type PublicPart,
   publicAddress,
+  type RowReader,
+  rootRotatedMs,
   warningsOf,
 } from "@strongroom/logical";
 import { checkKeyPair } from "../aws/clients.ts";
 import { type AwsConnection, endpointUrl, isRegionOf } from "../aws/connection.ts";
 
 const MAX_FALLBACKS = 32;
+/** The servers of AWS learn of a key at different times, which lie at most this far apart. */
+const NEW_KEY_MS = 60_000;
 
 export const CONNECTION_FIELDS = {
   access_key: {
@@ -48,6 +52,15 @@ export const CONNECTION_FIELDS = {
 /** A stored connection, with the fallback to the node's credentials if the mount may use them. */
 export function connectionFor(mount: MountInfo, stored: AwsConnection): AwsConnection {
   return { ...stored, mayUseLocalCredentials: mount.mayUseNodeCredentials === true };
+}
+
+/** Works like `connectionFor`, for a client's request. That client is told to try again if AWS does not know a new key yet. */
+export function connectionForClient(
+  { mount, storage, nowMs }: { readonly mount: MountInfo; readonly storage: RowReader; readonly nowMs: number },
+  stored: AwsConnection,
+): AwsConnection {
+  const hasNewKey = nowMs < (rootRotatedMs(storage) ?? Number.NEGATIVE_INFINITY) + NEW_KEY_MS;
+  return { ...connectionFor(mount, stored), hasNewKey };
 }
 
 /** `before` with the fields of the request. Throws `LogicalError`. */

@@ -39,14 +39,17 @@ export function createAccessKey(
   return changeIam(once, signal, async (iam) => keysOf((await iam.createAccessKey({ UserName })).AccessKey));
 }
 
-/** Resolves when IAM has known the key of `connection` for `marginMs`. A denial shows that it knows the key. */
+/**
+ * Resolves when IAM has known the key of `connection` for `marginMs`. A denial shows that it knows the key. No other failure
+ * shows that it never will, so the trial goes on until the work's time is over.
+ */
 export async function awaitAccessKey(
   work: Work,
   connection: AwsConnection,
   marginMs: number = MARGIN_MS,
 ): Promise<void> {
   const ask = (iam: IamReader) => ignoreMissing(iam.getUser(), /^(?:AccessDenied|NoSuchEntity)/);
-  await accepted(work, () => readIam(connection, work.signal, ask), /InvalidClientTokenId|InvalidAccessKeyId/);
+  await accepted(work, () => readIam(connection, work.signal, ask), /^/);
   if (marginMs > 0) await sleep(work.timers, marginMs, work.signal);
 }
 

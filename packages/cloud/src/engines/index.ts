@@ -7,6 +7,7 @@ export {
   changedFallback,
   connectionBody,
   connectionFor,
+  connectionForClient,
   connectionWarnings,
   FALLBACK_FIELDS,
 } from "./aws-settings.ts";

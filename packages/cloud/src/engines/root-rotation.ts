@@ -11,6 +11,7 @@ import {
   type JobContext,
   type JobKind,
   LogicalError,
+  OUTSIDE_LIMIT_MS,
   type OutsideChange,
   type PathDefinition,
   type RequestContext,
@@ -94,6 +95,7 @@ export class RootRotation<Config extends RotationState> implements RootCredentia
       operations: {
         update: {
           summary: `Replace the configured ${field}. The new secret is never shown.`,
+          longestMs: OUTSIDE_LIMIT_MS,
           handler: (context) => {
             const begun = this.#begin(context);
             return { kind: "effect", run: (effect) => this.#complete(effect, ...begun) };

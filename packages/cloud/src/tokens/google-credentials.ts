@@ -2,10 +2,12 @@
  * Access tokens of Google Cloud, from what Google calls application default credentials: a file, which Google's library
  * turns into a token, or else the metadata server of the machine.
  */
+
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { type AccessToken, googleMetadata, parseObject, tokenOf } from "@strongroom/network/provider";
+import { SYSTEM } from "@strongroom/runtime/system";
 import { KeyServiceError } from "./errors.ts";
 import type { tokenFromFile } from "./google-library.ts";
 import { KeyServiceSettings, withEnvironment } from "./key-service-settings.ts";
@@ -31,7 +33,8 @@ export function googleNodeSettings(): KeyServiceSettings {
 
 function readCredentials(settings: KeyServiceSettings): object | undefined {
   const given = settings.text("credentials") ?? settings.environment["GOOGLE_APPLICATION_CREDENTIALS"];
-  const gcloudFile = join(settings.environment["CLOUDSDK_CONFIG"] || join(homedir(), ".config/gcloud"), GCLOUD_FILE);
+  const settingsFolder = (SYSTEM === "windows" && settings.environment["APPDATA"]) || join(homedir(), ".config");
+  const gcloudFile = join(settings.environment["CLOUDSDK_CONFIG"] || join(settingsFolder, "gcloud"), GCLOUD_FILE);
   const source = given || (existsSync(gcloudFile) ? gcloudFile : undefined);
   if (source === undefined) return undefined;
   const text = source.startsWith("{") ? source : settings.file(source, "credentials").toString("utf8");

@@ -116,7 +116,7 @@ export interface SystemTouchContext extends TouchContext {
 }
 
 export interface SystemOperation<S extends FieldSchemas, Context>
-  extends Pick<OperationDefinition, "summary" | "writes" | "scans" | "preparesOnDemand"> {
+  extends Pick<OperationDefinition, "summary" | "longestMs" | "writes" | "scans" | "preparesOnDemand"> {
   /** Replaces the `effect` of the path. */
   readonly effect?: DeclaredEffect<S, SystemTouchContext>;
   /** Runs before the transaction, on a read-only one. The handler receives the result as `context.prepared`. */

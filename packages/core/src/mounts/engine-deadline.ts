@@ -1,9 +1,6 @@
 /** Bounds the work of an engine at another system, which may hang. */
-import { endingIn, LogicalError } from "@strongroom/logical";
+import { endingIn, LogicalError, OUTSIDE_LIMIT_MS } from "@strongroom/logical";
 import type { Clock, Timers } from "@strongroom/runtime";
-
-/** How long an engine may take for one request. */
-const LIMIT_MS = 30_000;
 
 export interface EngineDeadline {
   readonly clock: Clock;
@@ -23,7 +20,7 @@ export class EngineTimeoutError extends LogicalError {
 
 /** The monotonic time at which work for a request is aborted that starts now. */
 export function engineDeadlineMs(nowMs: number, request: { readonly deadlineMs: number }): number {
-  return Math.min(request.deadlineMs, nowMs + LIMIT_MS);
+  return Math.min(request.deadlineMs, nowMs + OUTSIDE_LIMIT_MS);
 }
 
 /**

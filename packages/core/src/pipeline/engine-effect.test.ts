@@ -154,6 +154,20 @@ describe.each(ROLES)("an effect, on the %s", (role) => {
     expect(directory.users.size).toBe(0);
   });
 
+  it.each(["signal", "hasClientLeft"])("is finished and undone if its client leaves, as %s shows", async (way) => {
+    const leave = new AbortController();
+    directory.create = async (name, { signal }) => {
+      leave.abort();
+      signal.throwIfAborted();
+      directory.users.add(name);
+    };
+    const leaving = way === "signal" ? { signal: leave.signal } : { hasClientLeft: () => leave.signal.aborted };
+    expect(await world.code("read", "people/users/app", { leaving })).toContain("the client has left");
+    expect(directory.users.size).toBe(1);
+    await sweepTokens(world);
+    expect(directory.users.size).toBe(0);
+  });
+
   it("is not returned if its mount is disabled meanwhile", async () => {
     // The route would wait for this lease, unless it had looked for leases just before.
     const commands = requestCommands(world.store, ROOT_NAMESPACE, { deadlineMs: Infinity, pacer: UNPACED });

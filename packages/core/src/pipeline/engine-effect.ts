@@ -10,7 +10,7 @@ import type { Transaction } from "@strongroom/storage";
 import type { CoreServices } from "../endpoint/services.ts";
 import { EngineTimeoutError, withDeadline } from "../mounts/engine-deadline.ts";
 import { EngineWork } from "../mounts/engine-work.ts";
-import type { CoreResult } from "../request/request.ts";
+import type { CoreRequest, CoreResult } from "../request/request.ts";
 import { engineResult } from "../request/result.ts";
 import { delegatedWork } from "../standing/delegated-work.ts";
 import type { Commands } from "../token/token-revoker.ts";
@@ -36,7 +36,7 @@ export function claimUntilMs(logTimeMs: number, limitMs: number): number {
 
 /**
  * Runs an engine's work on another system. Throws the engine's errors, and `LogicalError` if the token or the mount was
- * deleted in the meantime.
+ * deleted in the meantime, or the client has left.
  */
 export async function runEngineEffect(
   services: CoreServices,
@@ -66,7 +66,8 @@ export async function runEngineEffect(
     return wraps ? services.wrapper.wrap(tx, result, { request, origin, nowMs: store.logTimeMs() }) : result;
   });
   if (settled === undefined) {
-    throw refused("the token or the mount was revoked while the credential was created");
+    const reason = hasLeft(request) ? "the client has left" : "the token or the mount was revoked";
+    throw refused(`${reason} while the credential was created`);
   }
   if (wraps) state.unwrapped = result;
   return settled;
@@ -82,7 +83,9 @@ function perform(
   const { store, clock, timers } = dependencies;
   const { request, namespace } = state;
   const pacer = pacerOf(state);
-  return withDeadline({ clock, timers, deadlineMs, signal: request.signal }, (signal) => {
+  // A credential that is cut off halfway can be revoked only when its claim lapses. A finished one is revoked at once.
+  const clientSignal = granted === undefined ? request.signal : undefined;
+  return withDeadline({ clock, timers, deadlineMs, signal: clientSignal }, (signal) => {
     const commands = requestCommands(store, namespace, { deadlineMs, signal, pacer });
     const work = new EngineWork({ ...dependencies, mounts, passwordPolicies, mount, signal, pacer, commands });
     const delegated = delegatedWork(services, namespace, work, commands);
@@ -90,7 +93,11 @@ function perform(
   });
 }
 
-/** False if the lease is to be revoked, because its token or mount does not exist any more. */
+function hasLeft({ signal, hasClientLeft }: CoreRequest): boolean {
+  return signal?.aborted === true || hasClientLeft?.() === true;
+}
+
+/** False if the lease is to be revoked, because its client has left, or its token or mount does not exist any more. */
 function confirm(
   tx: Transaction,
   services: CoreServices,
@@ -101,6 +108,7 @@ function confirm(
   const { presented } = state;
   const nowMs = dependencies.store.logTimeMs();
   const valid =
+    !hasLeft(state.request) &&
     mounts.isEnabled(tx, mount.uuid) &&
     presented !== undefined &&
     tokens.authenticator.find(tx, presented, "write", nowMs) !== undefined;

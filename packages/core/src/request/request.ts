@@ -50,6 +50,8 @@ export interface CoreRequest {
   /** Absolute, in the clock's monotonic milliseconds. */
   readonly deadlineMs: number;
   readonly signal?: AbortSignal;
+  /** True once no response can reach the client. Unlike `signal`, it ends no work. */
+  readonly hasClientLeft?: () => boolean;
   /**
    * Receives the holds on the memory of the result. The caller releases them when the response is sent or the client has
    * gone, also after an error. Without it the memory is returned when `handle` settles.

@@ -1,10 +1,12 @@
 /** Asks an application whether it is healthy, by a URL or a command. */
+
 import { onAbort } from "@strongroom/client/http";
 import { describeNetworkFailure } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
 import type { Timers } from "@strongroom/runtime";
+import { exitCodeOf } from "@strongroom/runtime/system";
 import type { HealthCheck, HealthProbe } from "../rollout/settings.ts";
-import { exitCodeOf, Program } from "./program.ts";
+import { Program } from "./program.ts";
 
 /** The reasons reach the cluster, so they quote neither the check nor its output. Without a check, each probe passes. */
 export function healthProbe(check: HealthCheck | undefined, env: NodeJS.ProcessEnv, timers: Timers): HealthProbe {

@@ -2,5 +2,4 @@
 export { type CacheKey, decryptCache, encryptCache } from "./cache-cipher.ts";
 export { claimConsumerName } from "./consumer-name.ts";
 export { healthProbe } from "./health-probe.ts";
-export { hasTerminal, ownsTerminal } from "./processes.ts";
-export { exitCodeOf, fitsVariable, Program, type ProgramEnd } from "./program.ts";
+export { fitsVariable, Program, type ProgramEnd } from "./program.ts";

@@ -2,8 +2,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nodeTimers } from "@strongroom/runtime/node";
+import { runningProcesses } from "@strongroom/runtime/system/programs";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { runningProcesses } from "./processes.ts";
 import { Program } from "./program.ts";
 
 let folder: string;

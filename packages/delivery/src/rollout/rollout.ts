@@ -2,12 +2,12 @@
 import { aborted, CallError, type JsonObject, linkedController } from "@strongroom/client/http";
 import { asError, sleep } from "@strongroom/runtime";
 import type { Delivery } from "../delivery.ts";
-import type { Difference, KvVersion } from "../difference.ts";
+import type { Difference, FolderNames, KvVersion } from "../difference.ts";
 import type { DeliveryParts } from "../types.ts";
 import { awaitHealth } from "./health.ts";
 import type { GroupSettings, RolloutSettings } from "./settings.ts";
 import { Start, type StartParts } from "./start.ts";
-import { type Answer, insist, isUnknownPath, Turn, type TurnParts } from "./turn.ts";
+import { type Answer, insist, isUnknownPath, LISTED_MAX, NOTHING, type Taken, Turn, type TurnParts } from "./turn.ts";
 
 export interface RolloutChange {
   /** Names the files or the program that change. Changes with the same name never overlap. */
@@ -50,8 +50,6 @@ const CLOSE_MS = 3000;
 const RESERVE_MS_MAX = 120_000;
 /** Credentials that end within this time of the first one are replaced with it. */
 const TOGETHER_MS = 10_000;
-/** The cluster's limit for one list. */
-const VERSIONS_MAX = 256;
 
 /** The wait for one change. */
 interface Wait {
@@ -100,7 +98,7 @@ export class Rollout {
         stopped: this.#stop.signal,
         note: (level, message) => this.#note(level, message),
         begin: (turn) => this.#begun.add(turn),
-        finish: (turn, reason, secrets) => this.#finish(turn, reason, secrets),
+        finish: (turn, reason, taken) => this.#finish(turn, reason, taken),
       });
   }
 
@@ -135,7 +133,7 @@ export class Rollout {
       else if (this.#begun.delete(turn)) turn.giveBack({ result: "unused" });
       throw error;
     }
-    this.#finish(turn, await awaitHealth(this.#parts, group, this.#stop.signal), versionsOf(change).secrets);
+    this.#finish(turn, await awaitHealth(this.#parts, group, this.#stop.signal), takenIn(change));
   }
 
   /**
@@ -242,7 +240,7 @@ export class Rollout {
     if (urgent) this.#note("warn", "the old credentials end soon or have ended: not waiting for a turn");
     try {
       const terms = { max_unavailable: group.maxUnavailable, timeout: Math.max(1, timeout), urgent };
-      const answer = await turn.ask({ ...terms, ...versionsOf(change) }, deadlineMs);
+      const answer = await turn.ask({ ...terms, ...heldIn(change), ...takenIn(change) }, deadlineMs);
       if (answer === "waiting") this.#note("info", `waiting for a turn in the group ${group.name}`);
       if (answer === "stopped") this.#note("warn", `the rollout of ${group.name} has stopped: keeping the old secrets`);
       return answer;
@@ -252,12 +250,12 @@ export class Rollout {
     }
   }
 
-  #finish(turn: Turn, reason: string | undefined, secrets: readonly KvVersion[] = []): void {
+  #finish(turn: Turn, reason: string | undefined, { secrets, folders }: Taken = NOTHING): void {
     if (!this.#begun.delete(turn)) return;
     this.#hasFailed = reason !== undefined;
     turn.giveBack(
       reason === undefined
-        ? { result: "healthy", secrets: secrets.slice(0, VERSIONS_MAX) }
+        ? { result: "healthy", secrets: listed(secrets), folders: listed(folders) }
         : { result: "failed", reason },
     );
     if (reason === undefined) this.#note("info", "the instance is healthy, and its turn is over");
@@ -275,8 +273,8 @@ export class Rollout {
       return body;
     } catch (error) {
       const isOlder = error instanceof CallError && error.subcode === "older_cluster";
-      // Release 0.4.0 has turns, but no healthy versions.
-      if (verb === "start" && (isOlder || isUnknownPath(error))) return undefined;
+      // Release 0.4.0 has turns, but no healthy versions. Releases up to 0.6.0 have no healthy folders.
+      if ((verb === "start" || verb === "start-folder") && (isOlder || isUnknownPath(error))) return undefined;
       if (!isOlder && (this.#isSupported || !isUnknownPath(error))) throw error;
       this.#note("warn", "the cluster is older than 0.4.0 and keeps no turns: this instance will not wait");
       return undefined;
@@ -289,14 +287,25 @@ export class Rollout {
   }
 }
 
-/** The KV versions before a change and after it. */
-function versionsOf({ differences = [] }: RolloutChange): Record<"held" | "secrets", readonly KvVersion[]> {
-  const distinct = (versions: readonly KvVersion[]): readonly KvVersion[] =>
-    [...new Map(versions.map((each) => [each.path, each])).values()].slice(0, VERSIONS_MAX);
+/** What the instance has before a change. */
+function heldIn({ differences = [] }: RolloutChange): JsonObject {
   return {
-    held: distinct(differences.flatMap(({ heldKvVersions }) => heldKvVersions)),
-    secrets: distinct(differences.flatMap(({ renderedKvVersions }) => renderedKvVersions)),
+    held: listed(differences.flatMap(({ heldKvVersions }) => heldKvVersions)),
+    held_folders: listed(differences.flatMap(({ heldFolders }) => heldFolders)),
   };
+}
+
+function takenIn({ differences = [] }: RolloutChange): Taken {
+  return {
+    secrets: listed(differences.flatMap(({ renderedKvVersions }) => renderedKvVersions)),
+    folders: listed(differences.flatMap(({ renderedFolders }) => renderedFolders)),
+  };
+}
+
+/** Returns one entry for each path, within the cluster's limits. */
+function listed<Entry extends KvVersion | FolderNames>(entries: readonly Entry[]): readonly Entry[] {
+  const fitting = entries.filter((each) => !("names" in each) || each.names.length <= LISTED_MAX);
+  return [...new Map(fitting.map((each) => [each.path, each])).values()].slice(0, LISTED_MAX);
 }
 
 /**

@@ -1,15 +1,16 @@
 /**
  * Chooses the KV versions with which an instance of a group starts. A version that has not proved healthy needs a turn, like
- * any change. Without one the instance starts with the version that was last healthy.
+ * any change. Without one the instance starts with the version that was last healthy. The same holds for the set of names
+ * in a folder.
  */
 import { isRetryable, type JsonObject } from "@strongroom/client/http";
 import { asError } from "@strongroom/runtime";
-import { type KvVersion, kvVersionOf, type Versions } from "../difference.ts";
+import { type FolderNames, type KvVersion, kvVersionOf, type Versions } from "../difference.ts";
 import type { Version } from "../issuer.ts";
 import type { Source } from "../source.ts";
 import { awaitHealth } from "./health.ts";
 import type { GroupSettings, HealthProbe } from "./settings.ts";
-import { Turn, type TurnParts } from "./turn.ts";
+import { LISTED_MAX, NOTHING, type Taken, Turn, type TurnParts } from "./turn.ts";
 
 export interface StartParts extends TurnParts {
   readonly probe: HealthProbe;
@@ -18,8 +19,8 @@ export interface StartParts extends TurnParts {
   /** Resolves with true if the instance has joined its group, and so can take a turn. */
   readonly joined: Promise<boolean> | undefined;
   readonly note: (level: "info" | "warn", message: string) => void;
-  /** Gives a turn back. `reason` is undefined if the instance is healthy with `secrets`. */
-  readonly finish: (turn: Turn, reason: string | undefined, secrets: readonly KvVersion[]) => void;
+  /** Gives a turn back. `reason` is undefined if the instance is healthy with what it has `taken`. */
+  readonly finish: (turn: Turn, reason: string | undefined, taken: Taken) => void;
   readonly begin: (turn: Turn) => void;
   readonly stopped: AbortSignal;
 }
@@ -28,6 +29,12 @@ export interface StartParts extends TurnParts {
 interface Standing {
   readonly state: string;
   readonly healthy: { readonly version: number; readonly time: string; readonly obstacle: string } | null;
+}
+
+/** The group's answer about one folder. */
+interface FolderStanding {
+  readonly state: string;
+  readonly healthy: readonly string[] | null;
 }
 
 const ASK_MS = 5000;
@@ -41,8 +48,8 @@ export class Start {
   readonly #adopted = new WeakMap<Source, Version>();
   #turn: Turn;
   #hasFailed = false;
-  /** The versions that the running turn covers. */
-  #tried: KvVersion[] = [];
+  /** What the running turn covers. */
+  #tried: Taken = NOTHING;
   #checking: Promise<void> | undefined;
   #asking: Promise<unknown> = Promise.resolve();
 
@@ -71,6 +78,14 @@ export class Start {
       return version;
     };
     const chosen = this.#chosen.get(source) ?? decide();
+    this.#chosen.set(source, chosen);
+    return chosen;
+  }
+
+  /** Returns the list of a folder for the first delivery. `present` finds its secrets that are not deleted. Throws like `choose`. */
+  chooseNames(source: Source, newest: Version, present: () => Promise<readonly string[]>): Promise<Version> {
+    const path = source.wanted.folder ?? "";
+    const chosen = this.#chosen.get(source) ?? present().then((names) => this.#decideNames(newest, { path, names }));
     this.#chosen.set(source, chosen);
     return chosen;
   }
@@ -105,7 +120,7 @@ export class Start {
     const { name } = this.#group;
     // The cluster must first learn of a turn that this instance's predecessor has left.
     const hasJoined = await joined;
-    const { state = "idle", healthy = null } = (await this.#standingOf(named)) ?? {};
+    const { state = "idle", healthy = null } = (await this.#standingOf<Standing>("start", named)) ?? {};
     const takeNewest = (reason: string): Version => {
       const taken = `starting with version ${named.version} of ${named.path}, which has not proved healthy in the group ${name}`;
       note("warn", `${taken}: ${reason}`);
@@ -113,14 +128,50 @@ export class Start {
     };
     if (healthy === null) return state === "idle" ? newest : takeNewest("no healthy version is known");
     if (healthy.version === named.version && Date.parse(healthy.time) === Date.parse(named.time)) return newest;
-    // An agent that exits after its work is in no group, and cannot see a turn to its end.
-    if (hasJoined === undefined ? state === "idle" : hasJoined && (await this.#takeTurn(named))) return newest;
+    const subject = `version ${named.version} of ${named.path}`;
+    if (await this.#mayTry(hasJoined, state, subject, { ...NOTHING, secrets: [named] })) return newest;
     if (healthy.obstacle !== "") return takeNewest(`version ${healthy.version} ${healthy.obstacle}`);
     const earlier = await this.#read(source, healthy.version);
     if (earlier === undefined) return takeNewest(`version ${healthy.version} cannot be read`);
-    const why = state === "stopped" ? "has stopped" : "has no free turn";
-    note("warn", `the rollout of ${name} ${why}: starting with version ${healthy.version} of ${named.path}`);
+    this.#noteHeldBack(state, `with version ${healthy.version} of ${named.path}`);
     return earlier;
+  }
+
+  async #decideNames(newest: Version, folder: FolderNames): Promise<Version> {
+    const { note, joined } = this.#parts;
+    const { path, names } = folder;
+    if (newest.secret === undefined || names.length > LISTED_MAX) return newest;
+    const hasJoined = await joined;
+    const { state = "idle", healthy = null } = (await this.#standingOf<FolderStanding>("start-folder", folder)) ?? {};
+    if (healthy === null) return newest;
+    const added = names.filter((name) => !healthy.includes(name)).map((name) => path + name);
+    const removed = healthy.filter((name) => !names.includes(name)).map((name) => path + name);
+    if (added.length + removed.length === 0) return newest;
+    const subject = `the present secrets of ${path}`;
+    if (await this.#mayTry(hasJoined, state, subject, { ...NOTHING, folders: [folder] })) return newest;
+    if (removed.length > 0) {
+      const taken = `starting with ${subject}, which have not proved healthy in the group ${this.#group.name}`;
+      note("warn", `${taken}: ${removed.join(", ")} cannot be read`);
+      return newest;
+    }
+    this.#noteHeldBack(state, `without ${added.join(", ")}`);
+    return { secret: { ...newest.secret, data: { keys: healthy } } };
+  }
+
+  /** True if the instance may start with something that has not proved healthy. */
+  async #mayTry(hasJoined: boolean | undefined, state: string, subject: string, taken: Taken): Promise<boolean> {
+    // An agent that exits after its work is in no group, and cannot see a turn to its end.
+    if (hasJoined === undefined) return state === "idle";
+    if (!hasJoined) return false;
+    // The secrets of one start share a turn, so their requests do not overlap.
+    const asking = this.#asking.then(() => this.#ask(subject, taken));
+    this.#asking = asking;
+    return asking;
+  }
+
+  #noteHeldBack(state: string, how: string): void {
+    const why = state === "stopped" ? "has stopped" : "has no free turn";
+    this.#parts.note("warn", `the rollout of ${this.#group.name} ${why}: starting ${how}`);
   }
 
   /** Undefined if the version cannot be read. Targets that fail must not wake each other with new copies of it. */
@@ -134,9 +185,9 @@ export class Start {
   }
 
   /** Undefined if the cluster records no versions, or refuses the request. */
-  async #standingOf(named: KvVersion): Promise<Standing | undefined> {
+  async #standingOf<Answer>(verb: string, named: JsonObject): Promise<Answer | undefined> {
     try {
-      return (await this.#parts.call("start", named))?.["data"] as (JsonObject & Standing) | undefined;
+      return (await this.#parts.call(verb, named))?.["data"] as Answer | undefined;
     } catch (error) {
       if (isRetryable(error)) throw error;
       this.#parts.onError(asError(error));
@@ -144,26 +195,20 @@ export class Start {
     }
   }
 
-  /** The secrets of one start share a turn, so their requests do not overlap. */
-  #takeTurn(named: KvVersion): Promise<boolean> {
-    const asking = this.#asking.then(() => this.#ask(named));
-    this.#asking = asking;
-    return asking;
-  }
-
-  async #ask(named: KvVersion): Promise<boolean> {
+  async #ask(subject: string, taken: Taken): Promise<boolean> {
     const { maxUnavailable, healthTimeoutMs, name } = this.#group;
     const { stopped, begin, note, onError } = this.#parts;
     const turn = this.#turn;
-    const terms = { max_unavailable: maxUnavailable, timeout: Math.ceil(healthTimeoutMs / 1000), secrets: [named] };
+    const terms = { max_unavailable: maxUnavailable, timeout: Math.ceil(healthTimeoutMs / 1000), ...taken };
     const answer = await turn.ask(terms, ASK_MS).catch((error: unknown) => onError(asError(error)));
     if (answer !== "granted" || stopped.aborted) {
       if (this.#checking === undefined) turn.giveBack({ result: "unused" });
       return false;
     }
-    note("info", `starting with version ${named.version} of ${named.path} in a turn of the group ${name}`);
+    note("info", `starting with ${subject} in a turn of the group ${name}`);
     begin(turn);
-    this.#tried = [...this.#tried.filter(({ path }) => path !== named.path), named];
+    const { secrets, folders } = this.#tried;
+    this.#tried = { secrets: [...secrets, ...taken.secrets], folders: [...folders, ...taken.folders] };
     this.#checking ??= this.#check(turn);
     return true;
   }
@@ -174,7 +219,7 @@ export class Start {
     const reason = await awaitHealth({ ...this.#parts, probe: whenStarted }, this.#group, stopped);
     finish(turn, reason, this.#tried);
     this.#hasFailed = reason !== undefined;
-    this.#tried = [];
+    this.#tried = NOTHING;
     this.#checking = undefined;
   }
 }

@@ -1,13 +1,15 @@
 /** The requests for one turn. A result that the cluster has not received is sent again until it has. */
 import { CallError, isInvalidToken, type JsonObject, ResponseError, replyOf } from "@strongroom/client/http";
 import { asError, backoffMs, randomUuid, sleep } from "@strongroom/runtime";
-import type { KvVersion } from "../difference.ts";
+import type { FolderNames, KvVersion } from "../difference.ts";
 import type { DeliveryParts } from "../types.ts";
 
 /** `unsupported`: the cluster has no turns. */
 export type Answer = "granted" | "waiting" | "stopped" | "unsupported";
+/** What an instance has after its turn. */
+export type Taken = { readonly secrets: readonly KvVersion[]; readonly folders: readonly FolderNames[] };
 export type Result =
-  | { readonly result: "healthy"; readonly secrets: readonly KvVersion[] }
+  | ({ readonly result: "healthy" } & Taken)
   | { readonly result: "unused" }
   | { readonly result: "failed"; readonly reason: string };
 
@@ -18,6 +20,10 @@ export interface TurnParts extends Omit<DeliveryParts, "http"> {
   readonly closed: AbortSignal;
   readonly onError: (error: Error) => void;
 }
+
+export const NOTHING: Taken = { secrets: [], folders: [] };
+/** The cluster's limit for one list. */
+export const LISTED_MAX = 256;
 
 const BACKOFF_MS_MAX = 5000;
 

@@ -1,4 +1,5 @@
 /** Scans a file, or a folder with everything below it. */
+
 import {
   closeSync,
   createReadStream,
@@ -10,6 +11,7 @@ import {
   statSync,
 } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
+import { portablePath } from "@strongroom/runtime/system";
 import { reasonOf, type Scan } from "./scan.ts";
 
 const READ_BYTES = 1024 * 1024;
@@ -36,7 +38,9 @@ export async function scanPath(scan: Scan, path: string): Promise<void> {
     const before = scan.scanned.files;
     for (const { name, bytes } of files) {
       const file = stats.isFile() ? path : join(path, name);
-      await scan.add({ file, portable: join(prefix, name), checkout }, chunksOf(bytes), { isNamed: stats.isFile() });
+      await scan.add({ file, portable: portablePath(join(prefix, name)), checkout }, chunksOf(bytes), {
+        isNamed: stats.isFile(),
+      });
       scan.onProgress(files.length);
     }
     if (stats.isDirectory() && scan.scanned.files === before) scan.omit(path, "no file in it was read", true);
@@ -69,7 +73,7 @@ function* filesBelow(
   for (const each of listed.sort((a, b) => a.name.compare(b.name))) {
     const entry = child(folder, each.name);
     const path = join(root.path, entry.name);
-    if (scan.excludes(join(root.prefix, entry.name))) continue;
+    if (scan.excludes(portablePath(join(root.prefix, entry.name)))) continue;
     try {
       const target = each.isSymbolicLink() ? statSync(entry.bytes, { throwIfNoEntry: false }) : each;
       if (target === undefined) scan.omit(path, "the link leads nowhere", false);

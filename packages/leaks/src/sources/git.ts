@@ -1,4 +1,5 @@
 /** Reads a repository with git's plumbing commands, whose output does not depend on the user's configuration. */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createReadStream, existsSync } from "node:fs";
@@ -6,6 +7,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { asError, LINE_FEED } from "@strongroom/runtime";
+import { installedProgram } from "@strongroom/runtime/system";
 import { LeakScanError } from "../errors.ts";
 import { ByteReader, type Chunks } from "./byte-reader.ts";
 
@@ -107,7 +109,7 @@ export class Repository {
   }
 
   async *#run(args: readonly string[], input: readonly string[]): AsyncGenerator<Uint8Array, void> {
-    const child = spawn("git", ["-C", this.folder, ...args], { env: this.#environment });
+    const child = spawn(installedProgram("git"), ["-C", this.folder, ...args], { env: this.#environment });
     try {
       await once(child, "spawn");
     } catch (cause) {

@@ -21,7 +21,14 @@ const mount = new EffectMount(awsFactory);
 mount.beforeCommit = node.step;
 mount.nowMs = Date.now();
 mount.clusterVersion = 10;
-mount.timers = WITHOUT_PAUSES;
+/** A dead node repeats no call. */
+const TIMERS: typeof mount.timers = {
+  after(delayMs, callback) {
+    if (node.isDead) throw new Error("the node is dead");
+    return WITHOUT_PAUSES.after(delayMs, callback);
+  },
+};
+mount.timers = TIMERS;
 
 const PERMISSIONS = {
   policy_document: policyAllowing("iam:ListUsers"),
@@ -215,7 +222,7 @@ describe("the engine's access key", () => {
     const look = async () => seen.push([stored().accessKey, stored().rotation, await keyIds()]);
     mount.timers = { after: (_delayMs, callback) => WITHOUT_PAUSES.after(0, () => void look().then(callback)) };
     await mount.ask("POST config/rotate-root");
-    mount.timers = WITHOUT_PAUSES;
+    mount.timers = TIMERS;
     const next = stored().accessKey;
     const row = { userName: "engine", otherKeys: [], startedMs: mount.nowMs, busyUntilMs: mount.nowMs + CLAIM_MS };
     expect(seen).toEqual([

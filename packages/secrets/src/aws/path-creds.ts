@@ -1,11 +1,12 @@
 /** `creds/:name` and `sts/:name`: credentials for a role. Only a role with two types tells the paths apart. */
-import { connectionFor } from "@strongroom/cloud/engines";
+import { connectionForClient } from "@strongroom/cloud/engines";
 import {
   definePath,
   type FieldSchemas,
   type Fields,
   type LogicalRequest,
   type LogicalResponse,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RequestContext,
   refused,
@@ -42,8 +43,8 @@ export const pathCreds: PathDefinition = definePath({
   fields: FIELDS,
   emptyIsAbsent: true,
   operations: {
-    read: { summary: "Create credentials.", writes: true, handler: create },
-    update: { summary: "Create credentials.", handler: create },
+    read: { summary: "Create credentials.", longestMs: OUTSIDE_LIMIT_MS, writes: true, handler: create },
+    update: { summary: "Create credentials.", longestMs: OUTSIDE_LIMIT_MS, handler: create },
   },
   synopsis: "Creates credentials of AWS.",
   description: "An IAM user is deleted when its lease ends. Credentials of STS expire, and cannot be revoked earlier.",
@@ -57,7 +58,7 @@ function create(context: RequestContext, request: LogicalRequest, fields: Fields
   const role = ROLES.read(storage, roleName);
   if (role === undefined) throw refused(`Role "${roleName}" not found`);
   const { connection: stored, usernameTemplate } = ROOT.read(storage) ?? DEFAULT_ROOT;
-  const connection = connectionFor(mount, stored);
+  const connection = connectionForClient(context, stored);
   const newName = (type: "IAM" | "STS"): string =>
     makeName(type, usernameTemplate, { displayName: request.caller?.displayName ?? "", roleName, nowMs, entropy });
   const start = (session: Session): LogicalResponse => {

@@ -7,6 +7,7 @@ import {
   type LeaseGrant,
   LogicalError,
   type MovedLeaseHooks,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RequestContext,
   type RevokeContext,
@@ -47,6 +48,7 @@ export function pathCreds(connect: Connect): PathDefinition {
     operations: {
       read: {
         summary: "Create a client ID and a client secret.",
+        longestMs: OUTSIDE_LIMIT_MS,
         writes: true,
         handler: (context, _request, fields) => create(context, nameOf(fields), connect),
       },

@@ -8,6 +8,7 @@ import {
   invalidField,
   type JsonNode,
   type OperationDefinition,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   refused,
   refusedField,
@@ -39,6 +40,7 @@ const UNUSED = "azure_roles and azure_groups have no effect: the application of 
 export function pathRoles(objects: PersistedObjects, connect: Connect): PathDefinition {
   const write: OperationDefinition<typeof FIELDS> = {
     summary: "Create or change the role. Its roles, groups and application must exist in Azure.",
+    longestMs: OUTSIDE_LIMIT_MS,
     handler: (context, _request, fields) => {
       const name = nameOf(fields);
       const given = checked(changedSettings(ROLES.read(context.storage, name), fields));
@@ -85,6 +87,7 @@ export function pathRoles(objects: PersistedObjects, connect: Connect): PathDefi
       })),
       delete: {
         summary: "Delete the role, and the application of persist_app. Other credentials live until their leases end.",
+        longestMs: OUTSIDE_LIMIT_MS,
         handler: (context, _request, fields) => objects.delete(context, nameOf(fields)),
       },
     },
@@ -115,6 +118,7 @@ export function pathImport(objects: PersistedObjects): PathDefinition {
     operations: {
       update: {
         summary: "Store a role with persist_app, and the application that another server has created for it.",
+        longestMs: OUTSIDE_LIMIT_MS,
         handler: (context, _request, fields) => {
           if (!fields.get("paused")) return objects.adopt(context, nameOf(fields), undefined);
           const role = checked({ ...changedSettings(undefined, fields), persist_app: true });

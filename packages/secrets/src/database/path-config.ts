@@ -10,6 +10,7 @@ import {
   type LogicalResponse,
   NEEDS_PREPARE,
   noEffect,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -93,6 +94,7 @@ const PASSWORD_IN_URL =
 export function pathConfig(connections: Connections): PathDefinition {
   const write = {
     summary: "Configure the connection. Fields that are not given keep their values.",
+    longestMs: OUTSIDE_LIMIT_MS,
     prepare: (context: PrepareContext, _request: unknown, fields: Given) => verify(context, fields, connections),
     handler: (context: RequestContext, _request: unknown, fields: Given) => configure(context, fields),
   };

@@ -8,6 +8,7 @@ import {
   type LogicalRequest,
   type LogicalResponse,
   NoEffectError,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RequestContext,
   type Wait,
@@ -37,6 +38,7 @@ export function pathCreds(connections: Connections): PathDefinition {
     operations: {
       read: {
         summary: "Create a user of the database, with a new password.",
+        longestMs: OUTSIDE_LIMIT_MS,
         writes: true,
         handler: (context, request, fields) => create(context, request, { name: nameOf(fields), connections }),
       },

@@ -3,6 +3,7 @@ import {
   boundedWait,
   definePath,
   type LogicalError,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RootCredential,
   refused,
@@ -38,6 +39,7 @@ function pathRotateRoot(connections: Connections): PathDefinition {
     operations: {
       update: {
         summary: "Rotate the password of the connection's own user. The new one cannot be read.",
+        longestMs: OUTSIDE_LIMIT_MS,
         handler: ({ storage }, _request, fields) => {
           const name = nameOf(fields);
           const row = requireConnection(storage, name);

@@ -1,5 +1,5 @@
 /** `static-creds/:name` and `rotate-role/:name`: the password of a static role, and its rotation on request. */
-import { definePath, type PathDefinition, refused } from "@strongroom/logical";
+import { definePath, OUTSIDE_LIMIT_MS, type PathDefinition, refused } from "@strongroom/logical";
 import { PAUSED_TTL_S, pausedError } from "../common/paused-role.ts";
 import { activeUser } from "./alternate-user.ts";
 import { CONNECTIONS, requireAllowed } from "./connection-row.ts";
@@ -61,6 +61,7 @@ export function pathRotateRole(connections: Connections): PathDefinition {
     operations: {
       update: {
         summary: "Rotate the user's password now.",
+        longestMs: OUTSIDE_LIMIT_MS,
         handler: ({ storage }, _request, fields) => {
           const name = nameOf(fields);
           const role = STATIC_ROLES.read(storage, name);

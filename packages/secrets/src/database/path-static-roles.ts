@@ -16,6 +16,7 @@ import {
   MIN_ROTATION_SECONDS,
   NEEDS_PREPARE,
   noEffect,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -133,6 +134,7 @@ const NEW: StaticRoleRow = {
 export function pathStaticRoles(connections: Connections): PathDefinition {
   const write = {
     summary: "Create or change the role. Creating it rotates the password at once, unless that is skipped.",
+    longestMs: OUTSIDE_LIMIT_MS,
     prepare: (context: PrepareContext, _request: unknown, fields: Given) => prepare(context, fields),
     preparesOnDemand: true,
     handler: (context: RequestContext, _request: unknown, fields: Given) => save(context, fields, connections),

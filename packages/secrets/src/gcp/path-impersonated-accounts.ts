@@ -1,6 +1,12 @@
 /** `impersonated-account/:name`: access tokens of an existing account, without a key. There is nothing to undo. */
 import { boundedWork, type GoogleAccount } from "@strongroom/cloud/engines";
-import { definePath, NEEDS_PREPARE, type OperationDefinition, type PathDefinition } from "@strongroom/logical";
+import {
+  definePath,
+  NEEDS_PREPARE,
+  type OperationDefinition,
+  OUTSIDE_LIMIT_MS,
+  type PathDefinition,
+} from "@strongroom/logical";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { nameOf } from "../common/name-field.ts";
 import {
@@ -29,6 +35,7 @@ const MAX_SECONDS = 12 * 3600;
 export function impersonationPaths(connect: Connect): readonly PathDefinition[] {
   const write: OperationDefinition<typeof FIELDS> = {
     summary: "Create or change the impersonated account.",
+    longestMs: OUTSIDE_LIMIT_MS,
     prepare: async (context, _request, fields) => {
       const before = IMPERSONATIONS.read(context.storage, nameOf(fields));
       const email = emailOf(before, fields);

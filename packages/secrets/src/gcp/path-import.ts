@@ -1,6 +1,6 @@
 /** `roleset/:name/import` and `static-account/:name/import`: take over what another server has created in Google Cloud. */
 import { serviceAccountOf } from "@strongroom/cloud/providers";
-import { definePath, type PathDefinition, refusedField } from "@strongroom/logical";
+import { definePath, OUTSIDE_LIMIT_MS, type PathDefinition, refusedField } from "@strongroom/logical";
 import { PAUSED_FIELD } from "../common/cloud-objects.ts";
 import { nameOf } from "../common/name-field.ts";
 import type { AccountObjects } from "./account-objects.ts";
@@ -29,6 +29,7 @@ export function pathImport(folder: "roleset" | "static-account", objects: Accoun
     operations: {
       update: {
         summary: "Store an account of another server, with its bindings and its key.",
+        longestMs: OUTSIDE_LIMIT_MS,
         handler: (context, _request, fields) => {
           if (!fields.get("paused")) return objects.adopt(context, nameOf(fields), undefined);
           const [settings, email] = [changedSettings(undefined, fields), emailOf(undefined, fields)];

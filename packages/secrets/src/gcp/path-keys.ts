@@ -9,6 +9,7 @@ import {
   type MovedLeaseHooks,
   type NamedRows,
   type OperationDefinition,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RequestContext,
   type RevokeContext,
@@ -84,6 +85,7 @@ export async function revokeKey(context: RevokeContext, lease: HeldLease, connec
 function keyPath(pattern: string, rows: NamedRows<AccountRow>, connect: Connect, title?: string): PathDefinition {
   const operation: OperationDefinition<typeof FIELDS> = {
     summary: "Create a key of the service account.",
+    longestMs: OUTSIDE_LIMIT_MS,
     handler: (context, _request, fields) => {
       const { storage, entropy } = context;
       for (const field of ["key_algorithm", "key_type"] as const) {

@@ -4,6 +4,7 @@ import {
   definePath,
   type Fields,
   type OperationDefinition,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RequestContext,
   refusedField,
@@ -24,6 +25,7 @@ const FIELDS = {
 export function rolesetPaths(objects: AccountObjects, connect: Connect): readonly PathDefinition[] {
   const write: OperationDefinition<typeof FIELDS> = {
     summary: "Create or change the roleset. Other bindings replace its account, which ends its keys and tokens.",
+    longestMs: OUTSIDE_LIMIT_MS,
     handler: (context, _request, fields) => {
       const name = nameOf(fields);
       const before = ROLESETS.read(context.storage, name);
@@ -65,6 +67,7 @@ export function rolesetPaths(objects: AccountObjects, connect: Connect): readonl
         })),
         delete: {
           summary: "Delete the roleset with its account and bindings, which ends its keys and tokens.",
+          longestMs: OUTSIDE_LIMIT_MS,
           handler: (context, _request, fields) => objects.delete(context, nameOf(fields)),
         },
       },
@@ -78,6 +81,7 @@ export function rolesetPaths(objects: AccountObjects, connect: Connect): readonl
       operations: {
         update: {
           summary: "Replace the roleset's account, which ends its keys and tokens.",
+          longestMs: OUTSIDE_LIMIT_MS,
           handler: (context, _request, fields) => rotate(context, fields, "account"),
         },
       },
@@ -91,6 +95,7 @@ export function rolesetPaths(objects: AccountObjects, connect: Connect): readonl
       operations: {
         update: {
           summary: "Replace the key with which the roleset requests access tokens.",
+          longestMs: OUTSIDE_LIMIT_MS,
           handler: (context, _request, fields) => rotate(context, fields, "key"),
         },
       },

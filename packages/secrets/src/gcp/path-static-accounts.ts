@@ -1,5 +1,5 @@
 /** `static-account/:name`: an existing service account, for which the engine manages keys and bindings. */
-import { definePath, type OperationDefinition, type PathDefinition } from "@strongroom/logical";
+import { definePath, type OperationDefinition, OUTSIDE_LIMIT_MS, type PathDefinition } from "@strongroom/logical";
 import { nameOf } from "../common/name-field.ts";
 import { type AccountObjects, provision } from "./account-objects.ts";
 import { ACCOUNT_FIELDS, changedSettings, EMAIL_FIELD, emailOf, NAME_FIELD, STATIC_ACCOUNTS } from "./account-rows.ts";
@@ -11,6 +11,7 @@ const FIELDS = { ...NAME_FIELD, ...ACCOUNT_FIELDS, ...EMAIL_FIELD } as const;
 export function staticAccountPaths(objects: AccountObjects, connect: Connect): readonly PathDefinition[] {
   const write: OperationDefinition<typeof FIELDS> = {
     summary: "Create or change the static account.",
+    longestMs: OUTSIDE_LIMIT_MS,
     handler: (context, _request, fields) => {
       const name = nameOf(fields);
       const before = STATIC_ACCOUNTS.read(context.storage, name);
@@ -41,6 +42,7 @@ export function staticAccountPaths(objects: AccountObjects, connect: Connect): r
         delete: {
           summary:
             "Delete the bindings and the key that the engine has added. Leased keys live until their leases end.",
+          longestMs: OUTSIDE_LIMIT_MS,
           handler: (context, _request, fields) => objects.delete(context, nameOf(fields)),
         },
       },
@@ -54,6 +56,7 @@ export function staticAccountPaths(objects: AccountObjects, connect: Connect): r
       operations: {
         update: {
           summary: "Replace the key with which the engine requests access tokens of the account.",
+          longestMs: OUTSIDE_LIMIT_MS,
           handler: (context, _request, fields) => {
             const name = nameOf(fields);
             const row = STATIC_ACCOUNTS.require(context.storage, name);

@@ -4,6 +4,7 @@ import {
   definePath,
   type NamedRows,
   type OperationDefinition,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RequestContext,
   refused,
@@ -30,6 +31,7 @@ export function tokenPaths(connect: Connect): readonly PathDefinition[] {
 export function tokenPath(pattern: string, connect: Connect, source: TokenSource, title?: string): PathDefinition {
   const operation: OperationDefinition<typeof NAME_FIELD> = {
     summary: "Create an access token.",
+    longestMs: OUTSIDE_LIMIT_MS,
     handler: (context, _request, fields) => {
       const [request, config] = [source(context, nameOf(fields)), configOf(context.storage)];
       return {

@@ -14,6 +14,7 @@ import {
   type LogicalRequest,
   type LogicalResponse,
   NoEffectError,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RequestContext,
   refused,
@@ -68,7 +69,9 @@ export const pathCreds: PathDefinition = definePath({
   caseless: true,
   emptyIsAbsent: true,
   fields: FIELDS,
-  operations: { update: { summary: "Create a token of a service account.", handler: create } },
+  operations: {
+    update: { summary: "Create a token of a service account.", longestMs: OUTSIDE_LIMIT_MS, handler: create },
+  },
   synopsis: "Creates tokens of service accounts.",
   description: "New accounts, roles and bindings are deleted when the lease ends. The lease cannot be renewed.",
 });

@@ -1,5 +1,12 @@
 /** `rotate/<path>`: rotates a secret now. */
-import { definePath, formatTimestamp, type PathDefinition, type RowReader, refused } from "@strongroom/logical";
+import {
+  definePath,
+  formatTimestamp,
+  OUTSIDE_LIMIT_MS,
+  type PathDefinition,
+  type RowReader,
+  refused,
+} from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { rotateSecret } from "./rotate-secret.ts";
 import { requireWrite } from "./rotation-access.ts";
@@ -24,6 +31,7 @@ export const pathRotate: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Give the secret's key a new value now.",
+      longestMs: OUTSIDE_LIMIT_MS,
       handler(context, _request, given) {
         const name = secretKey(given);
         requireWrite(context, name);

@@ -10,6 +10,7 @@ import {
   type LogicalRequest,
   type LogicalResponse,
   noEffect,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   publicPem,
@@ -67,8 +68,18 @@ export const pathConfig: PathDefinition = definePath({
       const client_tls_cert = publicPem(shown.client_tls_cert) ?? "";
       return { ...shown, client_tls_cert, userattr: userAttribute(config), ...rotation };
     }),
-    create: { summary: "Configure the directory.", prepare: findBindEntry, handler: write },
-    update: { summary: "Change the settings; omitted ones are kept.", prepare: findBindEntry, handler: write },
+    create: {
+      summary: "Configure the directory.",
+      longestMs: OUTSIDE_LIMIT_MS,
+      prepare: findBindEntry,
+      handler: write,
+    },
+    update: {
+      summary: "Change the settings; omitted ones are kept.",
+      longestMs: OUTSIDE_LIMIT_MS,
+      prepare: findBindEntry,
+      handler: write,
+    },
     delete: {
       summary: "Delete the settings. They are kept, hidden, until the last lease is revoked.",
       handler: (context) =>
@@ -90,6 +101,7 @@ const pathRotateRoot: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Rotate the password of binddn. The new one cannot be read.",
+      longestMs: OUTSIDE_LIMIT_MS,
       handler: () => ({ kind: "effect", run: (effect) => rotate(effect, ROOT).then(() => ({ kind: "empty" })) }),
     },
   },

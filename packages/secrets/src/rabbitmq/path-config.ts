@@ -8,6 +8,7 @@ import {
   type Fields,
   LogicalError,
   NEEDS_PREPARE,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   publicAddress,
   withWarnings,
@@ -65,6 +66,7 @@ export const pathConnection: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Configure the connection to the server.",
+      longestMs: OUTSIDE_LIMIT_MS,
       prepare: async ({ signal }, _request, fields) => {
         const row = rowOf(fields);
         try {

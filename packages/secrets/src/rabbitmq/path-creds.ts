@@ -8,6 +8,7 @@ import {
   LogicalError,
   type LogicalRequest,
   type LogicalResponse,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -33,6 +34,7 @@ export const pathCreds: PathDefinition = definePath({
   operations: {
     read: {
       summary: "Create a user of the server, with a new password.",
+      longestMs: OUTSIDE_LIMIT_MS,
       writes: true,
       handler: (context, request, fields) => create(context, request, nameOf(fields)),
     },

@@ -1,6 +1,8 @@
 /** The helpers and internals that the tests under `test/` use. */
 
 export { ACCOUNT, type Keys, Moto, policyAllowing } from "../aws/testing/moto.ts";
+export { DatabaseError } from "../database/database-error.ts";
+export type { Database } from "../database/driver.ts";
 export { DRIVERS } from "../database/drivers/index.ts";
 export { Postgres } from "../database/testing/postgres.ts";
 export { PostgresClient } from "../database/testing/postgres-client.ts";

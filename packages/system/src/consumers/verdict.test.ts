@@ -130,6 +130,17 @@ describe("the verdict about the holders of a secret", () => {
     expect(await ask()).toBe("yes");
   });
 
+  it("counts a consumer once, however many secrets of a folder it holds", async () => {
+    const { world, post } = await scene();
+    const names = ["shop/a", "shop/b"];
+    for (const name of [...names, ...names]) await world.put(name, { value: 1 });
+    await post("sys/consumer-reports", { secrets: names.map((name) => ({ path: `secret/data/${name}`, version: 1 })) });
+    const query = queryOf("accept_readers=true");
+    expect(bodyOf(await world.node.call("read", "sys/consumers/secret/shop/", { query }))).toMatchObject({
+      verdict: { reasons: ["1 consumer has an old version: h/i (token(client,default))"] },
+    });
+  });
+
   it("is no while a consumer has the version in a turn that has not ended well", async () => {
     const { world, post, rotate, ask } = await scene();
     const turn = { group: "web", turn: "t" };

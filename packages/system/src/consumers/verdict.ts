@@ -1,4 +1,4 @@
-/** Answers whether every holder of a secret has its current version. `consumers -wait`, the console and rotations ask. */
+/** Answers whether a known holder of a secret is behind its current version. `consumers -wait`, the console and rotations ask. */
 import type { Endpoints } from "@strongroom/core/endpoint";
 import { LASTING_REPORTS_VERSION } from "@strongroom/logical";
 import { type Verdict, verdictOf } from "@strongroom/runtime";
@@ -24,8 +24,12 @@ const SINCE = "24h";
 /** The reasons name no reader, since that takes the right to search the audit trail. */
 export function consumerVerdict({ holders, lagging, search }: Survey, question: Question): Verdict {
   const { clusterVersion, acceptsReaders, shows, doubts } = question;
+  // In a folder, one consumer holds several secrets.
   const consumers = (test: (holder: Holder) => boolean): Subjects =>
-    holders.filter(test).map(({ path, report }) => (shows(path) ? nameOf(report) : undefined));
+    Array.from(
+      Map.groupBy(holders.filter(test), ({ report }) => nameOf(report)),
+      ([name, held]) => (held.some(({ path }) => shows(path)) ? name : undefined),
+    );
   const outdated = consumers(({ shown }) => shown === "outdated");
   const silent = consumers(({ shown }) => shown === "silent");
   const failed = consumers(({ turn }) => turn === "failed");

@@ -3,7 +3,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { Passcodes } from "@strongroom/core/identity";
 import { completeLogin } from "@strongroom/core/token";
-import { invalid, type JsonNode, LogicalError } from "@strongroom/logical";
+import { invalid, type JsonNode, LogicalError, OUTSIDE_LIMIT_MS } from "@strongroom/logical";
 
 export function mfaValidatePath(services: Pick<CoreServices, "identities" | "mounts" | "tokens">): SystemPath {
   return defineSystemPath({
@@ -26,6 +26,7 @@ export function mfaValidatePath(services: Pick<CoreServices, "identities" | "mou
     operations: {
       update: {
         summary: "Complete a login with a second factor.",
+        longestMs: OUTSIDE_LIMIT_MS,
         handler: (context, fields) => {
           const { transaction, request, entropy, nowMs } = context;
           const id = fields.get("mfa_request_id");

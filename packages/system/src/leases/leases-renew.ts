@@ -5,7 +5,7 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { boundWarning, secondsUntil } from "@strongroom/core/identity";
 import type { FoundLease } from "@strongroom/core/lease";
 import { EngineWork, type Mount, withDeadline } from "@strongroom/core/mounts";
-import { beforeCutOver, type FieldSchemas, type HeldLease, refused } from "@strongroom/logical";
+import { beforeCutOver, type FieldSchemas, type HeldLease, OUTSIDE_LIMIT_MS, refused } from "@strongroom/logical";
 import { LEASE_ID_IN_PATH, leaseIdOf } from "./lease-body.ts";
 
 type Services = Pick<CoreServices, "bounds" | "dependencies" | "leases" | "mounts" | "passwordPolicies">;
@@ -41,6 +41,7 @@ function pathOf(services: Services, pattern: string): SystemPath {
     operations: {
       update: {
         summary: "Renew a lease.",
+        longestMs: OUTSIDE_LIMIT_MS,
         handler: async (context, fields) => {
           const leaseId = leaseIdOf(fields.get("url_lease_id"), fields.get("lease_id"));
           const { manager } = services.leases;

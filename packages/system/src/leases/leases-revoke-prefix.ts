@@ -9,7 +9,7 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { type LeasePrefix, prefixesOf, revocationWarnings } from "@strongroom/core/lease";
 import { isAuthMount } from "@strongroom/core/mounts";
 import { hasCutoffs, pathSubject } from "@strongroom/core/token";
-import { type FieldSchemas, invalid, type Touch } from "@strongroom/logical";
+import { type FieldSchemas, invalid, OUTSIDE_LIMIT_MS, type Touch } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { checkOutsideChildren, SEND_THERE } from "../mounts/mount-change.ts";
 import { awaitRevocation } from "./await-revocation.ts";
@@ -59,6 +59,7 @@ function pathOf(services: Services, pattern: string, force: boolean): SystemPath
     operations: {
       update: {
         summary: force ? "Revoke leases by force." : "Revoke leases.",
+        longestMs: OUTSIDE_LIMIT_MS,
         prepare: ({ transaction }, fields) => findSpellings(services, transaction, fields.get("prefix") ?? ""),
         handler: (context, fields) => {
           const { settled, warnings, mountUuids } = order(services, context, {

@@ -6,7 +6,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { revocationWarnings } from "@strongroom/core/lease";
 import { AUTH_PREFIX } from "@strongroom/core/mounts";
-import { type FieldSchemas, refused, type Touch } from "@strongroom/logical";
+import { type FieldSchemas, OUTSIDE_LIMIT_MS, refused, type Touch } from "@strongroom/logical";
 import { commonPath, parsePattern } from "@strongroom/policy";
 import { awaitRevocation } from "./await-revocation.ts";
 import { LEASE_ID_IN_PATH, leaseIdOf, revocationOf } from "./lease-body.ts";
@@ -46,6 +46,7 @@ function pathOf(services: Services, pattern: string): SystemPath {
     operations: {
       update: {
         summary: "Revoke a lease.",
+        longestMs: OUTSIDE_LIMIT_MS,
         handler: (context, fields) => {
           const leaseId = leaseIdOf(fields.get("url_lease_id"), fields.get("lease_id"));
           const found = leases.manager.find(context.transaction, leaseId, "write");

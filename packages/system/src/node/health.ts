@@ -1,7 +1,7 @@
 /**
  * `sys/health`, for load balancers. The codes are Vault's with two differences: an unsealed follower returns 200 with
- * `standby: true`, because it serves all requests, and a node without a leader or with damaged data returns 503.
- * `standbycode` and `haunhealthycode` override them.
+ * `standby: true`, because it serves all requests, and a node without a leader, with damaged data or that cannot audit
+ * returns 503. `standbycode` and `haunhealthycode` override them.
  */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
@@ -19,13 +19,14 @@ const CODES = {
   haunhealthycode: {
     type: "int",
     default: 503,
-    description: "Status for an unsealed node that cannot reach a leader, or whose data is damaged.",
+    description:
+      "Status for an unsealed node that cannot reach a leader, cannot write its audit records, or has damaged data.",
   },
   removedcode: { type: "int", default: 530, description: "Status for a node that was removed from the cluster." },
 } as const;
 
 export function healthPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
-  const { seal, barrier, store, cluster, clock, version, auditDevices } = dependencies;
+  const { seal, barrier, store, cluster, clock, version, audit, auditDevices } = dependencies;
   return defineSystemPath({
     pattern: "health",
     access: "open",
@@ -57,7 +58,7 @@ export function healthPath({ dependencies }: Pick<CoreServices, "dependencies">)
           const leader = store.isLeaderNode();
           const { diskLow, contact, members, ...replica } = await cluster.status();
           const dataDamaged = replica.dataDamaged === true || recorded === undefined;
-          const code = codeName(status, dataDamaged && contact === "ok" ? "damaged" : contact, leader || standbyOk);
+          const code = codeName(status, { contact, isFaulty: dataDamaged || audit.isUnavailable }, leader || standbyOk);
           const identity =
             status.sealed || status.clusterId === undefined
               ? {}
@@ -84,6 +85,7 @@ export function healthPath({ dependencies }: Pick<CoreServices, "dependencies">)
               data_damaged: dataDamaged,
               disk_low: diskLow === true,
               audit_devices_failing: auditDevices.statuses().filter(({ error }) => error !== "").length,
+              ...(audit.isUnavailable && { audit_unavailable: true }),
               ...(status.problem === undefined ? {} : { unseal_problem: status.problem }),
               ...identity,
             },
@@ -98,11 +100,15 @@ export function healthPath({ dependencies }: Pick<CoreServices, "dependencies">)
 }
 
 /** The condition that determines the status code: the first one that keeps this node from serving, or its role. */
-function codeName(seal: SealState, contact: ClusterSummary["contact"], countsAsActive: boolean): CodeName {
+function codeName(
+  seal: SealState,
+  { contact, isFaulty }: Pick<ClusterSummary, "contact"> & { readonly isFaulty: boolean },
+  countsAsActive: boolean,
+): CodeName {
   if (!seal.initialized) return "uninitcode";
   if (contact === "removed") return "removedcode";
   if (seal.sealed) return "sealedcode";
-  if (contact !== "ok") return "haunhealthycode";
+  if (contact !== "ok" || isFaulty) return "haunhealthycode";
   return countsAsActive ? "activecode" : "standbycode";
 }
 

@@ -23,10 +23,21 @@ export interface HealthyVersion {
   readonly tried?: number;
 }
 
+/** The names of the secrets in a folder with which an instance of the group was last healthy. */
+export interface HealthyFolder {
+  /** The start of the paths that read the secrets, from the group's namespace. */
+  readonly path: string;
+  readonly names: readonly string[];
+  /** Another set that an instance has taken in a turn. */
+  readonly tried?: readonly string[];
+}
+
 export interface Group {
   readonly name: string;
   /** The KV versions that were last healthy. Rows have them from cluster version 10 on. */
   readonly healthy?: readonly HealthyVersion[] | undefined;
+  /** Rows have them from cluster version 12 on. */
+  readonly folders?: readonly HealthyFolder[] | undefined;
   readonly turns: readonly Turn[];
   /** The last turn that ended with a healthy instance. */
   readonly last?: { readonly consumer: string; readonly endMs: number };
@@ -42,9 +53,12 @@ export interface GroupsRow {
 
 const FOLDER = "rollouts/";
 const ROW = new JsonRow<GroupsRow>("the rollout groups of an identity", {
-  version: 2,
-  older: { 1: (stored) => stored as GroupsRow },
-  versionOf: ({ groups }) => (groups.some(({ healthy }) => healthy !== undefined) ? 2 : 1),
+  version: 3,
+  older: { 1: (stored) => stored as GroupsRow, 2: (stored) => stored as GroupsRow },
+  versionOf({ groups }) {
+    if (groups.some(({ folders }) => folders !== undefined)) return 3;
+    return groups.some(({ healthy }) => healthy !== undefined) ? 2 : 1;
+  },
 });
 const KEPT_MS = 30 * 86_400_000;
 /** An instance that has missed its deadline by this much counts as lost. A consumer's report expires after the same time. */

@@ -23,7 +23,7 @@ export const VERSION_FIELDS = {
   time: { type: "string", description: "The created_time of that version.", default: "" },
 } as const;
 
-const LISTED_MAX = 256;
+export const LISTED_MAX = 256;
 const MALFORMED = `secrets and held must be lists of at most ${LISTED_MAX} objects`;
 /** All versions of an identity share a row. */
 const PATH_BYTES_MAX = 512;
@@ -39,6 +39,19 @@ export async function obstacleTo(
   const storage = inNamespace(tx, namespace, () => mounts.storage(tx, mount));
   const scope = { storage, mount: mount.info, nowMs, mountWith: mounts.finder(tx, namespace) };
   return mount.backend.whyRetired(scope, name, version);
+}
+
+/** Returns a secret with its path from the group's namespace, if it has versions and the token may read it. Throws `LogicalError`. */
+export function recordable(
+  context: SystemContext,
+  secrets: TokenSecrets,
+  given: string,
+): Pick<NamedVersion, "path" | "secret"> | undefined {
+  const secret = secrets.readable(checkedPath(given));
+  if (secret?.mount.backend.whyRetired === undefined) return undefined;
+  const { namespace, mount, dataPrefix, name } = secret;
+  const path = namespace.path.slice(context.namespace.path.length) + mount.info.path + dataPrefix + name;
+  return Buffer.byteLength(path) > PATH_BYTES_MAX ? undefined : { path, secret };
 }
 
 export class HealthyVersions {
@@ -86,11 +99,8 @@ export class HealthyVersions {
     const timeMs = Date.parse(time);
     if (version < 1 || Number.isNaN(timeMs))
       throw invalidField("a version needs a number from 1 on and a time in RFC 3339");
-    const secret = this.#secrets.readable(checkedPath(given));
-    if (secret?.mount.backend.whyRetired === undefined) return undefined;
-    const { namespace, mount, dataPrefix, name } = secret;
-    const path = namespace.path.slice(this.#context.namespace.path.length) + mount.info.path + dataPrefix + name;
-    return Buffer.byteLength(path) > PATH_BYTES_MAX ? undefined : { path, secret, version, timeMs };
+    const found = recordable(this.#context, this.#secrets, given);
+    return found && { ...found, version, timeMs };
   }
 
   obstacleTo({ secret }: NamedVersion, version: Version): Promise<string | undefined> {

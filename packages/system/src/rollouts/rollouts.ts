@@ -1,7 +1,7 @@
 /** `sys/rollouts` and `sys/rollouts/resume`: the operator's view of the groups of a namespace. */
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { formatTimestamp, invalidField, type JsonValue, refused, withWarnings } from "@strongroom/logical";
-import { secretReadAt } from "../consumers/reports.ts";
+import { type Consumed, currentVersionOf, pathOf, secretReadAt } from "../consumers/reports.ts";
 import { allGroups, failureOf, type Group, groupStateOf, readGroups, turnStateOf, writeGroups } from "./groups.ts";
 import { obstacleTo } from "./healthy-versions.ts";
 
@@ -13,7 +13,7 @@ interface Found {
   readonly group: Group;
 }
 
-/** Each group, each turn and each version counts as one. */
+/** Each group, each turn, each version and each folder counts as one. */
 const MOST_ITEMS = 10_000;
 
 export function rolloutPaths(services: Services): readonly SystemPath[] {
@@ -41,7 +41,7 @@ function statusPath(services: Services): SystemPath {
             }
             for (const group of groups.filter(({ name }) => wanted === "" || name === wanted)) {
               found.push({ key, identity, group });
-              items += 1 + group.turns.length + (group.healthy?.length ?? 0);
+              items += 1 + group.turns.length + (group.healthy?.length ?? 0) + (group.folders?.length ?? 0);
             }
           }
           found.sort((a, b) => (`${a.group.name} ${a.key}` < `${b.group.name} ${b.key}` ? -1 : 1));
@@ -50,7 +50,10 @@ function statusPath(services: Services): SystemPath {
               warnings.push(`${length} identities have a group ${name}. They do not wait for each other.`);
           }
           const groups: JsonValue[] = [];
-          for (const one of found) groups.push(bodyOf(one, await changesOf(services, context, one.group), nowMs));
+          for (const one of found) {
+            const changes = await changesOf(services, context, one.group);
+            groups.push(bodyOf(one, { changes, ...(await folderChangesOf(services, context, one.group)) }, nowMs));
+          }
           return withWarnings({ kind: "data", data: { groups } }, warnings);
         },
       },
@@ -101,9 +104,8 @@ async function changesOf(services: Services, context: SystemContext, { healthy =
     if (entry.tried === undefined) continue;
     await pacer.step();
     const secret = secretReadAt(services, tx, entry.path);
-    const place = secret?.namespace.path.slice(context.namespace.path.length);
     changes.push({
-      path: secret === undefined ? entry.path : place + secret.mount.info.path + secret.name,
+      path: secret === undefined ? entry.path : shownPath(context, secret),
       healthy_version: entry.version,
       tried_version: entry.tried,
       obstacle: secret ? ((await obstacleTo(services, { tx, nowMs }, secret, entry)) ?? "") : "cannot be reached",
@@ -112,10 +114,35 @@ async function changesOf(services: Services, context: SystemContext, { healthy =
   return changes;
 }
 
-function bodyOf({ key, identity, group }: Found, changes: JsonValue[], nowMs: number): JsonValue {
+/** The secrets that a turn has added to a healthy folder and that still exist, and those that it lacked and that are still gone. */
+async function folderChangesOf(
+  services: Services,
+  context: SystemContext,
+  { folders = [] }: Group,
+): Promise<Record<"added" | "removed", string[]>> {
+  const { transaction: tx, nowMs, pacer } = context;
+  const [added, removed]: [string[], string[]] = [[], []];
+  for (const { path, names, tried = names } of folders) {
+    const [healthy, taken] = [new Set(names), new Set(tried)];
+    for (const name of [...names, ...tried].filter((each) => healthy.has(each) !== taken.has(each))) {
+      await pacer.step();
+      const secret = secretReadAt(services, tx, path + name);
+      if (secret === undefined) continue;
+      const exists = currentVersionOf(services, tx, secret, nowMs) !== undefined;
+      if (exists !== healthy.has(name)) (exists ? added : removed).push(shownPath(context, secret));
+    }
+  }
+  return { added, removed };
+}
+
+function shownPath({ namespace }: SystemContext, secret: Consumed): string {
+  return secret.namespace.path.slice(namespace.path.length) + pathOf(secret);
+}
+
+function bodyOf({ key, identity, group }: Found, changes: Record<string, JsonValue[]>, nowMs: number): JsonValue {
   const { name, last, turns } = group;
   return {
-    changes,
+    ...changes,
     group: name,
     identity,
     identity_id: key,

@@ -1,46 +1,18 @@
 /**
- * `sys/rollouts/join`, `start`, `take` and `finish`: the calls by which the instances of a group take turns. They need no policy
+ * `sys/rollouts/join`, `start`, `start-folder`, `take` and `finish`: the calls by which the instances of a group take turns. They need no policy
  * rule, because a token reaches only the groups of its own identity, and learns nothing but whether it may go on.
  */
-import { isDeepStrictEqual } from "node:util";
-import {
-  type CoreServices,
-  defineSystemPath,
-  type SystemBackend,
-  type SystemContext,
-  type SystemPath,
-} from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { type Fields, formatTimestamp, invalidField, refused } from "@strongroom/logical";
-import { clusterVersionOf } from "@strongroom/storage";
-import { CONSUMER_FIELDS, consumerNameOf } from "../consumers/consumer-name.ts";
-import { identityOf } from "../consumers/identity.ts";
-import { TokenSecrets } from "../consumers/token-secrets.ts";
-import { type Group, type GroupsRow, groupStateOf, readGroups, type Turn, writeGroups } from "./groups.ts";
-import { HealthyVersions, VERSION_FIELDS } from "./healthy-versions.ts";
+import { groupStateOf, type Turn } from "./groups.ts";
+import { FOLDER_FIELDS } from "./healthy-folders.ts";
+import { VERSION_FIELDS } from "./healthy-versions.ts";
+import { checkedName, MAX_TURNS, MEMBER_FIELDS, OwnGroup, type Services } from "./own-group.ts";
 
-type Services = Pick<CoreServices, "identities" | "mounts" | "namespaces" | "policies"> & {
-  readonly systems: () => readonly SystemBackend[];
-};
-
-/** The cluster version from which on all members serve turns. */
-const ROLLOUTS = 9;
-/** The cluster version from which on groups record their healthy versions. */
-const VERSIONS = 10;
-const MAX_GROUPS = 64;
-/** The limits for all groups of an identity together. */
-const MAX_TURNS = 256;
-const MAX_VERSIONS = 512;
 const MAX_TIMEOUT_S = 172_800;
 const MAX_REASON = 200;
-/** A waiting instance keeps the row from expiring, with one write in this time. */
-const REFRESH_MS = 86_400_000;
-const NAME = /^\w[\w.-]{0,127}$/;
 
 const COMMON = { access: "authenticated", follows: "token" } as const;
-const MEMBER_FIELDS = {
-  ...CONSUMER_FIELDS,
-  group: { type: "string", description: "The name of the group.", default: "" },
-} as const;
 const TURN_FIELDS = {
   ...MEMBER_FIELDS,
   turn: { type: "string", description: "A random ID that the instance has chosen for its turn.", default: "" },
@@ -50,11 +22,22 @@ const TURN_FIELDS = {
     members: VERSION_FIELDS,
     description: "The KV versions that the instance has after its turn: objects with path, version and time.",
   },
+  folders: {
+    type: "json",
+    secret: false,
+    members: FOLDER_FIELDS,
+    description: "The folders of which the instance has all secrets after its turn: objects with path and names.",
+  },
+} as const;
+const CHANGE_FIELDS = {
+  ...TURN_FIELDS,
+  held: { type: "json", members: VERSION_FIELDS, description: "The KV versions that the instance has now." },
+  held_folders: { type: "json", members: FOLDER_FIELDS, description: "The folders that the instance has now." },
 } as const;
 
 export function turnPaths(core: Omit<Services, "systems">, systems: Services["systems"]): readonly SystemPath[] {
   const services = { ...core, systems };
-  return [joinPath(services), startPath(services), takePath(services), finishPath(services)];
+  return [joinPath(services), startPath(services), startFolderPath(services), takePath(services), finishPath(services)];
 }
 
 function joinPath(services: Services): SystemPath {
@@ -117,16 +100,44 @@ function startPath(services: Services): SystemPath {
   });
 }
 
+function startFolderPath(services: Services): SystemPath {
+  return defineSystemPath({
+    ...COMMON,
+    pattern: "rollouts/start-folder",
+    effect: "session",
+    fields: { ...MEMBER_FIELDS, ...FOLDER_FIELDS },
+    operations: {
+      update: {
+        summary: "Ask whether an instance may start with the secrets of a folder.",
+        async handler(context, fields) {
+          const own = new OwnGroup(services, context, fields);
+          const { sets } = own;
+          if (sets === undefined)
+            throw refused("healthy folders need cluster version 12: upgrade all members first", "older_cluster");
+          const state = groupStateOf(own, context.nowMs);
+          const named = await sets.named(fields.get("path"), fields.get("names") ?? []);
+          if (named !== undefined && state === "idle") sets.assume([named]);
+          own.refresh();
+          const known = named && sets.of(named);
+          return { kind: "data", data: { state, healthy: known === undefined ? null : [...known.names] } };
+        },
+      },
+    },
+    synopsis: "The names in a folder with which the group was last healthy.",
+    description:
+      "An instance that starts needs a turn for any other set. An idle group takes its first one for healthy.",
+  });
+}
+
 function takePath(services: Services): SystemPath {
   return defineSystemPath({
     ...COMMON,
     pattern: "rollouts/take",
     effect: "session",
     fields: {
-      ...TURN_FIELDS,
+      ...CHANGE_FIELDS,
       max_unavailable: { type: "int", description: "The most turns that the group may have at once.", default: 1 },
       timeout: { type: "duration", description: "The time after which the turn is overdue.", default: 120 },
-      held: { type: "json", members: VERSION_FIELDS, description: "The KV versions that the instance has now." },
       urgent: { type: "bool", description: "Take the turn whatever the state of the group.", default: false },
     },
     operations: {
@@ -144,15 +155,8 @@ function takePath(services: Services): SystemPath {
           const isHolder = own.turns.some((turn) => turn.id === id);
           const isStopped = groupStateOf(own, nowMs) === "stopped";
           const isFree = !isStopped && own.turns.length < limit && own.hasRoom;
-          const { versions } = own;
           const isOwed = isHolder || fields.get("urgent");
-          const wanted = isOwed || isFree ? ((await versions?.parse(fields.get("secrets"))) ?? []) : [];
-          // An instance that has missed a correction would take the bad value after the rollout was resumed.
-          const isGranted = isOwed || (isFree && !wanted.some((named) => versions?.isSuperseded(named)));
-          if (isGranted) {
-            await versions?.assume(await versions.parse(fields.get("held")));
-            versions?.try(wanted);
-          }
+          const isGranted = (isOwed || isFree) && (await admitChange(own, fields, { isOwed }));
           if (isGranted && !isHolder && own.hasRoom) {
             const turn = { id, consumer: own.consumer, startMs: nowMs, deadlineMs: nowMs + timeoutS * 1000 };
             own.save({ turns: [...own.turns, turn] });
@@ -165,6 +169,27 @@ function takePath(services: Services): SystemPath {
     synopsis: "A turn to restart or reload.",
     description: "The state is granted, waiting or stopped. A repeated request for a turn that is held is granted.",
   });
+}
+
+/**
+ * Records the change of an instance that has a turn. Returns false instead if the change is out of date and the turn is not
+ * owed: an instance that has missed a correction would take the bad value after the rollout was resumed.
+ */
+async function admitChange(
+  { versions, sets }: OwnGroup,
+  fields: Fields<typeof CHANGE_FIELDS>,
+  { isOwed }: { readonly isOwed: boolean },
+): Promise<boolean> {
+  const secrets = (await versions?.parse(fields.get("secrets"))) ?? [];
+  const folders = (await sets?.parse(fields.get("folders"))) ?? [];
+  if (!isOwed && (secrets.some((named) => versions?.isSuperseded(named)) || (await sets?.hasLost(folders))))
+    return false;
+  await versions?.assume(await versions.parse(fields.get("held")));
+  versions?.try(secrets);
+  const held = (await sets?.parse(fields.get("held_folders"))) ?? [];
+  sets?.assume(held);
+  sets?.try(folders, held);
+  return true;
 }
 
 function finishPath(services: Services): SystemPath {
@@ -197,10 +222,14 @@ function finishPath(services: Services): SystemPath {
             if (failure !== held?.failure && (held || own.hasRoom))
               own.save({ turns: [...others, { ...turn, failure }] });
           } else if (held !== undefined && result === "healthy") {
-            // An instance of an earlier release does not say which versions the group has moved on to.
-            const isUntold = fields.get("secrets") === undefined;
             await own.versions?.prove(await own.versions.parse(fields.get("secrets")));
-            own.save({ turns: others, last: { consumer, endMs: nowMs }, ...(isUntold && { healthy: undefined }) });
+            own.sets?.prove(await own.sets.parse(fields.get("folders")));
+            // An instance of an earlier release does not say what the group has moved on to.
+            const dropped = {
+              ...(fields.get("secrets") === undefined && { healthy: undefined }),
+              ...(fields.get("folders") === undefined && { folders: undefined }),
+            };
+            own.save({ turns: others, last: { consumer, endMs: nowMs }, ...dropped });
           } else if (held !== undefined && held.failure === undefined) own.save({ turns: others });
           return { kind: "empty" };
         },
@@ -209,76 +238,4 @@ function finishPath(services: Services): SystemPath {
     synopsis: "The result of a turn.",
     description: "A failed turn stops the group until the same turn ends healthy, or an operator resumes the rollout.",
   });
-}
-
-/** The group that a request names, among those of the token's identity. */
-class OwnGroup implements Group {
-  readonly name: string;
-  readonly consumer: string;
-  readonly turns: readonly Turn[];
-  /** Undefined before cluster version 10. `save` and `refresh` store its changes. */
-  readonly versions: HealthyVersions | undefined;
-  readonly #stored: Group | undefined;
-  readonly #row: GroupsRow | undefined;
-  readonly #nowMs: number;
-  readonly #write: (groups: readonly Group[]) => void;
-
-  constructor(services: Services, context: SystemContext, fields: Fields<typeof MEMBER_FIELDS>) {
-    const { transaction: tx, token, nowMs } = context;
-    const { host, instance } = consumerNameOf(fields);
-    this.name = checkedName("group", fields.get("group"));
-    this.consumer = `${host}/${instance}`;
-    if (clusterVersionOf(tx) < ROLLOUTS) {
-      throw refused("rollouts need cluster version 9: upgrade all members first", "older_cluster");
-    }
-    const view = services.identities.rows.view(tx);
-    const { key, name: identity } = identityOf(token);
-    this.#row = readGroups(view, key);
-    this.#stored = this.#row?.groups.find(({ name }) => name === this.name);
-    this.turns = this.#stored?.turns ?? [];
-    const secrets = new TokenSecrets(services, services.systems(), context);
-    const healthy = this.#stored?.healthy ?? [];
-    this.versions =
-      clusterVersionOf(tx) < VERSIONS ? undefined : new HealthyVersions(services, context, secrets, healthy);
-    this.#nowMs = nowMs;
-    this.#write = (groups) => writeGroups(view, key, { identity, groups, writtenMs: nowMs });
-  }
-
-  get isNew(): boolean {
-    return this.#stored === undefined;
-  }
-
-  get hasRoom(): boolean {
-    return (this.#row?.groups ?? []).reduce((sum, { turns }) => sum + turns.length, 0) < MAX_TURNS;
-  }
-
-  /** A new group takes the place of the one that has been idle longest, if there is no room. */
-  save(change: Omit<Group, "name">): void {
-    const others = (this.#row?.groups ?? []).filter((group) => group !== this.#stored);
-    if (others.length >= MAX_GROUPS) {
-      const idle = others.findIndex(({ turns }) => turns.length === 0);
-      if (idle < 0) throw refused(`this identity has ${MAX_GROUPS} groups with turns: resume those that are stopped`);
-      others.splice(idle, 1);
-    }
-    this.#write([...others, { name: this.name, ...this.#stored, healthy: this.#healthy(), ...change }]);
-  }
-
-  /** Writes only if the versions have changed, or the row would expire otherwise. */
-  refresh(): void {
-    if (!isDeepStrictEqual(this.#healthy(), this.#stored?.healthy)) this.save({ turns: this.turns });
-    else if (this.#row !== undefined && this.#nowMs - this.#row.writtenMs >= REFRESH_MS) this.#write(this.#row.groups);
-  }
-
-  /** Without room, the versions that have not changed for the longest time are dropped. */
-  #healthy(): Group["healthy"] {
-    const others = (this.#row?.groups ?? []).filter((group) => group !== this.#stored);
-    const room = others.reduce((left, { healthy = [] }) => left - healthy.length, MAX_VERSIONS);
-    const all = this.versions?.all ?? [];
-    return room > 0 && all.length > 0 ? all.slice(-room) : undefined;
-  }
-}
-
-function checkedName(field: string, name: string): string {
-  if (NAME.test(name)) return name;
-  throw invalidField(`${field} must have 1 to 128 letters, digits, underscores, dots or hyphens`);
 }

@@ -155,6 +155,8 @@ export interface CallOptions {
   readonly clientCertificates?: CoreRequest["clientCertificates"];
   readonly wrapTtlSeconds?: number;
   readonly idempotencyKey?: string;
+  /** Shows that the client has left, as a listener does. */
+  readonly leaving?: Pick<CoreRequest, "signal" | "hasClientLeft">;
   /** Keeps the result on the client's account, as if it were unread. */
   readonly holds?: CoreRequest["holds"];
   readonly engine?: CoreRequest["engine"];
@@ -309,6 +311,7 @@ export class TestNode {
     const token = options.token === undefined ? this.rootToken : (options.token ?? "");
     return (options.core ?? this.core).handle({
       id: randomUuid(this.dependencies.entropy),
+      ...options.leaving,
       operation,
       path,
       query: options.query ?? new Map(),

@@ -22,6 +22,7 @@ import {
   type LogicalResponse,
   NEEDS_PREPARE,
   type NeedResponse,
+  OUTSIDE_LIMIT_MS,
   type RequestContext,
   refused,
   type TokenGrant,
@@ -142,6 +143,7 @@ function renewal<S extends FieldSchemas>(
 ): SystemOperation<S, SystemContext> {
   return {
     summary,
+    longestMs: OUTSIDE_LIMIT_MS,
     preparesOnDemand: true,
     prepare: async (context, fields): Promise<Prepared> => {
       const login = loginOf(services, context, find(context, fields));

@@ -2,6 +2,7 @@
  * An export as a file: lines of JSON (docs/formats/export.md), encrypted in the format of age (age-encryption.org), so that
  * the `age` program can decrypt it as well.
  */
+
 import {
   closeSync,
   createReadStream,
@@ -17,6 +18,7 @@ import { pipeline } from "node:stream/promises";
 import type { ReadableStream } from "node:stream/web";
 import { type Api, LocalError } from "@strongroom/client/commands";
 import { asError, copyBytes, parseExactly, utf8 } from "@strongroom/runtime";
+import { createPrivateFile } from "@strongroom/runtime/system";
 import type { Identity } from "age-encryption";
 import type { KvMount, LeftOut, ReadSecret, Secret, Source, Target } from "../items.ts";
 import type { Exported } from "../move/plan.ts";
@@ -228,7 +230,7 @@ export class ExportFileTarget implements Target {
     const encrypted = (await encrypter.encrypt(readable)) as ReadableStream<Uint8Array>;
     const write = async (): Promise<void> => {
       rmSync(this.#part, { force: true });
-      const file = createWriteStream(this.#part, { mode: 0o600, flags: "wx", flush: true });
+      const file = createWriteStream(this.#part, { fd: createPrivateFile(this.#part), flush: true });
       await pipeline(Readable.fromWeb(encrypted), file);
     };
     const written = write().catch((cause: unknown) => {

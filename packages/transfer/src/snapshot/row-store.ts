@@ -3,11 +3,13 @@
  * blocks of rows and the first path of every block. Further blocks go to a temporary file that has no name, under a key
  * that only this process has.
  */
+
 import { randomBytes, randomUUID } from "node:crypto";
-import { closeSync, openSync, readSync, unlinkSync, writeFileSync } from "node:fs";
+import { closeSync, readSync, unlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { asError, ByteReader, ByteWriter, present } from "@strongroom/runtime";
+import { createPrivateFile } from "@strongroom/runtime/system";
 import { alteredError, SnapshotError } from "./errors.ts";
 import { gcmOpen, gcmSeal } from "./gcm.ts";
 import { MEBIBYTE } from "./limits.ts";
@@ -115,7 +117,7 @@ export class RowStore {
     try {
       if (this.#file === undefined) {
         const name = join(tmpdir(), `strongroom-${randomUUID()}`);
-        this.#file = openSync(name, "wx+", 0o600);
+        this.#file = createPrivateFile(name);
         unlinkSync(name);
       }
       writeFileSync(this.#file, sealed);

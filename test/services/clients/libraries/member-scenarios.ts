@@ -75,6 +75,7 @@ export function scriptedMemberScenarios(world: World): void {
           near: {},
           joining: { health: { sealed: true } },
           foreign: { health: { cluster_id: "other" } },
+          unaudited: { health: { audit_unavailable: true } },
         },
         onTestFinished,
       );
@@ -85,6 +86,19 @@ export function scriptedMemberScenarios(world: World): void {
       expect([joining.paths, foreign.paths]).toEqual([[], []]);
       [joining.health, near.isListed] = [{}, false];
       await expect.poll(() => client.addresses()).toEqual([joining.address, given.address]);
+    }));
+
+  it("leaves a node that hangs also on a route that may take long", ({ expect, onTestFinished }) =>
+    world.each(async (library) => {
+      const { first, second } = await scriptedCluster({ first: {}, second: {} }, onTestFinished);
+      const env = {
+        ...variablesOf(first),
+        VAULT_ADDR: [first, second].map((node) => variablesOf(node)["VAULT_ADDR"]).join(),
+      };
+      const client = await world.connect(library, { env, stays: true, timeoutMs: 15_000 }, onTestFinished);
+      const [preferred, other] = (await answerer(client)) === first.address ? [first, second] : [second, first];
+      preferred.hangs = true;
+      expect(await answerer(client, "aws/creds/app")).toBe(other.address);
     }));
 
   it("gives a slow call all of its time, and leaves a node that hangs", ({ expect, onTestFinished }) =>

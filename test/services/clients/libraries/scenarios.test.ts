@@ -22,6 +22,7 @@ import { memberScenarios, scriptedMemberScenarios } from "./member-scenarios.ts"
 import { endOneSecretId, mendingScenarios } from "./mending-scenarios.ts";
 import { methodScenarios } from "./method-scenarios.ts";
 import { rotatingScenarios } from "./rotating-scenarios.ts";
+import { slowScenarios } from "./slow-scenarios.ts";
 import { changes, codeOf, SELF, startWatch, times, upTo } from "./steps.ts";
 import { GO_LIBRARY, go } from "./toolchains.ts";
 import { IS_FULL, POLICY, together, World } from "./world.ts";
@@ -183,6 +184,7 @@ describe.concurrent("background work", () => {
   mendingScenarios(world);
   if (IS_FULL) busyScenarios(world);
 });
+describe.concurrent("slow systems", () => slowScenarios(world));
 describe("under Gunicorn, the library for Python", { timeout: SERVICE_START_MS }, () => gunicornScenarios(world));
 
 describe("a consumer", () => {

@@ -2,9 +2,9 @@ import type { Overrides } from "@strongroom/agent";
 import { parseDurationMs } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, isTrue } from "../../http/connection.ts";
+import { CONNECTION_FLAGS, isTrue, MAX_TIMER_MS, parseTimeout } from "../../http/connection.ts";
 import type { Context } from "../../input/context.ts";
-import { fromEnvironment } from "../../input/environment.ts";
+import { findVariable, fromEnvironment } from "../../input/environment.ts";
 import type { FlagValues } from "../../input/flags.ts";
 import { proxyFrom } from "../../input/proxy.ts";
 import { LOG_FLAGS } from "../common/log-flags.ts";
@@ -97,6 +97,7 @@ function overridesOf(flags: FlagValues<typeof FLAGS>, environment: Context["envi
   const variable = (name: string): string | undefined => fromEnvironment(environment, name);
   const skipVerify = variable("SKIP_VERIFY");
   const retries = variable("MAX_RETRIES");
+  const timeout = findVariable(environment, "CLIENT_TIMEOUT");
   const rotation = flags["log-rotate-duration"];
   const logRotateMs = rotation === undefined ? undefined : parseDurationMs(rotation);
   if (retries !== undefined && !/^\d{1,4}$/.test(retries))
@@ -115,6 +116,7 @@ function overridesOf(flags: FlagValues<typeof FLAGS>, environment: Context["envi
     tlsServerName: flags["tls-server-name"] ?? variable("TLS_SERVER_NAME"),
     tlsSkipVerify: flags["tls-skip-verify"] || (skipVerify === undefined ? undefined : isTrue(skipVerify)),
     numRetries: retries === undefined ? undefined : Number(retries),
+    timeoutMs: timeout && (parseTimeout(timeout) || MAX_TIMER_MS),
     exitAfterAuth: flags["exit-after-auth"] || undefined,
     logLevel: flags["log-level"] ?? variable("LOG_LEVEL"),
     logFormat: flags["log-format"] ?? variable("LOG_FORMAT"),

@@ -7,7 +7,7 @@ import {
   type VerifyReport,
   verifyAuditFiles,
 } from "@strongroom/audit/auditor";
-import { asError } from "@strongroom/runtime";
+import { asError, decodeTextLoosely } from "@strongroom/runtime";
 import { attempt, EXIT, LocalError } from "../../errors.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
@@ -59,7 +59,7 @@ Exit codes: 0 if no problem was found, 1 if there are problems, which are printe
 
 function headsIn(file: string | undefined): AuditHeads | undefined {
   if (file === undefined) return undefined;
-  return attempt(`Cannot read the heads in ${file}`, () => parseHeads(readFileSync(file, "utf8")));
+  return attempt(`Cannot read the heads in ${file}`, () => parseHeads(decodeTextLoosely(readFileSync(file))));
 }
 
 async function verified(paths: readonly string[], options: VerifyOptions): Promise<VerifyReport> {

@@ -209,6 +209,8 @@ describe("a file with a PGP key", () => {
         armored.replaceAll("\n", "\r\n"),
         armored.replace("Comment: Ana\n", ""),
         `${base64}\n`,
+        `\ufeff${base64}`,
+        Buffer.from(`\ufeff${armored}`, "utf16le"),
       ]) {
         const file = join(directory, "key");
         writeFileSync(file, content);

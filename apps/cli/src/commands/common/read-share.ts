@@ -1,5 +1,6 @@
 /** Key shares and PGP keys as commands read them. */
-import { LocalError, RemoteError } from "../../errors.ts";
+import { decodeTextLoosely } from "@strongroom/runtime";
+import { attempt, LocalError, RemoteError } from "../../errors.ts";
 import type { Context } from "../../input/context.ts";
 import { readBytes, readInputWord } from "../../input/text-input.ts";
 
@@ -61,9 +62,10 @@ export function readPgpKey(file: string): string {
     throw new LocalError(`Download the public key of ${file} and give the file: keys are not fetched from Keybase.`);
   }
   const bytes = readBytes(file, "the PGP key");
-  // Binary packets begin with a set bit (RFC 9580 §4.2).
-  if ((bytes[0] ?? 0) >= 0x80) return bytes.toString("base64");
-  const text = bytes.toString("latin1").trim();
+  // Binary packets begin with a set bit (RFC 9580 §4.2). A byte-order mark begins with 0xef or more, which no key does.
+  const [first = 0] = bytes;
+  if (first >= 0x80 && first < 0xef) return bytes.toString("base64");
+  const text = attempt(`Cannot read the PGP key from ${file}`, () => decodeTextLoosely(bytes)).trim();
   const [, block = ""] = text.split("-----BEGIN PGP PUBLIC KEY BLOCK-----", 2);
   const end = block.indexOf("-----END");
   // Headers have a colon, and the checksum begins with an equals sign (RFC 9580 §6.2).

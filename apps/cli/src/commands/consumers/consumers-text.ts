@@ -72,8 +72,9 @@ export interface Advice {
 /** `since` is the start of the period whose readers the verdict has counted, if it has counted any. */
 export function verdictText(verdict: Verdict, advice: Advice, since: string | undefined): string {
   const unseen = `programs without a report${since ? ` that last read it before ${seconds(since)}` : ""}`;
-  if (verdict.answer === "yes") return `Finished: nothing known speaks against it.\nNot checked: ${unseen}.`;
-  const title = verdict.answer === "no" ? "Not finished:" : "Not known to be finished:";
+  if (verdict.answer === "yes")
+    return `No known consumer is behind.\nNot checked: whether programs use what was delivered, and ${unseen}.`;
+  const title = verdict.answer === "no" ? "Some are behind:" : "Some may be behind:";
   return reasonsText(title, verdict.reasons, advice);
 }
 

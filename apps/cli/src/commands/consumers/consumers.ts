@@ -39,7 +39,7 @@ export const consumers: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Lists the consumers of a KV secret, a folder or a static role, and the version that each has delivered. The agent, \`run\`, the Kubernetes parts and the client library report it. Clients that have read the secret without reporting are counted, and listed if the token may search the audit trail.
 
--wait succeeds once nothing known speaks against it: no consumer has an old version or has failed in a rollout, no follower is behind, no other client has last read an old version, and the search for those was complete.
+-wait succeeds once no known consumer is behind: none has an old version or has failed in a rollout, no follower is behind, no other client has last read an old version, and the search for those was complete. That does not prove that the old value is out of use, so keep it valid for an overlap.
 
 Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if waiting cannot help, 1 and 2 for errors.
 
@@ -49,7 +49,7 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
   strongroom consumers -forget=auth/approle/role/shop secret/app`,
   flags: {
     ...FORMAT_FLAG,
-    wait: { kind: "switch", help: "Wait until nothing is known to have an old version." },
+    wait: { kind: "switch", help: "Wait until no known consumer is behind." },
     "accept-readers": {
       kind: "switch",
       help: "With -wait, accept readers that do not report, and gaps in the search for them.",

@@ -1,3 +1,4 @@
+import { requireLinux } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
@@ -62,6 +63,7 @@ With -sealing-key it also opens SealedSecrets. The flags from -address to -token
     ...PROGRAM_FLAGS,
   },
   async run(context, { flags }) {
+    requireLinux("strongroom kubernetes controller");
     const leaseSeconds = flags["lease-seconds"] ?? 15;
     if (leaseSeconds < 2 || leaseSeconds > 600) throw new LocalError("-lease-seconds must be between 2 and 600.");
     const [key, listenAddress] = [flags["sealing-key"] || undefined, flags["sealing-listen"] || undefined];

@@ -1,3 +1,4 @@
+import { requireLinux } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
@@ -58,6 +59,7 @@ It logs in with each pod's token. The flags for Strongroom are defaults, which a
     ...PROGRAM_FLAGS,
   },
   async run(context, { flags }) {
+    requireLinux("strongroom kubernetes csi");
     const { runCsi } = await import("@strongroom/kubernetes/csi");
     await runCsi({
       ...programOptions(context, flags),

@@ -1,3 +1,4 @@
+import { requireLinux } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
@@ -69,6 +70,7 @@ The injector never calls Strongroom: each agent logs in with the service account
     ...PROGRAM_FLAGS,
   },
   async run(context, { flags }) {
+    requireLinux("strongroom kubernetes injector");
     const { address = "", "agent-image": image } = flags;
     if (!/^https?:$/.test(URL.parse(address)?.protocol ?? "")) {
       throw new LocalError("Give the address of Strongroom, such as -address=https://strongroom.secrets.svc:8200.");

@@ -1,3 +1,4 @@
+import { requireLinux } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { PROGRAM_FLAGS, programOptions } from "./common-flags.ts";
@@ -22,6 +23,7 @@ The API server cannot start without the plugin, so neither the login nor Strongr
     ...PROGRAM_FLAGS,
   },
   async run(context, { flags }) {
+    requireLinux("strongroom kubernetes kms");
     const { runKms } = await import("@strongroom/kubernetes/kms");
     await runKms({
       ...programOptions(context, flags),

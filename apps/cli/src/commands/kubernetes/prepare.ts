@@ -1,6 +1,7 @@
 import { ensureCertificate, fillCopy, findAccess } from "@strongroom/kubernetes/release";
 import { createDefinition, KubeApi } from "@strongroom/kubernetes/takeover";
 import { nodeClock } from "@strongroom/runtime/node";
+import { requireLinux } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { noteCluster } from "../../pods/release-host.ts";
@@ -26,6 +27,7 @@ It changes no definition that exists, and keeps a certificate that fits and has 
     "copy-to": { kind: "string", value: "NAMESPACE", help: "The namespace of the CSI provider." },
   },
   async run(context, { flags }) {
+    requireLinux("strongroom kubernetes prepare");
     const { terminal, environment } = context;
     const { name, host: hosts, days = 3650, "copy-from": from, "copy-to": to } = flags;
     const copy = name && from && to ? { name, from, to } : undefined;

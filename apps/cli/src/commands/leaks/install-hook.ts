@@ -3,6 +3,7 @@ import { basename, dirname, join } from "node:path";
 import { Repository } from "@strongroom/leaks";
 import { shellQuoted } from "@strongroom/runtime";
 import { replaceFile } from "@strongroom/runtime/files";
+import { gitHookScript, MODE } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { LAUNCHER } from "../../setup/node-process.ts";
@@ -51,7 +52,7 @@ export const leaksInstallHook: Command = defineCommand({
     }
     if (existsSync(hook) && !readFileSync(hook, "utf8").includes(MARK)) throw refusal("A hook exists already.", hook);
     const setting = await repository.output(["config", "--show-scope", "core.hooksPath"]).catch(() => "");
-    if (/^(?:global|system)\t[/~]/.test(setting)) {
+    if (/^(?:global|system)\t(?:[/~]|[A-Za-z]:)/.test(setting)) {
       throw refusal(
         "With your core.hooksPath, all repositories share their hooks, and the scan would run in each.",
         hook,
@@ -60,9 +61,9 @@ export const leaksInstallHook: Command = defineCommand({
     // Editors run git without the PATH of a shell.
     const fallback = [process.execPath, LAUNCHER].map(shellQuoted).join(" ");
     const start = flags["pre-push"] ? ENDS_WITHOUT_UPDATES : "";
-    const script = `#!/bin/sh\n${MARK}\n${start}command -v strongroom >/dev/null && exec strongroom ${scan}\nexec ${fallback} ${scan}\n`;
+    const command = `command -v strongroom >/dev/null && exec strongroom ${scan}\nexec ${fallback} ${scan}`;
     mkdirSync(dirname(hook), { recursive: true });
-    replaceFile(hook, script, 0o755);
+    replaceFile(hook, gitHookScript(`${MARK}\n${start}`, command), MODE.sharedScript);
     terminal.out(`Success! Installed the hook: ${hook}\n`);
     return EXIT.ok;
   },

@@ -17,13 +17,13 @@ import {
 } from "@strongroom/leaks";
 import { asError } from "@strongroom/runtime";
 import { replaceFile } from "@strongroom/runtime/files";
+import { MODE, standardInput } from "@strongroom/runtime/system";
 import { attempt, LocalError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import type { Context } from "../../input/context.ts";
 import { readText } from "../../input/text-input.ts";
 import { type ClusterValues, clusterValues } from "../../leaks/cluster-values.ts";
 import { counted, findingsTable, omissionLines, summaryLine } from "../../leaks/findings-text.ts";
-import { standardInput } from "../../leaks/standard-input.ts";
 import { ProgressBar } from "../../output/progress-bar.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 
@@ -160,5 +160,5 @@ function readBaseline(file: string): Baseline {
 }
 
 function writeBaseline(file: string, baseline: Baseline): void {
-  attempt(`Cannot write ${file}`, () => replaceFile(file, `${JSON.stringify(baseline, undefined, 2)}\n`, 0o644));
+  attempt(`Cannot write ${file}`, () => replaceFile(file, `${JSON.stringify(baseline, undefined, 2)}\n`, MODE.shared));
 }

@@ -1,7 +1,7 @@
 import { LocalError } from "../../errors.ts";
 import { refuseUnverified } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { readBytes } from "../../input/text-input.ts";
+import { readText } from "../../input/text-input.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { printSecret } from "../../output/secret-output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
@@ -62,7 +62,7 @@ function sealStanza(
     return JSON.stringify({ seal: { shamir: { shares, threshold } } });
   }
   if (flags.seal === undefined) return undefined;
-  const stanza = readBytes(flags.seal, "the seal").toString();
+  const stanza = readText(flags.seal, "the seal");
   // The server would create a namespace without a seal.
   if (stanza === "") throw new LocalError(`${flags.seal} is empty.`);
   return stanza;

@@ -1,3 +1,4 @@
+import { requireLinux } from "@strongroom/runtime/system";
 import type { NodeExamination } from "@strongroom/server/diagnose";
 import { type Command, defineCommand } from "../../command.ts";
 import { clusterFindings } from "../../diagnose/cluster.ts";
@@ -34,6 +35,7 @@ Exit codes: 0 without problems, 1 if something failed, 2 if there are only warni
   async run(context, { flags, format }) {
     const given = connectionFrom(context, flags);
     const isLocal = flags.config.length > 0;
+    if (isLocal) requireLinux("The examination of a node with -config", "Give the node's -address.");
     const machine: NodeExamination = isLocal ? await examine(flags.config, context.environment) : { findings: [] };
     const isAddressGiven = (flags.address ?? fromEnvironment(context.environment, "ADDR")) !== undefined;
     const connection = isAddressGiven ? await oneNode(given, context.terminal) : toNode(given, machine.node);

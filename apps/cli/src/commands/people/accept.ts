@@ -1,4 +1,5 @@
 import { asError, shellQuoted } from "@strongroom/runtime";
+import { variableLine } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, RemoteError } from "../../errors.ts";
 import { atNode, CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
@@ -51,9 +52,9 @@ It prompts for the link, the password and any code. From a pipe it reads them as
     terminal.out("Success! Your password is set, and you are logged in. The token is stored in ~/.vault-token.\n");
     const address = connection.address.href.replace(/\/$/, "");
     const later = [
-      findVariable(environment, "ADDR")?.value === address ? "" : `export VAULT_ADDR=${shellQuoted(address)}`,
-      link.namespace === configured.namespace ? "" : `export VAULT_NAMESPACE=${shellQuoted(link.namespace ?? "")}`,
-      ...[findVariable(environment, "TOKEN") ?? []].flat().map(({ name }) => `unset ${name}`),
+      findVariable(environment, "ADDR")?.value === address ? "" : variableLine("VAULT_ADDR", address),
+      link.namespace === configured.namespace ? "" : variableLine("VAULT_NAMESPACE", link.namespace ?? ""),
+      ...[findVariable(environment, "TOKEN") ?? []].flat().map(({ name }) => variableLine(name, undefined)),
     ].filter(Boolean);
     if (later.length > 0) terminal.out(`\nFor later commands:\n${later.map((line) => `  ${line}\n`).join("")}`);
     const path = offer.mount === "userpass" ? "" : ` -path=${shellQuoted(offer.mount)}`;

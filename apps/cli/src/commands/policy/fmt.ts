@@ -1,5 +1,6 @@
 import { formatPolicy, parsePolicy } from "@strongroom/policy";
 import { replaceFile, writeTarget } from "@strongroom/runtime/files";
+import { MODE } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../command.ts";
 import { attempt, EXIT, LocalError } from "../../errors.ts";
 import { readInputText, readText } from "../../input/text-input.ts";
@@ -30,7 +31,7 @@ export const policyFmt: Command = defineCommand({
 /** Replaces the file atomically and keeps its mode. */
 function rewrite(file: string, text: string): void {
   attempt(`Cannot write ${file}`, () => {
-    const { kind, path, mode = 0o600 } = writeTarget(file);
+    const { kind, path, mode = MODE.private } = writeTarget(file);
     if (kind !== "file") throw new LocalError("it is not a regular file; use - to write the policy to standard output");
     replaceFile(path, text, mode);
   });

@@ -12,6 +12,9 @@ export interface Group {
   /** The secrets with a version that has not proved healthy. A server of release 0.4.0 sends none. */
   readonly changes?: readonly (Readonly<Record<"path" | "obstacle", string>> &
     Readonly<Record<"healthy_version" | "tried_version", number>>)[];
+  /** The secrets that a folder has gained, and lost, since it was last healthy. A server before cluster version 12 knows none. */
+  readonly added?: readonly string[];
+  readonly removed?: readonly string[];
 }
 
 export const IDENTITY_FLAG = {

@@ -30,11 +30,16 @@ function textOf(groups: readonly Group[]): string {
       shown([group, path, String(tried), obstacle === "" ? String(healthy) : `${healthy}, which ${obstacle}`]),
     ),
   );
+  const members = groups.flatMap(({ group, state, added = [], removed = [] }) => {
+    const rows = [...added.map((path) => [group, path, "added"]), ...removed.map((path) => [group, path, "deleted"])];
+    return state === "idle" ? [] : rows.map(shown);
+  });
   return [
     escapedTable(["Group", "State", "Identity", "Identity ID", "Last Healthy Turn"], summary),
     ...(turns.length === 0 ? [] : [escapedTable(["Group", "Instance", "Turn", "Started", "Reason"], turns)]),
     ...(changes.length === 0
       ? []
       : [escapedTable(["Group", "Secret", "New Version", "Last Healthy Version"], changes)]),
+    ...(members.length === 0 ? [] : [escapedTable(["Group", "Secret", "Change of Its Folder"], members)]),
   ].join("\n");
 }

@@ -22,7 +22,7 @@ export function destinationOf(program: string, args: readonly string[]): Destina
   });
   const setting = (name: string): string | undefined =>
     stdout
-      ?.split("\n")
+      ?.split(/\r?\n/)
       .find((line) => line.startsWith(`${name} `))
       ?.slice(name.length + 1);
   const [user, host] = [setting("user"), setting("hostname")];

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { trimAround } from "@strongroom/runtime";
+import { MODE, requireUnix, SSH_ASKPASS } from "@strongroom/runtime/system";
 import { LocalError, RemoteError } from "../../errors.ts";
 import type { ApiBody, ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
@@ -101,6 +102,8 @@ All that follows HOST is for ssh. The exit code is that of ssh.
     const { mode, role } = flags;
     if (role === undefined) throw new LocalError("Give the role with -role.");
     if (mode !== "ca" && mode !== "otp") throw new LocalError("Give -mode=ca or -mode=otp.");
+    if (mode === "otp" && !flags["no-exec"])
+      requireUnix("-mode=otp", "Add -no-exec, and give the password to ssh yourself.");
     const api = connect();
     const session = { ...destinationOf(programOf(context, flags), positional), role, args: positional };
     return mode === "ca" ? withCertificate(context, api, flags, session) : withPassword(context, api, flags, session);
@@ -112,14 +115,6 @@ interface Session extends Destination {
   /** Of ssh. */
   readonly args: readonly string[];
 }
-
-/** Answers ssh's question for the password, and passes other questions on to the terminal. */
-const ASKPASS = `#!/bin/sh
-case "$1" in
-  *[Pp]assword*) printf '%s\\n' "$STRONGROOM_SSH_PASSWORD" ;;
-  *) printf '%s' "$1" > /dev/tty; read -r answer < /dev/tty; printf '%s\\n' "$answer" ;;
-esac
-`;
 
 async function withCertificate(
   context: Context,
@@ -174,7 +169,7 @@ async function withPassword(
     const options = [...(await hostOptions(context, api, flags, files)), "-o", "PubkeyAuthentication=no"];
     ended = await runProgram(context, programOf(context, flags), [...options, ...args], {
       ...context.environment,
-      SSH_ASKPASS: files.write("askpass", ASKPASS, 0o700),
+      SSH_ASKPASS: files.write("askpass", SSH_ASKPASS, MODE.privateScript),
       SSH_ASKPASS_REQUIRE: "force",
       STRONGROOM_SSH_PASSWORD: String(body.data?.["key"]),
     });

@@ -110,7 +110,7 @@ export function Consumers({ entry }: { readonly entry: Entry }): ReactNode {
           {oldReaders(readers?.old)}
           <p className="muted small">
             {verdict?.answer === "yes"
-              ? "Nothing is known to have an old version. That includes the clients that have only read it in the last 24 hours."
+              ? "No known consumer is behind. That includes the clients that have only read it in the last 24 hours."
               : "A client that reads without reporting is not among the consumers."}
           </p>
           {consumers.length > 0 && may("sys/rollouts", "read") && <Rollouts consumers={consumers} />}

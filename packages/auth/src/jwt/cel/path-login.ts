@@ -1,5 +1,5 @@
 /** `cel/login`: exchanges a signed JWT for the token that a role's program grants. */
-import { NEEDS_PREPARE, type PathDefinition, refused } from "@strongroom/logical";
+import { NEEDS_PREPARE, OUTSIDE_LIMIT_MS, type PathDefinition, refused } from "@strongroom/logical";
 import { loginPath } from "../../common/login-path.ts";
 import { CONFIG } from "../config-row.ts";
 import { LOGIN_FIELDS, type VerifiedLogin, verifyLogin } from "../path-login.ts";
@@ -12,6 +12,7 @@ export function pathCelLogin(providers: ProviderCache): PathDefinition {
     pattern: "cel/login",
     fields: LOGIN_FIELDS,
     summary: "Log in with a CEL role.",
+    longestMs: OUTSIDE_LIMIT_MS,
     prepare: (context, _request, fields) => verifyLogin(providers, context, fields),
     handler: async (context) => {
       const { storage, nowMs, prepared } = context;

@@ -1,6 +1,12 @@
 /** `oidc/auth_url`: starts a login, and returns the provider's address for the browser. */
 import { createHash } from "node:crypto";
-import { type DataResponse, type PathDefinition, type PrepareContext, refused } from "@strongroom/logical";
+import {
+  type DataResponse,
+  OUTSIDE_LIMIT_MS,
+  type PathDefinition,
+  type PrepareContext,
+  refused,
+} from "@strongroom/logical";
 import { loginPath } from "../../common/login-path.ts";
 import { CONFIG, type JwtConfig } from "../config-row.ts";
 import type { Discovery } from "../discovery.ts";
@@ -35,6 +41,7 @@ export function pathAuthUrl(providers: ProviderCache): PathDefinition {
       },
     },
     summary: "Start a login in a browser.",
+    longestMs: OUTSIDE_LIMIT_MS,
     prepare: async (context, { remoteAddress }, fields) => {
       const config = CONFIG.require(context.storage);
       if (config.oidc_client_id === "") throw refused("OIDC login is not configured for this mount");

@@ -10,6 +10,7 @@ import {
   NEEDS_PREPARE,
   noEffect,
   type OperationDefinition,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RequestContext,
   refused,
@@ -34,6 +35,7 @@ const FIELDS = {
 export function pathCallback(providers: ProviderCache): PathDefinition {
   const operation: OperationDefinition<typeof FIELDS> = {
     summary: "Finish a login in a browser.",
+    longestMs: OUTSIDE_LIMIT_MS,
     // A code works once, so it is redeemed only after the handler's checks.
     preparesOnDemand: true,
     prepare: (context, _request, fields) => {

@@ -1,5 +1,5 @@
 /** `oidc/poll`: returns the token of a login whose browser does not return to the client. */
-import { NEEDS_PREPARE, type PathDefinition, refused } from "@strongroom/logical";
+import { NEEDS_PREPARE, OUTSIDE_LIMIT_MS, type PathDefinition, refused } from "@strongroom/logical";
 import { credentialField, loginPath } from "../../common/login-path.ts";
 import type { ProviderCache } from "../provider.ts";
 import { checkClientNonce, openState } from "./login-state.ts";
@@ -16,6 +16,7 @@ export function pathPoll(providers: ProviderCache): PathDefinition {
       client_nonce: { type: "string", secret: true, description: "The client_nonce of oidc/auth_url.", default: "" },
     },
     summary: "Fetch the token of a login in a browser.",
+    longestMs: OUTSIDE_LIMIT_MS,
     preparesOnDemand: true,
     prepare: (context, _request, fields) => {
       const state = openState(context, fields.get("state"));

@@ -1,5 +1,12 @@
 /** `static-creds/:name` and `rotate-role/:name`: the access key of a static role. */
-import { definePath, formatTimestamp, type PathDefinition, type RowReader, refused } from "@strongroom/logical";
+import {
+  definePath,
+  formatTimestamp,
+  OUTSIDE_LIMIT_MS,
+  type PathDefinition,
+  type RowReader,
+  refused,
+} from "@strongroom/logical";
 import { CLOCK_SKEW_MS, type ExposedKind, type SecretValue, seenSince } from "../../common/exposures.ts";
 import { addressNameOf } from "../../common/name-field.ts";
 import { pausedError } from "../../common/paused-role.ts";
@@ -33,6 +40,7 @@ export const pathRotateRole: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Create the next key now, and delete the one before the current one.",
+      longestMs: OUTSIDE_LIMIT_MS,
       handler: ({ storage }, _request, fields) => {
         const name = addressNameOf(fields);
         if (STATIC_ROLES.require(storage, name).paused) throw pausedError();

@@ -9,6 +9,7 @@ import {
   NEEDS_PREPARE,
   noEffect,
   type OperationDefinition,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RequestContext,
   type RowReader,
@@ -66,6 +67,7 @@ const MIN_PERIOD_S = 60;
 
 const write: OperationDefinition<typeof FIELDS> = {
   summary: "Create or change the role. Creating it gives the user a new key, and deletes the older of two.",
+  longestMs: OUTSIDE_LIMIT_MS,
   preparesOnDemand: true,
   async prepare({ storage, mount, nowMs, signal }, _request, fields): Promise<Prepared> {
     const [before, role] = merge({ storage, nowMs }, fields);
@@ -87,6 +89,7 @@ export const pathStaticRoles: PathDefinition = definePath({
     read: STATIC_ROLES.readOperation("Show the role, without its key.", addressNameOf, shown),
     delete: {
       summary: "Delete the role, and the keys that it has handed out unless it is paused. The user stays.",
+      longestMs: OUTSIDE_LIMIT_MS,
       handler: ({ storage }, _request, fields) => {
         const name = addressNameOf(fields);
         const role = STATIC_ROLES.read(storage, name);

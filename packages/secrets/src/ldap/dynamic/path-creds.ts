@@ -6,6 +6,7 @@ import {
   type Fields,
   type LogicalRequest,
   type LogicalResponse,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RequestContext,
   type Wait,
@@ -27,7 +28,9 @@ export const pathCreds: PathDefinition = definePath({
   returnsSecrets: ["password"],
   caseless: true,
   fields: NAME_FIELD,
-  operations: { read: { summary: "Create a user in the directory.", writes: true, handler: create } },
+  operations: {
+    read: { summary: "Create a user in the directory.", longestMs: OUTSIDE_LIMIT_MS, writes: true, handler: create },
+  },
   synopsis: "Creates users in the directory.",
   description: "The user is deleted when its lease ends.",
 });

@@ -1,5 +1,12 @@
 /** `library/NAME/check-in` and `library/manage/NAME/check-in`: take accounts back by rotating their passwords. */
-import { definePath, type LogicalResponse, type PathDefinition, refused, requireCutOver } from "@strongroom/logical";
+import {
+  definePath,
+  type LogicalResponse,
+  OUTSIDE_LIMIT_MS,
+  type PathDefinition,
+  refused,
+  requireCutOver,
+} from "@strongroom/logical";
 import type { Loan } from "../account-row.ts";
 import { NAME_FIELD, nameOf } from "../names.ts";
 import { rotate } from "../rotation.ts";
@@ -21,6 +28,7 @@ export function pathCheckIn({ forced }: { readonly forced: boolean }): PathDefin
     operations: {
       update: {
         summary: forced ? "Check in accounts of any borrower." : "Check in the client's accounts.",
+        longestMs: OUTSIDE_LIMIT_MS,
         handler: (context, request, fields) => {
           const { storage } = context;
           const set = SETS.require(storage, nameOf(fields));

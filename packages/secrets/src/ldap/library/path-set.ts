@@ -8,6 +8,7 @@ import {
   type LogicalResponse,
   type LogicalStorage,
   NEEDS_PREPARE,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -56,8 +57,13 @@ export const pathSet: PathDefinition = definePath<typeof FIELDS>({
       const pause = accounts.some(({ paused }) => paused) && { paused: true };
       return { ...set.settings, service_account_names: accounts.map(({ username }) => username), ...pause };
     }),
-    create: { summary: "Create a set and rotate its passwords.", prepare, handler: write },
-    update: { summary: "Change a set; omitted settings are kept.", prepare, handler: write },
+    create: { summary: "Create a set and rotate its passwords.", longestMs: OUTSIDE_LIMIT_MS, prepare, handler: write },
+    update: {
+      summary: "Change a set; omitted settings are kept.",
+      longestMs: OUTSIDE_LIMIT_MS,
+      prepare,
+      handler: write,
+    },
     delete: {
       summary: "Delete a set whose accounts are all checked in.",
       handler: (context, _request, fields) => {

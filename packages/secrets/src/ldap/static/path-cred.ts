@@ -1,5 +1,5 @@
 /** `static-cred/NAME` and `rotate-role/NAME`: the password of a static role. */
-import { definePath, noEffect, type PathDefinition } from "@strongroom/logical";
+import { definePath, noEffect, OUTSIDE_LIMIT_MS, type PathDefinition } from "@strongroom/logical";
 import { PAUSED_TTL_S, pausedError } from "../../common/paused-role.ts";
 import { requireAccount } from "../account-row.ts";
 import { NAME_FIELD, nameOf } from "../names.ts";
@@ -47,6 +47,7 @@ export const pathRotateRole: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Rotate the password now.",
+      longestMs: OUTSIDE_LIMIT_MS,
       handler: ({ storage }, _request, fields) => {
         const { accountId } = STATIC_ROLES.require(storage, nameOf(fields));
         if (requireAccount(storage, accountId).paused) throw pausedError();

@@ -8,6 +8,7 @@ import {
   type LogicalRequest,
   type LogicalResponse,
   NEEDS_PREPARE,
+  OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RequestContext,
   refused,
@@ -56,6 +57,7 @@ export const pathStaticRole: PathDefinition = definePath<typeof FIELDS>({
     ),
     create: {
       summary: "Create a static role and rotate its password.",
+      longestMs: OUTSIDE_LIMIT_MS,
       prepare: (context, _request, fields) => identifyAccounts(context, [accountOf(fields)]),
       handler: create,
     },

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { SWAP_WORK } from "@strongroom/cluster";
+import { keepNewFilesPrivate, requireLinux } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
@@ -40,8 +41,8 @@ Then start the server with the new directory, unseal it, and let other nodes joi
     const { hold, "in-place": isInPlace } = flags;
     if (isInPlace && flags["data-dir"] !== undefined) throw new LocalError("Give either -data-dir or -in-place.");
     const dataDirectory = isInPlace ? positional[0] : flags["data-dir"];
-    // LevelDB creates files with mode 0644 unless the umask forbids it.
-    process.umask(0o077);
+    requireLinux("The recovery of a node");
+    keepNewFilesPrivate();
     const { finishInPlace, restoreDataDirectory, restoreInPlace } = await import("@strongroom/server/offline");
     if (isInPlace && !statSync(dataDirectory ?? "", { throwIfNoEntry: false })?.isDirectory())
       throw new LocalError("With -in-place, the first SURVIVOR must be a data directory.");

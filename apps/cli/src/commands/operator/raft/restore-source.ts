@@ -1,13 +1,14 @@
 /** The state that a restore or a drill works on: that of a file, or of a moment of a folder's backups and archived log. */
+
 import { accessSync, constants, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { REPLAY_WORK, type Replay } from "@strongroom/cluster";
 import { orUndefined, parseTimeMs, TIME_FORMS } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
+import { keepNewFilesPrivate, onInterrupt, requireLinux } from "@strongroom/runtime/system";
 import { LocalError } from "../../../errors.ts";
 import type { Context } from "../../../input/context.ts";
-import { onInterrupt } from "../../../interrupt.ts";
 import { ProgressBar } from "../../../output/progress-bar.ts";
 import { type Inspected, readSnapshot, type SnapshotSource } from "./snapshot-file.ts";
 import { type BucketFlags, FILE_HELP, locate } from "./snapshot-source.ts";
@@ -56,8 +57,8 @@ export async function restoreSource(
     cleanup.use(onInterrupt(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 })));
     return directory;
   };
-  // LevelDB creates files with mode 0644 unless the umask prevents it.
-  process.umask(0o077);
+  requireLinux("The replay of an archived log");
+  keepNewFilesPrivate();
   const bar = new ProgressBar(terminal, "Replaying the log", Math.max(1, point.log?.segments ?? 0));
   const opening = openRestorePoint(point, workDirectory, { onSegment: () => bar.add() });
   const { open, replay } = cleanup.use(await opening.finally(() => bar.end()));

@@ -1,3 +1,4 @@
+import { requireLinux } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../../command.ts";
 import { EXIT, LocalError } from "../../../errors.ts";
 import type { Context } from "../../../input/context.ts";
@@ -28,6 +29,7 @@ ${RESTORE_SOURCE_HELP}
   },
   positional: { min: 1, max: 256 },
   async run(context, { flags, format, positional }) {
+    requireLinux("A drill, which starts a node,");
     const [file = "", ...shares] = positional;
     await using source = await restoreSource(context, file, flags);
     const { name, open, replay } = source;

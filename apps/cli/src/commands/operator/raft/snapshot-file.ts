@@ -1,11 +1,13 @@
 /** Snapshots as files on the operator's machine. */
 
-import { constants, createReadStream } from "node:fs";
+import { constants, createReadStream, createWriteStream } from "node:fs";
 import { open, rename, rm } from "node:fs/promises";
 import { resolve } from "node:path";
+import { pipeline } from "node:stream/promises";
 import { inspectSnapshot, readStoppedNode } from "@strongroom/cluster";
 import { asError, StrongroomError, toHex, toUuid } from "@strongroom/runtime";
 import { type WriteTarget, writeTarget } from "@strongroom/runtime/files";
+import { createPrivateFile, keepNewFilesPrivate, requireLinux } from "@strongroom/runtime/system";
 import { decodeSealRecord, SealRecordError } from "@strongroom/seal";
 import { LocalError } from "../../../errors.ts";
 
@@ -53,18 +55,18 @@ export function snapshotTarget(file: string): WriteTarget {
 
 async function saveFile(stream: AsyncIterable<Uint8Array>, file: string): Promise<Inspected> {
   const part = `${file}.part`;
-  const handle = await open(part, "wx", 0o600).catch((cause: unknown) => {
-    throw unwritable(part, cause);
-  });
+  let descriptor: number;
   try {
-    for await (const bytes of stream) await handle.writeFile(bytes);
-    await handle.sync();
-    await handle.close();
+    descriptor = createPrivateFile(part);
+  } catch (cause) {
+    throw unwritable(part, cause);
+  }
+  try {
+    await pipeline(stream, createWriteStream(part, { fd: descriptor, flush: true }));
     const inspected = await inspectSnapshot(createReadStream(part));
     await rename(part, file);
     return inspected;
   } catch (error) {
-    await handle.close().catch(() => {});
     await rm(part, { force: true });
     throw error instanceof StrongroomError ? error : unwritable(part, error);
   }
@@ -89,8 +91,8 @@ export async function saveStoppedNode(
   target: WriteTarget,
   take: (stream: AsyncIterable<Uint8Array>) => Promise<Inspected>,
 ): Promise<Inspected> {
-  // LevelDB creates files with mode 0644 unless the umask forbids it.
-  process.umask(0o077);
+  requireLinux("A snapshot of a data directory");
+  keepNewFilesPrivate();
   const beside = target.kind === "file" ? target.path : resolve(directory);
   return readStoppedNode({ directory, workDirectory: `${beside}.work` }, take);
 }

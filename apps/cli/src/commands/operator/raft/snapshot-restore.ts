@@ -1,8 +1,8 @@
 import { abandonRestore, requireRestorable } from "@strongroom/cluster";
+import { onInterrupt, requireLinux } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
 import { unsupported } from "../../../input/flags.ts";
-import { onInterrupt } from "../../../interrupt.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { keyValueTable, print } from "../../../output/output.ts";
 import { RECONCILE_NEXT } from "./hold-tasks-text.ts";
@@ -63,6 +63,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
     // Report an unreadable file first.
     const { sealRecord } = await readRestoreSource(source);
     const seal = sealRecord && sealFacts(sealRecord);
+    requireLinux("A restore into a data directory");
     const { restoreDataDirectory } = await import("@strongroom/server/offline");
     using _abandoning = onInterrupt(() => abandonRestore(dataDirectory, { replacesEmptyNode: false }));
     const restored = await restoreDataDirectory({ dataDirectory, open, replay, acceptUnsigned, hold: flags.hold });

@@ -1,6 +1,6 @@
 /** The place of a snapshot on a command line: a file, a folder of scheduled backups, or either of them in a bucket. */
 import { readFileSync, statSync } from "node:fs";
-import { orUndefined } from "@strongroom/runtime";
+import { decodeTextLoosely, orUndefined } from "@strongroom/runtime";
 import type { BackupSeries, BackupStore } from "@strongroom/server/backups";
 import { attempt, LocalError } from "../../../errors.ts";
 import type { Context } from "../../../input/context.ts";
@@ -95,7 +95,7 @@ export async function folderStore({ environment }: Context, place: string, flags
     endpoint: flags["s3-endpoint"] ?? environment["AWS_ENDPOINT_URL_S3"] ?? environment["AWS_ENDPOINT_URL"],
     region: flags["s3-region"] ?? environment["AWS_REGION"],
     forcePathStyle: flags["s3-path-style"],
-    caCertificate: caFile && attempt(`Cannot read ${caFile}`, () => readFileSync(caFile, "utf8")),
+    caCertificate: caFile && attempt(`Cannot read ${caFile}`, () => decodeTextLoosely(readFileSync(caFile))),
   });
 }
 

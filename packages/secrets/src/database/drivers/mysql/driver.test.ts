@@ -130,6 +130,42 @@ describe.each([
       await expect.poll(() => session.ask().catch(() => "ended")).toBe("ended");
     });
 
+    it("drops a user whose trigger has a fixed definer, and keeps the trigger working", async () => {
+      await asRoot(
+        "CREATE DATABASE shop",
+        "CREATE TABLE shop.orders (total INT)",
+        "CREATE USER 'shop-owner'@'%' ACCOUNT LOCK",
+        "GRANT ALL ON shop.* TO 'shop-owner'@'%'",
+        "GRANT ALL ON shop.* TO manager WITH GRANT OPTION",
+      );
+      const privilege = service === "mysql" ? "SET_ANY_DEFINER" : "SET USER";
+      await asRoot(`GRANT ${privilege} ON *.* TO manager WITH GRANT OPTION`);
+      mount.restart();
+      const grants = ["ALL ON shop.*", `${privilege} ON *.*`].map((each) => `GRANT ${each} TO '{{name}}'@'%'`);
+      await mount.ask("POST roles/migration", { db_name: "main", creation_statements: [CREATION, ...grants] });
+      const migrate = async (definer: string) => {
+        const user = await read("creds/migration");
+        const session = await logIn(user);
+        await session.ask("DROP TRIGGER IF EXISTS shop.twice");
+        await session.ask(
+          `CREATE ${definer} TRIGGER shop.twice BEFORE INSERT ON shop.orders FOR EACH ROW SET NEW.total = 2 * NEW.total`,
+        );
+        await session.close();
+        return { user, lease: mount.lease };
+      };
+      const careless = await migrate("");
+      if (service === "mysql") await expect(mount.revoke(careless.lease)).rejects.toThrow("with a fixed DEFINER");
+      const careful = await migrate("DEFINER = 'shop-owner'@'%'");
+      for (const { user, lease } of [careless, careful]) {
+        await mount.revoke(lease);
+        expect(await works(user)).toBe(false);
+      }
+      const root = await logIn();
+      await root.ask("INSERT INTO shop.orders VALUES (21)");
+      expect((await root.ask("SELECT total FROM shop.orders"))[0]).toEqual([{ total: 42 }]);
+      await root.close();
+    });
+
     it.runIf(service === "mysql")(
       "discards a second password, unless the role's own statements retain it",
       async () => {

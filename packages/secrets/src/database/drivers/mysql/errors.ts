@@ -24,6 +24,7 @@ const ADVICE: ReadonlyMap<number, string> = new Map([
   [1698, "it refused the username or password of the connection"],
   [1819, "its password policy refuses the password: set a password_policy that fits"],
   [1836, "it is read-only"],
+  [4006, "the user is the DEFINER of a view, trigger, routine or event: create that again with a fixed DEFINER"],
 ]);
 
 export class MysqlError extends DatabaseError {

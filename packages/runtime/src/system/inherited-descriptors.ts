@@ -3,12 +3,14 @@
  * Node closes those up to 15 for its children, unless they are named.
  */
 import { readdirSync, readlinkSync } from "node:fs";
-import { orUndefined } from "@strongroom/runtime";
+import { orUndefined } from "../errors.ts";
+import { SYSTEM } from "./name.ts";
 
 const LAST_CLOSED = 15;
 
 /** Returns the entries of `stdio` from 3 on; none without Linux's `/proc`. Call it before opening a file or a socket. */
 export function inheritedDescriptors(): readonly (number | "ignore")[] {
+  if (SYSTEM !== "linux") return [];
   const own = targetsOf("self");
   const parents = new Set(targetsOf(String(process.ppid)).values());
   const isInherited = (target: string | undefined): boolean => {

@@ -1,5 +1,6 @@
 /** Writes to paths that the user gave, which may be links, pipes or devices. Only regular files are replaced. */
 import {
+  type BigIntStats,
   closeSync,
   fchmodSync,
   fchownSync,
@@ -14,6 +15,9 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { orUndefined } from "../errors.ts";
+import { SYSTEM } from "./name.ts";
+import { createPrivateFile, PERMISSION_BITS } from "./private-files.ts";
 
 export interface WriteTarget {
   /** `file`: a regular file that exists or can be created. `stream`: a pipe or a device, which is written to. */
@@ -24,6 +28,10 @@ export interface WriteTarget {
 }
 
 const STDOUT = 1;
+const STDERR = 2;
+const ALL_MAY_READ = 0o004;
+const RENAME_ATTEMPTS = 20;
+const RENAME_PAUSE_MS = 50;
 
 /**
  * Resolves a path and follows links, even to a file that does not exist yet. `-` is standard output. Throws errors of
@@ -31,13 +39,19 @@ const STDOUT = 1;
  */
 export function writeTarget(given: string): WriteTarget {
   if (given === "-") return { kind: "stdout", path: given, mode: undefined };
-  const found = statSync(given, { throwIfNoEntry: false });
+  const found = statSync(given, { throwIfNoEntry: false, bigint: true });
   if (found === undefined) return { kind: "file", path: linkedName(given), mode: undefined };
-  const stdout = fstatSync(STDOUT);
   // Standard output given as /dev/stdout, or by the name of the file that it is redirected to.
-  if (found.ino === stdout.ino && found.dev === stdout.dev) return { kind: "stdout", path: given, mode: undefined };
+  if (isSameFile(found, fstatSync(STDOUT, { bigint: true }))) return { kind: "stdout", path: given, mode: undefined };
   if (!found.isFile()) return { kind: "stream", path: given, mode: undefined };
-  return { kind: "file", path: realpathSync(given), mode: found.mode & 0o777 };
+  return { kind: "file", path: realpathSync(given), mode: Number(found.mode) & PERMISSION_BITS };
+}
+
+/** True if standard output and standard error have the same destination. */
+export function hasOneOutput(): boolean {
+  // A process has only one console.
+  if (SYSTEM === "windows" && process.stdout.isTTY && process.stderr.isTTY) return true;
+  return isSameFile(fstatSync(STDOUT, { bigint: true }), fstatSync(STDERR, { bigint: true }));
 }
 
 interface ReplaceOptions {
@@ -78,11 +92,12 @@ export function stageFile(
   // A process that died may have left this file under the same process id, above all in a container.
   discard();
   try {
-    const file = openSync(part, "wx", 0o600);
+    const file = SYSTEM === "windows" && mode & ALL_MAY_READ ? openSync(part, "wx") : createPrivateFile(part);
     try {
       writeFileSync(file, contents, { flush });
       if (owner !== undefined) fchownSync(file, owner.uid, owner.gid);
-      fchmodSync(file, mode);
+      // On Windows a mode could only make the file read-only, and then it could not be replaced.
+      if (SYSTEM !== "windows") fchmodSync(file, mode);
     } finally {
       closeSync(file);
     }
@@ -90,7 +105,21 @@ export function stageFile(
     discard();
     throw error;
   }
-  return { commit: () => renameSync(part, path), discard };
+  return { commit: () => renameOver(part, path), discard };
+}
+
+/** Windows refuses to replace a file that is open, as each new one briefly is in a virus scanner. */
+function renameOver(part: string, path: string): void {
+  for (let attempt = 1; SYSTEM === "windows" && attempt < RENAME_ATTEMPTS; attempt++) {
+    if (orUndefined(() => renameSync(part, path) ?? true)) return;
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RENAME_PAUSE_MS);
+  }
+  renameSync(part, path);
+}
+
+/** The numbers of files on Windows need all 64 bits, and its devices have none. */
+function isSameFile(a: BigIntStats, b: BigIntStats): boolean {
+  return a.ino !== 0n && a.ino === b.ino && a.dev === b.dev;
 }
 
 function linkedName(name: string): string {

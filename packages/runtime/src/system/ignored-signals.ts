@@ -2,7 +2,6 @@
  * The signals that this process was started to ignore: SIGHUP under `nohup`, and SIGINT and SIGQUIT in a script's background
  * job. Node resets them for itself and for its children, so the launcher passes on the mask.
  */
-import { spawnSync } from "node:child_process";
 import { constants } from "node:os";
 
 const SIGNALS = ["SIGHUP", "SIGINT", "SIGQUIT"] as const;
@@ -29,6 +28,7 @@ export function isIgnored(signal: NodeJS.Signals): boolean {
 export function ignoringSignals(command: readonly string[]): readonly string[] | undefined {
   if (ignored.length === 0) return command;
   const option = `--ignore-signal=${ignored.map((signal) => constants.signals[signal]).join(",")}`;
+  const { spawnSync } = process.getBuiltinModule("node:child_process");
   // env takes a name with "=" for a variable.
   if (command[0]?.includes("=") || spawnSync(ENV, [option, ENV], { env: {}, stdio: "ignore" }).status !== 0)
     return undefined;

@@ -1,0 +1,29 @@
+/**
+ * All that differs between Linux, macOS and Windows for a client. This entry point loads quickly; `programs.ts` has what starts
+ * or inspects other processes.
+ */
+export { END_OF_INPUT_KEYS, untilEndOfInput } from "./end-of-input.ts";
+export {
+  adjustRights,
+  createSocket,
+  type FileRights,
+  isOwnFile,
+  rightsOf,
+  rightsOfReplacement,
+} from "./file-rights.ts";
+export { isIgnored } from "./ignored-signals.ts";
+export { requireLinux, requireUnix, SYSTEM, SystemError } from "./name.ts";
+export { fileKey, portablePath, STANDARD_INPUT_PATH } from "./paths.ts";
+export {
+  createPrivateDirectory,
+  createPrivateFile,
+  keepNewFilesPrivate,
+  MODE,
+  PERMISSION_BITS,
+  writePrivateFile,
+} from "./private-files.ts";
+export { gitHookScript, installedProgram, SSH_ASKPASS, shellCommand, variableLine } from "./shell.ts";
+export { ENDS_TREE, exitCodeOf, isSignal, onInterrupt, onSignals, raise, sendSignal } from "./signals.ts";
+export { standardInput } from "./standard-input.ts";
+export { temporaryDirectory } from "./temporary-directory.ts";
+export { distinctVariables, loadsCodeHere, mergeEnvironments, variableKey } from "./variables.ts";

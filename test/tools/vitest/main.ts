@@ -1,0 +1,4 @@
+/** `npm test`. It sets the suite itself, because the shell of npm on Windows cannot. */
+process.env["TEST_SUITE"] = "quick";
+process.argv.splice(2, 0, "run");
+await import(new URL("vitest.mjs", import.meta.resolve("vitest/package.json")).href);
