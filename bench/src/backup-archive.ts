@@ -34,14 +34,21 @@ export interface ArchiveFigures {
   readonly replayedPerSecond: number;
   /** The replay's rate over the rate at which these writes were made. */
   readonly replaySpeed: number;
-  /** The peak memory of a restore, for a tenth of the log and for all of it, in segments of equal size. */
-  readonly memory: readonly { readonly segments: number; readonly peakMib: number }[];
+  /** The peak memory of a restore: for a tenth of the log, and for all of it in few and in many segments. */
+  readonly memory: readonly { readonly log: string; readonly segments: number; readonly peakMib: number }[];
 }
 
 interface ArchiveOptions {
   readonly directory: string;
   readonly seconds: number;
   readonly turns: number;
+}
+
+interface Cut {
+  /** The most entries of a segment. */
+  readonly size: number;
+  /** The most segments. Default: no limit. */
+  readonly limit?: number;
 }
 
 const CLIENTS = 64;
@@ -89,27 +96,34 @@ export async function measureArchive(cluster: LocalCluster, options: ArchiveOpti
   const { name } = present((await listBackups(new FolderStore(folder), "", NEVER))[0], "the folder has a backup");
   const replaySeconds = (await restore(folder, target)).seconds - (await restore(join(folder, name), target)).seconds;
   const replayedPerSecond = (replayed.requests ?? 0) / replaySeconds;
-  const all = await cutSmall(folder, join(directory, "all"), Number.POSITIVE_INFINITY);
-  const tenth = await cutSmall(folder, join(directory, "tenth"), Math.round(all / 10));
+  const memoryOf = async (log: string, cut: Cut) => {
+    const copy = join(directory, "cut");
+    const segments = await copyInSegments(folder, copy, cut);
+    const { peakMib } = await restore(copy, target);
+    rmSync(copy, { recursive: true });
+    return { log, segments, peakMib };
+  };
+  const many = await memoryOf("all", { size: SMALL_SEGMENT_ENTRIES });
+  const few = await memoryOf("all", { size: 10 * SMALL_SEGMENT_ENTRIES });
+  const tenth = await memoryOf("a tenth", { size: SMALL_SEGMENT_ENTRIES, limit: Math.round(many.segments / 10) });
   return {
     writesPerSecond: median(pairs.map(({ plain }) => plain)),
     writesPerSecondArchived: median(pairs.map(({ kept }) => kept)),
     keptRate: median(pairs.map(({ plain, kept }) => kept / plain)),
     replayedPerSecond,
     replaySpeed: replayedPerSecond / replayed.perSecond,
-    memory: [
-      { segments: tenth, peakMib: (await restore(join(directory, "tenth"), target)).peakMib },
-      { segments: all, peakMib: (await restore(join(directory, "all"), target)).peakMib },
-    ],
+    memory: [tenth, few, many],
   };
 }
 
 export function archiveText(figures: ArchiveFigures): string {
   const { writesPerSecond, writesPerSecondArchived, keptRate, replayedPerSecond, replaySpeed, memory } = figures;
-  const peaks = memory.map(({ segments, peakMib }) => `${peakMib.toFixed(0)} MiB for ${segments} segments`);
+  const peaks = memory.map(
+    ({ log, segments, peakMib }) => `${peakMib.toFixed(0)} MiB for ${log} in ${segments} segments`,
+  );
   return (
     `archive: writes ${writesPerSecond.toFixed(0)}/s without and ${writesPerSecondArchived.toFixed(0)}/s with it (${keptRate.toFixed(2)}), ` +
-    `replay ${replayedPerSecond.toFixed(0)} writes/s (${replaySpeed.toFixed(1)} times as fast), memory ${peaks.join(" and ")}\n`
+    `replay ${replayedPerSecond.toFixed(0)} writes/s (${replaySpeed.toFixed(1)} times as fast), memory ${peaks.join(", ")}\n`
   );
 }
 
@@ -134,10 +148,14 @@ async function restore(
 }
 
 /**
- * Copies a backup with the start of its log in at most `limit` small segments, as hours of a quiet cluster give them.
+ * Copies a backup with the start of its log in segments of another size. Hours of a quiet cluster give small ones.
  * Returns their number. Their MACs are wrong, which only an unsealing would notice.
  */
-async function cutSmall(from: string, to: string, limit: number): Promise<number> {
+async function copyInSegments(
+  from: string,
+  to: string,
+  { size, limit = Number.POSITIVE_INFINITY }: Cut,
+): Promise<number> {
   const store = new FolderStore(from);
   const { name, owner } = present((await listBackups(store, "", NEVER))[0], "the folder has a backup");
   const { clusterId, metadata } = (await peekSnapshot(store.read(name, NEVER))).header;
@@ -147,8 +165,8 @@ async function cutSmall(from: string, to: string, limit: number): Promise<number
   let count = 0;
   for await (const segment of readSegments(segmentFolder(store, owner), { clusterId, index: metadata.index }, NEVER)) {
     let { before } = segment;
-    for (let at = 0; at < segment.entries.length; at += SMALL_SEGMENT_ENTRIES) {
-      const entries = segment.entries.slice(at, at + SMALL_SEGMENT_ENTRIES) as Entry[];
+    for (let at = 0; at < segment.entries.length; at += size) {
+      const entries = segment.entries.slice(at, at + size) as Entry[];
       const small = { ...segment, before, after: positionAfter(before, entries), entries };
       writeFileSync(join(folder, segmentFileName(small)), encodeSegment(small));
       before = small.after;

@@ -158,7 +158,9 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
           `${archive.keptRate.toFixed(2)} ×`,
           archive.replayedPerSecond,
           `${archive.replaySpeed.toFixed(1)} ×`,
-          archive.memory.map(({ segments, peakMib }) => `${peakMib.toFixed(0)} for ${segments} segments`).join(", "),
+          archive.memory
+            .map(({ log, segments, peakMib }) => `${peakMib.toFixed(0)} for ${log} in ${segments} segments`)
+            .join(", "),
         ],
       ],
     );
