@@ -35,7 +35,7 @@ export interface TokenGrant {
   readonly aliasMetadata?: ReadonlyMap<string, string>;
   /**
    * The name by which colleagues know the user, or empty if the source has not told it. The entity gets it while its own is
-   * a generated one. It identifies nobody. Absent: the method names no entities.
+   * a generated one. It is not an identifier. Absent: the method names no entities.
    */
   readonly entityName?: string;
   /** The custom metadata of the alias, if the login creates it. Afterwards it is the operators'. */

@@ -1,7 +1,7 @@
 /**
  * `npm run long -- laptops [here]`: installs the archive for Windows under Wine, and takes it through First steps and "On your
  * laptop". With `here` it takes the archive for this machine. Only Linux runs a cluster; elsewhere a development server with
- * TLS stands in for it.
+ * TLS replaces it.
  */
 import { mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

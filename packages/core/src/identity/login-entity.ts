@@ -78,7 +78,7 @@ export function entityOfLogin(
   return { entity, warnings };
 }
 
-/** A reported name replaces only a generated one, so a later change at the provider renames nobody. */
+/** A reported name replaces only a generated one, so a later change at the provider renames no entity. */
 function nameOf(
   tx: Transaction,
   entities: EntityStore,

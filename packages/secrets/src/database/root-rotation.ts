@@ -17,7 +17,7 @@ import { newSecretLater } from "./credentials.ts";
 
 interface Parts extends NamedConnection {
   readonly connections: Connections;
-  /** By default, warnings are logged. */
+  /** Receives the warnings, which are logged by default. */
   readonly warn?: (text: string) => void;
   /** Asked in the transaction that claims the rotation. */
   readonly isDue?: (storage: RowReader) => boolean;

@@ -65,7 +65,7 @@ export async function planChange(
   return plan;
 }
 
-/** Returns the reason why a held change can no longer be applied, whoever its author is. */
+/** Returns the reason why a held change can no longer be applied by any author. */
 export async function obstacleOfChange(
   scope: SecretScope,
   edits: readonly SecretEdit[],
