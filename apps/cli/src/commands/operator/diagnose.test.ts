@@ -1,4 +1,7 @@
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { type Harness, startHarness } from "../../testing/harness.ts";
 
 const HEALTHY = {
@@ -49,6 +52,18 @@ describe("operator diagnose", () => {
     }
     await harness.close();
     expect(await diagnose()).toEqual({ code: 1, wrong: ["server failure"] });
+  });
+
+  it("asks the node of its configuration, although VAULT_ADDR names a healthy one", async () => {
+    health({});
+    const folder = mkdtempSync(join(tmpdir(), "strongroom-diagnose-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const file = join(folder, "node.hcl");
+    writeFileSync(file, `storage "raft" { path = "${folder}/data" }\nlistener "tcp" { address = "127.0.0.78:8200" }`);
+    const { code, out } = await harness.run(["operator", "diagnose", `-config=${file}`]);
+    expect([code, out, harness.seen]).toEqual([1, expect.stringContaining("No server runs on this node"), []]);
+    const asked = await harness.run(["operator", "diagnose", `-config=${file}`, `-address=${harness.address}`]);
+    expect(asked.out).toContain("The server is unsealed and has a leader");
   });
 
   it("examines the other members with a token", async () => {

@@ -21,7 +21,7 @@ export const operatorDiagnose: Command = defineCommand({
   strongroom operator diagnose -config=/etc/strongroom
   strongroom operator diagnose -address=https://node-1:8200
 
-Run it as the server's user. It changes nothing.
+Run it as the server's user. It changes nothing. With -config it asks the node of that configuration, whatever VAULT_ADDR says.
 
 Exit codes: 0 without problems, 1 if something failed, 2 if there are only warnings.`,
   flags: {
@@ -40,7 +40,9 @@ Exit codes: 0 without problems, 1 if something failed, 2 if there are only warni
     const machine: NodeExamination = isLocal
       ? await whileWaiting(context.terminal, "Examining", examine(flags.config, context.environment))
       : { findings: [] };
-    const isAddressGiven = (flags.address ?? fromEnvironment(context.environment, "ADDR")) !== undefined;
+    // The variable may name another node than the configuration does.
+    const variable = machine.node === undefined ? fromEnvironment(context.environment, "ADDR") : undefined;
+    const isAddressGiven = (flags.address ?? variable) !== undefined;
     const connection = isAddressGiven ? await oneNode(given, context.terminal) : toNode(given, machine.node);
     const server: ServerFindings =
       isLocal && machine.node === undefined && !isAddressGiven
