@@ -40,6 +40,17 @@ async function open() {
 }
 
 describe("a request at a gate", () => {
+  it("does not blame the path that runs it if the requester has lost the right", async () => {
+    const { site, ann, bob, pending } = await open();
+    await site.run(ann("kv put -approval-reason=leak secret/db password=second"));
+    const id = await pending();
+    await site.run(bob(`approvals approve ${id}`));
+    await site.policy("people", { "secret/data/other": "read" });
+    const { err } = await site.run(ann(`approvals run ${id}`));
+    expect(err).toContain("present rights of its requester. See the request with: strongroom approvals show ID");
+    expect((await site.run(ann(`approvals show ${id}`))).out).toContain("Change secret/db");
+  });
+
   it("is held, listed, approved, and run once", async () => {
     const { site, ann, bob, pending } = await open();
     expect(

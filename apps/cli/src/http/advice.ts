@@ -62,6 +62,9 @@ function denialHint({ operation, path, namespace, subcode, isAnonymous }: Refuse
   if (subcode === "invalid_token" && isAnonymous) return `You are not logged in. ${LOG_IN}`;
   if (subcode === "invalid_token") return TOKEN_ENDED;
   if (subcode !== "denied") return advice.token;
+  // The policies decide about the path of the held request, which only the server knows.
+  if (path.endsWith("sys/approvals/run"))
+    return "A request runs with the present rights of its requester. See the request with: strongroom approvals show ID";
   if (path === EXPLAIN)
     return `The token's policies need update on ${EXPLAIN}, which the built-in policy "default" grants.`;
   const command = `strongroom policy explain ${namespace ? `-namespace=${shellQuoted(namespace)} ` : ""}${shellQuoted(path)}`;
