@@ -130,6 +130,21 @@ describe.each(Object.entries(MOVES))("kv move: %s", (kind, line) => {
 });
 
 describe("kv move", () => {
+  it("moves a lead's whole folder with the rights that the guide names", async () => {
+    const site = await Site.open();
+    await site.person("ann");
+    const grants = (folder: string) => ({
+      [`sys/shares/secret/${folder}/*`]: "read list update delete",
+      [`secret/+/${folder}/*`]: "create read update patch delete list",
+    });
+    await site.policy("lead", { ...grants("shop"), ...grants("store"), "secret/move/shop": "update" });
+    const { token } = await site.person("lea", ["lead"]);
+    await site.put("shop/db");
+    await site.write("sys/shares/secret/shop/viewer:ann");
+    const { code, out } = await site.run({ line: "kv move secret/shop/ secret/store/", token });
+    expect([code, out]).toEqual([0, expect.stringContaining("Moved the share with")]);
+  });
+
   it.each([
     [MOVES.folder, "stays behind"],
     [MOVES.steps, REFUSED],
