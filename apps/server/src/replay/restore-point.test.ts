@@ -2,7 +2,6 @@
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { encodeSegment, FolderStore, listSegments, readSegments } from "@strongroom/backup";
 import { collect } from "@strongroom/backup/testing";
 import { fromHex, present } from "@strongroom/runtime";
@@ -31,15 +30,17 @@ const logIn = (folder: string): string => join(folder, present(readdirSync(folde
 const isLog = (name: string): boolean => name.startsWith("log-");
 const segmentsIn = (folder: string) => collect(listSegments(new FolderStore(logIn(folder)), 0, NEVER));
 
-async function pause(): Promise<string> {
-  await sleep(30);
+/** Returns a time that no entry has. The nodes run in this thread, so they log nothing while it is blocked. */
+function pause(): string {
+  const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 30);
+  block();
   const time = new Date().toISOString();
-  await sleep(30);
+  block();
   return time;
 }
 
 async function writeAndArchive(key: string): Promise<void> {
-  const sinceMs = Date.parse(await pause());
+  const sinceMs = Date.parse(pause());
   await original.ask("PUT", "kv/app", { key });
   await until(async () => (await segmentsIn(backups)).some(({ toMs }) => toMs > sinceMs));
 }
@@ -83,7 +84,7 @@ beforeAll(async () => {
   await until(() => readdirSync(backups).some(isLog));
   const [first] = readdirSync(backups).filter((name) => name.endsWith(".snap"));
   await original.ask("PUT", "kv/app", { key: "second" });
-  earlier = await pause();
+  earlier = pause();
   await original.ask("PUT", "sys/rotate");
   const { nonce } = await original.ask("PUT", "sys/rekey/init", { secret_shares: 1, secret_threshold: 1 });
   shares.second = String((await original.ask("PUT", "sys/rekey/update", { nonce, key: shares.first }))["keys"]);
