@@ -4,7 +4,7 @@ import { nodeTimers } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { authOf, bodyOf, setClusterVersion, TestNode } from "../testing/index.ts";
 
 const APP = "secret/data/app";
@@ -22,6 +22,7 @@ async function scene(clusterVersion?: number) {
     store: new MemoryStore({ clock: time, timers: nodeTimers }),
     background: false,
   });
+  onTestFinished(() => node.close());
   await node.initialize();
   await setClusterVersion(node, clusterVersion);
   const call: TestNode["call"] = (...request) => {

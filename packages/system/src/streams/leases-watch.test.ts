@@ -19,7 +19,7 @@ beforeEach(async () => {
   await write("db/roles/app", { ttl: "1h" });
   await write("sys/policies/acl/app", { policy: 'path "db/creds/app" { capabilities = ["read"] }' });
 });
-afterEach(() => node.core.close());
+afterEach(() => node.close());
 
 const write = (path: string, body: object) => node.call("update", path, { body });
 const newToken = async (settings: object = {}) =>

@@ -186,6 +186,7 @@ export class TestNode {
   readonly core: Core;
   readonly services: CoreServices;
   readonly dependencies: CoreDependencies;
+  readonly #audit: AuditLog;
   /** Set by `initialize`. */
   rootToken = "";
   unsealKeys: readonly string[] = [];
@@ -204,6 +205,23 @@ export class TestNode {
       recordStep: (step) => this.dependencies.audit.ceremony(step),
     });
     const metrics = new MetricsRegistry();
+    this.#audit = new AuditLog(
+      { node: "node-1", worker: "worker-0", shareBytes: options.auditShareBytes ?? Number.POSITIVE_INFINITY },
+      {
+        disk: this.auditDisk,
+        store: this.store,
+        salt: new AuditSalt(this.barrier),
+        clock,
+        timers: {
+          after: (delayMs, callback) => timers.after(delayMs, callback),
+          every: (intervalMs, callback) => timers.every(intervalMs, callback),
+          immediate: soon,
+        },
+        entropy,
+        logger: silentLogger,
+        metrics,
+      },
+    );
     this.dependencies = {
       store: this.store,
       barrier: this.barrier,
@@ -222,23 +240,7 @@ export class TestNode {
       timers,
       entropy,
       kdf: options.kdf ?? NO_KDF,
-      audit: new AuditLog(
-        { node: "node-1", worker: "worker-0", shareBytes: options.auditShareBytes ?? Number.POSITIVE_INFINITY },
-        {
-          disk: this.auditDisk,
-          store: this.store,
-          salt: new AuditSalt(this.barrier),
-          clock,
-          timers: {
-            after: (delayMs, callback) => timers.after(delayMs, callback),
-            every: (intervalMs, callback) => timers.every(intervalMs, callback),
-            immediate: soon,
-          },
-          entropy,
-          logger: silentLogger,
-          metrics,
-        },
-      ),
+      audit: this.#audit,
       process: {
         reload: async () => true,
         hostInfo: async () => ({}),
@@ -276,6 +278,12 @@ export class TestNode {
   /** Opens a further core on the node's store, like that of another worker. */
   openCore(overrides: Partial<CoreDependencies> = {}): Core {
     return Core.open({ ...this.dependencies, ...overrides }, ENDPOINTS);
+  }
+
+  /** Stops the node's timers. With real ones, an open node stays in memory and works for the rest of the run. */
+  async close(): Promise<void> {
+    await this.core.close();
+    await this.#audit.close();
   }
 
   /** All written records, except those of the stream about itself. */

@@ -85,7 +85,7 @@ export async function serveNode(node: TestNode, options: ListenerOptions = {}): 
     },
     close: async () => {
       await server.close(0);
-      await node.core.close();
+      await node.close();
     },
   };
 }
