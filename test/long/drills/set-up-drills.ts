@@ -62,6 +62,8 @@ const expiringCertificate: Drill = {
     await cluster.startNode(0);
     const values = { 8200: new URL(site.node(0).apiAddress).port };
     for (const share of cluster.unsealKeys) await remedy.run("operator unseal", { values, input: `${share}\n` });
+    // A drill has no Kubernetes, so this shows only that the command exists. test/long/pods runs it on a release.
+    await assert.rejects(remedy.run("kubernetes renew-certificate"), /no kubeconfig/);
     remedy.says("Renew the files");
     install(site);
     await remedy.cleared();
