@@ -15,10 +15,12 @@ export async function startCsiDriver(machine: Machine, providersDir: string): Pr
     for file in '${tools}'/deploy/{csidriver.yaml,secrets-store.csi.x-k8s.io_*}; do kubectl apply -f "$file"; done
     kubectl patch csidriver ${DRIVER} -p '${TOKEN_REQUESTS}'
     kubectl wait --for=condition=Established crds --all`);
+  // The kubelet refuses a driver that does not listen yet, so the registrar starts after it.
   const running = machine.spawn(`exec &>csi-driver.log
     trap 'kill $(jobs -p)' EXIT
     '${tools}/secrets-store-csi-driver' '--endpoint=unix://${socket}' --nodeid=machine --metrics-addr=127.0.0.1:8095 \\
       '--provider-volume=${providersDir}' --enable-secret-rotation --rotation-poll-interval=5s &
+    until [ -S '${socket}' ]; do kill -0 $!; sleep 0.2; done
     '${tools}/csi-registrar' '${socket}' ${registry} &
     cat`);
   await soon(() => machine.field("csinode/machine", ".spec.drivers[*].name")).toBe(DRIVER);
