@@ -124,7 +124,7 @@ export class Copier {
     const ignored = [...(kind.computed ?? []), kind.id ?? "", ...(hidden.join?.supersedes ?? [])];
     const { body, missing, dropped } = this.ids.translate(without(item.body, ignored));
     const found = this.#counterparts.match(item, body);
-    const refusal = this.#counterparts.refusal(item);
+    const refusal = this.#counterparts.refusal(item, body);
     if (refusal !== undefined) return { state: "failed", reason: refusal };
     const lacksReference = missing.length > 0;
     const obstacle = this.#obstacles.of(item, { lacksReference, isJoined: hidden.join !== undefined });

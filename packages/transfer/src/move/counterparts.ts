@@ -13,8 +13,9 @@ export class Counterparts {
   readonly #run: ImportRun;
   /** The path at the destination, by the path at the source. */
   readonly #paths = new Map<string, string>();
-  readonly #claimed = new Set<string>();
-  /** The objects of the destination that are listed by their IDs, by their names. */
+  /** The object of the source that each counterpart stands for, by the path at the destination. */
+  readonly #claimed = new Map<string, Item>();
+  /** The objects of the destination that are listed by their IDs, by their names in lower case. */
   readonly #byKey: ReadonlyMap<string, readonly Item[]>;
   /** The paths of the objects that the source no longer has, by the paths of their copies. */
   readonly #formerPaths = new Map<string, string>();
@@ -24,13 +25,18 @@ export class Counterparts {
     this.#run = run;
     this.ids = new Ids([...from.items.values()].flatMap(({ id }) => id ?? []));
     const listedById = [...to.items.values()].filter(({ kind }) => kind.byId);
-    this.#byKey = Map.groupBy(listedById, (item) => keyOf(item, item.body));
+    this.#byKey = Map.groupBy(listedById, (item) => foldedKeyOf(item, item.body));
     for (const [path, imported] of record.entries()) {
       if (imported.base !== undefined && !from.items.has(path)) this.#formerPaths.set(imported.path ?? path, path);
     }
-    for (const item of from.items.values()) {
-      const earlier = record.get(item.path)?.path ?? item.path;
-      if (item.kind.byId && to.items.has(earlier)) this.#claim(item, earlier);
+    const identities = [...from.items.values()].filter(({ kind }) => kind.byId);
+    for (const [copy, originals] of Map.groupBy(identities, ({ path }) => record.get(path)?.path ?? path)) {
+      if (!to.items.has(copy)) continue;
+      // A copy stands for one object. If an earlier import has recorded it for two, their IDs and names decide again.
+      for (const item of originals) {
+        if (originals.length === 1 || item.path === copy) this.#claim(item, copy);
+        else record.set(item.path, undefined);
+      }
     }
   }
 
@@ -65,20 +71,38 @@ export class Counterparts {
     return this.#claimed.has(path);
   }
 
-  /** Says why the object's place at the destination cannot take it. */
-  refusal(item: Item): string | undefined {
+  /** Says why the object's place at the destination cannot take it. `body` has the destination's IDs. */
+  refusal(item: Item, body: Body): string | undefined {
     const found = this.of(item);
     const remedy = ", which is the copy of an earlier one. Import again with -delete";
     if (isOtherType(item, found))
       return `the path has a mount of another type here${this.#run.record.get(item.path) ? remedy : ""}`;
     if (found !== undefined) return undefined;
-    const hasPredecessor = this.#namesakes(item).some((path) => this.#isPredecessor(item, path));
-    return hasPredecessor ? `it has a namesake here${remedy}` : item.refusal;
+    if (this.#namesakes(item, body).some((path) => this.#isPredecessor(item, path)))
+      return `it has a namesake here${remedy}`;
+    const holder = this.#holderOfName(item, body);
+    if (holder === undefined) return item.refusal;
+    return `the copy of ${holder.path} has its name here. Import again with -replace, or rename that copy`;
   }
 
-  #namesakes(item: Item, body: Body = {}): readonly string[] {
-    const namesakes = this.#byKey.get(keyOf(item, { ...item.body, ...body })) ?? [];
+  #namesakes(item: Item, body: Body): readonly string[] {
+    const key = keyOf(item, { ...item.body, ...body });
+    const namesakes = this.#byKey.get(key.toLowerCase())?.filter((each) => keyOf(each, each.body) === key) ?? [];
     return namesakes.map(({ path }) => path).filter((path) => !this.#claimed.has(path) && this.#run.to.items.has(path));
+  }
+
+  /**
+   * Returns the source's object whose copy has the name of `item` instead of its own. A server takes the creation of an
+   * identity for an update of its namesake, and may ignore the case of names.
+   */
+  #holderOfName(item: Item, body: Body): Item | undefined {
+    const key = foldedKeyOf(item, { ...item.body, ...body });
+    for (const { path } of this.#byKey.get(key) ?? []) {
+      const [copy, original] = [this.#run.to.items.get(path), this.#claimed.get(path)];
+      if (copy === undefined || original === undefined || foldedKeyOf(copy, copy.body) !== key) continue;
+      if (keyOf(original, this.ids.translate(original.body).body) !== keyOf(copy, copy.body)) return original;
+    }
+    return undefined;
   }
 
   /** A complete move keeps IDs, so the copy of a deleted object cannot stand for a new one of its name. */
@@ -99,7 +123,7 @@ export class Counterparts {
 
   #claim(item: Item, path: string): void {
     this.#paths.set(item.path, path);
-    this.#claimed.add(path);
+    this.#claimed.set(path, item);
   }
 
   #pairIds({ id: source }: Item, { id: target }: Item): void {
@@ -115,4 +139,8 @@ export function isOtherType({ kind, body }: Item, found: Item | undefined): bool
 
 function keyOf({ kind, mount }: Item, body: Body): string {
   return JSON.stringify([mount, kind.path, kind.byId?.key(body)]);
+}
+
+function foldedKeyOf(item: Item, body: Body): string {
+  return keyOf(item, body).toLowerCase();
 }
