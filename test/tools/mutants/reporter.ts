@@ -33,6 +33,8 @@ export default class ParentReporter implements Reporter {
 
   onTestModuleEnd(module: TestModule): void {
     const file = module.relativeModuleId;
+    // The end of a file may be reported before the results of its last tests.
+    for (const test of module.children.allTests("failed")) this.onTestCaseResult(test);
     if (module.state() === "failed") {
       send({ type: "failed", file, what: module.errors()[0]?.message ?? "a hook has failed", isTest: false });
     }
