@@ -4,11 +4,11 @@ import type { Endpoints } from "@strongroom/core/endpoint";
 import { GATEKEEPER } from "./approvals/gatekeeper.ts";
 import { noticeJobs, WEBHOOK_STANDING } from "./approvals/notices.ts";
 import { REQUEST_JOBS } from "./approvals/request-rows.ts";
+import { ROLLOUT_JOBS } from "./consumers/groups.ts";
+import { stoppedRolloutSource } from "./consumers/stopped-source.ts";
 import { verdictForJob } from "./consumers/verdict.ts";
 import { membershipJobs } from "./identity/membership-end.ts";
 import { expiringPolicySource, policyEndJobs } from "./policies/policy-ends.ts";
-import { ROLLOUT_JOBS } from "./rollouts/groups.ts";
-import { stoppedRolloutSource } from "./rollouts/stopped-source.ts";
 import { ShareConversion } from "./shares/conversion.ts";
 import { systemBackends } from "./system-backend.ts";
 

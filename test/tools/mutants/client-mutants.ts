@@ -118,7 +118,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
   ...mutantsOf({ file: `${MOVE}/access-check.ts`, test: "test/quick/transfer/leavers.test.ts" }, [
     ["import-renames-leaver", "a leaver's tokens come with another entity", "leaver !== undefined", "false"],
   ]),
-  ...mutantsOf({ file: "packages/system/src/tools/chosen-id.ts", test: MOVED_IDENTITY }, [
+  ...mutantsOf({ file: "packages/system/src/common/chosen-id.ts", test: MOVED_IDENTITY }, [
     [
       "tenant-chooses-id",
       "a tenant takes the ID of another one's client",

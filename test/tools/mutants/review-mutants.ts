@@ -2,10 +2,10 @@
 import { type Mutant, mutantsOf } from "./mutant.ts";
 
 const CORE = "packages/core/src";
-const test = "packages/system/src/policies/candidates.test.ts";
+const test = "packages/system/src/access/candidates.test.ts";
 
 export const REVIEW_MUTANTS: readonly Mutant[] = [
-  ...mutantsOf({ file: "packages/system/src/policies/candidates.ts", test }, [
+  ...mutantsOf({ file: "packages/system/src/access/candidates.ts", test }, [
     ["review-skips-member-groups", "a review misses a member group", "grantees.group.add(member.id);", "void 0;"],
     [
       "review-skips-merged-shares",

@@ -4,7 +4,7 @@ import { type Mutant, mutantsOf } from "./mutant.ts";
 
 const unit = (name: string) => ({
   file: `packages/system/src/rollouts/${name}.ts`,
-  test: "packages/system/src/rollouts/rollouts.test.ts",
+  test: "packages/system/src/consumers/rollouts.test.ts",
 });
 
 /** The model of a fleet must notice these from its random steps alone. */
@@ -49,7 +49,7 @@ export const ROLLOUT_MUTANTS: readonly Mutant[] = [
   ...mutantsOf(inFleet("delivery/src/rollout/rollout"), [
     ["urgent-change-takes-all", "a bad value comes with the next lease", "each.changesMoreThan(endMs)", "false"],
   ]),
-  ...mutantsOf({ ...unit("healthy-versions"), test: "packages/system/src/rollouts/healthy-versions.test.ts" }, [
+  ...mutantsOf({ ...unit("healthy-versions"), test: "packages/system/src/consumers/healthy-versions.test.ts" }, [
     [
       "group-records-any-secret",
       "a member makes an operator roll back a secret that it may not read",

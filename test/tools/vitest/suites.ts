@@ -19,7 +19,7 @@ const WITH_SERVICES = [
   "packages/backup/src/store/{bucket-store,hesitating-bucket}.test.ts",
   "packages/cloud/src/testing/engine-servers.test.ts",
   "packages/cloud/src/tokens/azure-credentials.test.ts",
-  "packages/system/src/rekey/pgp-keys.test.ts",
+  "packages/system/src/seal/pgp-keys.test.ts",
   "packages/leaks/src/{search/encoders,sources/zip-entries}.test.ts",
   "packages/network/src/pool.test.ts",
   "packages/seal/src/**/*pgp.test.ts",

@@ -1,6 +1,6 @@
 /** The secrets of a change, parsed from the body of `sys/change`. */
 import { invalid, type JsonNode } from "@strongroom/logical";
-import { checkWritePath, MAX_WRITES } from "../batch-write.ts";
+import { checkWritePath, MAX_WRITES } from "../batch/batch-write.ts";
 
 export interface SecretEdit {
   /** The path of the secret's values, as the author has sent it. */

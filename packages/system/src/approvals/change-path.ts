@@ -5,7 +5,7 @@ import { HELD_CHANGES } from "@strongroom/core/node";
 import { encodeTokenEntry } from "@strongroom/core/token";
 import { LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { MAX_WRITES, requireBatchClient } from "../batch-write.ts";
+import { MAX_WRITES, requireBatchClient } from "../batch/batch-write.ts";
 import { editsOf } from "./change-body.ts";
 import { conflictsOf, type PlannedSecret, planChange } from "./change-plan.ts";
 import { requireApproved, requireRequest } from "./checks.ts";

@@ -10,7 +10,7 @@ import { creatorEntities, refused, type TokenCreators } from "@strongroom/logica
 import type { Factor } from "@strongroom/policy";
 import { fromHex, NO_BYTES } from "@strongroom/runtime";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
-import { GENERATED_NAME } from "../clients/login-names.ts";
+import { GENERATED_NAME } from "../access/login-names.ts";
 import { authMountOf } from "../identity/identity-body.ts";
 import {
   deleteRequest,

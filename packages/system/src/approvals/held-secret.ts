@@ -2,7 +2,7 @@
 import type { Namespace } from "@strongroom/core/common";
 import { fieldsOf, type LogicalRequest, type PathDefinition, type SecretAction } from "@strongroom/logical";
 import { orUndefined } from "@strongroom/runtime";
-import { storePathOf } from "../policies/secret-names.ts";
+import { storePathOf } from "../access/secret-names.ts";
 import type { FoundRequest, HeldRequests } from "./held-requests.ts";
 import type { HeldCall, SecretsSubject } from "./request-rows.ts";
 import { bodyOf } from "./shown-parameters.ts";

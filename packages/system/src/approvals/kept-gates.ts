@@ -7,7 +7,7 @@ import type { CoreServices, SystemBackend, SystemContext } from "@strongroom/cor
 import type { TokenEntry } from "@strongroom/core/token";
 import { refused } from "@strongroom/logical";
 import { aclChanges, type CompiledAcl, includesGate, parsePattern } from "@strongroom/policy";
-import { type EffectSearch, sharedRequests } from "../policies/shared-effects.ts";
+import { type EffectSearch, sharedRequests } from "../access/shared-effects.ts";
 
 /** Throws `LogicalError` if the child could use a path with fewer approvals than its parent needs there. */
 export async function requireGatesKept(

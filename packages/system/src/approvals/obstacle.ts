@@ -3,8 +3,8 @@
 import { DEFAULT_JSON_LIMITS, type JsonNode, parseJson } from "@strongroom/logical";
 import type { Factor } from "@strongroom/policy";
 import { utf8 } from "@strongroom/runtime";
-import { policyCheckOf } from "../policies/policy-body.ts";
-import { findRestore } from "../raft/restore-row.ts";
+import { policyCheckOf } from "../access/policy-body.ts";
+import { findRestore } from "../common/restore-row.ts";
 import { obstacleOfAccess } from "./access.ts";
 import { awaitedOf } from "./awaited-people.ts";
 import { editsOf } from "./change-body.ts";

@@ -10,7 +10,7 @@ import {
 import type { SystemBackend } from "@strongroom/core/endpoint";
 import { type InspectedWrite, mayRead, storedResponse } from "@strongroom/core/pipeline";
 import type { JsonNode } from "@strongroom/logical";
-import { storePathOf } from "../policies/secret-names.ts";
+import { storePathOf } from "../access/secret-names.ts";
 import { membersOf } from "./compared-write.ts";
 
 /** A client that looks at secrets. Paths begin in the namespace of its `request`. */

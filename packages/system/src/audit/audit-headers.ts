@@ -2,7 +2,7 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { invalid, refused } from "@strongroom/logical";
-import { canonicalHeaderName } from "../config/header-name.ts";
+import { canonicalHeaderName } from "../common/header-name.ts";
 
 const MAX_HEADERS = 64;
 /** Their values are credentials, which a reader of the audit log could use. */

@@ -17,9 +17,9 @@ import {
 } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { describe, expect, it } from "vitest";
-import { isTokenOf } from "../clients/client.ts";
-import { readsOf } from "../clients/client-reads.ts";
-import { resolveClient, unknownClient } from "../clients/resolve-client.ts";
+import { isTokenOf } from "../access/client.ts";
+import { readsOf } from "../access/client-reads.ts";
+import { resolveClient, unknownClient } from "../access/resolve-client.ts";
 import { setClusterVersion } from "../testing/cluster-version.ts";
 import { PLAIN_KDF } from "../testing/memory-cluster.ts";
 import { authOf, bodyOf, TestNode } from "../testing/test-node.ts";

@@ -12,15 +12,15 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { invalid, withWarnings } from "@strongroom/logical";
 import { verdictOf } from "@strongroom/runtime";
 import { readSnapshot } from "@strongroom/storage";
-import { resolveClient } from "../clients/resolve-client.ts";
-import { type Review, type ReviewServices, reviewOf } from "../policies/review.ts";
-import { namedSecret, otherPathsOf } from "../policies/secret-names.ts";
+import { resolveClient } from "../access/resolve-client.ts";
+import { type Review, type ReviewServices, reviewOf } from "../access/review.ts";
+import { forClient, searchMembers, tenantOf } from "../access/search-members.ts";
+import { namedSecret, otherPathsOf } from "../access/secret-names.ts";
 import { requireAuditAccess, searchablePaths } from "./audit-access.ts";
 import { followerReads } from "./follower-reads.ts";
 import { KnownPaths } from "./known-paths.ts";
 import { movedPaths, relatedPaths } from "./moved-paths.ts";
 import { withNames } from "./name-people.ts";
-import { forClient, searchMembers, tenantOf } from "./search-members.ts";
 
 type Context = Omit<SystemContext, "transaction">;
 

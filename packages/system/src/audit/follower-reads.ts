@@ -2,8 +2,8 @@
 import { type FoundRequest, OtherNameIndex, pathMatcher, type SearchGap, type SearchQuery } from "@strongroom/audit";
 import { isBehindSeal, type Namespace } from "@strongroom/core/common";
 import { SecretHistory } from "@strongroom/core/history";
-import { Flows } from "../flows.ts";
-import type { Review } from "../policies/review.ts";
+import { Flows } from "../access/flows.ts";
+import type { Review } from "../access/review.ts";
 import { type SearchedNamespace, searchedNamespaces } from "./searched-namespaces.ts";
 
 const FOLLOWERS_MAX = 10_000;

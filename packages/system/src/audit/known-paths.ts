@@ -2,8 +2,8 @@
 import { type FoundRequest, pathMatcher, type SearchQuery } from "@strongroom/audit";
 import type { Namespace } from "@strongroom/core/common";
 import { flatMapPaced } from "@strongroom/logical";
-import type { Review } from "../policies/review.ts";
-import { nameOfPath, secretAt } from "../policies/secret-names.ts";
+import type { Review } from "../access/review.ts";
+import { nameOfPath, secretAt } from "../access/secret-names.ts";
 import type { FollowerReads } from "./follower-reads.ts";
 import type { RelatedPath } from "./moved-paths.ts";
 

@@ -2,7 +2,7 @@
 import { type OtherNames, pathMatcher, type SearchGap, type SearchQuery } from "@strongroom/audit";
 import { isBehindSeal, type Namespace } from "@strongroom/core/common";
 import { SecretHistory, type Stay } from "@strongroom/core/history";
-import { secretAt } from "../policies/secret-names.ts";
+import { secretAt } from "../access/secret-names.ts";
 import { type SearchScope, searchedNamespaces } from "./searched-namespaces.ts";
 
 export interface MovedPaths {

@@ -2,9 +2,9 @@
 
 import type { FoundRequest } from "@strongroom/audit";
 import { inNamespace, isBehindSeal, isWithin, type Namespace } from "@strongroom/core/common";
-import { authMountsOf, personOf } from "../clients/login-names.ts";
-import type { Review } from "../policies/review.ts";
-import { nameOfPath } from "../policies/secret-names.ts";
+import { authMountsOf, personOf } from "../access/login-names.ts";
+import type { Review } from "../access/review.ts";
+import { nameOfPath } from "../access/secret-names.ts";
 
 /** A request keeps its recorded name if the entity is deleted, or belongs to a namespace above `within`. */
 export async function withNames(

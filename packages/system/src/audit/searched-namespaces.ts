@@ -1,7 +1,7 @@
 /** Finds the namespaces in which the path of a search may select some secrets, but not all. */
 import type { Namespace } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
-import type { Review } from "../policies/review.ts";
+import type { Review } from "../access/review.ts";
 
 export interface SearchScope extends Pick<Review, "tx" | "pacer"> {
   readonly services: Pick<CoreServices, "identities" | "mounts" | "namespaces">;

@@ -16,7 +16,7 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, invalid, refused } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
 import { clusterVersionOf } from "@strongroom/storage";
-import { nameListPath } from "../name-list.ts";
+import { nameListPath } from "../common/name-list.ts";
 import { backupConditions } from "./backup-conditions.ts";
 import { changedSettings, SCHEDULE_FIELDS, SCHEDULE_FORM, settingsBody } from "./schedule-fields.ts";
 import { takeBackupPath } from "./take-backup.ts";

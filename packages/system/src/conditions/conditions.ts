@@ -1,6 +1,6 @@
 /** `sys/conditions`: what is wrong with this node and with the cluster, each with its remedy. */
 import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
-import { viewerOf } from "../policies/viewer.ts";
+import { viewerOf } from "../access/viewer.ts";
 import type { ConditionList } from "./condition-list.ts";
 
 export function conditionsPath(

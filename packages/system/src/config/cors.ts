@@ -3,7 +3,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { changeBrowserSettings, readBrowserSettings } from "@strongroom/core/node";
 import { invalidField, noEffect } from "@strongroom/logical";
-import { canonicalHeaderName } from "./header-name.ts";
+import { canonicalHeaderName } from "../common/header-name.ts";
 
 const MAX_ENTRIES = 256;
 /** A scheme, a host and perhaps a port: the form in which browsers send an origin. */

@@ -3,8 +3,8 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { changeBrowserSettings, readBrowserSettings } from "@strongroom/core/node";
 import { invalid, invalidField, refused } from "@strongroom/logical";
-import { nameListPath } from "../name-list.ts";
-import { canonicalHeaderName } from "./header-name.ts";
+import { canonicalHeaderName } from "../common/header-name.ts";
+import { nameListPath } from "../common/name-list.ts";
 
 const MAX_HEADERS = 32;
 const VALUE = /^[\x20-\x7e]{1,4096}$/;

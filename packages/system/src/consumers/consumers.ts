@@ -15,7 +15,7 @@ import {
   type SecretVersion,
   withWarnings,
 } from "@strongroom/logical";
-import { policyCheckOf } from "../policies/policy-body.ts";
+import { policyCheckOf } from "../access/policy-body.ts";
 import { FIRST_PROCESS } from "./consumer-name.ts";
 import { type Asked, forget } from "./forget.ts";
 import { countReaders } from "./readers.ts";

@@ -2,7 +2,7 @@
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { SecretHistory, type Stay } from "@strongroom/core/history";
 import { isSameVersion } from "@strongroom/logical";
-import type { Review } from "../policies/review.ts";
+import type { Review } from "../access/review.ts";
 import {
   type Consumed,
   covers,

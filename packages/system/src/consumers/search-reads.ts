@@ -1,8 +1,8 @@
 /** Finds the last reads of a secret in the audit trail. */
 import { EVERY_REQUEST, type FoundRequest, logTimeOf, parseSearchQuery, type SearchGap } from "@strongroom/audit";
 import type { CoreServices } from "@strongroom/core/endpoint";
+import { searchMembers, tenantOf } from "../access/search-members.ts";
 import { type MovedPaths, movedPaths } from "../audit/moved-paths.ts";
-import { searchMembers, tenantOf } from "../audit/search-members.ts";
 import type { SearchScope } from "../audit/searched-namespaces.ts";
 import type { Consumed } from "./reports.ts";
 

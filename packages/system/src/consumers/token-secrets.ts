@@ -2,7 +2,7 @@
 import { enclosingOwner, inNamespace, ROOT_NAMESPACE } from "@strongroom/core/common";
 import type { CoreServices, SystemBackend, SystemContext } from "@strongroom/core/endpoint";
 import { namespacePrefix } from "@strongroom/core/request";
-import { policyCheckOf } from "../policies/policy-body.ts";
+import { policyCheckOf } from "../access/policy-body.ts";
 import { type Consumed, secretReadAt } from "./reports.ts";
 
 type Services = Pick<CoreServices, "mounts" | "namespaces" | "policies">;

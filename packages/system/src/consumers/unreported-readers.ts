@@ -4,9 +4,9 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { refused } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { readSnapshot, type Transaction } from "@strongroom/storage";
+import { endedTokens } from "../access/find-token.ts";
+import { pathOf } from "../access/policy-body.ts";
 import { requireAuditAccess } from "../audit/audit-access.ts";
-import { endedTokens } from "../clients/find-token.ts";
-import { pathOf } from "../policies/policy-body.ts";
 import { displayName } from "./consumer-name.ts";
 import { groupOf, type Reader } from "./readers.ts";
 import { consumedAt } from "./reports.ts";

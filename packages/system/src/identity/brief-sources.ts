@@ -1,7 +1,7 @@
 /** How entities and groups are named and described in their lists. */
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import type { Entity, Group } from "@strongroom/core/identity";
-import { authMountsOf, loginNamesOf, personOf } from "../clients/login-names.ts";
+import { authMountsOf, loginNamesOf, personOf } from "../access/login-names.ts";
 import type { BriefSource } from "./brief-list.ts";
 import { briefAlias } from "./identity-body.ts";
 

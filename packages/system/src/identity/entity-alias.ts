@@ -21,7 +21,7 @@ import {
 } from "@strongroom/logical";
 import { asOffboarded, IMPORTED_ID, importedId } from "@strongroom/logical/bridge";
 import { present } from "@strongroom/runtime";
-import { chosenId } from "../tools/chosen-id.ts";
+import { chosenId } from "../common/chosen-id.ts";
 import { bindingCheck } from "./binding-check.ts";
 import { aliasBody, mountMembers, recordBody } from "./identity-body.ts";
 import { changesOf } from "./identity-effects.ts";

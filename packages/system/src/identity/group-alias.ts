@@ -18,7 +18,7 @@ import {
   refused,
 } from "@strongroom/logical";
 import { IMPORTED_ID, importedId } from "@strongroom/logical/bridge";
-import { chosenId } from "../tools/chosen-id.ts";
+import { chosenId } from "../common/chosen-id.ts";
 import { bindingCheck } from "./binding-check.ts";
 import { newGroup } from "./group.ts";
 import { briefAlias, groupAliasBody } from "./identity-body.ts";

@@ -1,15 +1,14 @@
 /** The endpoints below `identity/`. */
 import type { CoreServices, SystemPath } from "@strongroom/core/endpoint";
-import { acceptInvitationPaths } from "../people/accept-invitation.ts";
-import { invitationPaths } from "../people/invitation.ts";
-import { ownPasswordPath } from "../people/own-password.ts";
-import type { ReviewServices } from "../policies/review.ts";
+import type { ReviewServices } from "../access/review.ts";
+import { acceptInvitationPaths } from "./accept-invitation.ts";
 import { entityPaths } from "./entity.ts";
 import { entityAliasPaths } from "./entity-alias.ts";
 import { entityMergePath } from "./entity-merge.ts";
 import { groupPaths } from "./group.ts";
 import { groupAliasPaths } from "./group-alias.ts";
 import { importIdentityPaths } from "./import-identity.ts";
+import { invitationPaths } from "./invitation.ts";
 import { lookupPaths } from "./lookup.ts";
 import { membershipPath } from "./membership.ts";
 import { mfaEnforcementPaths } from "./mfa-enforcement.ts";
@@ -22,6 +21,7 @@ import { providerPaths } from "./oidc/provider.ts";
 import { providerSettingsPaths } from "./oidc/provider-settings.ts";
 import { identityTokenPaths } from "./oidc/token.ts";
 import { tokenSettingsPaths } from "./oidc/token-settings.ts";
+import { ownPasswordPath } from "./own-password.ts";
 
 export function identityPaths(services: ReviewServices & Pick<CoreServices, "clusterVersion">): readonly SystemPath[] {
   const makers = [

@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { PLAIN_ENTITY } from "@strongroom/core/identity";
 import { invalid, refused } from "@strongroom/logical";
 import { isImportableId } from "@strongroom/logical/bridge";
-import { chosenId } from "../tools/chosen-id.ts";
+import { chosenId } from "../common/chosen-id.ts";
 import { newGroup, typeOf } from "./group.ts";
 import { namedByFields } from "./identity-effects.ts";
 import { PUBLIC_ID, requireIdentityVersion } from "./identity-fields.ts";

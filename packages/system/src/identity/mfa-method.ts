@@ -6,7 +6,7 @@ import { MFA_PROVIDERS, type MfaMethod } from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
 import { type FieldSchemas, type Fields, type LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
 import { IMPORTED_ID, importedId } from "@strongroom/logical/bridge";
-import { chosenId } from "../tools/chosen-id.ts";
+import { chosenId } from "../common/chosen-id.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
 
 type Services = Pick<CoreServices, "identities">;

@@ -16,7 +16,7 @@ import {
   writeOtpauthUrl,
 } from "@strongroom/logical";
 import { clusterVersionOf } from "@strongroom/storage";
-import { authMountsOf, personOf } from "../clients/login-names.ts";
+import { authMountsOf, personOf } from "../access/login-names.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
 import { METHOD_ID, methodTypePaths, unknownMethod } from "./mfa-method.ts";
 

@@ -11,7 +11,7 @@ import { isAuthMount } from "@strongroom/core/mounts";
 import { hasCutoffs, pathSubject } from "@strongroom/core/token";
 import { type FieldSchemas, invalid, OUTSIDE_LIMIT_MS, type Touch } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
-import { checkOutsideChildren, SEND_THERE } from "../mounts/mount-change.ts";
+import { checkOutsideChildren, SEND_THERE } from "../common/mount-change.ts";
 import { awaitRevocation } from "./await-revocation.ts";
 import { revocationOf } from "./lease-body.ts";
 import { type Spellings, spellingsOf } from "./lease-spellings.ts";

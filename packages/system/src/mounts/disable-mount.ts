@@ -10,9 +10,9 @@ import { isAuthMount } from "@strongroom/core/mounts";
 import { hasCutoffs, pathSubject } from "@strongroom/core/token";
 import { StrongroomError } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import { withoutMount } from "../common/mount-change.ts";
 import { awaitRevocation } from "../leases/await-revocation.ts";
 import { type RevocationProgress, revokePrefixes } from "../leases/prefix-revocation.ts";
-import { withoutMount } from "./mount-change.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "tokens">;
 

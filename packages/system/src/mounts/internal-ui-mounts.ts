@@ -3,9 +3,9 @@
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { AUTH_PREFIX, findMount, type MountEntry, type MountTable } from "@strongroom/core/mounts";
 import { type JsonMembers, PermissionDeniedError } from "@strongroom/core/request";
+import type { MountCategory } from "../common/mount-change.ts";
 import { mountEntries } from "./mount.ts";
 import { mountBodies, mountBody } from "./mount-body.ts";
-import type { MountCategory } from "./mount-change.ts";
 
 type Services = Pick<CoreServices, "mounts" | "policies" | "tokens">;
 

@@ -4,9 +4,15 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { recordMove } from "@strongroom/core/history";
 import type { MountEntry, MountTable, MountView } from "@strongroom/core/mounts";
 import { type FieldSchemas, type Fields, type MoveEnd, refused, type SecretMove } from "@strongroom/logical";
+import {
+  checkTunable,
+  type MountCategory,
+  mountPathOf,
+  otherSpelling,
+  withMountTuned,
+} from "../common/mount-change.ts";
 import { requireSharesRestricted } from "../shares/moved-mount.ts";
 import { tuneBody } from "./mount-body.ts";
-import { checkTunable, type MountCategory, mountPathOf, otherSpelling, withMountTuned } from "./mount-change.ts";
 import { CONFIG_FIELDS, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
 
 type Services = Pick<CoreServices, "identities" | "mounts" | "policies" | "shares">;

@@ -23,10 +23,7 @@ import { type FieldSchemas, invalid, noEffect, objectFields, refused } from "@st
 import { IMPORTED_ID } from "@strongroom/logical/bridge";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
-import { chosenId } from "../tools/chosen-id.ts";
-import { disableMount } from "./disable-mount.ts";
-import { leftBehindWarnings } from "./left-behind.ts";
-import { mountBody } from "./mount-body.ts";
+import { chosenId } from "../common/chosen-id.ts";
 import {
   checkOutsideChildren,
   checkReserved,
@@ -35,7 +32,10 @@ import {
   otherSpelling,
   SEND_THERE,
   withMount,
-} from "./mount-change.ts";
+} from "../common/mount-change.ts";
+import { disableMount } from "./disable-mount.ts";
+import { leftBehindWarnings } from "./left-behind.ts";
+import { mountBody } from "./mount-body.ts";
 import { CONFIG_FIELDS, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "namespaces" | "tokens">;

@@ -2,9 +2,9 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { AUTH_PREFIX } from "@strongroom/core/mounts";
+import type { MountCategory } from "../common/mount-change.ts";
 import { mountEntries } from "./mount.ts";
 import { mountBodies } from "./mount-body.ts";
-import type { MountCategory } from "./mount-change.ts";
 
 export function mountsPath({ mounts }: Pick<CoreServices, "mounts">, category: MountCategory): SystemPath {
   const auth = category === "auth";

@@ -3,8 +3,8 @@
 import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { invalid, refused } from "@strongroom/logical";
+import { mountPathOf } from "../common/mount-change.ts";
 import { mountEntries } from "./mount.ts";
-import { mountPathOf } from "./mount-change.ts";
 
 export function reloadBackendPath({ mounts }: Pick<CoreServices, "mounts">): SystemPath {
   return defineSystemPath({

@@ -8,14 +8,14 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { recordMove } from "@strongroom/core/history";
 import { AUTH_PREFIX } from "@strongroom/core/mounts";
 import { invalid } from "@strongroom/logical";
-import { requireSharesRestricted } from "../shares/moved-mount.ts";
 import {
   checkOutsideChildren,
   checkReserved,
   type MountCategory,
   mountPathOf,
   withMountMoved,
-} from "./mount-change.ts";
+} from "../common/mount-change.ts";
+import { requireSharesRestricted } from "../shares/moved-mount.ts";
 
 const OWN_NAMESPACE = ": a mount moves only within its namespace, by a request to that namespace";
 

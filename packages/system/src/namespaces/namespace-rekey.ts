@@ -8,10 +8,10 @@ import { type DataResponse, type Fields, invalid } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
 import { checkSealConfig } from "@strongroom/seal";
 import { OutcomeUnknownError, type Transaction } from "@strongroom/storage";
-import { approvedBody, NEW_SEAL_FIELDS, rekeyStatusBody, verificationBody } from "../rekey/rekey-body.ts";
-import { REKEY_FAMILIES, type RekeyFamily } from "../rekey/rekey-family.ts";
 import { nonceOf } from "../seal/nonce.ts";
 import { deliverShares, keyMembers, pgpKeysOf } from "../seal/pgp-keys.ts";
+import { approvedBody, NEW_SEAL_FIELDS, rekeyStatusBody, verificationBody } from "../seal/rekey-body.ts";
+import { REKEY_FAMILIES, type RekeyFamily } from "../seal/rekey-family.ts";
 import { shareOf } from "../seal/share-field.ts";
 
 type Services = Pick<CoreServices, "namespaceRekeys" | "namespaces" | "volatileSecrets">;

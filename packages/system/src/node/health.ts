@@ -8,7 +8,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import type { ClusterSummary, SealStatus } from "@strongroom/core/node";
 import { coerceField, invalidField } from "@strongroom/logical";
 import { CorruptRowError, TableReadError } from "@strongroom/storage";
-import { API_VERSION } from "../api-version.ts";
+import { API_VERSION } from "../common/api-version.ts";
 import { membersDigest } from "./members.ts";
 
 const CODES = {

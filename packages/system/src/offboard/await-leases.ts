@@ -3,7 +3,7 @@
 import { revocationWarnings } from "@strongroom/core/lease";
 import { ownerOfCredential } from "@strongroom/core/token";
 import { StrongroomError } from "@strongroom/runtime";
-import { type Client, isCreatorOf } from "../clients/client.ts";
+import { type Client, isCreatorOf } from "../access/client.ts";
 import { awaitRevocation } from "../leases/await-revocation.ts";
 import { type HeldLease, strayLeases } from "./held-leases.ts";
 import type { Holdings } from "./holdings.ts";

@@ -3,7 +3,7 @@ import { enterNamespace, isBehindSeal, type Namespace } from "@strongroom/core/c
 import { recordSubject } from "@strongroom/core/token";
 import { asOffboarded, isOffboarded } from "@strongroom/logical/bridge";
 import type { Transaction } from "@strongroom/storage";
-import type { Client } from "../clients/client.ts";
+import type { Client } from "../access/client.ts";
 import type { Findings } from "./findings.ts";
 import { type HeldLease, ownLeases } from "./held-leases.ts";
 import { batchTokensIn, type HeldToken, type Holdings, holdingsOf, ownerTest } from "./holdings.ts";

@@ -1,7 +1,7 @@
 /** The shares that a client has given. They are found by their origin, since a folder or a holder can have a new name by now. */
 import { inNamespaceAsync, isOpen } from "@strongroom/core/common";
-import { type Client, isCreatorOf } from "../clients/client.ts";
-import type { Review } from "../policies/review.ts";
+import { type Client, isCreatorOf } from "../access/client.ts";
+import type { Review } from "../access/review.ts";
 import { currentHolder } from "../shares/share-holders.ts";
 import { foldersBelow, keyOfShare } from "../shares/share-list.ts";
 import type { Offboarding } from "./offboarding.ts";

@@ -13,7 +13,7 @@ import {
 } from "@strongroom/core/lease";
 import { recordSubject } from "@strongroom/core/token";
 import type { KeyRange } from "@strongroom/storage";
-import type { Review } from "../policies/review.ts";
+import type { Review } from "../access/review.ts";
 import type { Holdings } from "./holdings.ts";
 
 /** A lease that is being revoked is due again within this time, unless it is irrevocable or parked. */

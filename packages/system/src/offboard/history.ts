@@ -10,9 +10,9 @@ import {
 import type { Namespace } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import type { Standing } from "@strongroom/core/standing";
-import { searchMembers, tenantOf } from "../audit/search-members.ts";
-import type { Client } from "../clients/client.ts";
-import { type ClientRead, clientRead, readsOf } from "../clients/client-reads.ts";
+import type { Client } from "../access/client.ts";
+import { type ClientRead, clientRead, readsOf } from "../access/client-reads.ts";
+import { searchMembers, tenantOf } from "../access/search-members.ts";
 
 /** The path of a link: its mount and its name. */
 const LINK_PATH = /^(.+\/)links\/([^/]+)$/;

@@ -4,8 +4,8 @@ import { hasExpired, type StoredToken, type TokenEntry, WRAPPING_POLICY } from "
 import type { Origin } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 import { toHex } from "@strongroom/runtime";
-import { type Client, isCreatorOf, isOwnerOf, isTokenOf } from "../clients/client.ts";
-import type { Review } from "../policies/review.ts";
+import { type Client, isCreatorOf, isOwnerOf, isTokenOf } from "../access/client.ts";
+import type { Review } from "../access/review.ts";
 
 export interface HeldToken {
   /** Undefined for a record of batch tokens. */

@@ -1,15 +1,15 @@
 /** The invitations that a client has made. The cutoff of its offboarding ends them. */
 import { inNamespace, isBehindSeal, type Namespace, ownerId } from "@strongroom/core/common";
-import { type Client, isCreatorOf } from "../clients/client.ts";
-import { authMountsOf } from "../clients/login-names.ts";
+import { type Client, isCreatorOf } from "../access/client.ts";
+import { authMountsOf } from "../access/login-names.ts";
+import type { Review } from "../access/review.ts";
 import {
   findInvitation,
   INVITATION_PATH,
   invitedNames,
   passwordLoginOf,
   stateOfInvitation,
-} from "../people/invitation-row.ts";
-import type { Review } from "../policies/review.ts";
+} from "../identity/invitation-row.ts";
 import type { Offboarding } from "./offboarding.ts";
 
 /** Lists those that have not expired, and returns the paths of those that are still open. */

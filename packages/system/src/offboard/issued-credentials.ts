@@ -6,8 +6,8 @@ import { inNamespace, isBehindSeal, type Namespace } from "@strongroom/core/comm
 import type { Mount } from "@strongroom/core/mounts";
 import { creatorsWith, ownerOfCredential } from "@strongroom/core/token";
 import type { IssuedCredential } from "@strongroom/logical";
-import { type Client, isCreatorOf } from "../clients/client.ts";
-import type { Review } from "../policies/review.ts";
+import { type Client, isCreatorOf } from "../access/client.ts";
+import type { Review } from "../access/review.ts";
 import { inCommands } from "./end-access.ts";
 import type { HeldLease } from "./held-leases.ts";
 import { type Holdings, holdingsOf } from "./holdings.ts";

@@ -3,9 +3,9 @@
 import type { Namespace } from "@strongroom/core/common";
 import type { Standing } from "@strongroom/core/standing";
 import type { Exposure, PastRead } from "@strongroom/logical";
-import type { ClientRead } from "../clients/client-reads.ts";
-import type { Review } from "../policies/review.ts";
-import { nameOfPath } from "../policies/secret-names.ts";
+import type { ClientRead } from "../access/client-reads.ts";
+import type { Review } from "../access/review.ts";
+import { nameOfPath } from "../access/secret-names.ts";
 import type { Holdings } from "./holdings.ts";
 import { atPlace, type Place } from "./places.ts";
 import { type ReadAt, readPlaces } from "./read-places.ts";

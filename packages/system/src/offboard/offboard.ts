@@ -4,7 +4,7 @@ import { EVERY_REQUEST, parseSearchQuery } from "@strongroom/audit";
 import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
 import { dismissTimedChanges } from "@strongroom/core/expiring";
 import { invalidField, refused } from "@strongroom/logical";
-import { namedSecret } from "../policies/secret-names.ts";
+import { namedSecret } from "../access/secret-names.ts";
 import type { CredentialWish } from "./issued-credentials.ts";
 import { markPath } from "./mark.ts";
 import { Offboarding } from "./offboarding.ts";

@@ -6,7 +6,7 @@ import { innerRequest, PermissionDeniedError } from "@strongroom/core/request";
 import type { Commands } from "@strongroom/core/token";
 import type { FieldSchemas } from "@strongroom/logical";
 import { StrongroomError, utf8 } from "@strongroom/runtime";
-import { type Review, type ReviewServices, reviewOf } from "../policies/review.ts";
+import { type Review, type ReviewServices, reviewOf } from "../access/review.ts";
 import { Report } from "./report.ts";
 
 type Services = ReviewServices & Pick<CoreServices, "clusterVersion" | "handle" | "streams">;

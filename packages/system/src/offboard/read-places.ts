@@ -2,9 +2,9 @@
 import { isOpen, type Namespace } from "@strongroom/core/common";
 import { MOVE_MARGIN_MS, SecretHistory } from "@strongroom/core/history";
 import type { FlowEnd, PastRead } from "@strongroom/logical";
-import { Flows, type Reached } from "../flows.ts";
-import { followersOf } from "../followers.ts";
-import type { Review } from "../policies/review.ts";
+import { Flows, type Reached } from "../access/flows.ts";
+import { followersOf } from "../access/followers.ts";
+import type { Review } from "../access/review.ts";
 import { type Place, placesOf } from "./places.ts";
 
 /** `path` is the recorded one, from the request's namespace on. */

@@ -2,10 +2,10 @@
 import { inNamespace, isBehindSeal, isOpen, isWithin, type Namespace } from "@strongroom/core/common";
 import { allPolicies, EMPTY_IDENTITY } from "@strongroom/core/identity";
 import { type CompiledAcl, commonPath, compileAcl, parsePattern, ROOT_POLICY } from "@strongroom/policy";
-import { authMountsOf } from "../clients/login-names.ts";
-import { accessTo } from "../policies/holder-access.ts";
-import type { Review } from "../policies/review.ts";
-import { ReviewPolicies } from "../policies/review-policies.ts";
+import { accessTo } from "../access/holder-access.ts";
+import { authMountsOf } from "../access/login-names.ts";
+import type { Review } from "../access/review.ts";
+import { ReviewPolicies } from "../access/review-policies.ts";
 import type { Findings } from "./findings.ts";
 import type { Target } from "./target.ts";
 

@@ -2,8 +2,8 @@
 import { inNamespace, inNamespaceAsync, isBehindSeal, ROOT_NAMESPACE } from "@strongroom/core/common";
 import { joinOrigins } from "@strongroom/core/token";
 import { formatTimestamp } from "@strongroom/logical";
-import { type Client, isCreatorOf } from "../clients/client.ts";
-import { isEntityId, resolveClient } from "../clients/resolve-client.ts";
+import { type Client, isCreatorOf } from "../access/client.ts";
+import { isEntityId, resolveClient } from "../access/resolve-client.ts";
 import { foldersWithoutApprover } from "../shares/share-conditions.ts";
 import { type Holdings, holdingsOf } from "./holdings.ts";
 import { reportInvitations } from "./invitations.ts";

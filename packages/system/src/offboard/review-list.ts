@@ -7,10 +7,10 @@ import { inNamespace, isOpen, type Namespace, ROOT_NAMESPACE } from "@strongroom
 import type { Alias } from "@strongroom/core/identity";
 import { refsOf } from "@strongroom/core/lease";
 import { formatTimestamp } from "@strongroom/logical";
+import { isCreatorOf } from "../access/client.ts";
+import { authMountsOf } from "../access/login-names.ts";
+import type { Review } from "../access/review.ts";
 import { eachNamespace, openBridges } from "../bridge/dependence.ts";
-import { isCreatorOf } from "../clients/client.ts";
-import { authMountsOf } from "../clients/login-names.ts";
-import type { Review } from "../policies/review.ts";
 import type { Findings } from "./findings.ts";
 import { reportShares } from "./given-shares.ts";
 import type { Offboarding } from "./offboarding.ts";

@@ -2,8 +2,8 @@
 import { isOpen } from "@strongroom/core/common";
 import { targetOf } from "@strongroom/core/endpoint";
 import { type Backend, effectOf, LogicalError, type Operation } from "@strongroom/logical";
-import type { ClientRead } from "../clients/client-reads.ts";
-import type { Review } from "../policies/review.ts";
+import type { ClientRead } from "../access/client-reads.ts";
+import type { Review } from "../access/review.ts";
 import type { Offboarding } from "./offboarding.ts";
 import { pathsToday } from "./set-up-access.ts";
 

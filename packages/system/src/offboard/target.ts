@@ -5,10 +5,10 @@ import type { Entity } from "@strongroom/core/identity";
 import type { Mount } from "@strongroom/core/mounts";
 import { clientSubjects, entitySubjects, pathSubject, roleSubject } from "@strongroom/core/token";
 import { invalid } from "@strongroom/logical";
-import type { Client } from "../clients/client.ts";
-import { authMountsOf, displayPrefixOf, ownFormerPaths, personOf } from "../clients/login-names.ts";
-import { resolveClient } from "../clients/resolve-client.ts";
-import type { Review } from "../policies/review.ts";
+import type { Client } from "../access/client.ts";
+import { authMountsOf, displayPrefixOf, ownFormerPaths, personOf } from "../access/login-names.ts";
+import { resolveClient } from "../access/resolve-client.ts";
+import type { Review } from "../access/review.ts";
 
 const TOKEN_ROLES = "auth/token/roles/";
 

@@ -5,9 +5,9 @@
 import { findMove, finishedMoves, isBehindSeal, ownerId } from "@strongroom/core/common";
 import { hasExpired, type TokenEntry } from "@strongroom/core/token";
 import { formatTimestamp, type Origin } from "@strongroom/logical";
-import type { Client } from "../clients/client.ts";
-import { authMountsOf, displayPrefixOf } from "../clients/login-names.ts";
-import type { Review } from "../policies/review.ts";
+import type { Client } from "../access/client.ts";
+import { authMountsOf, displayPrefixOf } from "../access/login-names.ts";
+import type { Review } from "../access/review.ts";
 import { batchTokensIn, type Holdings, ownerTest } from "./holdings.ts";
 import { allCredentials } from "./issued-credentials.ts";
 import type { Offboarding } from "./offboarding.ts";

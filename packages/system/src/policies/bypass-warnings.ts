@@ -3,8 +3,8 @@ import { namespaceOf } from "@strongroom/core/common";
 import { isAuthMount } from "@strongroom/core/mounts";
 import type { Operation } from "@strongroom/logical";
 import { type CompiledAcl, compileAcl, NO_IDENTITY, type Policy } from "@strongroom/policy";
-import { locatePath } from "./policy-body.ts";
-import { type EffectSearch, sharedRequests } from "./shared-effects.ts";
+import { locatePath } from "../access/policy-body.ts";
+import { type EffectSearch, sharedRequests } from "../access/shared-effects.ts";
 
 const MAX_WARNINGS = 10;
 const MAX_REQUESTS = 2000;

@@ -10,9 +10,9 @@ import {
 import type { TokenEntry } from "@strongroom/core/token";
 import type { DataResponse } from "@strongroom/logical";
 import { trimAround } from "@strongroom/runtime";
-import { TOKEN_TEXT } from "../token/named-token.ts";
-import { withOpenOperations } from "./open-paths.ts";
-import { PATHS_FIELDS, pathsOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
+import { withOpenOperations } from "../access/open-paths.ts";
+import { PATHS_FIELDS, pathsOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "../access/policy-body.ts";
+import { TOKEN_TEXT } from "../common/named-token.ts";
 
 type Services = Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies" | "tokens">;
 

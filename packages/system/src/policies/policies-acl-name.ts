@@ -9,14 +9,14 @@ import {
 } from "@strongroom/core/endpoint";
 import { type FieldSchemas, type LogicalResponse, listResponse, refused, withWarnings } from "@strongroom/logical";
 import { requirePolicyName } from "@strongroom/policy";
+import { policyTextOf } from "../access/policy-body.ts";
+import type { ReviewServices } from "../access/review.ts";
 import { policiesBelow } from "./policies-acl.ts";
-import { policyTextOf } from "./policy-body.ts";
 import { policyChange } from "./policy-change.ts";
 import { type HistoryServices, VersionedPolicy } from "./policy-history.ts";
 import { READ_FIELDS, readPolicy } from "./policy-read.ts";
 import { SETTING_FIELDS } from "./policy-settings.ts";
 import { putPolicy } from "./policy-write.ts";
-import type { ReviewServices } from "./review.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces"> & HistoryServices & ReviewServices;
 

@@ -3,7 +3,7 @@
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { LogicalResponse } from "@strongroom/logical";
 import { requirePolicyName } from "@strongroom/policy";
-import { nameListPath } from "../name-list.ts";
+import { nameListPath } from "../common/name-list.ts";
 
 export function policiesAclPath({ policies }: Pick<CoreServices, "policies">): SystemPath {
   return nameListPath({

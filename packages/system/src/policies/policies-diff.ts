@@ -14,15 +14,15 @@ import {
   renderLiterally,
   requirePolicyName,
 } from "@strongroom/policy";
-import { Candidates } from "./candidates.ts";
-import { CLIENT_FIELD, HolderList } from "./holder-list.ts";
-import type { Holder } from "./holders.ts";
-import { locatePath, policyTextOf } from "./policy-body.ts";
-import { pacerOfAcl, queuedReview, type ReviewServices } from "./review.ts";
-import { aclKeyOf, ReviewPolicies } from "./review-policies.ts";
+import { Candidates } from "../access/candidates.ts";
+import { CLIENT_FIELD, HolderList } from "../access/holder-list.ts";
+import type { Holder } from "../access/holders.ts";
+import { locatePath, policyTextOf } from "../access/policy-body.ts";
+import { pacerOfAcl, queuedReview, type ReviewServices } from "../access/review.ts";
+import { aclKeyOf, ReviewPolicies } from "../access/review-policies.ts";
+import { usedChanges } from "../access/standing-holders.ts";
+import type { ReviewParts } from "../access/twin-gates.ts";
 import { ruleWarnings } from "./rule-warnings.ts";
-import { usedChanges } from "./standing-holders.ts";
-import type { ReviewParts } from "./twin-gates.ts";
 
 type Templates = Pick<Holder, "templates" | "isShared">;
 

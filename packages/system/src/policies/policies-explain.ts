@@ -11,8 +11,7 @@ import {
 import { type JsonValue, LogicalError, lowerCase } from "@strongroom/logical";
 import { type AclQuery, type CompiledAcl, type Explanation, explain, explainOpen } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
-import { TOKEN_TEXT } from "../token/named-token.ts";
-import { withOpenOperations } from "./open-paths.ts";
+import { withOpenOperations } from "../access/open-paths.ts";
 import {
   ASKED_OPERATIONS,
   operationOf,
@@ -21,8 +20,9 @@ import {
   sentAs,
   tokenOfAccessor,
   tokenOfId,
-} from "./policy-body.ts";
-import { namedSecret, nameOfPath, storePathOf } from "./secret-names.ts";
+} from "../access/policy-body.ts";
+import { namedSecret, nameOfPath, storePathOf } from "../access/secret-names.ts";
+import { TOKEN_TEXT } from "../common/named-token.ts";
 
 export function policiesExplainPath(
   services: Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies" | "tokens">,

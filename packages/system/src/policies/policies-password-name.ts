@@ -3,7 +3,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { unsupported } from "@strongroom/logical";
 import { requirePlainPolicyName } from "@strongroom/policy";
-import { policyTextOf } from "./policy-body.ts";
+import { policyTextOf } from "../access/policy-body.ts";
 
 const PLATFORM = "platform";
 

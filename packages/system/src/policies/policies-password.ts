@@ -1,7 +1,7 @@
 /** `sys/policies/password`: the names of all password policies. */
 
 import type { CoreServices, SystemPath } from "@strongroom/core/endpoint";
-import { nameListPath } from "../name-list.ts";
+import { nameListPath } from "../common/name-list.ts";
 
 export function policiesPasswordPath({ passwordPolicies }: Pick<CoreServices, "passwordPolicies">): SystemPath {
   return nameListPath({

@@ -12,18 +12,25 @@ import {
 import type { Standing } from "@strongroom/core/standing";
 import type { LogicalResponse } from "@strongroom/logical";
 import { commonPath, parsePattern } from "@strongroom/policy";
-import { type Asked, askedOf, FURTHER_QUESTIONS_MAX, furtherQuestions, type Home, homesOf } from "./asked-path.ts";
-import { Candidates } from "./candidates.ts";
-import { addFollowerReaders, followerPaths } from "./follower-readers.ts";
-import { HolderAccess, sourceOf } from "./holder-access.ts";
-import { CLIENT_FIELD, HolderList } from "./holder-list.ts";
-import { PathQuestion } from "./path-question.ts";
-import { PatternQuestion } from "./pattern-question.ts";
-import { ASKED_OPERATIONS, locatePath, sentAs } from "./policy-body.ts";
-import { queuedReview, type ReviewServices } from "./review.ts";
-import { namedSecret } from "./secret-names.ts";
-import { hasWildcards, reachedParts } from "./standing-holders.ts";
-import { type ReviewParts, TwinGates } from "./twin-gates.ts";
+import {
+  type Asked,
+  askedOf,
+  FURTHER_QUESTIONS_MAX,
+  furtherQuestions,
+  type Home,
+  homesOf,
+} from "../access/asked-path.ts";
+import { Candidates } from "../access/candidates.ts";
+import { addFollowerReaders, followerPaths } from "../access/follower-readers.ts";
+import { HolderAccess, sourceOf } from "../access/holder-access.ts";
+import { CLIENT_FIELD, HolderList } from "../access/holder-list.ts";
+import { PathQuestion } from "../access/path-question.ts";
+import { PatternQuestion } from "../access/pattern-question.ts";
+import { ASKED_OPERATIONS, locatePath, sentAs } from "../access/policy-body.ts";
+import { queuedReview, type ReviewServices } from "../access/review.ts";
+import { namedSecret } from "../access/secret-names.ts";
+import { hasWildcards, reachedParts } from "../access/standing-holders.ts";
+import { type ReviewParts, TwinGates } from "../access/twin-gates.ts";
 
 export function policiesWhoCanPath(services: ReviewServices, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({

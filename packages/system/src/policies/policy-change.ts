@@ -3,10 +3,10 @@ import type { SystemBackend, SystemContext, SystemPath } from "@strongroom/core/
 import type { JsonMembers } from "@strongroom/core/request";
 import { canonicalPolicyName, LogicalError } from "@strongroom/logical";
 import { type Policy, PolicyParseError, parsePolicy } from "@strongroom/policy";
-import { HolderList } from "./holder-list.ts";
+import { HolderList } from "../access/holder-list.ts";
+import { policyTextOf } from "../access/policy-body.ts";
+import { queuedReview, type ReviewServices } from "../access/review.ts";
 import { addChangedHolders } from "./policies-diff.ts";
-import { policyTextOf } from "./policy-body.ts";
-import { queuedReview, type ReviewServices } from "./review.ts";
 
 type Write = Parameters<NonNullable<SystemPath["explain"]>>[1];
 

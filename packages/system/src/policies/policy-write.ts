@@ -4,11 +4,11 @@ import type { CoreServices, SystemBackend, SystemContext } from "@strongroom/cor
 import { ANY_POLICY_NAME, APPROVALS, CHANGE_FEED, LIST_FILTERS } from "@strongroom/core/node";
 import { type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
 import { isPlainPolicyName, LIST_FILTER_KEY } from "@strongroom/policy";
+import { openRuleWarnings } from "../access/open-paths.ts";
+import { locatePath } from "../access/policy-body.ts";
 import { noteFormerShare } from "../shares/former-share.ts";
 import { bypassWarnings } from "./bypass-warnings.ts";
-import { openRuleWarnings } from "./open-paths.ts";
 import { parameterWarnings } from "./parameter-warnings.ts";
-import { locatePath } from "./policy-body.ts";
 import { type HistoryServices, VersionedPolicy } from "./policy-history.ts";
 import { type PolicyWrite, recordWrite } from "./policy-settings.ts";
 import { ruleWarnings } from "./rule-warnings.ts";

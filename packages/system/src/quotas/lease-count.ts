@@ -6,7 +6,7 @@ import { createLeaseCount, deleteLeaseCount, leaseCount, type QuotaScope } from 
 import { refused } from "@strongroom/logical";
 import { ownMember, toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
-import { nameListPath } from "../name-list.ts";
+import { nameListPath } from "../common/name-list.ts";
 import { SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
 
 export function leaseQuotasPath({ leaseQuotas }: Pick<CoreServices, "leaseQuotas">): SystemPath {

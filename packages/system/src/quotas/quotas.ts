@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import type { RateLimit } from "@strongroom/core/quotas";
 import { type JsonNode, type LogicalResponse, readBack, refused, unsupported } from "@strongroom/logical";
 import { ownMember } from "@strongroom/runtime";
-import { nameListPath } from "../name-list.ts";
+import { nameListPath } from "../common/name-list.ts";
 import { SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
 
 const BY_ADDRESS = "A limit counts the requests of each client address.";

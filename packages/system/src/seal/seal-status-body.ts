@@ -4,7 +4,7 @@ import type { CoreServices } from "@strongroom/core/endpoint";
 import type { SealGate, SealStatus } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import type { CeremonyView } from "@strongroom/seal";
-import { API_VERSION } from "../api-version.ts";
+import { API_VERSION } from "../common/api-version.ts";
 
 export async function sealStatusBody(
   status: SealStatus,

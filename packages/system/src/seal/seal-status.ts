@@ -5,7 +5,7 @@ import { readLocally } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { StaticKeyStatus } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
-import { HOLD_CONDITIONS } from "../raft/restore-hold-conditions.ts";
+import { HOLD_CONDITIONS } from "../common/restore-hold-conditions.ts";
 import { runningUnseal, sealStatusBody } from "./seal-status-body.ts";
 
 export function sealStatusPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {

@@ -5,10 +5,10 @@ import { factorsOf, SHARES, type Share, sectionsOf } from "@strongroom/core/shar
 import { LogicalError, refused } from "@strongroom/logical";
 import { compileAcl, type Factor, gainsWithin, type Policy, ROOT_POLICY } from "@strongroom/policy";
 import { type Invalidation, KEY_KIND } from "@strongroom/storage";
-import { authMountsOf } from "../clients/login-names.ts";
-import { type Holder, visitHolders } from "../policies/holders.ts";
-import { pacerOfAcl, type Review, reviewOf } from "../policies/review.ts";
-import { aclKeyOf } from "../policies/review-policies.ts";
+import { type Holder, visitHolders } from "../access/holders.ts";
+import { authMountsOf } from "../access/login-names.ts";
+import { pacerOfAcl, type Review, reviewOf } from "../access/review.ts";
+import { aclKeyOf } from "../access/review-policies.ts";
 import { FORMER_PREFIX, type FormerShare, formerShareOf, notedShares, noteFormerShare } from "./former-share.ts";
 import { convert, STILL_NAMED, sharesFor } from "./former-shares.ts";
 import type { ShareServices } from "./share-holders.ts";

@@ -4,9 +4,9 @@ import { defineSystemPath, type SystemContext, type SystemPath } from "@strongro
 import { type Share, whyUnshareable } from "@strongroom/core/shares";
 import { canonicalPolicyName, refused } from "@strongroom/logical";
 import type { ShareHolder } from "@strongroom/policy";
+import type { Review } from "../access/review.ts";
 import { HeldRequests } from "../approvals/held-requests.ts";
 import { VersionedPolicy } from "../policies/policy-history.ts";
-import type { Review } from "../policies/review.ts";
 import {
   FORMER_PREFIX,
   type FormerShare,

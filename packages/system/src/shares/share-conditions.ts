@@ -6,7 +6,7 @@ import type { Entity } from "@strongroom/core/identity";
 import { factorsOf } from "@strongroom/core/shares";
 import type { Factor } from "@strongroom/policy";
 import { type ConditionKind, defineCondition } from "@strongroom/runtime";
-import { authMountsOf } from "../clients/login-names.ts";
+import { authMountsOf } from "../access/login-names.ts";
 import { notedShares } from "./former-share.ts";
 import type { Scope, ShareServices } from "./share-holders.ts";
 import { foldersBelow } from "./share-list.ts";

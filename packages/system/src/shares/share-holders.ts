@@ -6,8 +6,8 @@ import { idsOf } from "@strongroom/core/identity";
 import { pathOfFolder, type SharedFolder } from "@strongroom/core/shares";
 import { canonicalPolicyName, refused } from "@strongroom/logical";
 import { ROOT_POLICY, type ShareHolder } from "@strongroom/policy";
-import { authMountsOf, displayPrefixOf, personOf } from "../clients/login-names.ts";
-import type { Review, ReviewServices } from "../policies/review.ts";
+import { authMountsOf, displayPrefixOf, personOf } from "../access/login-names.ts";
+import type { Review, ReviewServices } from "../access/review.ts";
 
 export type ShareServices = ReviewServices & Pick<CoreServices, "clusterVersion">;
 

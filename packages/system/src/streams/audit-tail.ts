@@ -15,8 +15,8 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { requireRequest, type StreamBudget } from "@strongroom/core/streams";
 import { invalid, RawJson } from "@strongroom/logical";
 import { asError, Slots, utf8 } from "@strongroom/runtime";
-import { visibleNamespaces } from "../audit/visible-namespaces.ts";
-import { namedSecret, otherPathsOf } from "../policies/secret-names.ts";
+import { namedSecret, otherPathsOf } from "../access/secret-names.ts";
+import { visibleNamespaces } from "../access/visible-namespaces.ts";
 
 const LAST_MAX = 1000;
 /** A tail polls the audit directory and reads it in large batches. */

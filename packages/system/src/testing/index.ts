@@ -3,7 +3,7 @@
 export type { BarrierViews } from "@strongroom/core/common";
 export { hasNarrowEpochs, NARROW_EPOCHS, StateCache } from "@strongroom/core/common";
 export { PolicyStore } from "@strongroom/core/policies";
-export { withoutMount } from "../mounts/mount-change.ts";
+export { withoutMount } from "../common/mount-change.ts";
 export { setClusterVersion } from "./cluster-version.ts";
 export { echoEngine } from "./echo-engine.ts";
 export { type CopyOptions, fillCopies } from "./fill-copies.ts";

@@ -17,9 +17,9 @@ import {
   refused,
 } from "@strongroom/logical";
 import { present, utf8 } from "@strongroom/runtime";
-import type { ReviewServices } from "../policies/review.ts";
+import type { ReviewServices } from "../access/review.ts";
+import { namespaceOfNamed, TOKEN_TEXT } from "../common/named-token.ts";
 import { prepareName, tokenOfName } from "./named-accessor.ts";
-import { namespaceOfNamed, TOKEN_TEXT } from "./named-token.ts";
 
 type Services = Pick<CoreServices, "identities" | "namespaces">;
 

@@ -6,8 +6,8 @@ import { tokenIdOf } from "@strongroom/audit";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { PermissionDeniedError } from "@strongroom/core/request";
 import { invalid } from "@strongroom/logical";
-import { resolveClient } from "../clients/resolve-client.ts";
-import { type ReviewServices, reviewOf } from "../policies/review.ts";
+import { resolveClient } from "../access/resolve-client.ts";
+import { type ReviewServices, reviewOf } from "../access/review.ts";
 
 const LIST_ACCESSORS = { path: "auth/token/accessors/", operation: "list", sudo: true } as const;
 const ACCESSOR = /^[0-9A-Za-z]{24}(?:\.[0-9A-Za-z]{5,6})?$/;

@@ -28,7 +28,7 @@ import {
   type TokenGrant,
 } from "@strongroom/logical";
 import { present, utf8 } from "@strongroom/runtime";
-import { namespaceOfNamed, TOKEN_TEXT } from "./named-token.ts";
+import { namespaceOfNamed, TOKEN_TEXT } from "../common/named-token.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "roles" | "tokens">;
 

@@ -8,10 +8,10 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { type Closing, isBatchId } from "@strongroom/core/token";
 import { invalid, type LogicalError, type LogicalResponse, NEEDS_PREPARE } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
+import type { ReviewServices } from "../access/review.ts";
+import { namespaceOfNamed, TOKEN_TEXT } from "../common/named-token.ts";
 import { sealedLeaseWarnings } from "../leases/lease-warnings.ts";
-import type { ReviewServices } from "../policies/review.ts";
 import { prepareName, tokenOfName } from "./named-accessor.ts";
-import { namespaceOfNamed, TOKEN_TEXT } from "./named-token.ts";
 
 type Services = Pick<CoreServices, "leases" | "namespaces" | "tokens">;
 

@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { NEW_ROLE, type TokenRole } from "@strongroom/core/token";
 import { type FieldSchemas, type Fields, invalid, type JsonValue, unsupported } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
-import { nameListPath } from "../name-list.ts";
+import { nameListPath } from "../common/name-list.ts";
 import { durationField } from "./duration-field.ts";
 
 const FIELDS = {

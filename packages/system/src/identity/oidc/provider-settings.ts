@@ -13,8 +13,8 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { type LogicalResponse, refused } from "@strongroom/logical";
 import { IMPORTED_ID } from "@strongroom/logical/bridge";
 import type { Transaction } from "@strongroom/storage";
-import { nameListPath } from "../../name-list.ts";
-import { chosenId } from "../../tools/chosen-id.ts";
+import { chosenId } from "../../common/chosen-id.ts";
+import { nameListPath } from "../../common/name-list.ts";
 import { requireIdentityVersion } from "../identity-fields.ts";
 import {
   DAY_SECONDS,

@@ -12,7 +12,7 @@ import {
   type SigningKey,
 } from "@strongroom/core/identity";
 import { type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
-import { nameListPath } from "../../name-list.ts";
+import { nameListPath } from "../../common/name-list.ts";
 import { requireIdentityVersion } from "../identity-fields.ts";
 import {
   DAY_SECONDS,
