@@ -110,12 +110,6 @@ export type { HeldLease, HeldLogin, Internal, InternalValue, LeaseGrant, TokenGr
 export { type Help, helpFor, openApiDocument, openApiPaths, type PathAccess } from "./help.ts";
 export { metadataOf } from "./identity-metadata.ts";
 export { IgnoredInput } from "./ignored-input.ts";
-export type { CredentialHooks, IssuedCredential } from "./issued-credential.ts";
-export type { JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from "./job.ts";
-export { expiringRows, jobAt, jobsAffectedBy } from "./job.ts";
-export { descriptionOf, noEffect, readBack, unsupported } from "./lacking-field.ts";
-export { type MissingOperations, missingOperation } from "./missing-operation.ts";
-export { isMountPath } from "./mount-path.ts";
 export {
   awaitsCutOver,
   beforeCutOver,
@@ -128,7 +122,13 @@ export {
   type VaultLease,
   type VaultLogin,
   type VaultSecretId,
-} from "./moved.ts";
+} from "./imported.ts";
+export type { CredentialHooks, IssuedCredential } from "./issued-credential.ts";
+export type { JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from "./job.ts";
+export { expiringRows, jobAt, jobsAffectedBy } from "./job.ts";
+export { descriptionOf, noEffect, readBack, unsupported } from "./lacking-field.ts";
+export { type MissingOperations, missingOperation } from "./missing-operation.ts";
+export { isMountPath } from "./mount-path.ts";
 export { lowerCase, type NamedMatch, withoutIgnored } from "./names.ts";
 export { objectFields } from "./object-fields.ts";
 export { OPERATIONS, type Operation } from "./operation.ts";

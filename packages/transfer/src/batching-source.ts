@@ -1,7 +1,7 @@
 /** Reads secrets in batches from a server that has them. A secret that a batch does not return whole is read by itself. */
 import { BATCH_READS, SecretReader } from "@strongroom/client/commands";
+import type { Body } from "./import/kind.ts";
 import { type KvMount, kvPath, type ReadSecret, type Secret, type Version } from "./items.ts";
-import type { Body } from "./move/kind.ts";
 import type { PacedApi } from "./paced-api.ts";
 import { ServerSource, secretWithoutVersions } from "./server-source.ts";
 

@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { canonicalJson } from "@strongroom/runtime";
 import type { Failures } from "./failures.ts";
-import type { Body } from "./move/kind.ts";
+import type { Body } from "./import/kind.ts";
 
 export interface KvMount {
   /** The path of the mount, with a slash at the end. */

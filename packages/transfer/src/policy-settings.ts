@@ -1,6 +1,6 @@
 /** The settings of a policy beside its text, which OpenBao and Strongroom have. */
 import { formatTimestamp } from "@strongroom/logical";
-import type { Body } from "./move/kind.ts";
+import type { Body } from "./import/kind.ts";
 import type { PacedApi } from "./paced-api.ts";
 
 /** Returns those that a read of the policy shows as set, as Strongroom spells them. */

@@ -1,8 +1,8 @@
 /** Predicts what a Strongroom server will refuse, from what a plan knows: names and settings, but no values. */
 import { checkPath, LogicalError } from "@strongroom/logical";
 import { PolicyParseError, parsePolicy, requirePolicyName } from "@strongroom/policy";
-import type { Body, Item } from "./move/kind.ts";
-import { POLICY } from "./move/system-kinds.ts";
+import type { Body, Item } from "./import/kind.ts";
+import { POLICY } from "./import/system-kinds.ts";
 
 /** Returns the reason for which the write of an object with these fields will be refused, or undefined. */
 export async function predictedWriteRefusal(

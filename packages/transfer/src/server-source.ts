@@ -2,6 +2,9 @@
 
 import { type ApiRequest, type ApiResponse, scan } from "@strongroom/client/commands";
 import type { Failures } from "./failures.ts";
+import { type Body, pick } from "./import/kind.ts";
+import { KV_SETTINGS } from "./import/mount-kinds.ts";
+import { otherSettings } from "./import/settings.ts";
 import {
   type KvMount,
   kvPath,
@@ -11,9 +14,6 @@ import {
   type Version,
   type VersionedSecret,
 } from "./items.ts";
-import { type Body, pick } from "./move/kind.ts";
-import { KV_SETTINGS } from "./move/mount-kinds.ts";
-import { otherSettings } from "./move/settings.ts";
 import type { PacedApi } from "./paced-api.ts";
 
 const SETTINGS = ["created_time", "updated_time", "custom_metadata", ...KV_SETTINGS];

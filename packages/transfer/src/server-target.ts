@@ -1,6 +1,7 @@
 import { canonicalJson } from "@strongroom/runtime";
 import { BatchWriter } from "./batch-writer.ts";
 import { BatchingSource } from "./batching-source.ts";
+import { type Body, put } from "./import/kind.ts";
 import {
   deletedVersionsOf,
   type KvMount,
@@ -11,7 +12,6 @@ import {
   type Version,
   type VersionedSecret,
 } from "./items.ts";
-import { type Body, put } from "./move/kind.ts";
 import type { PacedApi } from "./paced-api.ts";
 import type { ServerSource } from "./server-source.ts";
 

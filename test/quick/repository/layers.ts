@@ -132,7 +132,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "audit",
     "standing",
     "wrapping",
-    "move",
+    "import",
     "streams",
     "expiring",
     "backup",

@@ -5,7 +5,7 @@ import { type Mutant, mutantsOf } from "./mutant.ts";
 const PROXY = "apps/agent/src/proxy";
 const MOVE = "packages/transfer/src/move";
 const IDENTITY = "packages/system/src/identity/import-identity";
-const MOVED_IDENTITY = "packages/system/src/identity/moved-identity.test.ts";
+const MOVED_IDENTITY = "packages/system/src/identity/imported-identity.test.ts";
 const HOLD = "packages/system/src/raft/hold-names";
 
 const proxy = (unit: string, tested = unit) => ({ file: `${PROXY}/${unit}.ts`, test: `${PROXY}/${tested}.test.ts` });

@@ -19,7 +19,7 @@ import { Networks } from "@strongroom/runtime";
 import { Lockout } from "../common/lockout.ts";
 import { loginPath } from "../common/login-path.ts";
 import { boundCidrs, grantOf } from "../common/token-settings.ts";
-import { endSecretId, locateSecretId } from "./moved-secret-ids.ts";
+import { endSecretId, locateSecretId } from "./imported-secret-ids.ts";
 import { askAboutSecretId, oldSecretId } from "./old-secret-id.ts";
 import { findRole, type RoleRow } from "./role-row.ts";
 import { hashSecretId, isExpired, readSecretId, rewriteSecretId, type SecretIdRow } from "./secret-id-row.ts";

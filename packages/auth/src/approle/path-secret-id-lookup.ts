@@ -14,7 +14,7 @@ import {
 } from "@strongroom/logical";
 import { bridgeTo } from "@strongroom/logical/bridge";
 import { credentialField } from "../common/login-path.ts";
-import { endSecretId, locateSecretId } from "./moved-secret-ids.ts";
+import { endSecretId, locateSecretId } from "./imported-secret-ids.ts";
 import { ROLE_NAME, requireRole, roleName } from "./role-fields.ts";
 import type { RoleRow } from "./role-row.ts";
 import { findByAccessor, hashSecretId, isAccessor, isExpired, type SecretIdRow } from "./secret-id-row.ts";

@@ -17,7 +17,7 @@ import {
 } from "@strongroom/logical";
 import { Networks, orUndefined, randomUuid, utf8 } from "@strongroom/runtime";
 import { networks } from "../common/token-settings.ts";
-import { locateSecretId } from "./moved-secret-ids.ts";
+import { locateSecretId } from "./imported-secret-ids.ts";
 import { ROLE_NAME, requireRole, roleName } from "./role-fields.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import { listAccessors, type SecretIdRow, writeSecretId } from "./secret-id-row.ts";

@@ -4,7 +4,7 @@ export { randomBase62, randomUuid } from "./base62.ts";
 export { hasNarrowEpochs, MOUNTS_EPOCH, NARROW_EPOCHS } from "./epochs.ts";
 export { firstRows } from "./first-rows.ts";
 export { GapRows, type StoredGap } from "./gap-rows.ts";
-export { findMove, finishedMoves, MOVES, type Move, moveHere, stateOfMove, writeMove } from "./move-row.ts";
+export { findMove, finishedMoves, MOVES, type Move, moveHere, stateOfMove, writeMove } from "./import-row.ts";
 export {
   enclosingOwner,
   enterNamespace,

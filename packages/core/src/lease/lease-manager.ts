@@ -8,7 +8,7 @@ import { assert, type Entropy, fromUtf8, present, toHex } from "@strongroom/runt
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { randomBase62 } from "../common/base62.ts";
-import { stateOfMove } from "../common/move-row.ts";
+import { stateOfMove } from "../common/import-row.ts";
 import { namespaceOf, ownerId } from "../common/namespace.ts";
 import { rangePages } from "../common/pages.ts";
 import type { Bounds } from "../identity/bounds.ts";

@@ -4,7 +4,7 @@ import { UNPACED } from "@strongroom/storage";
 import { type MemoryCluster, openCluster } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { GapRows } from "../common/gap-rows.ts";
-import { writeMove } from "../common/move-row.ts";
+import { writeMove } from "../common/import-row.ts";
 import { ROOT_NAMESPACE } from "../common/namespace.ts";
 import { timedChanges } from "../identity/timed-changes.ts";
 import { requestCommands } from "./request-commands.ts";

@@ -14,7 +14,7 @@ import { type Approval, permissionIn } from "../policies/permission.ts";
 import { PermissionDeniedError } from "../request/errors.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import { Authorization } from "./authorize.ts";
-import { requireMove } from "./move-route.ts";
+import { requireMove } from "./import-route.ts";
 import { type Attempt, takesBody } from "./request-state.ts";
 import type { SnapshotUse } from "./snapshot-request.ts";
 

@@ -8,7 +8,7 @@ import {
   resolveOperation,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { moveHere, stateOfMove } from "../common/move-row.ts";
+import { moveHere, stateOfMove } from "../common/import-row.ts";
 import { SystemContext } from "../endpoint/system-context.ts";
 import type { EngineTarget, SystemTarget } from "../endpoint/target.ts";
 import { renderFor } from "../identity/identities.ts";

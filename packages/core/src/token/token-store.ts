@@ -15,7 +15,7 @@ import {
   type Transaction,
 } from "@strongroom/storage";
 import { noteEnd } from "../common/access-end.ts";
-import { stateOfMove } from "../common/move-row.ts";
+import { stateOfMove } from "../common/import-row.ts";
 import { namespaceOf, ownerId } from "../common/namespace.ts";
 import { RangeCache, type RangeRow } from "../common/range-cache.ts";
 import { StateCache } from "../common/state-cache.ts";

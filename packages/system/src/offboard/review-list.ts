@@ -10,7 +10,7 @@ import { formatTimestamp } from "@strongroom/logical";
 import { isCreatorOf } from "../access/client.ts";
 import { authMountsOf } from "../access/login-names.ts";
 import type { Review } from "../access/review.ts";
-import { eachNamespace, openBridges } from "../bridge/dependence.ts";
+import { eachNamespace, openBridges } from "../import/dependence.ts";
 import type { Findings } from "./findings.ts";
 import { reportShares } from "./given-shares.ts";
 import type { Offboarding } from "./offboarding.ts";

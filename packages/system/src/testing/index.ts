@@ -9,6 +9,7 @@ export { echoEngine } from "./echo-engine.ts";
 export { type CopyOptions, fillCopies } from "./fill-copies.ts";
 export type { FillOptions } from "./fill-leases.ts";
 export { fillLeases, fillLog } from "./fill-leases.ts";
+export { longForm, MoveClient, oldId } from "./import-client.ts";
 export { leaseEngine, OutsideWorld } from "./lease-engine.ts";
 export { LeaseParts } from "./lease-parts.ts";
 export { memoryBackups } from "./memory-backups.ts";
@@ -21,7 +22,6 @@ export {
   ROLES,
   type Role,
 } from "./memory-cluster.ts";
-export { longForm, MoveClient, oldId } from "./move-client.ts";
 export { firstAliasId, identityScene } from "./scenes/identities.ts";
 export { clientToken, streamScene } from "./scenes/streams.ts";
 export { addTenant, sweepTenants, tenantLease, tenantScene } from "./scenes/tenants.ts";

@@ -3,11 +3,11 @@ import { CATALOGUE } from "@strongroom/catalogue";
 import { LocalError } from "@strongroom/client/commands";
 import { BUILT_IN_POLICIES, DEFAULT_POLICY } from "@strongroom/policy";
 import { parseDuration } from "@strongroom/runtime";
-import { LIFETIMES, ownLockout } from "../move/inherited.ts";
-import { itemOf, mountPathOf } from "../move/inventory.ts";
-import { type Body, type Item, type Kind, pick, without } from "../move/kind.ts";
-import { backendOfMount, kindsIn } from "../move/mount-kinds.ts";
-import { AUTH_MOUNTS, IDENTITY_KINDS, MOUNTS, newMount, POLICY, SYSTEM_KINDS } from "../move/system-kinds.ts";
+import { LIFETIMES, ownLockout } from "../import/inherited.ts";
+import { itemOf, mountPathOf } from "../import/inventory.ts";
+import { type Body, type Item, type Kind, pick, without } from "../import/kind.ts";
+import { backendOfMount, kindsIn } from "../import/mount-kinds.ts";
+import { AUTH_MOUNTS, IDENTITY_KINDS, MOUNTS, newMount, POLICY, SYSTEM_KINDS } from "../import/system-kinds.ts";
 import { policySettings } from "../policy-settings.ts";
 import { POLICIES, type Selection } from "../selection.ts";
 

@@ -2,14 +2,14 @@
 import { backendOf, CATALOGUE } from "@strongroom/catalogue";
 import { BatchingSource } from "../batching-source.ts";
 import { Failures } from "../failures.ts";
+import { inventoryOf } from "../import/inventory.ts";
+import { type Body, type Kind, strings, without } from "../import/kind.ts";
+import { kindsIn } from "../import/mount-kinds.ts";
+import type { Exported } from "../import/plan.ts";
+import { otherSettings } from "../import/settings.ts";
+import { IDENTITY_KINDS, NAMESPACES, SYSTEM_KINDS, TOKEN_KINDS } from "../import/system-kinds.ts";
 import type { LeftOut } from "../items.ts";
 import { BUILT_IN, type MountInfo, mountTable } from "../mount-table.ts";
-import { inventoryOf } from "../move/inventory.ts";
-import { type Body, type Kind, strings, without } from "../move/kind.ts";
-import { kindsIn } from "../move/mount-kinds.ts";
-import type { Exported } from "../move/plan.ts";
-import { otherSettings } from "../move/settings.ts";
-import { IDENTITY_KINDS, NAMESPACES, SYSTEM_KINDS, TOKEN_KINDS } from "../move/system-kinds.ts";
 import type { PacedApi } from "../paced-api.ts";
 import { POLICIES, Selection } from "../selection.ts";
 

@@ -1,8 +1,8 @@
 /** `strongroom export FILE`. Nothing is decided here: the file keeps what the access check of a later import needs. */
 
 import { copySecrets, type Progress, planSecrets } from "../copy-secrets.ts";
-import type { Exported } from "../move/plan.ts";
-import { MOUNTS } from "../move/system-kinds.ts";
+import type { Exported } from "../import/plan.ts";
+import { MOUNTS } from "../import/system-kinds.ts";
 import { listed, outcomeReport, type PlanReport, planReport, type Report, type Table } from "../report.ts";
 import type { ExportFileTarget } from "./file.ts";
 import { toEntries } from "./lines.ts";

@@ -1,5 +1,5 @@
 /** The ACME accounts of PKI mounts with the certificates that they may revoke, and the unused keys for binding one. */
-import { type Body, put } from "../move/kind.ts";
+import { type Body, put } from "../import/kind.ts";
 import type { Row } from "../snapshot/folder.ts";
 import type { SnapshotMount } from "../snapshot/snapshot.ts";
 import { StoredJson } from "../snapshot/stored-json.ts";

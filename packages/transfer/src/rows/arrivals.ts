@@ -1,11 +1,11 @@
 /** Relates the mounts of the snapshot to those of the running source, and to their copies here. */
 
+import type { Copier } from "../import/copier.ts";
+import type { ImportRun } from "../import/import-run.ts";
+import { type Inventory, mountPathOf } from "../import/inventory.ts";
+import type { Item } from "../import/kind.ts";
+import { NAMESPACES } from "../import/system-kinds.ts";
 import { BUILT_IN } from "../mount-table.ts";
-import type { Copier } from "../move/copier.ts";
-import type { ImportRun } from "../move/import-run.ts";
-import { type Inventory, mountPathOf } from "../move/inventory.ts";
-import type { Item } from "../move/kind.ts";
-import { NAMESPACES } from "../move/system-kinds.ts";
 import type { Snapshot, SnapshotMount } from "../snapshot/snapshot.ts";
 
 /** Returns the source's mounts by their paths, as `SnapshotMount` has them. */

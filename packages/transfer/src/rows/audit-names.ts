@@ -2,8 +2,8 @@
  * Frees the names of the source's audit devices, which the copier then writes. Terraform and the shippers of logs know a
  * device by its name and its options, and no write changes an enabled one.
  */
-import { type Item, put } from "../move/kind.ts";
-import { differences } from "../move/settings.ts";
+import { type Item, put } from "../import/kind.ts";
+import { differences } from "../import/settings.ts";
 import { eachMount, type RowContext, type RowImporter } from "./row-importer.ts";
 
 const WHAT = "audit devices of this cluster";

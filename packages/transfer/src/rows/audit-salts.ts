@@ -1,5 +1,5 @@
 /** The salts of the source's audit devices. With them, `sys/audit-hash` finds a value in the source's records. */
-import { put } from "../move/kind.ts";
+import { put } from "../import/kind.ts";
 import { entriesOf } from "../snapshot/mounts.ts";
 import { eachMount, type RowImporter } from "./row-importer.ts";
 

@@ -1,6 +1,6 @@
 /** Says how long the source's batch tokens can last. They have no rows, and only its keyring opens them, so none moves. */
 import { formatDuration } from "@strongroom/logical";
-import type { Item } from "../move/kind.ts";
+import type { Item } from "../import/kind.ts";
 import type { SnapshotMount } from "../snapshot/snapshot.ts";
 import { mountItems } from "./arrivals.ts";
 import type { RowContext } from "./row-importer.ts";

@@ -1,5 +1,5 @@
 /** Rolesets, static accounts and roles with `persist_app`. They keep what the source has created for them in the cloud. */
-import { type Body, put } from "../move/kind.ts";
+import { type Body, put } from "../import/kind.ts";
 import type { StoredJson } from "../snapshot/stored-json.ts";
 import { joining, NOT_IN_SNAPSHOT } from "./joins.ts";
 import type { Joiner, RowImporter } from "./row-importer.ts";

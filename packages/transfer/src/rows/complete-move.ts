@@ -1,11 +1,11 @@
 /** What a complete move adds to an import: it runs the importers between the stages, and keeps the count of each mount. */
 import { nodeClock } from "@strongroom/runtime/node";
 import type { Outcome, Plan } from "../copy-secrets.ts";
-import { AccessCheck } from "../move/access-check.ts";
-import type { ImportRun } from "../move/import-run.ts";
-import { mountItemPath, mountPathOf } from "../move/inventory.ts";
-import { put, type Stage } from "../move/kind.ts";
-import { openMove } from "../move/move-state.ts";
+import { AccessCheck } from "../import/access-check.ts";
+import type { ImportRun } from "../import/import-run.ts";
+import { openMove } from "../import/import-state.ts";
+import { mountItemPath, mountPathOf } from "../import/inventory.ts";
+import { put, type Stage } from "../import/kind.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { Selection } from "../selection.ts";
 import { SnapshotError } from "../snapshot/errors.ts";

@@ -1,6 +1,6 @@
 /** The accessors and IDs that clients, policies and certificates name. The copier gives them to new objects. */
-import { mountPathOf } from "../move/inventory.ts";
-import { command } from "../move/settings.ts";
+import { mountPathOf } from "../import/inventory.ts";
+import { command } from "../import/settings.ts";
 import type { RowImporter } from "./row-importer.ts";
 
 export const ID_ROWS: RowImporter = {

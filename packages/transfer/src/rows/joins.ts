@@ -1,7 +1,7 @@
 /** The secrets that the copier writes together with their objects, and what became of them. */
-import type { ImportRun, JoinOf } from "../move/import-run.ts";
-import { mountItemPath } from "../move/inventory.ts";
-import type { Item } from "../move/kind.ts";
+import type { ImportRun, JoinOf } from "../import/import-run.ts";
+import { mountItemPath } from "../import/inventory.ts";
+import type { Item } from "../import/kind.ts";
 import type { Snapshot, SnapshotMount } from "../snapshot/snapshot.ts";
 import { eachMount, type Joiner, type RowContext, type RowImporter } from "./row-importer.ts";
 

@@ -1,6 +1,6 @@
 /** Imports the leases of secrets. Those that have ended move too: the source may not have revoked them yet. */
 import { createHash } from "node:crypto";
-import type { Body } from "../move/kind.ts";
+import type { Body } from "../import/kind.ts";
 import { RowError } from "../snapshot/errors.ts";
 import type { Row } from "../snapshot/folder.ts";
 import type { SnapshotMount } from "../snapshot/snapshot.ts";

@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { forEachAtOnce } from "../at-once.ts";
 import { refusalReason } from "../failures.ts";
-import { type Body, put, strings } from "../move/kind.ts";
+import { type Body, put, strings } from "../import/kind.ts";
 import type { RowContext } from "./row-importer.ts";
 import type { Tally } from "./tally.ts";
 

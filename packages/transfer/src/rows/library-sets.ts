@@ -1,5 +1,5 @@
 /** The library sets of LDAP mounts, with the passwords of their accounts. They lend nothing until the cut-over. */
-import { type Body, get, put, strings } from "../move/kind.ts";
+import { type Body, get, put, strings } from "../import/kind.ts";
 import { RowError } from "../snapshot/errors.ts";
 import type { Row } from "../snapshot/folder.ts";
 import { StoredJson } from "../snapshot/stored-json.ts";

@@ -5,11 +5,11 @@
 import { nodeClock } from "@strongroom/runtime/node";
 import { forEachAtOnce } from "../at-once.ts";
 import { Failures } from "../failures.ts";
-import { AccessModel } from "../move/access-model.ts";
-import { readItem } from "../move/inventory.ts";
-import { type Body, type Item, strings } from "../move/kind.ts";
-import { differences } from "../move/settings.ts";
-import { ENTITIES, GROUPS } from "../move/system-kinds.ts";
+import { AccessModel } from "../import/access-model.ts";
+import { readItem } from "../import/inventory.ts";
+import { type Body, type Item, strings } from "../import/kind.ts";
+import { differences } from "../import/settings.ts";
+import { ENTITIES, GROUPS } from "../import/system-kinds.ts";
 import { digestOf, Ledger, type Moved } from "./ledger.ts";
 import type { RowContext } from "./row-importer.ts";
 

@@ -1,5 +1,5 @@
 /** Second factors: the secrets of the services that check them, and the TOTP seeds of entities. */
-import { type Body, put } from "../move/kind.ts";
+import { type Body, put } from "../import/kind.ts";
 import { RowError } from "../snapshot/errors.ts";
 import type { Folder, Row } from "../snapshot/folder.ts";
 import type { Message } from "../snapshot/message.ts";

@@ -1,5 +1,5 @@
 /** The table of a complete move, which says for each mount what was proven, copied or left, and the gaps that follow from it. */
-import type { Gap } from "../move/gaps.ts";
+import type { Gap } from "../import/gaps.ts";
 import { listed, type Report, type Table } from "../report.ts";
 import type { Left, Tally } from "./tally.ts";
 

@@ -1,7 +1,7 @@
 /** The keys that sign identity tokens, and the IDs and secrets of the applications that log people in. */
 import { nodeClock } from "@strongroom/runtime/node";
-import type { ImportRun } from "../move/import-run.ts";
-import { type Body, put, sourceOf } from "../move/kind.ts";
+import type { ImportRun } from "../import/import-run.ts";
+import { type Body, put, sourceOf } from "../import/kind.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { SnapshotMount } from "../snapshot/snapshot.ts";
 import type { StoredJson } from "../snapshot/stored-json.ts";

@@ -1,6 +1,6 @@
 /** Reads the service tokens of a snapshot, each with its lease. */
 import { ROOT_POLICY } from "@strongroom/policy";
-import type { Body } from "../move/kind.ts";
+import type { Body } from "../import/kind.ts";
 import { RowError, tryRow } from "../snapshot/errors.ts";
 import type { Row } from "../snapshot/folder.ts";
 import type { SnapshotMount, SnapshotNamespace } from "../snapshot/snapshot.ts";

@@ -1,7 +1,7 @@
 import { parseSerial } from "@strongroom/x509";
-import { crlAt, serialsOf } from "../move/certificates.ts";
-import { get, put, strings } from "../move/kind.ts";
-import { isSet } from "../move/settings.ts";
+import { crlAt, serialsOf } from "../import/certificates.ts";
+import { get, put, strings } from "../import/kind.ts";
+import { isSet } from "../import/settings.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { SnapshotMount } from "../snapshot/snapshot.ts";
 import { follow } from "./follow.ts";

@@ -1,6 +1,6 @@
 /** The connection of a RabbitMQ mount. No read shows it, so all its settings come from the snapshot. */
-import { HiddenSecrets } from "../move/hidden-secrets.ts";
-import { type Item, put } from "../move/kind.ts";
+import { HiddenSecrets } from "../import/hidden-secrets.ts";
+import { type Item, put } from "../import/kind.ts";
 import { isOnlyPlanned } from "./joins.ts";
 import { eachMount, type RowImporter } from "./row-importer.ts";
 

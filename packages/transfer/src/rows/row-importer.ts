@@ -4,10 +4,10 @@
  */
 
 import type { Progress } from "../copy-secrets.ts";
-import type { AccessCheck } from "../move/access-check.ts";
-import type { Copier } from "../move/copier.ts";
-import type { ImportRun, JoinOf } from "../move/import-run.ts";
-import type { Item, Stage } from "../move/kind.ts";
+import type { AccessCheck } from "../import/access-check.ts";
+import type { Copier } from "../import/copier.ts";
+import type { ImportRun, JoinOf } from "../import/import-run.ts";
+import type { Item, Stage } from "../import/kind.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { Snapshot, SnapshotMount } from "../snapshot/snapshot.ts";
 import type { Tally } from "./tally.ts";

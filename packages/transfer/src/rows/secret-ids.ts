@@ -1,6 +1,6 @@
 /** Imports the secret IDs of AppRole. The source has only their HMACs, which move with the key of each role. */
 import { createHmac } from "node:crypto";
-import type { Item } from "../move/kind.ts";
+import type { Item } from "../import/kind.ts";
 import type { Folder, Row } from "../snapshot/folder.ts";
 import type { SnapshotMount } from "../snapshot/snapshot.ts";
 import { count, digestOf, type Ledger, type Moved } from "./ledger.ts";

@@ -1,7 +1,7 @@
 /** The secrets with which engines and auth methods call other systems: passwords, keys and tokens in their settings. */
 import { unescape as percentDecoded } from "node:querystring";
-import { type Body, type Item, secretsOf } from "../move/kind.ts";
-import { differences } from "../move/settings.ts";
+import { type Body, type Item, secretsOf } from "../import/kind.ts";
+import { differences } from "../import/settings.ts";
 import type { StoredJson } from "../snapshot/stored-json.ts";
 import { joining, NOT_IN_SNAPSHOT } from "./joins.ts";
 import type { Joiner, RowImporter } from "./row-importer.ts";

@@ -1,6 +1,6 @@
 /** The CA keys of SSH mounts: the one of Vault, or the issuers of OpenBao. */
-import { type Body, get, put } from "../move/kind.ts";
-import { command } from "../move/settings.ts";
+import { type Body, get, put } from "../import/kind.ts";
+import { command } from "../import/settings.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { SnapshotMount } from "../snapshot/snapshot.ts";
 import { follow } from "./follow.ts";

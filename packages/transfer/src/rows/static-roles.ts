@@ -1,8 +1,8 @@
 /** Static roles. The API hands out their credentials, and the snapshot adds the unfinished rotations. */
 import { nodeClock } from "@strongroom/runtime/node";
 import { forEachAtOnce } from "../at-once.ts";
-import { type Body, get, type Item, put } from "../move/kind.ts";
-import { isSet } from "../move/settings.ts";
+import { type Body, get, type Item, put } from "../import/kind.ts";
+import { isSet } from "../import/settings.ts";
 import type { SnapshotMount } from "../snapshot/snapshot.ts";
 import { follow } from "./follow.ts";
 import { itemsIn, whyNoCopy } from "./joins.ts";

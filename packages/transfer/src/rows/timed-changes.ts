@@ -4,7 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { without } from "../move/kind.ts";
+import { without } from "../import/kind.ts";
 import type { Folder, RowChange } from "../snapshot/folder.ts";
 import type { RowStore } from "../snapshot/row-store.ts";
 import type { SnapshotMount } from "../snapshot/snapshot.ts";

@@ -1,9 +1,9 @@
 /** Decides which tokens and secret IDs must stay behind, because they would bring in what the import withholds. */
 
-import { AccessModel } from "../move/access-model.ts";
-import type { State } from "../move/copy-result.ts";
-import type { Item, Kind } from "../move/kind.ts";
-import { ENTITIES } from "../move/system-kinds.ts";
+import { AccessModel } from "../import/access-model.ts";
+import type { State } from "../import/copy-result.ts";
+import type { Item, Kind } from "../import/kind.ts";
+import { ENTITIES } from "../import/system-kinds.ts";
 import type { SnapshotMount, SnapshotNamespace } from "../snapshot/snapshot.ts";
 import { entitiesOf } from "./mfa.ts";
 import type { OldToken } from "./old-tokens.ts";

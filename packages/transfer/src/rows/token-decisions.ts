@@ -1,5 +1,5 @@
 /** Decides for each token of a snapshot whether it moves, parents first. */
-import type { Item } from "../move/kind.ts";
+import type { Item } from "../import/kind.ts";
 import type { SnapshotMount, SnapshotNamespace } from "../snapshot/snapshot.ts";
 import { mountItems } from "./arrivals.ts";
 import type { Outcome } from "./ledger.ts";

@@ -2,8 +2,8 @@
 import { sleep } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { forEachAtOnce } from "../at-once.ts";
-import type { ImportRun } from "../move/import-run.ts";
-import { get, type Item } from "../move/kind.ts";
+import type { ImportRun } from "../import/import-run.ts";
+import { get, type Item } from "../import/kind.ts";
 import { RowError } from "../snapshot/errors.ts";
 import { joinedItems, NOT_IN_SNAPSHOT } from "./joins.ts";
 import { eachMount, type Joiner, type RowImporter } from "./row-importer.ts";

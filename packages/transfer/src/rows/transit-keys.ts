@@ -3,10 +3,10 @@
 import { randomBytes } from "node:crypto";
 import { RemoteError } from "@strongroom/client/commands";
 import { forEachAtOnce } from "../at-once.ts";
-import type { ImportRun } from "../move/import-run.ts";
-import { type Body, type Item, put } from "../move/kind.ts";
-import { command, differences, isSet } from "../move/settings.ts";
-import { firstOwnVersion, keepFlags } from "../move/transit-keys.ts";
+import type { ImportRun } from "../import/import-run.ts";
+import { type Body, type Item, put } from "../import/kind.ts";
+import { command, differences, isSet } from "../import/settings.ts";
+import { firstOwnVersion, keepFlags } from "../import/transit-keys.ts";
 import type { StoredJson } from "../snapshot/stored-json.ts";
 import { joinedItems, NOT_IN_SNAPSHOT } from "./joins.ts";
 import { eachMount, type Joiner, type RowImporter } from "./row-importer.ts";

@@ -1,5 +1,5 @@
 /** The passwords of userpass, as their hashes. The destination refuses one for a user whose password was set there. */
-import { put, sourceOf } from "../move/kind.ts";
+import { put, sourceOf } from "../import/kind.ts";
 import { RowError } from "../snapshot/errors.ts";
 import type { Row } from "../snapshot/folder.ts";
 import { follow } from "./follow.ts";

@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 import { formatDuration } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
+import type { Body } from "../import/kind.ts";
 import type { Secret, Version, VersionedSecret } from "../items.ts";
-import type { Body } from "../move/kind.ts";
 import { RowError } from "./errors.ts";
 import type { Folder } from "./folder.ts";
 import type { Message } from "./message.ts";

@@ -1,6 +1,6 @@
 /** Reads the JSON that Go has written. An absent or null member has the zero value of its type. */
 import { exactSource, orUndefined, parseExactly } from "@strongroom/runtime";
-import type { Body } from "../move/kind.ts";
+import type { Body } from "../import/kind.ts";
 import { RowError } from "./errors.ts";
 
 /** Each method throws `RowError` if its member has another type. */

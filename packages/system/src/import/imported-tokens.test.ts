@@ -1,8 +1,8 @@
 import { KEY_KIND } from "@strongroom/storage";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
+import { longForm, MoveClient, oldId } from "../testing/import-client.ts";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
-import { longForm, MoveClient, oldId } from "../testing/move-client.ts";
 import { rowCensus, tokenWorks } from "../testing/scenes/tokens.ts";
 import { authOf, bodyOf } from "../testing/test-node.ts";
 

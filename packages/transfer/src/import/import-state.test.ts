@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { PacedApi } from "../paced-api.ts";
-import { openMove } from "./move-state.ts";
+import { openMove } from "./import-state.ts";
 
 const GIVEN = "https://vault:8200";
 const NODES = ["a:8201", "b:8201", "c:8201"];

@@ -1,7 +1,14 @@
 /** The `sys/move/` endpoints that take another server's tokens, secret IDs and leases, and keep their ledger (ADR 84). */
 import { moveHere } from "@strongroom/core/common";
 import { defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
-import { type Brought, type ItemOf, KIND_NAMES, type KindName, Ledger, type MoveServices } from "@strongroom/core/move";
+import {
+  type Brought,
+  type ItemOf,
+  KIND_NAMES,
+  type KindName,
+  Ledger,
+  type MoveServices,
+} from "@strongroom/core/import";
 import {
   type FieldSchemas,
   invalid,
@@ -13,7 +20,14 @@ import {
 } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 import { fromHex, present, toHex } from "@strongroom/runtime";
-import { ALIASES_FORM, CUBBYHOLE_FORM, type ItemForm, LEASE_FORM, SECRET_ID_FORM, TOKEN_FORM } from "./moved-fields.ts";
+import {
+  ALIASES_FORM,
+  CUBBYHOLE_FORM,
+  type ItemForm,
+  LEASE_FORM,
+  SECRET_ID_FORM,
+  TOKEN_FORM,
+} from "./imported-fields.ts";
 
 /** All rows of a request are one command. */
 const ITEMS_MAX = 250;

@@ -4,7 +4,7 @@ import { refused } from "@strongroom/logical";
 import { fromHex, toHex } from "@strongroom/runtime";
 import { namespaceOf, ownedBy, ownerId } from "../common/namespace.ts";
 import { cubbyholeScope } from "../token/token-keys.ts";
-import type { MovedKind, MoveScope } from "./moved-kind.ts";
+import type { MovedKind, MoveScope } from "./imported-kind.ts";
 
 interface OldValue {
   /** The name of its token in the ledger. */

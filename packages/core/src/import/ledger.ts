@@ -10,9 +10,9 @@ import { fromHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { inNamespace, type Namespace, namespaceOf, type Owned, ownedBy } from "../common/namespace.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
-import type { MovedToken, MoveScope, MoveServices, Presence } from "./moved-kind.ts";
-import { type ItemOf, type KindName, kindOf } from "./moved-kinds.ts";
-import type { TokenPlace } from "./moved-tokens.ts";
+import type { MovedToken, MoveScope, MoveServices, Presence } from "./imported-kind.ts";
+import { type ItemOf, type KindName, kindOf } from "./imported-kinds.ts";
+import type { TokenPlace } from "./imported-tokens.ts";
 
 /** The client chooses the name, which is unique within the kind, and a digest that changes with the item. */
 export interface Brought<Item> {

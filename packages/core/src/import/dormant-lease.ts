@@ -5,7 +5,7 @@ import type { LeaseEntry } from "../lease/lease-entry.ts";
 import { awake } from "../lease/lease-manager.ts";
 import type { LeaseRef } from "../lease/lease-rows.ts";
 import { adjustLeaseCount } from "../quotas/lease-counts.ts";
-import type { MoveScope } from "./moved-kind.ts";
+import type { MoveScope } from "./imported-kind.ts";
 
 type Terms = Pick<LeaseEntry, "expireTimeMs" | "issueTimeMs" | "lastRenewalMs" | "renewable" | "tokenHash">;
 

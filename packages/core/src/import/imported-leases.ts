@@ -7,7 +7,7 @@ import { leaseOwner, leaseSuffix } from "../lease/lease-paths.ts";
 import type { LeaseRef } from "../lease/lease-rows.ts";
 import type { Mount } from "../mounts/mount-table.ts";
 import { addDormantLease, updateDormantLease, wakeLease } from "./dormant-lease.ts";
-import { enabledMount, type MovedKind, type MovedToken, type MoveScope, mountOf } from "./moved-kind.ts";
+import { enabledMount, type MovedKind, type MovedToken, type MoveScope, mountOf } from "./imported-kind.ts";
 
 export interface OldLease {
   readonly id: string;

@@ -1,6 +1,6 @@
 /** The items of the `sys/move/` endpoints that take what another server has issued, and their conversion. */
 
-import type { ItemOf, KindName } from "@strongroom/core/move";
+import type { ItemOf, KindName } from "@strongroom/core/import";
 import { cleanPolicies, WRAPPING_POLICY } from "@strongroom/core/token";
 import {
   type FieldSchemas,

@@ -1,6 +1,6 @@
 /** The secret IDs that a complete move brings. Their auth method stores them. */
 import { type CredentialHandle, refused, type VaultSecretId } from "@strongroom/logical";
-import { enabledMount, type MovedKind, mountOf } from "./moved-kind.ts";
+import { enabledMount, type MovedKind, mountOf } from "./imported-kind.ts";
 
 interface OldSecretId extends VaultSecretId {
   /** The path of the auth method, such as `auth/approle/`. */

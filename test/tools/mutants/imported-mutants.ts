@@ -3,8 +3,8 @@
 import { type Mutant, mutantsOf } from "./mutant.ts";
 
 const CORE = "packages/core/src";
-const TOKENS = "packages/system/src/bridge/moved-tokens.test.ts";
-const LEASES = "packages/system/src/bridge/moved-leases.test.ts";
+const TOKENS = "packages/system/src/import/imported-tokens.test.ts";
+const LEASES = "packages/system/src/import/imported-leases.test.ts";
 
 export const MOVED_MUTANTS: readonly Mutant[] = [
   ...mutantsOf({ file: `${CORE}/move/ledger.ts`, test: TOKENS }, [
@@ -17,7 +17,7 @@ export const MOVED_MUTANTS: readonly Mutant[] = [
   ...mutantsOf({ file: `${CORE}/token/token-store.ts`, test: TOKENS }, [
     ["moved-doubled-uses", "both servers count the uses of a token", "numUses > 0 && move", "numUses < 0 && move"],
   ]),
-  ...mutantsOf({ file: "packages/system/src/bridge/moved.ts", test: TOKENS }, [
+  ...mutantsOf({ file: "packages/system/src/import/imported.ts", test: TOKENS }, [
     ["moved-root-by-sudo", "sudo brings a root token", "!token.policies.includes(ROOT_POLICY)", "false"],
   ]),
   ...mutantsOf({ file: `${CORE}/lease/lease-rows.ts`, test: LEASES }, [
@@ -27,7 +27,7 @@ export const MOVED_MUTANTS: readonly Mutant[] = [
       "if (entry.isDormant && !entry.force) return undefined;",
     ],
   ]),
-  ...mutantsOf({ file: "packages/auth/src/approle/path-login.ts", test: "test/quick/logins/moved.test.ts" }, [
+  ...mutantsOf({ file: "packages/auth/src/approle/path-login.ts", test: "test/quick/logins/imported.test.ts" }, [
     ["moved-doubled-logins", "both servers count the uses of a secret ID", "awaitsCutOver(context, row.move)", "false"],
   ]),
 ];

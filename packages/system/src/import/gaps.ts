@@ -13,10 +13,10 @@ import { type ConditionSource, defineSystemPath, type SystemPath } from "@strong
 import { requestCommands } from "@strongroom/core/pipeline";
 import { invalid, type JsonNode, type JsonValue, refused } from "@strongroom/logical";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
-import { hasImportRecord } from "../tools/import-record.ts";
 import type { Services } from "./bridged-mounts.ts";
 import { dependenceIn, eachNamespace, type Gap, openBridges, storedGaps } from "./dependence.ts";
-import { IMPORT_GAPS } from "./move-conditions.ts";
+import { IMPORT_GAPS } from "./import-conditions.ts";
+import { hasImportRecord } from "./import-record.ts";
 
 /** A gap changes two rows, and a command has room for about 4,000. */
 const GAPS_PER_COMMAND = 500;

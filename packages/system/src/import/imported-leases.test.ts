@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it, vi } from "vitest";
+import { MoveClient, oldId } from "../testing/import-client.ts";
 import { leaseEngine, OutsideWorld } from "../testing/lease-engine.ts";
-import { MoveClient, oldId } from "../testing/move-client.ts";
 import { bodyOf, type CallOptions } from "../testing/test-node.ts";
 
 const HOUR_MS = 3_600_000;

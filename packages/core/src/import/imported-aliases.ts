@@ -4,7 +4,7 @@
  */
 import { refused } from "@strongroom/logical";
 import type { Entity } from "../identity/entity.ts";
-import type { MovedKind, MoveScope } from "./moved-kind.ts";
+import type { MovedKind, MoveScope } from "./imported-kind.ts";
 
 interface OldAliases {
   readonly entityId: string;

@@ -12,7 +12,7 @@ import { PLAIN_TOKEN, type TokenEntry } from "../token/token-entry.ts";
 import { isBatchId } from "../token/token-id.ts";
 import { creatorsWith, gatesOfChild } from "../token/token-origin.ts";
 import { addDormantLease, updateDormantLease, wakeLease } from "./dormant-lease.ts";
-import { type MovedKind, type MovedToken, type MoveScope, mountOf } from "./moved-kind.ts";
+import { type MovedKind, type MovedToken, type MoveScope, mountOf } from "./imported-kind.ts";
 
 type Copied = Pick<
   TokenEntry,

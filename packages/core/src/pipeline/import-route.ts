@@ -1,6 +1,6 @@
 /** The check of a route that takes what another server has issued, such as a token or a lease. */
 import { refused } from "@strongroom/logical";
-import { moveHere } from "../common/move-row.ts";
+import { moveHere } from "../common/import-row.ts";
 import { PermissionDeniedError } from "../request/errors.ts";
 import type { Attempt } from "./request-state.ts";
 

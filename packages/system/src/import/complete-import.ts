@@ -5,7 +5,7 @@ import { formatTimestamp, invalid, JsonRow, type JsonValue, publicAddress, refus
 import { toHex } from "@strongroom/runtime";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { withSlash } from "./bridged-mounts.ts";
-import { MOVE_OPEN } from "./move-conditions.ts";
+import { MOVE_OPEN } from "./import-conditions.ts";
 
 type Services = Pick<CoreServices, "namespaceKeys">;
 

@@ -1,10 +1,10 @@
 /** The kinds of the ledger, by the names of their endpoints. */
-import { ALIASES } from "./moved-aliases.ts";
-import { CUBBYHOLES } from "./moved-cubbyholes.ts";
-import type { MovedKind } from "./moved-kind.ts";
-import { LEASES } from "./moved-leases.ts";
-import { SECRET_IDS } from "./moved-secret-ids.ts";
-import { TOKENS } from "./moved-tokens.ts";
+import { ALIASES } from "./imported-aliases.ts";
+import { CUBBYHOLES } from "./imported-cubbyholes.ts";
+import type { MovedKind } from "./imported-kind.ts";
+import { LEASES } from "./imported-leases.ts";
+import { SECRET_IDS } from "./imported-secret-ids.ts";
+import { TOKENS } from "./imported-tokens.ts";
 
 interface Kinds {
   readonly leases: typeof LEASES;

@@ -5,10 +5,10 @@
  */
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
-import { stateOfMove } from "../common/move-row.ts";
+import { stateOfMove } from "../common/import-row.ts";
+import type { MoveServices } from "./imported-kind.ts";
+import { KIND_NAMES, type KindName } from "./imported-kinds.ts";
 import { Ledger, ledgersOf } from "./ledger.ts";
-import type { MoveServices } from "./moved-kind.ts";
-import { KIND_NAMES, type KindName } from "./moved-kinds.ts";
 
 const ROWS_PER_COMMAND = 256;
 
