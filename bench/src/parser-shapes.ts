@@ -2,7 +2,7 @@
 import { parseDuration, parseJson } from "@strongroom/logical";
 import { parsePolicy } from "@strongroom/policy";
 import { element, elementsOf, Networks, utf8 } from "@strongroom/runtime";
-import { parseEnvFile } from "@strongroom/runtime/env-file";
+import { parseEnvFile } from "@strongroom/variables";
 import { loadLibrary, PeerCertificate } from "@strongroom/x509";
 import { readPem } from "@strongroom/x509/pem";
 import { parseProxyHeader } from "../../packages/api/src/proxy-protocol.ts";

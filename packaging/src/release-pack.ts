@@ -3,9 +3,9 @@ import { hash } from "node:crypto";
 import { globSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { portablePath } from "@strongroom/os";
+import { encodePack, RELEASE_RECORD, type ReleaseRecord } from "@strongroom/os/release";
 import { VERSION } from "@strongroom/runtime";
-import { portablePath } from "@strongroom/runtime/system";
-import { encodePack, RELEASE_RECORD, type ReleaseRecord } from "@strongroom/runtime/system/release";
 import type { Plugin } from "rolldown";
 import { stampedCommit } from "./build-stamp.ts";
 
@@ -30,7 +30,7 @@ export function removeReleasePack(lib: string): void {
 
 /** Makes LevelDB prefer the binding that the process has kept open to the installed one. */
 export function keptLevelBinding(): Plugin {
-  const module = JSON.stringify(fileURLToPath(import.meta.resolve("@strongroom/runtime/system/release")));
+  const module = JSON.stringify(fileURLToPath(import.meta.resolve("@strongroom/os/release")));
   return {
     name: "kept-level-binding",
     transform: {

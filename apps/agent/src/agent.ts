@@ -1,7 +1,7 @@
 /** One run of the agent or the proxy: starts its parts in order, and stops them again. */
 import { rmSync } from "node:fs";
+import { notifyReady } from "@strongroom/os/service-manager";
 import { asError, type Cancel, type MetricsSnapshot, utf8 } from "@strongroom/runtime";
-import { notifyReady } from "@strongroom/runtime/service-manager";
 import { AutoAuth } from "./auth/auto-auth.ts";
 import type { AgentConfig } from "./config/agent-config.ts";
 import { type Health, healthOf } from "./health.ts";

@@ -2,9 +2,9 @@
 
 import { claimConsumerName } from "@strongroom/delivery/host";
 import { ConfigError, readConfigFiles } from "@strongroom/hcl/config";
+import { onSignals } from "@strongroom/os";
 import { asError, type Logger, lineLogger } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
-import { onSignals } from "@strongroom/runtime/system";
 import { Agent } from "./agent.ts";
 import { AgentMetrics } from "./agent-metrics.ts";
 import { type AgentConfig, type ConfigContext, type ConfigSource, parseAgentConfig } from "./config/agent-config.ts";

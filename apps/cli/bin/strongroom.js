@@ -70,13 +70,10 @@ if (node === undefined) {
   process.exitCode = 1;
 } else if (node === process.execPath && flags.every((flag) => process.execArgv.includes(flag))) {
   enableCompileCache();
-  if (flags === BASE_FLAGS) (await import("@strongroom/runtime/system/ignored-signals")).keepIgnoredSignals();
+  if (flags === BASE_FLAGS) (await import("@strongroom/os/ignored-signals")).keepIgnoredSignals();
   // A service may still run when the next release is installed.
   if (flags !== BASE_FLAGS)
-    (await import("@strongroom/runtime/system/release")).keepRelease(
-      dirname(dirname(script)),
-      process.env.STRONGROOM_COMMAND,
-    );
+    (await import("@strongroom/os/release")).keepRelease(dirname(dirname(script)), process.env.STRONGROOM_COMMAND);
   const [{ main }, { mindBrokenPipes }] = await Promise.all([
     import("../src/main.ts"),
     import("../src/broken-pipe.ts"),

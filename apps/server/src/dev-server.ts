@@ -22,10 +22,10 @@ import {
 } from "@strongroom/cluster";
 import { type Core, DEFAULT_TTLS } from "@strongroom/core";
 import { DEFAULT_JSON_LIMITS } from "@strongroom/logical";
+import { MODE, onSignals, SYSTEM, temporaryDirectory, variableLine } from "@strongroom/os";
+import { replaceFile, writeTarget } from "@strongroom/os/files";
 import { asError, type LogLevel, MetricsRegistry, present, utf8 } from "@strongroom/runtime";
-import { replaceFile, writeTarget } from "@strongroom/runtime/files";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
-import { MODE, onSignals, SYSTEM, temporaryDirectory, variableLine } from "@strongroom/runtime/system";
 import { createLogger, type LogFormat } from "./logger.ts";
 import { processMetrics } from "./node/process-metrics.ts";
 import { ReplicaHost } from "./node/replica-host.ts";

@@ -4,6 +4,8 @@ import { writeFileSync } from "node:fs";
 import { flushCompileCache } from "node:module";
 import { formatHostPort, NodeIdentity, roundTripMsFor } from "@strongroom/cluster/node";
 import type { Subsystem } from "@strongroom/core";
+import { keepNewFilesPrivate } from "@strongroom/os";
+import { notifyReady } from "@strongroom/os/service-manager";
 import {
   asError,
   LOG_LEVEL_NAMES,
@@ -16,8 +18,6 @@ import {
   VERSION,
 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
-import { notifyReady } from "@strongroom/runtime/service-manager";
-import { keepNewFilesPrivate } from "@strongroom/runtime/system";
 import { type ConfigOverrides, parseServerConfigs, readConfigFiles, type ServerConfig } from "./config/index.ts";
 import type { DevArguments } from "./dev-server.ts";
 import { createLogger, type LogFormat } from "./logger.ts";

@@ -382,7 +382,17 @@ describe("the package", () => {
       encoding: "utf8",
     });
     const owners = urls.split("\n").flatMap((url) => /.*\/(?:packages|node_modules)\/([^/]+)/.exec(url)?.[1] ?? []);
-    expect([...new Set(owners)].sort()).toEqual(["catalogue", "client", "delivery", "network", "runtime", "x509"]);
+    expect([...new Set(owners)].sort()).toEqual([
+      "catalogue",
+      "client",
+      "delivery",
+      "json",
+      "network",
+      "os",
+      "runtime",
+      "variables",
+      "x509",
+    ]);
   }, 60_000);
 });
 

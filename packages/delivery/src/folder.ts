@@ -1,6 +1,6 @@
 /** Reads all secrets of a folder, so that a consumer follows those that are added and removed. */
-import { parseExactly } from "@strongroom/runtime";
-import type { NamedValues } from "@strongroom/runtime/env-file";
+import { parseExactly } from "@strongroom/json/exact";
+import type { NamedValues } from "@strongroom/variables";
 import type { Reader, Secret } from "./types.ts";
 
 /** `folder` ends in a slash. Subfolders are left out: they are often alternatives, such as dev and prod. */

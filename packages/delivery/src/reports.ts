@@ -7,8 +7,8 @@ import {
   type JsonObject,
   Reporter,
 } from "@strongroom/client/http";
+import { valueDigest } from "@strongroom/json/digest";
 import { sleep } from "@strongroom/runtime";
-import { valueDigest } from "@strongroom/runtime/node";
 import type { DeliveryOptions, Secret } from "./types.ts";
 
 interface Wanted {

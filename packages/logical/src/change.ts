@@ -1,5 +1,5 @@
 /** The part of an engine's contract that lets clients watch its secrets. */
-import type { JsonValue, RawJson } from "@strongroom/runtime/json";
+import type { JsonValue, RawJson } from "@strongroom/json";
 
 /** `put`: a read returns a new value. `delete`: it no longer returns one. `metadata`: it returns the same as before. */
 export type ChangeKind = "put" | "delete" | "metadata";

@@ -1,7 +1,7 @@
 /** Converts client input to the value of a declared field. Strict: input that is not clearly of the type is refused. */
 
+import { DEFAULT_JSON_LIMITS, type JsonMember, JsonNode, parseJson } from "@strongroom/json";
 import { concatBytes, LogicalError, parseDuration, parseInteger, utf8 } from "@strongroom/runtime";
-import { DEFAULT_JSON_LIMITS, type JsonMember, JsonNode, parseJson } from "@strongroom/runtime/json";
 import type { FieldSchema, FieldType, FieldTypes } from "./field.ts";
 import { checkTexts, checkTotal } from "./field-size.ts";
 import { readPemField } from "./pem-field.ts";

@@ -1,5 +1,5 @@
+import { JsonNode, RawJson } from "@strongroom/json";
 import { fromUtf8, LogicalError } from "@strongroom/runtime";
-import { JsonNode, RawJson } from "@strongroom/runtime/json";
 import { describe, expect, it } from "vitest";
 import { type Backend, defineBackend, definePath } from "./backend.ts";
 import { dispatch, resolveOperation } from "./dispatch.ts";

@@ -3,8 +3,8 @@
  * adds warnings about ignored parameters. The core calls the two halves with its policy check in between.
  */
 
+import { JsonNode } from "@strongroom/json";
 import { LogicalError, ownMember } from "@strongroom/runtime";
-import { JsonNode } from "@strongroom/runtime/json";
 import type { Backend, OperationDefinition, PathDefinition } from "./backend.ts";
 import { type FieldInput, valueOfNull } from "./coerce.ts";
 import { refused } from "./errors.ts";

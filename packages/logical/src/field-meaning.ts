@@ -3,8 +3,9 @@
  * `"1"` is `true`, `"60m"` is `"1h"`, and `"a, Admin"` contains `admin`.
  */
 import { isIP, SocketAddress } from "node:net";
-import { canonicalJson, fromUtf8, LogicalError, ownMember, parseDuration, trimAround, utf8 } from "@strongroom/runtime";
-import { DEFAULT_JSON_LIMITS, JsonNode, parseJson } from "@strongroom/runtime/json";
+import { DEFAULT_JSON_LIMITS, JsonNode, parseJson } from "@strongroom/json";
+import { canonicalJson } from "@strongroom/json/exact";
+import { fromUtf8, LogicalError, ownMember, parseDuration, trimAround, utf8 } from "@strongroom/runtime";
 import { coerceField, type FieldInput, valueOfNull } from "./coerce.ts";
 import type { FieldElement, FieldSchema, FieldSchemas, FieldType, FieldTypes, Meaning } from "./field.ts";
 import { checkTexts, checkTotal } from "./field-size.ts";

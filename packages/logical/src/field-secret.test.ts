@@ -1,5 +1,5 @@
+import { DEFAULT_JSON_LIMITS, parseJson } from "@strongroom/json";
 import { utf8 } from "@strongroom/runtime";
-import { DEFAULT_JSON_LIMITS, parseJson } from "@strongroom/runtime/json";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { FieldSchemas } from "./field.ts";

@@ -3,8 +3,8 @@
  * Of a secret that is a map, the names of the members are public.
  */
 
+import { JsonNode, type JsonValue } from "@strongroom/json";
 import { LogicalError } from "@strongroom/runtime";
-import { JsonNode, type JsonValue } from "@strongroom/runtime/json";
 import { plainPem, usablePem } from "@strongroom/x509/pem";
 import { coerceField, type FieldInput } from "./coerce.ts";
 import type { FieldSchema, FieldSchemas, PublicPart, TextPlace } from "./field.ts";

@@ -1,6 +1,7 @@
 /** Settings that are stored and shown under the names of their fields, so that the declaration is their only list. */
+
+import { JsonNode } from "@strongroom/json";
 import { fromUtf8, LogicalError } from "@strongroom/runtime";
-import { JsonNode } from "@strongroom/runtime/json";
 import type { FieldSchema, FieldSchemas, FieldTypes } from "./field.ts";
 import type { Internal, InternalValue } from "./grant.ts";
 

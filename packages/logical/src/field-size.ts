@@ -1,6 +1,7 @@
 /** Bounds the input of a field, so that no handler meets more text than the field's purpose needs. */
+
+import { JsonNode } from "@strongroom/json";
 import { LogicalError } from "@strongroom/runtime";
-import { JsonNode } from "@strongroom/runtime/json";
 import type { FieldSchema, FieldSize } from "./field.ts";
 
 const KIB = 1024;

@@ -4,7 +4,7 @@
  * refused.
  */
 
-import type { JsonNode } from "@strongroom/runtime/json";
+import type { JsonNode } from "@strongroom/json";
 import type { PemKind } from "@strongroom/x509/pem";
 
 /** The field types and their values in a handler. */

@@ -1,6 +1,6 @@
 /** The content of `?help=1` and OpenAPI for a backend, generated from the declarations of its paths. */
 
-import type { JsonValue } from "@strongroom/runtime/json";
+import type { JsonValue } from "@strongroom/json";
 import type { Backend, PathDefinition } from "./backend.ts";
 import type { FieldSchema, FieldType } from "./field.ts";
 import { fieldsHelp } from "./field-help.ts";

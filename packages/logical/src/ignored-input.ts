@@ -1,6 +1,7 @@
 /** The input of a request that its handler does not use, at any depth, and the warnings about it. */
+
+import { JsonNode } from "@strongroom/json";
 import { ownMember } from "@strongroom/runtime";
-import { JsonNode } from "@strongroom/runtime/json";
 import type { FieldInput } from "./coerce.ts";
 import type { FieldSchema, FieldSchemas, FieldType, FieldTypes } from "./field.ts";
 import { decidedValue, isEmptyInput, isVaultDefault } from "./lacking-field.ts";

@@ -1,5 +1,5 @@
 /** What a backend gets of the logins, leases and credentials that a complete move brings from Vault (ADR 84). */
-import type { JsonNode } from "@strongroom/runtime/json";
+import type { JsonNode } from "@strongroom/json";
 import { refused } from "./errors.ts";
 import type { Internal, TokenGrant } from "./grant.ts";
 import type { Caller, RequestContext } from "./request.ts";

@@ -3,18 +3,7 @@
  * and `defineBackend`; the core resolves and dispatches. It passes on the errors, JSON and durations of `runtime`.
  */
 
-export type { Wait } from "@strongroom/network";
-export {
-  boundedWait,
-  describeNetworkFailure,
-  endingIn,
-  NetworkError,
-  networkFailureOf,
-  WAIT_LIMIT_MS,
-} from "@strongroom/network";
-export type { LogicalErrorCode, LogicalErrorOptions } from "@strongroom/runtime";
-export { formatDuration, LOGICAL_ERROR_STATUS, LogicalError, parseDuration, parseInteger } from "@strongroom/runtime";
-export type { JsonKind, JsonLimits, JsonMember, JsonValue } from "@strongroom/runtime/json";
+export type { JsonKind, JsonLimits, JsonMember, JsonValue } from "@strongroom/json";
 export {
   DEFAULT_JSON_LIMITS,
   encodeJson,
@@ -29,7 +18,18 @@ export {
   RawJson,
   scanJson,
   UNAUTHENTICATED_JSON_LIMITS,
-} from "@strongroom/runtime/json";
+} from "@strongroom/json";
+export type { Wait } from "@strongroom/network";
+export {
+  boundedWait,
+  describeNetworkFailure,
+  endingIn,
+  NetworkError,
+  networkFailureOf,
+  WAIT_LIMIT_MS,
+} from "@strongroom/network";
+export type { LogicalErrorCode, LogicalErrorOptions } from "@strongroom/runtime";
+export { formatDuration, LOGICAL_ERROR_STATUS, LogicalError, parseDuration, parseInteger } from "@strongroom/runtime";
 export type { Pacer } from "@strongroom/storage";
 export type { AffectedSecret, SecretAction } from "./affected-secret.ts";
 export type {

@@ -2,8 +2,9 @@
  * Fields that Vault has for a feature that Strongroom lacks. A route declares them among its own. Such a field is refused
  * only if ignoring it would give a wrong or unprotected result, and even then its default passes, because tools send defaults.
  */
+
+import { JsonNode } from "@strongroom/json";
 import { LogicalError } from "@strongroom/runtime";
-import { JsonNode } from "@strongroom/runtime/json";
 import { type FieldInput, fieldValue, fieldValueIfValid } from "./coerce.ts";
 import type { FieldSchema, FieldSchemas, FieldType, FieldTypes } from "./field.ts";
 

@@ -1,5 +1,5 @@
+import { JsonError, parseJson } from "@strongroom/json";
 import { LogicalError, parseDuration, utf8 } from "@strongroom/runtime";
-import { JsonError, parseJson } from "@strongroom/runtime/json";
 import { parseMutations, parseTextMutations } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { checkMatchCost } from "./glob.ts";

@@ -1,5 +1,5 @@
+import { parseJson } from "@strongroom/json";
 import { utf8 } from "@strongroom/runtime";
-import { parseJson } from "@strongroom/runtime/json";
 import { describe, expect, it } from "vitest";
 import { objectFields } from "./object-fields.ts";
 

@@ -1,7 +1,7 @@
 /** Converts the declared fields of an object inside a body, such as the `config` of a mount. */
 
+import type { JsonNode } from "@strongroom/json";
 import { ownMember } from "@strongroom/runtime";
-import type { JsonNode } from "@strongroom/runtime/json";
 import { valueOfNull } from "./coerce.ts";
 import { type FieldSchemas, Fields, type FieldType, type FieldTypes } from "./field.ts";
 import { decidedValue } from "./lacking-field.ts";

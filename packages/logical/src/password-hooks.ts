@@ -2,7 +2,7 @@
  * The part of an auth method that stores passwords in invitations and in the change of one's own password. Both also need the
  * identity store, so the server has their routes (ADR 88).
  */
-import type { JsonNode } from "@strongroom/runtime/json";
+import type { JsonNode } from "@strongroom/json";
 import type { RowReader } from "./job.ts";
 import type { PasswordHasher, PrepareContext } from "./prepare.ts";
 import type { LogicalRequest, MountInfo, RequestContext } from "./request.ts";

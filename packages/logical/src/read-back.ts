@@ -4,7 +4,7 @@
  * their defaults has no such row.
  */
 import { isDeepStrictEqual } from "node:util";
-import { RawJson } from "@strongroom/runtime/json";
+import { RawJson } from "@strongroom/json";
 import type { PathDefinition } from "./backend.ts";
 import { hasClusterVersion } from "./cluster-version.ts";
 import type { FieldSchemas, Fields } from "./field.ts";

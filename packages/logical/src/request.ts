@@ -1,7 +1,7 @@
 /** The input of a handler: the request, and what it may access. */
 
+import type { JsonNode } from "@strongroom/json";
 import type { Entropy } from "@strongroom/runtime";
-import type { JsonNode } from "@strongroom/runtime/json";
 import type { ClientCertificates } from "./client-certificates.ts";
 import type { Delegation, Mandate, Permission } from "./delegation.ts";
 import type { TokenType } from "./grant.ts";

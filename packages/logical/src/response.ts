@@ -1,7 +1,7 @@
 /** The response of a handler. The listeners wrap it in Vault's envelope. */
 
+import type { JsonValue, RawJson } from "@strongroom/json";
 import type { LogicalError } from "@strongroom/runtime";
-import type { JsonValue, RawJson } from "@strongroom/runtime/json";
 import type { EffectContext } from "./effect.ts";
 import type { LeaseGrant, TokenGrant } from "./grant.ts";
 

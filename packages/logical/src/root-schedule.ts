@@ -5,7 +5,7 @@
  * `rotate-root` creates it for a mount without a schedule.
  */
 import { hash } from "node:crypto";
-import { type JsonValue, RawJson } from "@strongroom/runtime/json";
+import { type JsonValue, RawJson } from "@strongroom/json";
 import type { OperationDefinition, PathDefinition } from "./backend.ts";
 import { hasClusterVersion, requireClusterVersion } from "./cluster-version.ts";
 import type { EngineTransactions } from "./effect.ts";

@@ -1,4 +1,4 @@
-import type { JsonLimits } from "@strongroom/runtime/json";
+import type { JsonLimits } from "@strongroom/json";
 import { LIMITS } from "@strongroom/storage";
 
 /**

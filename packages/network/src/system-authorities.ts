@@ -4,9 +4,9 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import tls from "node:tls";
+import { SYSTEM } from "@strongroom/os";
 import { orUndefined } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
-import { SYSTEM } from "@strongroom/runtime/system";
 import { plainPem, usablePem } from "@strongroom/x509/pem";
 
 export interface Authorities {

@@ -41,7 +41,6 @@ export { type DerElement, element, elementIn, elementsOf } from "./der-elements.
 export { formatDuration, parseDuration, parseDurationMs, parseNanoseconds } from "./duration.ts";
 export { type Entropy, randomUuid } from "./entropy.ts";
 export { asError, orUndefined, StrongroomError } from "./errors.ts";
-export { canonicalJson, exactSource, parseExactly } from "./exact-json.ts";
 export { parseInteger } from "./integer.ts";
 export { LOG_LEVEL_NAMES, LOG_LEVELS, type LogLevel, logLevelOf } from "./log-level.ts";
 export { jsonLogLine, type LogSink, lineLogger, plainLogLine, SinkLogger } from "./log-line.ts";

@@ -2,7 +2,7 @@
  * The outside world as Node provides it. Nothing else in the project reads a clock, waits or draws random numbers
  * directly.
  */
-import { randomFillSync } from "node:crypto";
+import { createHash, randomFillSync } from "node:crypto";
 import type { Clock } from "./clock.ts";
 import type { Entropy } from "./entropy.ts";
 import type { Random } from "./random.ts";
@@ -59,4 +59,6 @@ export const nodeEntropy: Entropy = {
   },
 };
 
-export { sha256Hex, valueDigest } from "./value-digest.ts";
+export function sha256Hex(data: Uint8Array | string): string {
+  return createHash("sha256").update(data).digest("hex");
+}

@@ -7,8 +7,8 @@
 
 import { copyFile, link, mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { SYSTEM } from "@strongroom/os";
 import { asError } from "@strongroom/runtime";
-import { SYSTEM } from "@strongroom/runtime/system";
 import { failureOf, TableOpenError, TableReadError } from "./errors.ts";
 import { type KeyRange, keyAfter } from "./keys.ts";
 import type { Table, TableEntry, TableImage, TableImageIterator, TableSnapshot } from "./table.ts";

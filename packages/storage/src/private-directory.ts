@@ -3,7 +3,7 @@
 import { closeSync, fsyncSync, mkdirSync, openSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
-import { SYSTEM } from "@strongroom/runtime/system";
+import { SYSTEM } from "@strongroom/os";
 
 /** Windows flushes only what is open for writing. Only the development server runs there, and it keeps nothing. */
 const CAN_SYNC = SYSTEM !== "windows";

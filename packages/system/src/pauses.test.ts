@@ -1,6 +1,7 @@
 /** Work on large rows pauses, and stays right meanwhile. `test/quick/routes/pauses.test.ts` walks all routes with many small rows. */
+
+import { JsonNode } from "@strongroom/json";
 import { metricsText } from "@strongroom/runtime";
-import { JsonNode } from "@strongroom/runtime/json";
 import { BYTES_A_STEP } from "@strongroom/storage";
 import { describe, expect, it, vi } from "vitest";
 import { setClusterVersion } from "./testing/cluster-version.ts";

@@ -1,6 +1,6 @@
 /** The secrets of KV mounts, and the interfaces through which they are read and written. */
 import { hash } from "node:crypto";
-import { canonicalJson } from "@strongroom/runtime";
+import { canonicalJson } from "@strongroom/json/exact";
 import type { Failures } from "./failures.ts";
 import type { Body } from "./import/kind.ts";
 

@@ -1,4 +1,4 @@
-import { canonicalJson } from "@strongroom/runtime";
+import { canonicalJson } from "@strongroom/json/exact";
 import { BatchWriter } from "./batch-writer.ts";
 import { BatchingSource } from "./batching-source.ts";
 import { type Body, put } from "./import/kind.ts";

@@ -1,16 +1,16 @@
-/** Keeps what differs between Linux, macOS and Windows in `packages/runtime/src/system`, for all code that runs on a laptop. */
+/** Keeps what differs between Linux, macOS and Windows in `packages/os/src`, for all code that runs on a laptop. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { portablePath } from "@strongroom/runtime/system";
+import { portablePath } from "@strongroom/os";
 import { describe, expect, it } from "vitest";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const CLIENT = [
   "apps/{cli,agent}/src/**/*.ts",
-  "packages/{client,delivery,leaks,runtime,sharing,template,transfer}/src/**/*.ts",
+  "packages/{client,delivery,json,leaks,os,runtime,template,transfer,variables,workflows}/src/**/*.ts",
 ];
 /** The module itself, tests, and the two commands that start real servers and so refuse other systems. */
-const EXEMPT = /^packages\/runtime\/src\/system\/|\.test\.ts$|\/testing\/|^apps\/cli\/src\/(?:setup|demo)\//;
+const EXEMPT = /^packages\/os\/src\/|\.test\.ts$|\/testing\/|^apps\/cli\/src\/(?:setup|demo)\//;
 
 const USES: Readonly<Record<string, RegExp>> = {
   "a file of the kernel": /\/proc\b|\/dev\/(?:tty|shm|fd|std)/,

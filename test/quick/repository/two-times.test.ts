@@ -1,7 +1,7 @@
 /** Engines and logins take their times from their context, which has the log time and the present (ADR 120). */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { portablePath } from "@strongroom/runtime/system";
+import { portablePath } from "@strongroom/os";
 import { expect, it } from "vitest";
 
 const ROOT = join(import.meta.dirname, "../../..");

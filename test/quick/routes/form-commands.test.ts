@@ -18,10 +18,10 @@ import {
   writeBody,
   writeCommand,
 } from "@strongroom/console/testing";
+import { JsonNode } from "@strongroom/json";
 import { callOf, openApiPaths, type PathDefinition } from "@strongroom/logical";
 import { testRequest } from "@strongroom/logical/testing";
 import { asError, fromUtf8 } from "@strongroom/runtime";
-import { JsonNode } from "@strongroom/runtime/json";
 import fc from "fast-check";
 import { afterAll, describe, expect, it } from "vitest";
 import { MOUNT_PATHS, RouteTable } from "./route-table.ts";

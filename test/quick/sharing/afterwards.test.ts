@@ -12,7 +12,7 @@ import {
   shareWithApplication,
   sourceText,
   unshare,
-} from "@strongroom/sharing";
+} from "@strongroom/workflows/shares";
 import { describe, expect, it } from "vitest";
 import { ALL, folder, GATE, Office, rule } from "./office.ts";
 import { DB, SHOP } from "./shop.ts";

@@ -1,9 +1,9 @@
 /** The conversion of shares. `former-shares.json` has the policies that release 0.5.0 has written for this office. */
 
 import { readFileSync } from "node:fs";
-import { accessTo, endApproval, requireApproval, share, unshare } from "@strongroom/sharing";
 import { CLUSTER_VERSION_KEY, encodeClusterVersion } from "@strongroom/storage";
 import { wrapOf } from "@strongroom/system/testing";
+import { accessTo, endApproval, requireApproval, share, unshare } from "@strongroom/workflows/shares";
 import { describe, expect, it } from "vitest";
 import { Office, rule } from "./office.ts";
 import { DB, HOUR_MS, PROD, PROD_DB, viewer } from "./shop.ts";

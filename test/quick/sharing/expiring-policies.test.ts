@@ -1,5 +1,5 @@
 /** A share does not outlast an expiring policy that has allowed it. */
-import { share } from "@strongroom/sharing";
+import { share } from "@strongroom/workflows/shares";
 import { expect, it } from "vitest";
 import { ALL, type Office, rule } from "./office.ts";
 import { DB, editor, HOUR_MS, withAnn } from "./shop.ts";

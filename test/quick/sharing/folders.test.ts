@@ -1,6 +1,14 @@
 /** The gate of a shared folder and its move, against a whole core. */
-import { accessTo, endApproval, planMove, requireApproval, share, shareWithApplication } from "@strongroom/sharing";
+
 import { wrapOf } from "@strongroom/system/testing";
+import {
+  accessTo,
+  endApproval,
+  planMove,
+  requireApproval,
+  share,
+  shareWithApplication,
+} from "@strongroom/workflows/shares";
 import { describe, expect, it } from "vitest";
 import { ALL, folder, GATE, rule } from "./office.ts";
 import { application, DB, editor, HOUR_MS, PROD, PROD_DB, SHOP, withAnn } from "./shop.ts";

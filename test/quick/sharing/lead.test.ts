@@ -1,7 +1,7 @@
 /** A team lead shares one folder with the few rules of the guide, and gains nothing else. */
 import { readFileSync } from "node:fs";
-import { accessTo, requireApproval, share, unshare } from "@strongroom/sharing";
 import { wrapOf } from "@strongroom/system/testing";
+import { accessTo, requireApproval, share, unshare } from "@strongroom/workflows/shares";
 import { describe, expect, it } from "vitest";
 import { ALL, GATE, type Office, rule } from "./office.ts";
 import { DB, editor, PROD, PROD_DB, SHOP, viewer, withAnn } from "./shop.ts";

@@ -1,5 +1,5 @@
 /** A share rests on objects and not on their names, and the list of a folder says what the evaluator answers. */
-import { accessTo, roleText, share } from "@strongroom/sharing";
+import { accessTo, roleText, share } from "@strongroom/workflows/shares";
 import { describe, expect, it } from "vitest";
 import { ALL, Office, rule } from "./office.ts";
 import { DB, editor, HOUR_MS, PROD, SHOP, viewer, withAnn } from "./shop.ts";

@@ -3,8 +3,8 @@
 import { enterNamespace, ROOT_NAMESPACE } from "@strongroom/core/common";
 import type { CompiledAcl } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
-import { type Api, type Call, type Folder, folderOf, type Reply } from "@strongroom/sharing";
 import { runTransaction } from "@strongroom/storage";
+import { type Api, type Call, type Folder, folderOf, type Reply } from "@strongroom/workflows/shares";
 import { onTestFinished } from "vitest";
 import { Cluster } from "../model/server/cluster.ts";
 import { sharingApi } from "../model/server/sharing-api.ts";

@@ -1,5 +1,5 @@
 /** The lists of access name those who reach a folder in a less usual way. */
-import { accessTo, requireApproval, share, sourceText, unshare } from "@strongroom/sharing";
+import { accessTo, requireApproval, share, sourceText, unshare } from "@strongroom/workflows/shares";
 import { expect, it } from "vitest";
 import { ALL, folder, GATE, Office, rule } from "./office.ts";
 import { DB, editor, SHOP, viewer, withAnn } from "./shop.ts";

@@ -10,7 +10,7 @@ import {
   share,
   shareWithApplication,
   unshare,
-} from "@strongroom/sharing";
+} from "@strongroom/workflows/shares";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ALL, folder, GATE, Office, rule } from "./office.ts";

@@ -1,6 +1,14 @@
 /** Shares with people and applications, against a whole core. */
 import { CATALOGUE } from "@strongroom/catalogue";
-import { accessTo, markDue, readsBy, requireApproval, share, shareWithApplication, unshare } from "@strongroom/sharing";
+import {
+  accessTo,
+  markDue,
+  readsBy,
+  requireApproval,
+  share,
+  shareWithApplication,
+  unshare,
+} from "@strongroom/workflows/shares";
 import { describe, expect, it } from "vitest";
 import { ALL, folder, GATE, Office, rule } from "./office.ts";
 import { application, DB, editor, HOUR_MS, PROD, PROD_DB, SHOP, viewer, withAnn } from "./shop.ts";

@@ -8,8 +8,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, wri
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
+import { runningProcesses } from "@strongroom/os/programs";
 import { shellQuoted } from "@strongroom/runtime";
-import { runningProcesses } from "@strongroom/runtime/system/programs";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { DevServer } from "../dev-process.ts";
 import { STRONGROOM } from "../guarantees/server-process.ts";
@@ -92,7 +92,7 @@ describe("the branch for macOS", { timeout: 180_000 }, () => {
   });
 
   it("tells whether it has a terminal", async () => {
-    const module = JSON.stringify(import.meta.resolve("@strongroom/runtime/system/programs"));
+    const module = JSON.stringify(import.meta.resolve("@strongroom/os/programs"));
     const ask = [...NODE, "-e", `import(${module}).then((system) => console.log(system.terminalState()))`];
     const atTerminal = await hidden(["script", "-qec", ask.map(shellQuoted).join(" "), "/dev/null"]).ended;
     expect(atTerminal.text.trim()).toBe("foreground");

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { cpSync, globSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { RELEASE_RECORD, type ReleaseRecord } from "@strongroom/runtime/system/release";
+import { RELEASE_RECORD, type ReleaseRecord } from "@strongroom/os/release";
 
 const ROOT = join(import.meta.dirname, "../../..");
 

@@ -3,7 +3,7 @@
 import { type Mutant, mutantsOf } from "./mutant.ts";
 
 const PROXY = "apps/agent/src/proxy";
-const MOVE = "packages/transfer/src/move";
+const MOVE = "packages/transfer/src/import";
 const IDENTITY = "packages/system/src/identity/import-identity";
 const MOVED_IDENTITY = "packages/system/src/identity/imported-identity.test.ts";
 const HOLD = "packages/system/src/raft/hold-names";

@@ -1,7 +1,7 @@
 /** Mutants of the checks of invitations, and of the change of one's own password. */
 import { type Mutant, mutantsOf } from "./mutant.ts";
 
-const PEOPLE = "packages/system/src/people";
+const PEOPLE = "packages/system/src/identity";
 const of = (unit: string, test = "invitation") => ({ file: `${PEOPLE}/${unit}.ts`, test: `${PEOPLE}/${test}.test.ts` });
 
 export const INVITATION_MUTANTS: readonly Mutant[] = [

@@ -3,7 +3,7 @@
 import { type Mutant, mutantsOf } from "./mutant.ts";
 
 const unit = (name: string) => ({
-  file: `packages/system/src/rollouts/${name}.ts`,
+  file: `packages/system/src/consumers/${name}.ts`,
   test: "packages/system/src/consumers/rollouts.test.ts",
 });
 

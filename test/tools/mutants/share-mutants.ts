@@ -45,7 +45,7 @@ export const SHARE_MUTANTS: readonly Mutant[] = [
   ...mutantsOf({ file: "packages/core/src/shares/moved-shares.ts", test: MOVES }, [
     ["rename-sheds-deny", "a move frees a share of its destination from a deny", ", ...awaiting"],
   ]),
-  ...mutantsOf({ file: "packages/sharing/src/move.ts", test: MOVES }, [
+  ...mutantsOf({ file: "packages/workflows/src/shares/move.ts", test: MOVES }, [
     ["move-overrides-server", "a client moves the shares that the server has left", "move.byServer ? [] : "],
   ]),
   ...mutantsOf({ file: "packages/system/src/shares/giver.ts", test: `${TESTS}/lead.test.ts` }, [

@@ -8,7 +8,7 @@ it.each([
   ["packages/secrets/src/ssh/sign.ts", ["plugins/ssh"]],
   ["apps/cli/src/main.ts", []],
   ["apps/console/src/secrets/list.tsx", ["pages/secrets"]],
-  ["packages/sharing/src/names.ts", ["pages/sharing"]],
+  ["packages/workflows/src/shares/names.ts", ["pages/sharing"]],
 ])("names for %s the service tests %j", (file, names) => {
   expect(concernedBy([file], TESTS)).toEqual(names.map(pathOf));
 });

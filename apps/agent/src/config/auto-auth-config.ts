@@ -1,7 +1,7 @@
 /** The `auto_auth` block: one login method, and the files that receive the token. */
 
 import { MACHINE_LOGINS, type SecretSource } from "@strongroom/delivery";
-import { MODE } from "@strongroom/runtime/system";
+import { MODE } from "@strongroom/os";
 import type { Section } from "./section.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;

@@ -3,7 +3,7 @@
 import { TIMER_MS_MAX } from "@strongroom/client/http";
 import type { HclNode, HclObject, Position } from "@strongroom/hcl";
 import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
-import { isSignal, PERMISSION_BITS, shellCommand } from "@strongroom/runtime/system";
+import { isSignal, PERMISSION_BITS, shellCommand } from "@strongroom/os";
 
 /** What the reading of a configuration has found, besides its values. */
 export class Notes {

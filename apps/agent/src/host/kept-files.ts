@@ -6,9 +6,9 @@
 import { lstatSync, type Stats } from "node:fs";
 import { resolve } from "node:path";
 import { parseObject } from "@strongroom/delivery";
+import { rightsOf } from "@strongroom/os";
 import { asError, concatBytes, type Logger, orUndefined } from "@strongroom/runtime";
 import { sha256Hex } from "@strongroom/runtime/node";
-import { rightsOf } from "@strongroom/runtime/system";
 import { AgentError } from "../errors.ts";
 import { distinctOutputs, type OutputFile, readOutput, writeOutputs } from "./output-file.ts";
 import type { SavedText } from "./persistent-cache.ts";

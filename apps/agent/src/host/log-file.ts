@@ -2,8 +2,8 @@
 
 import { closeSync, fstatSync, openSync, readdirSync, renameSync, rmSync, statSync, writeSync } from "node:fs";
 import { join, parse } from "node:path";
+import { MODE } from "@strongroom/os";
 import type { Clock } from "@strongroom/runtime";
-import { MODE } from "@strongroom/runtime/system";
 import type { LogFileConfig } from "../config/agent-config.ts";
 import { orFail } from "../errors.ts";
 

@@ -2,9 +2,9 @@
 
 import { closeSync, constants, fstatSync, lstatSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { adjustRights, type FileRights, MODE, rightsOfReplacement } from "@strongroom/os";
+import { replaceFile, type StagedFile, stageFile } from "@strongroom/os/files";
 import { asError, orUndefined } from "@strongroom/runtime";
-import { replaceFile, type StagedFile, stageFile } from "@strongroom/runtime/files";
-import { adjustRights, type FileRights, MODE, rightsOfReplacement } from "@strongroom/runtime/system";
 import { AgentError } from "../errors.ts";
 import { idOf } from "./owners.ts";
 

@@ -1,7 +1,7 @@
 /** Finds the ids of users and groups. */
 
-import { requireUnix } from "@strongroom/runtime/system";
-import { accountId } from "@strongroom/runtime/system/programs";
+import { requireUnix } from "@strongroom/os";
+import { accountId } from "@strongroom/os/programs";
 import { AgentError } from "../errors.ts";
 
 /** Returns the id of a user (`passwd`) or a group, given by name or number. Throws `AgentError` for an unknown name. */

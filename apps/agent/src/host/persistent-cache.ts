@@ -4,9 +4,9 @@ import { hkdfSync } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type CacheKey, decryptCache, encryptCache } from "@strongroom/delivery/host";
+import { MODE, writePrivateFile } from "@strongroom/os";
+import { replaceFile } from "@strongroom/os/files";
 import { asError, type Entropy, type Logger } from "@strongroom/runtime";
-import { replaceFile } from "@strongroom/runtime/files";
-import { MODE, writePrivateFile } from "@strongroom/runtime/system";
 import type { PersistConfig } from "../config/proxy-config.ts";
 import { AgentError, orFail } from "../errors.ts";
 

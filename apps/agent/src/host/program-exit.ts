@@ -1,5 +1,5 @@
 import type { ProgramEnd } from "@strongroom/delivery/host";
-import { exitCodeOf } from "@strongroom/runtime/system";
+import { exitCodeOf } from "@strongroom/os";
 import { AgentError } from "../errors.ts";
 
 /** Returns the exit code of a command as a shell reports it, or the reason why it did not start. */

@@ -2,7 +2,8 @@
 import { createHash } from "node:crypto";
 import { parseObject } from "@strongroom/client/http";
 import type { JsonObject } from "@strongroom/delivery";
-import { fromUtf8, parseExactly } from "@strongroom/runtime";
+import { parseExactly } from "@strongroom/json/exact";
+import { fromUtf8 } from "@strongroom/runtime";
 import type { Forwarded } from "./upstream.ts";
 
 export interface ApiCall {

@@ -5,9 +5,9 @@
 
 import { existsSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { MODE } from "@strongroom/os";
+import { replaceFile } from "@strongroom/os/files";
 import { asError, type Logger } from "@strongroom/runtime";
-import { replaceFile } from "@strongroom/runtime/files";
-import { MODE } from "@strongroom/runtime/system";
 import type { SavedText } from "../host/persistent-cache.ts";
 
 export class OwedReactions {

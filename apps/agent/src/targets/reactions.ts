@@ -2,8 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { Program } from "@strongroom/delivery/host";
+import { sendSignal } from "@strongroom/os";
 import { asError, type Cancel } from "@strongroom/runtime";
-import { sendSignal } from "@strongroom/runtime/system";
 import type { Reaction } from "../config/template-config.ts";
 import { AgentError } from "../errors.ts";
 import { exitOf } from "../host/program-exit.ts";

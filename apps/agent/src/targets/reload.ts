@@ -2,9 +2,9 @@
 
 import { describeNetworkFailure, networkFailureOf } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
+import { sendSignal } from "@strongroom/os";
+import { processesNamed } from "@strongroom/os/programs";
 import { asError, type Timers } from "@strongroom/runtime";
-import { sendSignal } from "@strongroom/runtime/system";
-import { processesNamed } from "@strongroom/runtime/system/programs";
 import type { HttpReaction } from "../config/template-config.ts";
 import { AgentError } from "../errors.ts";
 

@@ -1,8 +1,8 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { dirname } from "node:path";
+import { onSignals } from "@strongroom/os";
 import { DAY_MS, VERSION } from "@strongroom/runtime";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
-import { onSignals } from "@strongroom/runtime/system";
 import { writeArchive, writeFolder } from "../debug/bundle-file.ts";
 import { type Collected, type CollectOptions, Collector, TARGETS, type Target } from "../debug/collector.ts";
 import { REDACTIONS } from "../debug/redact.ts";

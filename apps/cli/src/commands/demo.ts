@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { isIgnored, onSignals, requireLinux } from "@strongroom/os";
 import { asError } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
-import { isIgnored, onSignals, requireLinux } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../command.ts";
 import { LocalCluster } from "../demo/local-cluster.ts";
 import { setUp } from "../demo/setup.ts";

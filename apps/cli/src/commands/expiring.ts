@@ -1,4 +1,4 @@
-import type { ExpiringItem } from "@strongroom/sharing/responses";
+import type { ExpiringItem } from "@strongroom/workflows/responses";
 import { SecretNames } from "../http/secret-names.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { FORMAT_FLAG } from "../output/format.ts";

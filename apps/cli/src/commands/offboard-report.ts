@@ -1,7 +1,7 @@
 /** The report of `offboard` as text. */
 import type { Verdict } from "@strongroom/runtime";
-import { coverageLines, offboardedText, ownAccess } from "@strongroom/sharing";
-import type { OffboardingReport } from "@strongroom/sharing/responses";
+import { coverageLines, offboardedText, ownAccess } from "@strongroom/workflows/offboard";
+import type { OffboardingReport } from "@strongroom/workflows/responses";
 import { RemoteError } from "../errors.ts";
 import type { ApiBody } from "../http/server-api.ts";
 import { escapedTable } from "../output/output.ts";

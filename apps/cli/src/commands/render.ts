@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { renderOnce, writeOutput } from "@strongroom/agent";
 import { auth } from "@strongroom/delivery";
+import { requireUnix } from "@strongroom/os";
 import { StrongroomError } from "@strongroom/runtime";
-import { requireUnix } from "@strongroom/runtime/system";
 import { attempt, EXIT, LocalError, RemoteError } from "../errors.ts";
 import { commandError, openDelivery } from "../run/open-delivery.ts";
 import { type Command, defineApiCommand } from "./common/api-command.ts";

@@ -1,8 +1,8 @@
 import { basename } from "node:path";
 import { auth } from "@strongroom/delivery";
 import { claimConsumerName } from "@strongroom/delivery/host";
-import { exitCodeOf, mergeEnvironments, variableKey } from "@strongroom/runtime/system";
-import { inheritedDescriptors } from "@strongroom/runtime/system/programs";
+import { exitCodeOf, mergeEnvironments, variableKey } from "@strongroom/os";
+import { inheritedDescriptors } from "@strongroom/os/programs";
 import { type Command, defineCommand } from "../command.ts";
 import { LocalError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";

@@ -1,4 +1,4 @@
-import { requireLinux } from "@strongroom/runtime/system";
+import { requireLinux } from "@strongroom/os";
 import { type Command, defineCommand } from "../command.ts";
 import { fromEnvironment } from "../input/environment.ts";
 import { unsupported } from "../input/flags.ts";

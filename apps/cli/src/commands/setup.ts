@@ -1,6 +1,6 @@
 import { join } from "node:path";
+import { requireLinux } from "@strongroom/os";
 import { parseDuration } from "@strongroom/runtime";
-import { requireLinux } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../command.ts";
 import { LocalError } from "../errors.ts";
 import { CONNECTION_FLAGS } from "../http/connection.ts";

@@ -3,8 +3,8 @@
 import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { createPrivateDirectory, MODE, writePrivateFile } from "@strongroom/os";
 import { utf8 } from "@strongroom/runtime";
-import { createPrivateDirectory, MODE, writePrivateFile } from "@strongroom/runtime/system";
 import { encodeTarHeader, TAR_BLOCK_BYTES, tarPadding } from "@strongroom/runtime/tar";
 
 const ARCHIVE_FOLDER = "strongroom-debug";

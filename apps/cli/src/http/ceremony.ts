@@ -1,7 +1,7 @@
 /** A ceremony as the server reports it, and its changes as they happen. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { toHex, utf8 } from "@strongroom/runtime";
-import type { Ceremony } from "@strongroom/sharing/responses";
+import type { Ceremony } from "@strongroom/workflows/responses";
 import { LocalError, RemoteError } from "../errors.ts";
 import type { ApiBody, ServerApi } from "./server-api.ts";
 

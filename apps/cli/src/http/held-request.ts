@@ -1,6 +1,6 @@
 /** What a command does when a gate holds its request: it says who must approve, and waits if it was told to. */
 import type { Api, ApiResponse } from "@strongroom/client/commands";
-import type { AppliedSecret, Decision, HeldRequest } from "@strongroom/sharing/responses";
+import type { AppliedSecret, Decision, HeldRequest } from "@strongroom/workflows/responses";
 import { isTemporary, RemoteError } from "../errors.ts";
 import { pause } from "../wait.ts";
 

@@ -1,6 +1,6 @@
 /** Reads a secret of either version of the KV engine. */
 
-import type { NamedValues } from "@strongroom/runtime/env-file";
+import type { NamedValues } from "@strongroom/variables";
 import { RemoteError } from "../errors.ts";
 import { endpoint, type KvPath, kvPath, nameOf } from "./kv-path.ts";
 import type { ServerApi } from "./server-api.ts";

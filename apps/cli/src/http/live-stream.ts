@@ -1,7 +1,8 @@
 /** Reads a response that stays open, and reconnects when it ends. */
 
 import { StringDecoder } from "node:string_decoder";
-import { backoffMs, parseExactly } from "@strongroom/runtime";
+import { parseExactly } from "@strongroom/json/exact";
+import { backoffMs } from "@strongroom/runtime";
 import { nodeRandom } from "@strongroom/runtime/node";
 import { isTemporary, RemoteError } from "../errors.ts";
 import { pause } from "../wait.ts";

@@ -6,9 +6,10 @@
 import type { IncomingMessage } from "node:http";
 import { type CallError, HttpCaller, type OpenReply, refusalOf } from "@strongroom/client/api";
 import type { Api, ApiBody, ApiRequest, ApiResponse } from "@strongroom/client/commands";
+import { parseExactly } from "@strongroom/json/exact";
 import { HttpClient } from "@strongroom/network/http";
 import type { AclOperation } from "@strongroom/policy";
-import { asError, orUndefined, parseExactly, trimEnd, utf8 } from "@strongroom/runtime";
+import { asError, orUndefined, trimEnd, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { LocalError, RemoteError } from "../errors.ts";
 import { DEFAULT_ADVICE, hintFor } from "./advice.ts";

@@ -5,9 +5,9 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { MODE } from "@strongroom/os";
+import { replaceFile, writeTarget } from "@strongroom/os/files";
 import { decodeText, orUndefined } from "@strongroom/runtime";
-import { replaceFile, writeTarget } from "@strongroom/runtime/files";
-import { MODE } from "@strongroom/runtime/system";
 import { attempt } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 import { fromEnvironment } from "../input/environment.ts";

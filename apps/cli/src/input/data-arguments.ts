@@ -5,8 +5,9 @@
  */
 
 import { readFileSync } from "node:fs";
-import { asError, parseExactly, utf8 } from "@strongroom/runtime";
-import { looksLikeEnvFile, parseEnvFile, preambleOf } from "@strongroom/runtime/env-file";
+import { parseExactly } from "@strongroom/json/exact";
+import { asError, utf8 } from "@strongroom/runtime";
+import { looksLikeEnvFile, parseEnvFile, preambleOf } from "@strongroom/variables";
 import { LocalError } from "../errors.ts";
 import type { Context } from "./context.ts";
 import { readInputSecret, readInputText, readText, textOf } from "./text-input.ts";
@@ -115,7 +116,7 @@ async function readObject(context: Context, argument: string): Promise<string> {
   const preamble = preambleOf(text);
   if (preamble !== undefined) throw new LocalError(`The data in ${source} is not valid JSON. ${preamble}`);
   const bytes = utf8(text);
-  const { DEFAULT_JSON_LIMITS, JsonError, scanJson } = await import("@strongroom/runtime/json");
+  const { DEFAULT_JSON_LIMITS, JsonError, scanJson } = await import("@strongroom/json");
   try {
     scanJson(bytes, DEFAULT_JSON_LIMITS);
   } catch (cause) {

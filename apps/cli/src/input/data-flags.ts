@@ -1,5 +1,7 @@
 /** The flags of the commands that write data: values typed at a prompt, and values that are not text. */
-import { parseExactly, utf8 } from "@strongroom/runtime";
+
+import { parseExactly } from "@strongroom/json/exact";
+import { utf8 } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import type { Context } from "./context.ts";
 import { dataArguments, dataMembers, jsonOf, warnOfHistory } from "./data-arguments.ts";
@@ -48,7 +50,7 @@ async function askedValue({ terminal }: Context, key: string, isJson: boolean): 
 
 async function parsedValue(key: string, text: unknown): Promise<unknown> {
   if (typeof text !== "string") throw new LocalError(`-json=${key} needs exactly one value for this key, as text.`);
-  const { DEFAULT_JSON_LIMITS, scanJson } = await import("@strongroom/runtime/json");
+  const { DEFAULT_JSON_LIMITS, scanJson } = await import("@strongroom/json");
   try {
     scanJson(utf8(text), DEFAULT_JSON_LIMITS);
     return parseExactly(text);

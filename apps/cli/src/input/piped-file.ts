@@ -1,8 +1,8 @@
 /** Lets a command read a pipe more than once. */
 
 import { closeSync, createReadStream, statSync, writeFileSync } from "node:fs";
+import { STANDARD_INPUT_PATH } from "@strongroom/os";
 import { asError, orUndefined } from "@strongroom/runtime";
-import { STANDARD_INPUT_PATH } from "@strongroom/runtime/system";
 import { LocalError } from "../errors.ts";
 import type { Terminal } from "./terminal.ts";
 
@@ -29,7 +29,7 @@ export function bytesAt(terminal: Terminal, place: string): AsyncIterable<Uint8A
 export async function rereadable(terminal: Terminal, place: string, folders: readonly string[] = []): Promise<string> {
   if (!isPiped(place)) return place;
   const bytes = bytesAt(terminal, place);
-  const { scratchFile } = await import("@strongroom/runtime/system/programs");
+  const { scratchFile } = await import("@strongroom/os/programs");
   let copy: number | undefined;
   try {
     const { descriptor, path } = scratchFile(folders);

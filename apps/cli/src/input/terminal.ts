@@ -4,7 +4,7 @@ import { fstatSync } from "node:fs";
 import type { Readable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
 import type { ReadStream } from "node:tty";
-import { untilEndOfInput } from "@strongroom/runtime/system";
+import { untilEndOfInput } from "@strongroom/os";
 import { LocalError } from "../errors.ts";
 import { TypedLine } from "./typed-line.ts";
 

@@ -1,8 +1,8 @@
 /** Text that a command reads from files and from standard input. */
 
 import { readFileSync } from "node:fs";
+import { END_OF_INPUT_KEYS } from "@strongroom/os";
 import { decodeText } from "@strongroom/runtime";
-import { END_OF_INPUT_KEYS } from "@strongroom/runtime/system";
 import { attempt, LocalError } from "../errors.ts";
 import type { Context } from "./context.ts";
 

@@ -1,5 +1,5 @@
 /** Reads a YAML mapping as the data of a request. Errors name lines, and never quote a value. */
-import { parseExactly } from "@strongroom/runtime";
+import { parseExactly } from "@strongroom/json/exact";
 import { isMap, LineCounter, parseDocument, visit } from "yaml";
 import { LocalError } from "../errors.ts";
 

@@ -1,7 +1,7 @@
 /** Logs in at an OIDC provider in the browser. The arguments are those of Vault's and OpenBao's tools. */
 
 import { randomBytes } from "node:crypto";
-import { openBrowser } from "@strongroom/runtime/system/programs";
+import { openBrowser } from "@strongroom/os/programs";
 import { LocalError, RemoteError } from "../errors.ts";
 import type { ApiBody, ServerApi } from "../http/server-api.ts";
 import type { Context } from "../input/context.ts";

@@ -1,5 +1,5 @@
 /** A ceremony as text: what is being approved, who has given a share, and the end. */
-import type { Ceremony } from "@strongroom/sharing/responses";
+import type { Ceremony } from "@strongroom/workflows/responses";
 import { unsealSummary } from "./member-state.ts";
 import { display } from "./output.ts";
 

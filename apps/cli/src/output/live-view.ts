@@ -1,5 +1,5 @@
 /** Shows a ceremony until it ends: in place on a terminal, else as lines. */
-import type { Ceremony } from "@strongroom/sharing/responses";
+import type { Ceremony } from "@strongroom/workflows/responses";
 import type { Terminal } from "../input/terminal.ts";
 import { ceremonyChanges, ceremonyText } from "./ceremony-text.ts";
 

@@ -1,6 +1,7 @@
 /** Prints results as Vault's two-column tables, as JSON, as YAML, or as a single raw field. */
 
-import { exactSource, formatDuration } from "@strongroom/runtime";
+import { exactSource } from "@strongroom/json/exact";
+import { formatDuration } from "@strongroom/runtime";
 import { EXIT, UndeliveredError } from "../errors.ts";
 import type { ApiBody } from "../http/server-api.ts";
 import type { Context } from "../input/context.ts";

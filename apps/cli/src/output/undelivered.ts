@@ -2,8 +2,8 @@
 
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
+import { MODE, temporaryDirectory } from "@strongroom/os";
 import { asError } from "@strongroom/runtime";
-import { MODE, temporaryDirectory } from "@strongroom/runtime/system";
 import { UndeliveredError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 import { terminalWith } from "../input/terminal.ts";

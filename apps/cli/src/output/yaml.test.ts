@@ -1,4 +1,4 @@
-import { parseExactly } from "@strongroom/runtime";
+import { parseExactly } from "@strongroom/json/exact";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { yaml } from "./yaml.ts";

@@ -3,7 +3,7 @@
  * `yes` as a boolean, `12:30:45` as a number and `1e3` as a string.
  */
 
-import { exactSource } from "@strongroom/runtime";
+import { exactSource } from "@strongroom/json/exact";
 import { type ScalarTag, stringify } from "yaml";
 
 /** Strings that the `yaml` package leaves unquoted although one of the versions rejects or converts them. */

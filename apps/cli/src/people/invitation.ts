@@ -7,7 +7,7 @@ import {
   type InvitationWish,
   invite as inviteThrough,
   type NewInvitation,
-} from "@strongroom/sharing/invitation";
+} from "@strongroom/workflows/invitation";
 import { LocalError, RemoteError } from "../errors.ts";
 import { parseAddresses } from "../http/connection.ts";
 

@@ -1,7 +1,7 @@
 /** Lets pods join the cluster and leave it. Each step looks at the members first, so it can be repeated. */
 
 import { isReady, protectData, type Release } from "@strongroom/kubernetes/release";
-import { onInterrupt } from "@strongroom/runtime/system";
+import { onInterrupt } from "@strongroom/os";
 import { LocalError } from "../errors.ts";
 import { type Caller, joinToken, read, write } from "../setup/cluster-calls.ts";
 import type { PodCluster } from "./pod-cluster.ts";

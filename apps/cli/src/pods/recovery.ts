@@ -17,8 +17,8 @@ import {
   OfflinePod,
   requirePermissions,
 } from "@strongroom/kubernetes/release";
+import { MODE } from "@strongroom/os";
 import { asError, present } from "@strongroom/runtime";
-import { MODE } from "@strongroom/runtime/system";
 import { LocalError, RemoteError } from "../errors.ts";
 import {
   confirmVoters,

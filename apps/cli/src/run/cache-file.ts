@@ -3,10 +3,10 @@
 import { scryptSync } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";
 import { type CacheKey, decryptCache, encryptCache } from "@strongroom/delivery/host";
+import { MODE } from "@strongroom/os";
+import { replaceFile, writeTarget } from "@strongroom/os/files";
 import { type Clock, type Entropy, present } from "@strongroom/runtime";
-import { variableText } from "@strongroom/runtime/env-file";
-import { replaceFile, writeTarget } from "@strongroom/runtime/files";
-import { MODE } from "@strongroom/runtime/system";
+import { variableText } from "@strongroom/variables";
 import { attempt } from "../errors.ts";
 import type { SourceValue, Values } from "./source-values.ts";
 

@@ -1,7 +1,7 @@
 /** The standard output and error of a program under `run -mask`. They stay the same across its restarts. */
 import type { StdioOptions } from "node:child_process";
 import { MASKED_BYTES_MIN, MaskedValues, Masker } from "@strongroom/leaks/mask";
-import { hasOneOutput } from "@strongroom/runtime/files";
+import { hasOneOutput } from "@strongroom/os/files";
 import { attempt, LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 import { MaskedPipe } from "./masked-pipe.ts";

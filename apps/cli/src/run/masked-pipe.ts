@@ -2,9 +2,9 @@
 
 import type { Writable } from "node:stream";
 import type { Masker } from "@strongroom/leaks/mask";
+import { type OutputPipe, openOutputPipe } from "@strongroom/os/programs";
 import type { Cancel } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
-import { type OutputPipe, openOutputPipe } from "@strongroom/runtime/system/programs";
 
 /** After this time without output, the end of a prompt is no longer held back. */
 const PAUSE_MS = 30;

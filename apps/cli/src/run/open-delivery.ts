@@ -11,7 +11,7 @@ import {
 import { NetworkError } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
 import { fromUtf8, StrongroomError } from "@strongroom/runtime";
-import { VariableError } from "@strongroom/runtime/env-file";
+import { VariableError } from "@strongroom/variables";
 import { LocalError, RemoteError } from "../errors.ts";
 import { DEFAULT_ADVICE, TOKEN_ENDED } from "../http/advice.ts";
 import { callerSettings, TIMEOUT_MS } from "../http/caller-settings.ts";

@@ -1,6 +1,6 @@
 /** Reads the files of `run -env-file`. They hold settings and references to secrets, so they can be committed. */
 import { asError } from "@strongroom/runtime";
-import { parseEnvFile, variableText } from "@strongroom/runtime/env-file";
+import { parseEnvFile, variableText } from "@strongroom/variables";
 import { LocalError } from "../errors.ts";
 import { fullPath } from "../http/kv-path.ts";
 import { readText } from "../input/text-input.ts";

@@ -4,8 +4,8 @@
  */
 
 import { type RolloutSettings, rolloutSettingsOf } from "@strongroom/delivery";
+import { requireUnix, shellCommand } from "@strongroom/os";
 import { DAY_MS } from "@strongroom/runtime";
-import { requireUnix, shellCommand } from "@strongroom/runtime/system";
 import { LocalError } from "../errors.ts";
 import { durationFlagMs } from "../input/duration-flag.ts";
 import type { FlagValues } from "../input/flags.ts";

@@ -2,9 +2,9 @@
 
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { replaceFile } from "@strongroom/runtime/files";
-import { fileKey, MODE } from "@strongroom/runtime/system";
-import { type GuardedDirectory, guardedDirectory } from "@strongroom/runtime/system/programs";
+import { fileKey, MODE } from "@strongroom/os";
+import { replaceFile } from "@strongroom/os/files";
+import { type GuardedDirectory, guardedDirectory } from "@strongroom/os/programs";
 import { attempt, LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 

@@ -2,7 +2,7 @@
 import { PermissionDeniedError } from "@strongroom/client/http";
 import { type Delivery, type Reader, readFolder, valuesOf } from "@strongroom/delivery";
 import { asError } from "@strongroom/runtime";
-import type { NamedValues } from "@strongroom/runtime/env-file";
+import type { NamedValues } from "@strongroom/variables";
 import { LocalError, RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
 import { commandError, commandErrorOfLogin } from "./open-delivery.ts";

@@ -4,7 +4,7 @@
  */
 import type { HeldSecret, Part, PartedReader, Reader } from "@strongroom/delivery";
 import { asError, present } from "@strongroom/runtime";
-import type { NamedValues } from "@strongroom/runtime/env-file";
+import type { NamedValues } from "@strongroom/variables";
 import { isFolder, type Source, type SourceOptions, type Variables, variablesFrom } from "./sources.ts";
 
 export interface SourceValue {

@@ -1,4 +1,4 @@
-import { folderVariables } from "@strongroom/runtime/env-file";
+import { folderVariables } from "@strongroom/variables";
 import { describe, expect, it } from "vitest";
 import { type SourceOptions, sourceOf, variablesFrom } from "./sources.ts";
 

@@ -1,6 +1,7 @@
 /** Turns the arguments PATH, FOLDER/ and NAME=PATH#KEY of `run`, and the references of its files, into variables. */
 
 import { fitsVariable } from "@strongroom/delivery/host";
+import { distinctVariables, loadsCodeHere } from "@strongroom/os";
 import { asError, present } from "@strongroom/runtime";
 import {
   checkVariableName,
@@ -10,8 +11,7 @@ import {
   valueVariables,
   variablesOf,
   variableText,
-} from "@strongroom/runtime/env-file";
-import { distinctVariables, loadsCodeHere } from "@strongroom/runtime/system";
+} from "@strongroom/variables";
 import { isTemporary, LocalError, RemoteError } from "../errors.ts";
 import { fullPath } from "../http/kv-path.ts";
 import { TOO_LONG } from "./run-program.ts";

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { Program } from "@strongroom/delivery/host";
-import { ENDS_TREE, isIgnored, mergeEnvironments, onSignals } from "@strongroom/runtime/system";
+import { ENDS_TREE, isIgnored, mergeEnvironments, onSignals } from "@strongroom/os";
 import type { Context } from "../input/context.ts";
 import type { MaskedOutput } from "./masked-output.ts";
 import { runProgram } from "./run-program.ts";

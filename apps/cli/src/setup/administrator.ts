@@ -1,8 +1,8 @@
 /** The first administrator: a user of `auth/userpass` in a group whose policy allows everything. */
 
 import { BUILT_IN_POLICIES, CAPABILITIES, DEFAULT_POLICY } from "@strongroom/policy";
-import { PASSWORD_LOGIN } from "@strongroom/sharing/invitation";
 import { ADMINISTRATOR_NAMES } from "@strongroom/transfer";
+import { PASSWORD_LOGIN } from "@strongroom/workflows/invitation";
 import type { Connection } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { invitationPath, invite } from "../people/invitation.ts";

@@ -1,5 +1,5 @@
 /** Requests that wait for other people's approval. They live in the namespace of the token, whatever the page's is. */
-import type { HeldRequest as AnyHeldRequest } from "@strongroom/sharing/responses";
+import type { HeldRequest as AnyHeldRequest } from "@strongroom/workflows/responses";
 import type { UseQueryResult } from "@tanstack/react-query";
 import { useSession } from "../session/store.ts";
 import type { Json } from "./json.ts";

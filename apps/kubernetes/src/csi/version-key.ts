@@ -1,8 +1,8 @@
 /** The key of the object versions. The driver publishes those, so a plain hash would allow guessing a value. */
 import { createHmac } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import { replaceFile } from "@strongroom/os/files";
 import { asError, type Entropy } from "@strongroom/runtime";
-import { replaceFile } from "@strongroom/runtime/files";
 import { SetupError } from "../cluster/errors.ts";
 import type { VolumeFile } from "./contents.ts";
 

@@ -6,9 +6,9 @@
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
 import type { ConsoleSource, ConsoleState, Site } from "@strongroom/api";
+import { portablePath } from "@strongroom/os";
+import { keptFiles, keptRelease } from "@strongroom/os/release";
 import { asError, type RuntimeParts } from "@strongroom/runtime";
-import { portablePath } from "@strongroom/runtime/system";
-import { keptFiles, keptRelease } from "@strongroom/runtime/system/release";
 import { runBuild } from "./run-build.ts";
 
 interface ConsoleLocation {

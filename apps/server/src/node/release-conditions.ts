@@ -1,6 +1,7 @@
 /** Compares the release that a node runs with the one that is installed. */
+
+import { installedRelease, keptRelease, type ReleaseRecord } from "@strongroom/os/release";
 import { type ConditionKind, type ConditionState, defineCondition } from "@strongroom/runtime";
-import { installedRelease, keptRelease, type ReleaseRecord } from "@strongroom/runtime/system/release";
 
 export const RESTART_DUE: ConditionKind = defineCondition({
   name: "restart_due",

@@ -1,7 +1,7 @@
 /** Starts the threads of a node, with heaps and a compiler that suit their work. */
 import { setFlagsFromString } from "node:v8";
 import type { MessagePort, Worker } from "node:worker_threads";
-import { startOwnThread } from "@strongroom/runtime/system/release";
+import { startOwnThread } from "@strongroom/os/release";
 
 export type ThreadName = "replica-thread" | "wal-thread" | "worker-thread";
 

@@ -3,8 +3,8 @@
  * disk space, or replaces a damaged table. Probes find it alive and not ready.
  */
 import type { HttpServer } from "@strongroom/api";
+import { notifyReady } from "@strongroom/os/service-manager";
 import { type Entropy, type MetricsRegistry, present, type RuntimeParts } from "@strongroom/runtime";
-import { notifyReady } from "@strongroom/runtime/service-manager";
 import { installedSites } from "../console/console-files.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { httpOptions, tlsOptions } from "./listener-options.ts";

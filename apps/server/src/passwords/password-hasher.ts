@@ -4,8 +4,8 @@
  */
 import type { Worker } from "node:worker_threads";
 import { LogicalError, type PasswordHasher } from "@strongroom/logical";
+import { startOwnThread } from "@strongroom/os/release";
 import type { Cancel, Timers } from "@strongroom/runtime";
-import { startOwnThread } from "@strongroom/runtime/system/release";
 import type { PasswordJob, PasswordResult } from "./password-messages.ts";
 
 export interface PasswordThreadOptions {

@@ -1,8 +1,8 @@
 /** The key services of a node's configuration, which connect when they are first used. */
 import type { ChildProcess } from "node:child_process";
 import { createKeyWrap } from "@strongroom/barrier";
+import { startOwnProcess } from "@strongroom/os/release";
 import { type Clock, type Entropy, type Logger, present, type Timers } from "@strongroom/runtime";
-import { startOwnProcess } from "@strongroom/runtime/system/release";
 import { KEY_SERVICE_KINDS, KeyServiceSettings, KeyServices } from "@strongroom/seal";
 import type { NodeSealConfig } from "../config/index.ts";
 

@@ -3,8 +3,8 @@ import { hkdfSync } from "node:crypto";
 import { once } from "node:events";
 import type { Worker } from "node:worker_threads";
 import { type AuditDisk, IndexKeeper, type SaltSource } from "@strongroom/audit";
+import { startOwnThread } from "@strongroom/os/release";
 import type { Logger, Timers } from "@strongroom/runtime";
-import { startOwnThread } from "@strongroom/runtime/system/release";
 
 export interface IndexJob {
   readonly directory: string;

@@ -4,8 +4,8 @@ import type { Worker } from "node:worker_threads";
 import type { SearchQuery } from "@strongroom/audit";
 import type { Budgets } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
+import { startOwnThread } from "@strongroom/os/release";
 import { type Cancel, Slots, type Timers } from "@strongroom/runtime";
-import { startOwnThread } from "@strongroom/runtime/system/release";
 import { RESOURCE_LIMITS } from "./audit-indexes.ts";
 import { KnownReaders, type SearchResult } from "./known-readers.ts";
 

@@ -7,8 +7,8 @@
 import { constants } from "node:fs";
 import { type FileHandle, open, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { isOwnFile } from "@strongroom/os";
 import { type Clock, LINE_FEED, type Slots } from "@strongroom/runtime";
-import { isOwnFile } from "@strongroom/runtime/system";
 import { diskLevel, mebibytes, sharesDisk, spareBytes } from "@strongroom/storage";
 import { DeviceFailedError, DevicePausedError } from "../errors.ts";
 import { RECORD_START } from "../stream/lines.ts";

@@ -3,8 +3,8 @@
  * concatenation, because the records of a request and its response share most of their text.
  */
 import { createHash } from "node:crypto";
+import { encodedLength } from "@strongroom/json";
 import { type Ended, encodeJson, formatTimestamp, type JsonValue, RawJson } from "@strongroom/logical";
-import { encodedLength } from "@strongroom/runtime/json";
 import type { AuditSalt } from "../salt.ts";
 import { hashedData } from "./leaf-hasher.ts";
 import { quote, quoteAll } from "./quote.ts";

@@ -1,7 +1,8 @@
 /** Reports the secrets that an application uses, so that `strongroom consumers` lists it. */
+
+import { valueDigest } from "@strongroom/json/digest";
 import { LogicalService, Operation } from "@strongroom/proto";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
-import { valueDigest } from "@strongroom/runtime/node";
 import type { ProcessSlot } from "../session/process-slot.ts";
 import { Reporter } from "../session/reporter.ts";
 import type { Session } from "../session/session.ts";

@@ -5,7 +5,7 @@
 
 import { createHash, randomUUID } from "node:crypto";
 import { createServer } from "node:net";
-import { SYSTEM } from "@strongroom/runtime/system";
+import { SYSTEM } from "@strongroom/os";
 import type { ConsumerName } from "../types.ts";
 
 const SLOTS_MAX = 1000;

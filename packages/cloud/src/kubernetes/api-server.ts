@@ -1,9 +1,9 @@
 /** Requests to the API server of Kubernetes. */
 
+import { type JsonNode, parseJson } from "@strongroom/json";
 import type { HttpRequest } from "@strongroom/network/http";
 import type { ClientTls } from "@strongroom/network/tls";
 import { LogicalError, orUndefined } from "@strongroom/runtime";
-import { type JsonNode, parseJson } from "@strongroom/runtime/json";
 import { serverUrl } from "../server-url.ts";
 
 /** The kubelet puts `token` and `ca.crt` here. */

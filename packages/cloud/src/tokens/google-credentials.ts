@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { type AccessToken, googleMetadata, parseObject, tokenOf } from "@strongroom/network/provider";
-import { SYSTEM } from "@strongroom/runtime/system";
+import { SYSTEM } from "@strongroom/os";
 import { KeyServiceError } from "./errors.ts";
 import type { tokenFromFile } from "./google-library.ts";
 import { KeyServiceSettings, withEnvironment } from "./key-service-settings.ts";

@@ -2,7 +2,7 @@ import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { replaceFile } from "@strongroom/runtime/files";
+import { replaceFile } from "@strongroom/os/files";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { writeFileDurably } from "./durable-file.ts";
 

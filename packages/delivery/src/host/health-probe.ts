@@ -3,8 +3,8 @@
 import { onAbort } from "@strongroom/client/http";
 import { describeNetworkFailure } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
+import { exitCodeOf } from "@strongroom/os";
 import type { Timers } from "@strongroom/runtime";
-import { exitCodeOf } from "@strongroom/runtime/system";
 import type { HealthCheck, HealthProbe } from "../rollout/settings.ts";
 import { Program } from "./program.ts";
 

@@ -1,8 +1,8 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { runningProcesses } from "@strongroom/os/programs";
 import { nodeTimers } from "@strongroom/runtime/node";
-import { runningProcesses } from "@strongroom/runtime/system/programs";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Program } from "./program.ts";
 

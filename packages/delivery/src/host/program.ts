@@ -1,7 +1,8 @@
 /** A program with all the processes that it starts. */
+
+import { SystemError } from "@strongroom/os";
+import { type ProcessTree, startTree, type TreeOptions } from "@strongroom/os/programs";
 import { asError, sleep, type Timers } from "@strongroom/runtime";
-import { SystemError } from "@strongroom/runtime/system";
-import { type ProcessTree, startTree, type TreeOptions } from "@strongroom/runtime/system/programs";
 
 /** An exit code, the signal that ended a program, or the code of the error that kept it from starting. */
 export type ProgramEnd = number | NodeJS.Signals | { readonly errorCode: string };

@@ -1,5 +1,5 @@
 /** The values of a cluster's secrets, and the search for them and their secret parts in many spellings. */
-import { exactSource } from "@strongroom/runtime";
+import { exactSource } from "@strongroom/json/exact";
 import type { StoredSecret } from "../finding.ts";
 import { isCommon, VALUE_BYTES_MIN } from "../text/common-values.ts";
 import type { Piece } from "../text/decoded-views.ts";

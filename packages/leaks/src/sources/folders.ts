@@ -11,7 +11,7 @@ import {
   statSync,
 } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
-import { portablePath } from "@strongroom/runtime/system";
+import { portablePath } from "@strongroom/os";
 import { reasonOf, type Scan } from "./scan.ts";
 
 const READ_BYTES = 1024 * 1024;

@@ -6,8 +6,8 @@ import { createReadStream, existsSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
+import { installedProgram } from "@strongroom/os";
 import { asError, LINE_FEED } from "@strongroom/runtime";
-import { installedProgram } from "@strongroom/runtime/system";
 import { LeakScanError } from "../errors.ts";
 import { ByteReader, type Chunks } from "./byte-reader.ts";
 

@@ -4,8 +4,8 @@
  * each of them.
  */
 import assert from "node:assert/strict";
+import { encodeJson, parseJson } from "@strongroom/json";
 import { fromUtf8, LogicalError, type LogicalErrorCode, type StrongroomError, utf8 } from "@strongroom/runtime";
-import { encodeJson, parseJson } from "@strongroom/runtime/json";
 import type { Backend, PathDefinition } from "../backend.ts";
 import { dispatch } from "../dispatch.ts";
 import { helpFor, openApiPaths } from "../help.ts";

@@ -1,7 +1,7 @@
 /** Requests and contexts for tests, as the core would make them. */
 
+import { parseJson } from "@strongroom/json";
 import { utf8 } from "@strongroom/runtime";
-import { parseJson } from "@strongroom/runtime/json";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import type { Operation } from "../operation.ts";
 import type { Caller, LogicalRequest, RequestContext } from "../request.ts";

@@ -1,6 +1,7 @@
 /** Finds whether the password that a past read of a static role has returned is still valid, and which one is. */
+
+import { valueDigest } from "@strongroom/json/digest";
 import type { RowReader, SecretVersion } from "@strongroom/logical";
-import { valueDigest } from "@strongroom/runtime/node";
 import { digestOf, type ExposedKind, type SecretValue, seenSince } from "../common/exposures.ts";
 import { activeUser, rotatedUser, usersOf } from "./alternate-user.ts";
 import { STATIC_ROLES, type StaticRoleRow, userDigest } from "./static-role-row.ts";

@@ -1,7 +1,8 @@
 /** What precedes the rotation of two users: the wait for consumers, and the test of the login. It needs a whole core. */
+
+import { valueDigest } from "@strongroom/json/digest";
 import { SERVICE_PASSWORD } from "@strongroom/network/testing";
 import { metricsText } from "@strongroom/runtime";
-import { valueDigest } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { authOf, bodyOf, setClusterVersion, TestNode } from "@strongroom/system/testing";

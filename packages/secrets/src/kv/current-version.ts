@@ -1,7 +1,8 @@
 /** The version of a secret that its consumers should report. */
+
+import { valueDigest } from "@strongroom/json/digest";
 import type { RowReader, SecretVersion } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
-import { valueDigest } from "@strongroom/runtime/node";
 import { readableVersion } from "./changes.ts";
 import { KvRows } from "./kv-rows.ts";
 import { readPlain } from "./plain-rows.ts";

@@ -1,6 +1,8 @@
 /** A recovery that first compares the secret with today's value. The client needs no right to read either. */
+
+import { canonicalJson, parseExactly } from "@strongroom/json/exact";
 import { invalid, type LogicalResponse } from "@strongroom/logical";
-import { canonicalJson, equalBytes, fromUtf8, parseExactly } from "@strongroom/runtime";
+import { equalBytes, fromUtf8 } from "@strongroom/runtime";
 
 type Found = "different" | "equal" | "missing";
 

@@ -1,4 +1,5 @@
 /** One-time passwords, `otp/HASH`. A password has 122 random bits, so its hash needs no salt. */
+
 import { JsonRow, type LogicalStorage, type MovedLeaseHooks } from "@strongroom/logical";
 import { sha256Hex } from "@strongroom/runtime/node";
 

@@ -1,4 +1,5 @@
 /** `creds/:role`: a one-time password for a host. */
+
 import { commaSeparated, definePath, type PathDefinition, refused } from "@strongroom/logical";
 import { randomUuid } from "@strongroom/runtime";
 import { sha256Hex } from "@strongroom/runtime/node";

@@ -1,4 +1,5 @@
 /** `verify`: a host redeems a one-time password. The password itself is the proof, so no token is needed. */
+
 import { definePath, type PathDefinition, refused, requireCutOver } from "@strongroom/logical";
 import { sha256Hex } from "@strongroom/runtime/node";
 import { deleteOtp, readOtp } from "./otp-row.ts";

@@ -2,9 +2,9 @@
 
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type Batch, type CoreRequest, type CoreResult, innerRequest } from "@strongroom/core/request";
+import { encodedLength } from "@strongroom/json";
 import { invalid, type JsonValue, LogicalError } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
-import { encodedLength } from "@strongroom/runtime/json";
 import type { SnapshotReader } from "@strongroom/storage";
 
 type Services = Pick<CoreServices, "budgets" | "handle">;

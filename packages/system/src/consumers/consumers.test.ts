@@ -1,6 +1,6 @@
 /** Reports and their listing, on one node with virtual time. */
 import { approleFactory } from "@strongroom/auth";
-import { valueDigest } from "@strongroom/runtime/node";
+import { valueDigest } from "@strongroom/json/digest";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";

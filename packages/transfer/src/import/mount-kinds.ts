@@ -4,7 +4,7 @@
  */
 import { unescape as percentDecoded } from "node:querystring";
 import { type BackendEntry, backendOf, type Catalogue } from "@strongroom/catalogue";
-import { canonicalJson } from "@strongroom/runtime";
+import { canonicalJson } from "@strongroom/json/exact";
 import { kindsOf, type Particulars } from "./declared-kinds.ts";
 import { type Body, type Item, type Kind, type Place, pick, put, strings, without } from "./kind.ts";
 import { command, emptied, isSet, otherSettings, writeCommand } from "./settings.ts";

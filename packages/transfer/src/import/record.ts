@@ -1,6 +1,6 @@
 /** What earlier imports have written (docs/formats/import-record.md). It tells a change at the source from one made here. */
 import { hash } from "node:crypto";
-import { canonicalJson } from "@strongroom/runtime";
+import { canonicalJson } from "@strongroom/json/exact";
 import { refusalReason } from "../failures.ts";
 import type { PacedApi } from "../paced-api.ts";
 import { put, strings } from "./kind.ts";

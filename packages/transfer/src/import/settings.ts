@@ -1,5 +1,7 @@
 /** Compares settings that two servers spell in different ways, and writes them as commands. */
-import { canonicalJson, parseDuration, shellQuoted } from "@strongroom/runtime";
+
+import { canonicalJson } from "@strongroom/json/exact";
+import { parseDuration, shellQuoted } from "@strongroom/runtime";
 import type { Body } from "./kind.ts";
 
 const DURATION = /^(?:\d{1,12}h)?(?:\d{1,12}m)?(?:\d{1,12}s)?$/;

@@ -2,7 +2,7 @@
 
 import { createPrivateKey } from "node:crypto";
 import { RemoteError } from "@strongroom/client/commands";
-import { parseExactly } from "@strongroom/runtime";
+import { parseExactly } from "@strongroom/json/exact";
 import { type Body, get, type Kind, pick, put, type Write, without } from "./kind.ts";
 import { differences } from "./settings.ts";
 

@@ -2,7 +2,7 @@
  * Counts the secrets of each KV mount. Each was read back here and compared with the snapshot. A sample is also compared
  * with what the running source serves, which proves that its rows were read correctly.
  */
-import { canonicalJson } from "@strongroom/runtime";
+import { canonicalJson } from "@strongroom/json/exact";
 import type { Outcome, Plan } from "../copy-secrets.ts";
 import { type KvMount, kvPath, type Secret } from "../items.ts";
 import type { PacedApi } from "../paced-api.ts";

@@ -1,5 +1,7 @@
 /** Reads the JSON that Go has written. An absent or null member has the zero value of its type. */
-import { exactSource, orUndefined, parseExactly } from "@strongroom/runtime";
+
+import { exactSource, parseExactly } from "@strongroom/json/exact";
+import { orUndefined } from "@strongroom/runtime";
 import type { Body } from "../import/kind.ts";
 import { RowError } from "./errors.ts";
 

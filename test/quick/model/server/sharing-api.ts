@@ -1,8 +1,8 @@
-/** Lets `@strongroom/sharing` call a core in this process, as the command calls a server. */
+/** Lets `@strongroom/workflows/shares` call a core in this process, as the command calls a server. */
 
 import { wireStatus } from "@strongroom/api";
-import type { Api } from "@strongroom/sharing";
 import { authOf, bodyOf, type TestNode } from "@strongroom/system/testing";
+import type { Api } from "@strongroom/workflows/shares";
 
 let ids = 0;
 

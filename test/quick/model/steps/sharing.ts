@@ -13,7 +13,7 @@ import {
   share,
   shareWithApplication,
   unshare,
-} from "@strongroom/sharing";
+} from "@strongroom/workflows/shares";
 import fc from "fast-check";
 import { endOfToken, isGated, may } from "../rules/access.ts";
 import { ON_CALL, policiesOf, rulesOf } from "../rules/origin.ts";

@@ -1,4 +1,4 @@
-import type { Change } from "@strongroom/sharing/responses";
+import type { Change } from "@strongroom/workflows/responses";
 import { expect, it } from "vitest";
 import { changeText } from "./change-text.ts";
 

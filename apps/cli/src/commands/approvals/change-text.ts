@@ -1,5 +1,5 @@
 /** What a held write would change, as text. The requester chose its words, so control characters are escaped. */
-import type { Change, ChangeEntry, HeldRequest, PolicyChange } from "@strongroom/sharing/responses";
+import type { Change, ChangeEntry, HeldRequest, PolicyChange } from "@strongroom/workflows/responses";
 import { escapedTable } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 import { changesText } from "../policy/holders.ts";

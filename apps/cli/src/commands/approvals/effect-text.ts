@@ -1,5 +1,5 @@
 /** The secrets and keys of a held request as text. The requester chose their names, so control characters are escaped. */
-import type { AffectedSecret, SecretsEffect } from "@strongroom/sharing/responses";
+import type { AffectedSecret, SecretsEffect } from "@strongroom/workflows/responses";
 import { escapedTable } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 

@@ -1,4 +1,4 @@
-import type { HeldRequest } from "@strongroom/sharing/responses";
+import type { HeldRequest } from "@strongroom/workflows/responses";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";

@@ -1,4 +1,4 @@
-import type { HeldRequest } from "@strongroom/sharing/responses";
+import type { HeldRequest } from "@strongroom/workflows/responses";
 import { describe, expect, it } from "vitest";
 import { detailsOf } from "./request-text.ts";
 

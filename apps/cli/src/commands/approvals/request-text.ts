@@ -1,6 +1,6 @@
 /** Requests for approval as text. Other clients chose their words, so control characters are escaped. */
 import { formatDuration } from "@strongroom/runtime";
-import type { AppliedSecret, HeldRequest } from "@strongroom/sharing/responses";
+import type { AppliedSecret, HeldRequest } from "@strongroom/workflows/responses";
 import { nameOf } from "../../http/held-request.ts";
 import { table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";

@@ -1,4 +1,4 @@
-import type { HeldRequest } from "@strongroom/sharing/responses";
+import type { HeldRequest } from "@strongroom/workflows/responses";
 import { EXIT, LocalError } from "../../errors.ts";
 import { parseMessage, reconnectingLines } from "../../http/live-stream.ts";
 import { printsJson, STREAM_FORMAT_FLAG, StreamOutput } from "../../output/stream-output.ts";

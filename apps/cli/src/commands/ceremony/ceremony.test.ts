@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { WrongShareError } from "@strongroom/seal";
-import type { Ceremony } from "@strongroom/sharing/responses";
+import type { Ceremony } from "@strongroom/workflows/responses";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { decodeRootToken } from "../../http/ceremony.ts";
 import { ceremonyChanges, ceremonyText } from "../../output/ceremony-text.ts";

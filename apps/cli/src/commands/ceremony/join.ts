@@ -1,4 +1,4 @@
-import type { Ceremony } from "@strongroom/sharing/responses";
+import type { Ceremony } from "@strongroom/workflows/responses";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import { ceremonyMembers, readCeremony, rekeyPrefix } from "../../http/ceremony.ts";
 import { refuseUnverified } from "../../http/connection.ts";

@@ -1,8 +1,8 @@
 /** Prints the report of a plan or of an import. That of a complete move is a summary, with the rest in a file. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { temporaryDirectory } from "@strongroom/os";
 import { asError } from "@strongroom/runtime";
-import { temporaryDirectory } from "@strongroom/runtime/system";
 import {
   type Findings,
   type MoveOutcome,

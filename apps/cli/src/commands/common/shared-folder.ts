@@ -1,4 +1,4 @@
-/** Connects `@strongroom/sharing` to the server, and prints what it has done. */
+/** Connects `@strongroom/workflows/shares` to the server, and prints what it has done. */
 import { toHex } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 import {
@@ -10,7 +10,7 @@ import {
   type Reply,
   SharingError,
   sharesOfEmptyFolders,
-} from "@strongroom/sharing";
+} from "@strongroom/workflows/shares";
 import { LocalError, RemoteError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import { type KvPath, kvPath, namespaceOf } from "../../http/kv-path.ts";

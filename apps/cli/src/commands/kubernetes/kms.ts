@@ -1,4 +1,4 @@
-import { requireLinux } from "@strongroom/runtime/system";
+import { requireLinux } from "@strongroom/os";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { PROGRAM_FLAGS, programOptions } from "./common-flags.ts";

@@ -7,8 +7,8 @@ import {
   renewIfDue,
 } from "@strongroom/kubernetes/release";
 import { createDefinition, KubeApi } from "@strongroom/kubernetes/takeover";
+import { requireLinux } from "@strongroom/os";
 import { nodeClock } from "@strongroom/runtime/node";
-import { requireLinux } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { noteCluster } from "../../pods/release-host.ts";

@@ -1,4 +1,4 @@
-import { changesOf, kindOf } from "@strongroom/runtime/secret-change";
+import { changesOf, kindOf } from "@strongroom/workflows/promote";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { MOUNT_FLAG, versionsFrom } from "../../http/kv-path.ts";
 import { type KvSecret, readSecret } from "../../http/kv-secret.ts";

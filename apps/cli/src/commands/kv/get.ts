@@ -1,4 +1,4 @@
-import { envLines, folderVariables, loadsCodeInShell, shellLines, variablesOf } from "@strongroom/runtime/env-file";
+import { envLines, folderVariables, loadsCodeInShell, shellLines, variablesOf } from "@strongroom/variables";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import { endpoint, holdsSecrets, type KvPath, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { readSecrets } from "../../http/kv-secret.ts";

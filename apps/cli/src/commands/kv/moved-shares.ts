@@ -1,5 +1,5 @@
 /** What `kv move` does about the shares and the approvers of a folder. */
-import { finishMove, type Move, planMove } from "@strongroom/sharing";
+import { finishMove, type Move, planMove } from "@strongroom/workflows/shares";
 import { LocalError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import type { Context } from "../../input/context.ts";

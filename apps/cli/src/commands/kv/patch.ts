@@ -1,4 +1,4 @@
-import { exactSource, parseExactly } from "@strongroom/runtime";
+import { exactSource, parseExactly } from "@strongroom/json/exact";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import type { ApiBody, ServerApi } from "../../http/server-api.ts";

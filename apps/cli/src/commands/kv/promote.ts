@@ -1,6 +1,6 @@
 /** The command `kv promote`. */
-import { CHANGE_SECRETS_MAX, changeBody, kindOf } from "@strongroom/runtime/secret-change";
-import type { AppliedSecret } from "@strongroom/sharing/responses";
+import { CHANGE_SECRETS_MAX, changeBody, kindOf } from "@strongroom/workflows/promote";
+import type { AppliedSecret } from "@strongroom/workflows/responses";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import { HeldError } from "../../http/held-request.ts";

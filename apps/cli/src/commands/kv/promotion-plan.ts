@@ -1,6 +1,6 @@
 /** Reads two secrets or two folders, and finds the keys that a promotion could add or change. */
 import { BATCH_READS, SecretReader, scan } from "@strongroom/client/commands";
-import { type ChangedSecret, changesOf, type KeyChange } from "@strongroom/runtime/secret-change";
+import { type ChangedSecret, changesOf, type KeyChange } from "@strongroom/workflows/promote";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { endpoint, holdsSecrets, type KvPath, kvPath, nameOf } from "../../http/kv-path.ts";
 import type { ServerApi } from "../../http/server-api.ts";

@@ -1,5 +1,5 @@
 /** The commands `kv protect` and `kv unprotect`. */
-import { accessTo, approvalLines, endApproval, requireApproval } from "@strongroom/sharing";
+import { accessTo, approvalLines, endApproval, requireApproval } from "@strongroom/workflows/shares";
 import { EXIT } from "../../errors.ts";
 import { MOUNT_FLAG } from "../../http/kv-path.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";

@@ -1,5 +1,5 @@
 /** `kv references`, and `kv reference set` and `delete`. */
-import type { ReferenceStatus } from "@strongroom/sharing/responses";
+import type { ReferenceStatus } from "@strongroom/workflows/responses";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import type { ApiBody, ServerApi } from "../../http/server-api.ts";

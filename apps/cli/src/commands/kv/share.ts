@@ -10,7 +10,7 @@ import {
   share,
   shareWithApplication,
   sourceText,
-} from "@strongroom/sharing";
+} from "@strongroom/workflows/shares";
 import { LocalError } from "../../errors.ts";
 import { addressesOf } from "../../http/connection.ts";
 import { MOUNT_FLAG } from "../../http/kv-path.ts";

@@ -8,7 +8,7 @@ import {
   UNCHECKED_WAYS,
   type Unshared,
   unshare,
-} from "@strongroom/sharing";
+} from "@strongroom/workflows/shares";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";

@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { Repository } from "@strongroom/leaks";
+import { gitHookScript, MODE } from "@strongroom/os";
+import { replaceFile } from "@strongroom/os/files";
 import { shellQuoted } from "@strongroom/runtime";
-import { replaceFile } from "@strongroom/runtime/files";
-import { gitHookScript, MODE } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { LAUNCHER } from "../../setup/node-process.ts";

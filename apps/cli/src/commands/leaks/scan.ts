@@ -15,9 +15,9 @@ import {
   scanVerdict,
   withoutKnown,
 } from "@strongroom/leaks";
+import { MODE, standardInput } from "@strongroom/os";
+import { replaceFile } from "@strongroom/os/files";
 import { asError } from "@strongroom/runtime";
-import { replaceFile } from "@strongroom/runtime/files";
-import { MODE, standardInput } from "@strongroom/runtime/system";
 import { attempt, LocalError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import type { Context } from "../../input/context.ts";

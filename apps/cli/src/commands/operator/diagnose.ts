@@ -1,4 +1,4 @@
-import { requireLinux } from "@strongroom/runtime/system";
+import { requireLinux } from "@strongroom/os";
 import type { NodeExamination } from "@strongroom/server/diagnose";
 import { type Command, defineCommand } from "../../command.ts";
 import { clusterFindings } from "../../diagnose/cluster.ts";

@@ -1,5 +1,5 @@
+import { variableLine } from "@strongroom/os";
 import { asError, shellQuoted } from "@strongroom/runtime";
-import { variableLine } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, RemoteError } from "../../errors.ts";
 import { atNode, CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";

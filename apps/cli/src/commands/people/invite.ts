@@ -1,7 +1,7 @@
 /** The inviter's commands: `invite`, `invite list` and `invite withdraw`. */
 
 import { isLoopback } from "@strongroom/client/commands";
-import type { Invitation, NewInvitation } from "@strongroom/sharing/invitation";
+import type { Invitation, NewInvitation } from "@strongroom/workflows/invitation";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom, parseAddresses } from "../../http/connection.ts";

@@ -1,4 +1,4 @@
-import type { ChangedHolder } from "@strongroom/sharing/responses";
+import type { ChangedHolder } from "@strongroom/workflows/responses";
 import { LocalError } from "../../errors.ts";
 import { readInputText, readText } from "../../input/text-input.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";

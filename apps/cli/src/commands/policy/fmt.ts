@@ -1,6 +1,6 @@
+import { MODE } from "@strongroom/os";
+import { replaceFile, writeTarget } from "@strongroom/os/files";
 import { formatPolicy } from "@strongroom/policy";
-import { replaceFile, writeTarget } from "@strongroom/runtime/files";
-import { MODE } from "@strongroom/runtime/system";
 import { type Command, defineCommand } from "../../command.ts";
 import { attempt, EXIT, LocalError } from "../../errors.ts";
 import { readInputText, readText } from "../../input/text-input.ts";

@@ -1,4 +1,4 @@
-import type { History } from "@strongroom/sharing/responses";
+import type { History } from "@strongroom/workflows/responses";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";

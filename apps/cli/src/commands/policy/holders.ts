@@ -1,5 +1,5 @@
 /** The entities, groups, tokens, login roles, links and webhooks in the output of `who-can` and `diff`. */
-import type { ChangedHolder, NamedHolder } from "@strongroom/sharing/responses";
+import type { ChangedHolder, NamedHolder } from "@strongroom/workflows/responses";
 import { table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 

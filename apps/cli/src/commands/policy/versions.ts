@@ -1,5 +1,5 @@
 /** What the commands about the versions of a policy have in common. */
-import type { History } from "@strongroom/sharing/responses";
+import type { History } from "@strongroom/workflows/responses";
 import { RemoteError } from "../../errors.ts";
 import type { ApiBody, ServerApi } from "../../http/server-api.ts";
 

@@ -1,5 +1,5 @@
 import type { Verdict } from "@strongroom/runtime";
-import type { Holder } from "@strongroom/sharing/responses";
+import type { Holder } from "@strongroom/workflows/responses";
 import { SecretNames } from "../../http/secret-names.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { MODE, requireUnix, SSH_ASKPASS } from "@strongroom/os";
 import { trimAround } from "@strongroom/runtime";
-import { MODE, requireUnix, SSH_ASKPASS } from "@strongroom/runtime/system";
 import { LocalError, RemoteError } from "../../errors.ts";
 import type { ApiBody, ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";

@@ -1,4 +1,4 @@
-import type { NamedHolder } from "@strongroom/sharing/responses";
+import type { NamedHolder } from "@strongroom/workflows/responses";
 import type { ReactNode } from "react";
 import { encodePath } from "../../api/paths.ts";
 import { shownName } from "../../api/people.ts";

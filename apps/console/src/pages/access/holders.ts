@@ -1,6 +1,6 @@
 /** The holders of access, as `sys/policies/who-can` lists them. */
 import type { Verdict } from "@strongroom/runtime";
-import type { Holder } from "@strongroom/sharing/responses";
+import type { Holder } from "@strongroom/workflows/responses";
 import type { UseQueryResult } from "@tanstack/react-query";
 import { useLoad } from "../../api/queries.ts";
 import { type Envelope, request } from "../../api/request.ts";

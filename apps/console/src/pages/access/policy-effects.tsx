@@ -1,5 +1,5 @@
 /** What a policy's new text changes: its lines, and the access of its holders. */
-import type { ChangedHolder } from "@strongroom/sharing/responses";
+import type { ChangedHolder } from "@strongroom/workflows/responses";
 import { diffLines } from "diff";
 import type { ReactNode } from "react";
 import { useLoad } from "../../api/queries.ts";

@@ -1,6 +1,6 @@
 /** The kept versions of a policy: what each has changed, and the way back to it. */
 
-import type { History } from "@strongroom/sharing/responses";
+import type { History } from "@strongroom/workflows/responses";
 import type { UseQueryResult } from "@tanstack/react-query";
 import { Undo2 } from "lucide-react";
 import { type ReactNode, useState } from "react";

@@ -1,5 +1,5 @@
 /** The button that ends a holder's access, in the way that its kind has. */
-import type { Holder } from "@strongroom/sharing/responses";
+import type { Holder } from "@strongroom/workflows/responses";
 import type { ReactNode } from "react";
 import { fieldWords } from "../../api/command-line.ts";
 import { useRead } from "../../api/queries.ts";

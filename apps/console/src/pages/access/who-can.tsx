@@ -1,4 +1,4 @@
-import type { Holder } from "@strongroom/sharing/responses";
+import type { Holder } from "@strongroom/workflows/responses";
 import { Users } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { useNamespace } from "../../api/location.ts";

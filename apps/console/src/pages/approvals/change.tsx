@@ -1,5 +1,5 @@
 /** What a held write would change, as the server has compared it with the stored object. */
-import type { Change, ChangeEntry, SecretsEffect } from "@strongroom/sharing/responses";
+import type { Change, ChangeEntry, SecretsEffect } from "@strongroom/workflows/responses";
 import { Eye } from "lucide-react";
 import type { ReactNode } from "react";
 import type { HeldRequest } from "../../api/approvals.ts";

@@ -1,5 +1,5 @@
 /** The secrets and keys that a held request adds, changes or removes. */
-import type { AffectedSecret, SecretsEffect } from "@strongroom/sharing/responses";
+import type { AffectedSecret, SecretsEffect } from "@strongroom/workflows/responses";
 import { FileKey } from "lucide-react";
 import type { ReactNode } from "react";
 import { type Json, textOf } from "../../api/json.ts";

@@ -1,5 +1,5 @@
 /** One request: what it does, who has decided, and the steps that the user can take. */
-import type { Decision } from "@strongroom/sharing/responses";
+import type { Decision } from "@strongroom/workflows/responses";
 import { Check, Play, X } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { Link } from "wouter";

@@ -1,5 +1,5 @@
 /** The endpoints of ceremonies. They belong to the root namespace, and custodians call them without a login. */
-import type { Ceremony } from "@strongroom/sharing/responses";
+import type { Ceremony } from "@strongroom/workflows/responses";
 import { useState } from "react";
 import { useSealStatus } from "../../api/node.ts";
 import { useLoad } from "../../api/queries.ts";

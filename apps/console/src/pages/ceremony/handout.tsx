@@ -1,4 +1,4 @@
-import type { Ceremony } from "@strongroom/sharing/responses";
+import type { Ceremony } from "@strongroom/workflows/responses";
 import { Download } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { useSealStatus } from "../../api/node.ts";

@@ -1,4 +1,4 @@
-import type { Ceremony } from "@strongroom/sharing/responses";
+import type { Ceremony } from "@strongroom/workflows/responses";
 import { BadgeCheck, Crown, KeyRound, LockOpen } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";

@@ -1,4 +1,4 @@
-import type { Ceremony } from "@strongroom/sharing/responses";
+import type { Ceremony } from "@strongroom/workflows/responses";
 import { CircleCheck, CircleSlash, Lock } from "lucide-react";
 import type { ReactNode } from "react";
 import { LinkButton } from "../../components/button.tsx";

@@ -1,4 +1,4 @@
-import type { Ceremony } from "@strongroom/sharing/responses";
+import type { Ceremony } from "@strongroom/workflows/responses";
 import type { ReactNode } from "react";
 import { Facts } from "../../components/layout.tsx";
 import type { Kind } from "./api.ts";

@@ -1,6 +1,6 @@
 /** One ceremony, live: what it approves, who has given a share, and its end. */
 
-import type { Ceremony } from "@strongroom/sharing/responses";
+import type { Ceremony } from "@strongroom/workflows/responses";
 import { SearchX } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { Link } from "wouter";

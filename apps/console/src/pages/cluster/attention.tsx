@@ -1,6 +1,6 @@
 /** What an operator should look after: backups, and what expires. */
 
-import type { ExpiringItem } from "@strongroom/sharing/responses";
+import type { ExpiringItem } from "@strongroom/workflows/responses";
 import { CalendarCheck, DatabaseBackup } from "lucide-react";
 import type { ReactNode } from "react";
 import { useList, useLoad, useRead } from "../../api/queries.ts";

@@ -1,6 +1,6 @@
 /** The page that offboards a client: its plan, the run and the result, as `strongroom offboard` has them. */
-import { offboardedText } from "@strongroom/sharing";
-import type { OffboardingReport as Report } from "@strongroom/sharing/responses";
+import { offboardedText } from "@strongroom/workflows/offboard";
+import type { OffboardingReport as Report } from "@strongroom/workflows/responses";
 import { useQuery } from "@tanstack/react-query";
 import { UserX } from "lucide-react";
 import { type ReactNode, useState } from "react";

@@ -1,6 +1,6 @@
 /** The plan or the result of an offboarding. */
-import { coverageLines, ownAccess } from "@strongroom/sharing";
-import type { OffboardingReport as Report } from "@strongroom/sharing/responses";
+import { coverageLines, ownAccess } from "@strongroom/workflows/offboard";
+import type { OffboardingReport as Report } from "@strongroom/workflows/responses";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { Badge, Card, type Tone } from "../../components/layout.tsx";

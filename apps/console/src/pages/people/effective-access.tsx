@@ -1,5 +1,5 @@
 /** What an entity can do, through its own policies, its groups, its logins and its live tokens. */
-import type { Holder } from "@strongroom/sharing/responses";
+import type { Holder } from "@strongroom/workflows/responses";
 import { ShieldOff } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Command } from "../../components/copy.tsx";

@@ -1,6 +1,6 @@
 /** Invites a person, and shows the link once. */
 
-import { invite, type NewInvitation, PASSWORD_LOGIN } from "@strongroom/sharing/invitation";
+import { invite, type NewInvitation, PASSWORD_LOGIN } from "@strongroom/workflows/invitation";
 import { type ReactNode, useState } from "react";
 import { useMounts } from "../../api/node.ts";
 import { useAction } from "../../api/queries.ts";
@@ -13,7 +13,7 @@ import { Failure, Notice } from "../../components/states.tsx";
 import { Moment } from "../../components/time.tsx";
 import type { Closable } from "./dialogs.tsx";
 
-export { INVITATIONS } from "@strongroom/sharing/invitation";
+export { INVITATIONS } from "@strongroom/workflows/invitation";
 
 interface InviteProps extends Closable {
   readonly name?: string;

@@ -1,5 +1,5 @@
 /** The people who have not logged in yet: those with an invitation, and users that have no entity. */
-import type { Invitation } from "@strongroom/sharing/invitation";
+import type { Invitation } from "@strongroom/workflows/invitation";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import { useMounts } from "../../api/node.ts";

@@ -1,4 +1,4 @@
-import { kindOf } from "@strongroom/runtime/secret-change";
+import { kindOf } from "@strongroom/workflows/promote";
 import { type ReactNode, useState } from "react";
 import { invisibleIn } from "../../api/invisible.ts";
 import { isObject, type Json, textOf } from "../../api/json.ts";

@@ -1,4 +1,6 @@
 /** Folders side by side. The compared paths are the parameters `with` of the address, so a comparison can be shared. */
+
+import { byStage } from "@strongroom/workflows/promote";
 import { Columns3, Plus, RefreshCw, X } from "lucide-react";
 import { type ReactNode, useId, useState } from "react";
 import { useSearch } from "wouter";
@@ -11,7 +13,6 @@ import { Form, Suggestions, TextField } from "../../components/form.tsx";
 import { Card, Page } from "../../components/layout.tsx";
 import { Empty, Failure, Loaded, Loading, Notice } from "../../components/states.tsx";
 import { Moment } from "../../components/time.tsx";
-import { byStage } from "./comparison.ts";
 import { placesTo } from "./crumbs.ts";
 import { useNames } from "./names.ts";
 import { Promotion } from "./promotion.tsx";

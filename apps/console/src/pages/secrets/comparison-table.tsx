@@ -1,3 +1,4 @@
+import { type Cell, type Direction, offerOf, type Row, rowId } from "@strongroom/workflows/promote";
 import { FileKey } from "lucide-react";
 import { type ReactNode, useDeferredValue, useState } from "react";
 import { matcher } from "../../api/pages.ts";
@@ -8,7 +9,6 @@ import { Badge, Card } from "../../components/layout.tsx";
 import { MayLink } from "../../components/may-link.tsx";
 import { Empty } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
-import { type Cell, type Direction, offerOf, type Row, rowId } from "./comparison.ts";
 import { apiPath, type Entry, entryAt, folderOf, hrefOf } from "./store.ts";
 
 const FILTERS = { all: "All", missing: "Missing", differs: "Different", equal: "Equal" };

@@ -1,4 +1,5 @@
-import { canonicalJson, changesOf } from "@strongroom/runtime/secret-change";
+import { canonicalJson } from "@strongroom/json/exact";
+import { changesOf } from "@strongroom/workflows/promote";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { withBreaksOf } from "../../api/invisible.ts";

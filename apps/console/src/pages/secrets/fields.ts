@@ -1,5 +1,5 @@
 /** A secret as a list of editable fields, and the changes between two of its states. */
-import { changesOf, type KeyChange } from "@strongroom/runtime/secret-change";
+import { changesOf, type KeyChange } from "@strongroom/workflows/promote";
 import { isObject, type Json, type JsonObject, parseJson, textOf } from "../../api/json.ts";
 
 export interface SecretField {

@@ -1,5 +1,5 @@
 /** Imports a `.env` file into a secret, or into a folder. The file is read in the browser, by the parser of the commands. */
-import { looksLikeEnvFile, parseEnvFile, preambleOf } from "@strongroom/runtime/env-file";
+import { looksLikeEnvFile, parseEnvFile, preambleOf } from "@strongroom/variables";
 import { type ReactNode, useState } from "react";
 import type { JsonObject } from "../../api/json.ts";
 import { goTo } from "../../api/location.ts";

@@ -1,5 +1,5 @@
 /** Shows what an import or a promotion changes in several secrets, and saves all of them or none. */
-import { CHANGE_SECRETS_MAX, changesOf } from "@strongroom/runtime/secret-change";
+import { CHANGE_SECRETS_MAX, changesOf } from "@strongroom/workflows/promote";
 import { type ReactNode, useState } from "react";
 import type { JsonObject } from "../../api/json.ts";
 import { useAction, useLoad } from "../../api/queries.ts";

@@ -1,5 +1,5 @@
 /** Edits a secret's settings and custom metadata. Only the changed ones are sent. */
-import { changesOf } from "@strongroom/runtime/secret-change";
+import { changesOf } from "@strongroom/workflows/promote";
 import { Plus, X } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { fieldWords } from "../../api/command-line.ts";

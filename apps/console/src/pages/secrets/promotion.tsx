@@ -1,10 +1,11 @@
 /** A comparison in which the user chooses keys of one column for another, and saves them as one change. */
+
+import { type Direction, offerOf, type Row, rowId } from "@strongroom/workflows/promote";
 import { type ReactNode, useState } from "react";
 import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { SelectField } from "../../components/form.tsx";
 import { Notes } from "../../components/states.tsx";
-import { type Direction, offerOf, type Row, rowId } from "./comparison.ts";
 import { ComparisonTable, headingsOf } from "./comparison-table.tsx";
 import { KeysReview } from "./keys-review.tsx";
 import type { Comparison } from "./read-comparison.ts";

@@ -1,8 +1,9 @@
 /** Reads folders, or single secrets, for a comparison. */
+
+import { type Held, type Row, rowsOf } from "@strongroom/workflows/promote";
 import { isObject, type JsonObject } from "../../api/json.ts";
 import type { Rules } from "../../api/rules.ts";
 import { type Found, readPaths } from "./batch.ts";
-import { type Held, type Row, rowsOf } from "./comparison.ts";
 import { type Names, secretsBelow } from "./names.ts";
 import { isDeleted } from "./retention.ts";
 import { apiPath, dataIn, type Entry, entryAt, snapshotOf, type VersionRead } from "./store.ts";

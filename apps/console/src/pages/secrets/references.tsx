@@ -1,5 +1,5 @@
 /** The keys of a secret that follow other secrets, and the secrets that follow it. */
-import type { ReferenceStatus as Status } from "@strongroom/sharing/responses";
+import type { ReferenceStatus as Status } from "@strongroom/workflows/responses";
 import { Link2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { mountOf, useMounts } from "../../api/node.ts";

@@ -1,4 +1,4 @@
-import { changesOf } from "@strongroom/runtime/secret-change";
+import { changesOf } from "@strongroom/workflows/promote";
 import { type ReactNode, useState } from "react";
 import { secretWords } from "../../api/command-line.ts";
 import { isObject, type JsonObject } from "../../api/json.ts";

@@ -1,5 +1,5 @@
 /** Saves edits of secrets as one change, which the node compares with what the user saw. */
-import { type ChangedSecret, changeBody, changesOf } from "@strongroom/runtime/secret-change";
+import { type ChangedSecret, changeBody, changesOf } from "@strongroom/workflows/promote";
 import { ApiError, type Envelope, GatedError, hasStatus, request, write } from "../../api/request.ts";
 import type { Rules } from "../../api/rules.ts";
 import { type PlannedWrite, writeAll } from "./batch.ts";

@@ -1,6 +1,6 @@
 /** The ways from a secret into a program. */
 
-import { envLines, loadsCodeInShell, variablesOf } from "@strongroom/runtime/env-file";
+import { envLines, loadsCodeInShell, variablesOf } from "@strongroom/variables";
 import { useMutation } from "@tanstack/react-query";
 import { Terminal } from "lucide-react";
 import type { ReactNode } from "react";

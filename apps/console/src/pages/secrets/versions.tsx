@@ -1,4 +1,4 @@
-import { changesOf } from "@strongroom/runtime/secret-change";
+import { changesOf } from "@strongroom/workflows/promote";
 import { Trash2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { JsonObject } from "../../api/json.ts";

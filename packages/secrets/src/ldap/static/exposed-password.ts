@@ -1,6 +1,7 @@
 /** Finds whether the password that a past read of a static role has returned is still valid, and which one is. */
+
+import { valueDigest } from "@strongroom/json/digest";
 import type { RowReader, SecretVersion } from "@strongroom/logical";
-import { valueDigest } from "@strongroom/runtime/node";
 import { digestOf, type ExposedKind, type SecretValue, seenSince } from "../../common/exposures.ts";
 import { ACCOUNTS, type AccountRow } from "../account-row.ts";
 import { STATIC_ROLES } from "./role-row.ts";

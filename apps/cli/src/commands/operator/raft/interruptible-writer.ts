@@ -1,4 +1,4 @@
-import { onInterrupt } from "@strongroom/runtime/system";
+import { onInterrupt } from "@strongroom/os";
 
 /**
  * Work on files that an interrupt must not leave behind. Until this is disposed of, an interrupt aborts the work, waits

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { SWAP_WORK } from "@strongroom/cluster";
-import { keepNewFilesPrivate, requireLinux } from "@strongroom/runtime/system";
+import { keepNewFilesPrivate, requireLinux } from "@strongroom/os";
 import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";

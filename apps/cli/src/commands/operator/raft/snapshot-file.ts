@@ -5,9 +5,9 @@ import { open, rename, rm } from "node:fs/promises";
 import { resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { inspectSnapshot, readStoppedNode } from "@strongroom/cluster";
+import { createPrivateFile, keepNewFilesPrivate, requireLinux } from "@strongroom/os";
+import { type WriteTarget, writeTarget } from "@strongroom/os/files";
 import { asError, StrongroomError, toHex, toUuid } from "@strongroom/runtime";
-import { type WriteTarget, writeTarget } from "@strongroom/runtime/files";
-import { createPrivateFile, keepNewFilesPrivate, requireLinux } from "@strongroom/runtime/system";
 import { decodeSealRecord, SealRecordError } from "@strongroom/seal";
 import { LocalError } from "../../../errors.ts";
 

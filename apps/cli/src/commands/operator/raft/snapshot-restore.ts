@@ -1,5 +1,5 @@
 import { abandonRestore, requireRestorable } from "@strongroom/cluster";
-import { requireLinux } from "@strongroom/runtime/system";
+import { requireLinux } from "@strongroom/os";
 import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
 import { unsupported } from "../../../input/flags.ts";

@@ -14,7 +14,7 @@ import {
   UNCHECKED_WAYS,
   type Unshared,
   unshare,
-} from "@strongroom/sharing";
+} from "@strongroom/workflows/shares";
 import { type ReactNode, useState } from "react";
 import { useAction } from "../../../api/queries.ts";
 import { Button } from "../../../components/button.tsx";

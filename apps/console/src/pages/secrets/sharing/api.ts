@@ -1,5 +1,5 @@
-/** Connects `@strongroom/sharing` to the node, in the page's namespace. */
-import { type Api, type Folder, folderOf, type Reply } from "@strongroom/sharing";
+/** Connects `@strongroom/workflows/shares` to the node, in the page's namespace. */
+import { type Api, type Folder, folderOf, type Reply } from "@strongroom/workflows/shares";
 import { orMissing, request } from "../../../api/request.ts";
 import type { Entry } from "../store.ts";
 

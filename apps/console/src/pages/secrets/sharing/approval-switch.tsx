@@ -1,5 +1,5 @@
 /** The switch that makes the changes of a folder need approval. */
-import { type Access, approvalLines, endApproval, type Folder, requireApproval } from "@strongroom/sharing";
+import { type Access, approvalLines, endApproval, type Folder, requireApproval } from "@strongroom/workflows/shares";
 import { type ReactNode, useState } from "react";
 import { useAction } from "../../../api/queries.ts";
 import { Button } from "../../../components/button.tsx";

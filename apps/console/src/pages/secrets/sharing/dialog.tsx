@@ -1,5 +1,5 @@
 /** The dialog that shares a folder, lists who has access, and has the switch for approvals. */
-import { accessTo } from "@strongroom/sharing";
+import { accessTo } from "@strongroom/workflows/shares";
 import { type ReactNode, useState } from "react";
 import { useLoad } from "../../../api/queries.ts";
 import { Button } from "../../../components/button.tsx";

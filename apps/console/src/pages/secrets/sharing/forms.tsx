@@ -8,7 +8,7 @@ import {
   type Role,
   share,
   shareWithApplication,
-} from "@strongroom/sharing";
+} from "@strongroom/workflows/shares";
 import { type ReactNode, useId, useState } from "react";
 import { currentNamespace } from "../../../api/location.ts";
 import { GROUPS, PEOPLE, useSearchIn } from "../../../api/people.ts";

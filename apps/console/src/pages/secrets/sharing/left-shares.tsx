@@ -1,4 +1,4 @@
-import { sharesOfEmptyFolders } from "@strongroom/sharing";
+import { sharesOfEmptyFolders } from "@strongroom/workflows/shares";
 import type { ReactNode } from "react";
 import { useLoad } from "../../../api/queries.ts";
 import type { Entry } from "../store.ts";

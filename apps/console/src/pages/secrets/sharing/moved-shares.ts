@@ -1,5 +1,5 @@
 /** Takes the shares and approvers of a folder along when the console moves it. */
-import { finishMove, planMove } from "@strongroom/sharing";
+import { finishMove, planMove } from "@strongroom/workflows/shares";
 import type { Entry } from "../store.ts";
 import { api, folderAt } from "./api.ts";
 

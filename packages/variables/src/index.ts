@@ -1,0 +1,16 @@
+/** Environment variables and `.env` files. The console uses this package too, so it needs no module of Node. */
+
+export { loadsCode, loadsCodeInShell, loadsCodeOnWindows } from "./code-variables.ts";
+export { EnvFileError, looksLikeEnvFile, parseEnvFile, preambleOf } from "./env-file.ts";
+export { envLines, shellLines } from "./env-lines.ts";
+export {
+  checkVariableName,
+  folderVariables,
+  keyVariables,
+  type NamedValues,
+  VariableError,
+  type VariableNames,
+  valueVariables,
+  variablesOf,
+  variableText,
+} from "./variables.ts";

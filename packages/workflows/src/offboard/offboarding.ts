@@ -1,0 +1,28 @@
+/** The parts of an offboarding's report that the command and the console word alike. */
+import type { OffboardingReport as Report } from "../responses.ts";
+
+/** The states of the grants that do not have the client's origin. */
+const OF_OTHERS = ["stays", "unowned"];
+
+export function offboardedText({ client }: Report): string {
+  return `Ended: ${client.name} cannot log in, and nothing with its origin works.`;
+}
+
+/** Leaves out what the list "Review" shows. A server of release 0.6.0 sends no such list. */
+export function ownAccess({ standing, grants = [], review }: Report): Required<Pick<Report, "standing" | "grants">> {
+  if (review === undefined) return { standing, grants };
+  return {
+    standing: standing.filter((each) => each.has_owner),
+    grants: grants.filter(({ state }) => !OF_OTHERS.includes(state)),
+  };
+}
+
+/** Returns the sentences below the list "Replace": what else the client could read, and what was not searched. */
+export function coverageLines({ readable, not_searched: gaps = [] }: Report): readonly string[] {
+  const { count = 0, complete = true } = readable ?? {};
+  const further = `${complete ? "" : "at least "}${count} further ${count === 1 ? "secret" : "secrets"}`;
+  return [
+    ...(count > 0 || !complete ? [`The client could read ${further}.`] : []),
+    ...gaps.map((gap) => `Not searched: ${gap}.`),
+  ];
+}

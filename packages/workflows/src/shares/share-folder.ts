@@ -1,0 +1,168 @@
+/** Shares a folder with a person or a group, and takes a share back. */
+import type { Verdict } from "@strongroom/runtime/verdict";
+import { type Api, orDenied, SharingError } from "../api.ts";
+import { endOfCredentials, holdersOf } from "./credentials.ts";
+import { membersOf } from "./directory.ts";
+import type { Folder } from "./folder.ts";
+import { folderNotes } from "./folder-check.ts";
+import { requireHolder } from "./recipients.ts";
+import {
+  givesAccess,
+  listShareable,
+  listShares,
+  merges,
+  named,
+  type Outcome,
+  type Recipient,
+  type Role,
+  type RunOptions,
+  recipientOf,
+  removal,
+  run,
+  type Step,
+  type StoredShare,
+  sharesAround,
+  writing,
+} from "./share.ts";
+import { remainingWays } from "./ways.ts";
+
+export interface Wish extends RunOptions {
+  readonly folder: Folder;
+  /** A name or an ID, with `person:` or `group:` before it if both exist, or `application:NAME`. */
+  readonly name: string;
+  readonly role: Role;
+  /** The time until the share ends. Default: it lasts. */
+  readonly ttlSeconds?: number | undefined;
+}
+
+export interface Unshared extends Outcome {
+  readonly from: Recipient;
+  /** Answers whether nothing that the recipient has now reaches the folder. A plan has none. */
+  readonly verdict: Verdict | undefined;
+  /** The roles and external groups by which its next login could reach the folder. */
+  readonly review: readonly string[];
+}
+
+/** A share without an end replaces the recipient's other role. Throws `SharingError` if the share may not be made. */
+export async function share(api: Api, wish: Wish): Promise<Outcome & { readonly to: Recipient }> {
+  const { folder, role, ttlSeconds = 0 } = wish;
+  const listing = await listShareable(api, folder.path);
+  const { shares } = listing;
+  const folderWarnings = await folderNotes(api, folder);
+  const holder = await requireHolder(api, folder.path, wish.name, wish);
+  const to = recipientOf(holder);
+  if (holder.state === "disabled")
+    throw new SharingError(
+      `${to.label ?? to.name} is disabled, and would get the folder when enabled again. Enable the person first.`,
+    );
+  const own = sharesWith(shares, folder, to).filter((each) => each.to.id === to.id);
+  const lasts = own.some((each) => each.role === role && each.expiration === "");
+  if (lasts && ttlSeconds > 0)
+    throw new SharingError(`${folder.path} is shared with ${named(to)} without an end. Take that back first.`);
+  const replaced = own.filter(
+    (each) => ttlSeconds === 0 && each.role !== role && (role === "editor" || each.expiration === ""),
+  );
+  const given = writing(
+    api,
+    { folder: folder.path, role, to },
+    { ttl: ttlSeconds, ...(merges(listing) && { merge: true }) },
+  );
+  const outcome = await run(lasts && replaced.length === 0 ? [] : [given], wish);
+  const removed = wish.plans || replaced.length === 0 ? replaced : await finishReplacing(api, wish, to, replaced);
+  const wider =
+    role === "viewer" ? shares.filter((each) => !removed.includes(each) && folder.path.startsWith(each.folder)) : [];
+  return {
+    to,
+    steps: [...(lasts ? [] : outcome.steps), ...removed.map((each) => removal(api, each).text)],
+    notes: [...outcome.notes, ...(await editingShares(api, wider, to)), ...folderWarnings],
+  };
+}
+
+/** Returns those of `replaced` that are gone. A server of release 0.6.0 leaves them, so they go here if the new share lasts. */
+async function finishReplacing(
+  api: Api,
+  { folder, role }: Wish,
+  to: Recipient,
+  replaced: readonly StoredShare[],
+): Promise<readonly StoredShare[]> {
+  const own = (await sharesAround(api, folder.path)).filter(
+    (each) => each.folder === folder.path && each.to.id === to.id,
+  );
+  const left = replaced.filter((each) => own.some((stored) => stored.role === each.role));
+  if (!own.some((each) => each.role === role && each.expiration === ""))
+    return replaced.filter((each) => !left.includes(each));
+  await run(left.map((each) => removal(api, each)));
+  return replaced;
+}
+
+/** Also takes the name of an application. Without a share it changes nothing, and still looks for other ways. */
+export async function unshare(api: Api, wish: Pick<Wish, "folder" | "name" | "plans">): Promise<Unshared> {
+  const { folder } = wish;
+  const { shares, found } = await listShares(api, folder.path, { find: wish.name.replace(/^application:.*/s, "") });
+  const folderWarnings = await folderNotes(api, folder, shares);
+  const from = recipientAt(shares, wish, found && recipientOf(found));
+  const own = sharesWith(shares, folder, from);
+  const steps: Step[] = [];
+  const notes = own.length > 0 ? [] : [`${folder.path} itself was not shared with ${named(from)}.`];
+  notes.push(...folderWarnings);
+  for (const [id, { length }] of Map.groupBy(from.kind === "application" ? own : [], ({ to }) => to.id)) {
+    const isLast = (await listShares(api, folder.path, { find: `policy:${id}` })).found?.shares === length;
+    const ending = isLast ? await endOfCredentials(api, id).catch(orDenied) : undefined;
+    if (ending === undefined) notes.push(`The credentials of ${from.name} stay valid, without this share.`);
+    steps.push(...(ending ?? []));
+  }
+  const holders = wish.plans ? [] : await policyHolders(api, [from, ...own.map(({ to }) => to)]).catch(orDenied);
+  // The share goes last, so that a repeated command finds what an interrupted one has left.
+  const outcome = await run([...steps, ...own.map((each) => removal(api, each))], wish, notes);
+  const ways = wish.plans ? { verdict: undefined, review: [] } : await remainingWays(api, folder, from, holders);
+  return { ...outcome, from, ...ways };
+}
+
+/** Lists the tokens, roles, people and groups that have a share through a policy. */
+async function policyHolders(api: Api, recipients: readonly Recipient[]): ReturnType<typeof holdersOf> {
+  const names = recipients.flatMap(({ kind, id }) => ((kind === "policy" || kind === "application") && id) || []);
+  return (await Promise.all([...new Set(names)].map((name) => holdersOf(api, name)))).flat();
+}
+
+/** Two administrators can create one application at the same time. Its name then stands for both. */
+export function sharesWith(
+  shares: readonly StoredShare[],
+  { path }: Folder,
+  { kind, id, name }: Recipient,
+): readonly StoredShare[] {
+  const isTheirs = ({ to }: StoredShare): boolean =>
+    to.kind === kind && (kind === "application" ? to.name === name : to.id === id);
+  return shares.filter((each) => each.folder === path && givesAccess(each) && isTheirs(each));
+}
+
+/** `current` is the person or group that has the name now. Only the folder's shares know the names of applications. */
+function recipientAt(
+  shares: readonly StoredShare[],
+  { folder, name: given }: Pick<Wish, "folder" | "name">,
+  current: Recipient | undefined,
+): Recipient {
+  const name = given.replace(/^application:/, "");
+  const application = shares.find(
+    ({ folder: at, to }) =>
+      at === folder.path && to.kind === "application" && [to.id, to.name].includes(name.toLowerCase()),
+  )?.to;
+  if (name !== given) return application ?? { kind: "application", id: "", name };
+  if (application && current && sharesWith(shares, folder, current).length > 0)
+    throw new SharingError(
+      `Several shares have this name. Give one of these: application:${name}, ${current.kind}:${name}.`,
+    );
+  const recipient = application ?? current;
+  if (recipient === undefined) throw new SharingError(`${folder.path} is not shared with ${JSON.stringify(name)}.`);
+  return recipient;
+}
+
+/** Says so if a new viewer stays an editor through one of `shares`. */
+async function editingShares(api: Api, shares: readonly StoredShare[], to: Recipient): Promise<readonly string[]> {
+  const notes: string[] = [];
+  for (const other of shares.filter(({ role }) => role === "editor")) {
+    const { people, groups } = (await membersOf(api, other.to).catch(orDenied)) ?? {};
+    if (people?.has(to.id) || groups?.has(to.id))
+      notes.push(`The share of ${other.folder} with ${named(other.to)} still makes ${named(to)} an editor here.`);
+  }
+  return notes;
+}
