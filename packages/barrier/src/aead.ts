@@ -7,7 +7,7 @@
  * Like every AEAD of its kind it does not commit to its key. Where an attacker may choose the key, use `key-wrap.ts`.
  */
 
-import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from "node:crypto";
+import { createCipheriv, createDecipheriv } from "node:crypto";
 import { hchacha } from "@noble/ciphers/chacha.js";
 import { copyBytes } from "@strongroom/runtime";
 
@@ -19,12 +19,6 @@ export const SEALED_OVERHEAD: number = NONCE_BYTES + TAG_BYTES;
 /** "expand 32-byte k" (RFC 8439 §2.3) as little-endian words. */
 const SIGMA = Uint32Array.of(0x61707865, 0x3320646e, 0x79622d32, 0x6b206574);
 const AUTH_TAG = { authTagLength: TAG_BYTES } as const;
-
-/**
- * For a key that serves one call, Node 24 is five times slower with raw bytes than with a `KeyObject`. From Node 26 on
- * raw bytes are faster, and can be wiped.
- */
-const RAW_KEYS_ARE_FAST = Number.parseInt(process.versions.node, 10) >= 26;
 
 const subkeyWords = new Uint32Array(8);
 const subkeyBytes = new Uint8Array(subkeyWords.buffer);
@@ -74,9 +68,9 @@ export function open(key: Uint32Array, associatedData: Uint8Array, sealed: Uint8
 }
 
 /** Leaves the rest of the nonce in `innerNonce`. The result is valid until the next call. */
-function deriveSubkey(key: Uint32Array, nonce: Uint8Array): Uint8Array | KeyObject {
+function deriveSubkey(key: Uint32Array, nonce: Uint8Array): Uint8Array {
   for (let i = 0; i < 16; i++) nonceBytes[i] = nonce[i] as number;
   for (let i = 16; i < NONCE_BYTES; i++) innerNonce[i - 12] = nonce[i] as number;
   hchacha(SIGMA, key, nonceWords, subkeyWords);
-  return RAW_KEYS_ARE_FAST ? subkeyBytes : createSecretKey(subkeyBytes);
+  return subkeyBytes;
 }

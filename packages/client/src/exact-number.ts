@@ -15,7 +15,7 @@ export class ExactNumber {
   /** The number as JSON has it. */
   readonly text: string;
   // As an own member it stays with a copy of the object, which would otherwise be written as `{"text":…}`.
-  /** Lets `JSON.stringify` write the digits: as a number from Node 22 on, and as a string before. */
+  /** Lets `JSON.stringify` write the digits as a number. */
   readonly toJSON: () => unknown = toJSON;
 
   /** Throws `ClientOptionsError` unless `text` is a number of JSON. */
@@ -37,21 +37,11 @@ export class ExactNumber {
   }
 }
 
-/** The text of an `ExactNumber` or of a copy of one. Undefined for any other value. */
-export function exactText(value: unknown): string | undefined {
-  const number = value as Partial<ExactNumber> | null | undefined;
-  return number?.toJSON === toJSON ? number.text : undefined;
-}
-
-/** Node 20 has no `JSON.rawJSON`, and its first versions garble a text that has characters beyond Latin-1. */
-export function stringifiesExactly(): boolean {
-  return JSON.stringify(["€", rawJson("1")]) === '["€",1]';
-}
-
-function rawJson(text: string): object | undefined {
-  return (JSON as { readonly rawJSON?: (text: string) => object }).rawJSON?.(text);
+/** Returns a value that `JSON.stringify` writes as `text`. TypeScript does not declare `JSON.rawJSON`. */
+export function rawJson(text: string): object {
+  return (JSON as JSON & { rawJSON(text: string): object }).rawJSON(text);
 }
 
 function toJSON(this: ExactNumber): unknown {
-  return stringifiesExactly() ? rawJson(this.text) : this.text;
+  return rawJson(this.text);
 }

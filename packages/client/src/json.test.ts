@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { ClientOptionsError } from "./errors.ts";
 import { ExactNumber } from "./exact-number.ts";
 import { parseJson, stringifyJson } from "./json.ts";
@@ -31,14 +31,6 @@ describe("an ExactNumber", () => {
     const data = parseJson(TEXT) as object;
     expect([stringifyJson(data), JSON.stringify(data)]).toEqual([TEXT, TEXT]);
     expect(stringifyJson({ ...data, z: null })).toBe(TEXT.replace(/\}$/, ',"z":null}'));
-  });
-
-  it("is written with its digits by a Node without JSON.rawJSON", () => {
-    vi.stubGlobal("JSON", { parse: JSON.parse, stringify: JSON.stringify });
-    onTestFinished(() => void vi.unstubAllGlobals());
-    const data = parseJson(TEXT) as object;
-    expect(stringifyJson(data)).toBe(TEXT);
-    expect(JSON.stringify(data)).toContain('"a":"9007199254740993"');
   });
 
   it("converts to its text and to a double, and no copy of it becomes an object", () => {

@@ -1,10 +1,10 @@
 /**
- * Reads and writes JSON without changing the value of a number. `parseExactly` of the runtime does not serve here: it
- * needs Node 22, and its `60.0` is no `number`.
+ * Reads and writes JSON without changing the value of a number. `parseExactly` of the runtime does not serve here:
+ * its `60.0` is no `number`.
  */
 import { trimEnd } from "@strongroom/runtime";
 import { ClientOptionsError } from "./errors.ts";
-import { ExactNumber, exactText, stringifiesExactly } from "./exact-number.ts";
+import { ExactNumber, rawJson } from "./exact-number.ts";
 
 /** A double keeps 15 digits, unless the exponent is large. */
 const MAY_ROUND = /[:,[]\s*-?(?:[\d.]{16}|[\d.]{1,15}[eE])/;
@@ -26,21 +26,11 @@ export function parseJson(text: string): unknown {
 export function stringifyJson(data: object): string {
   const plain = JSON.stringify(data);
   // A replacer is slow, so it runs only if a value may have been lost.
-  if (stringifiesExactly() && !MAY_BE_LOST.test(plain)) return plain;
-  let mark = "#";
-  while (plain.includes(mark)) mark += mark;
-  const numbers: string[] = [];
-  const marked = JSON.stringify(data, function (this: Readonly<Record<string, unknown>>, name, value: unknown) {
+  if (!MAY_BE_LOST.test(plain)) return plain;
+  return JSON.stringify(data, (_name, value: unknown) => {
     refuseLoss(value);
-    const number = Object.is(value, -0) ? "-0" : exactText(this[name]);
-    if (number === undefined) return value;
-    numbers.push(number);
-    return mark;
+    return Object.is(value, -0) ? rawJson("-0") : value;
   });
-  return marked
-    .split(`"${mark}"`)
-    .map((part, i) => part + (numbers[i] ?? ""))
-    .join("");
 }
 
 /** Copies a result of `parseJson`, which `structuredClone` may refuse. */

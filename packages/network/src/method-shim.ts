@@ -27,7 +27,7 @@ const SHIMMED: readonly { readonly method: Shimmed; readonly bytes: Buffer }[] =
 ];
 const NOTHING = Buffer.alloc(0);
 
-/** The parser of a connection, with the callbacks that Node's own code uses. */
+/** The parser of a connection, with the callbacks that Node's own code uses. No public API tells when a message begins. */
 interface Parser {
   [callback: number]: unknown;
   readonly constructor: { readonly kOnMessageBegin?: number };

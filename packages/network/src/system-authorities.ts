@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import tls from "node:tls";
+import { getCACertificates } from "node:tls";
 import { SYSTEM } from "@strongroom/os";
 import { orUndefined } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
@@ -43,7 +43,7 @@ export function systemAuthorities(): Authorities {
   ];
   const stored = file ? [] : storedAuthorities();
   // Files with trust settings are left out, as in Go.
-  const blocks = [...nodeAuthorities(), ...stored, ...paths.map(textOf)].flatMap((text) =>
+  const blocks = [...getCACertificates("default"), ...stored, ...paths.map(textOf)].flatMap((text) =>
     usablePem(text, ["certificate"]),
   );
   const certificates = [
@@ -53,16 +53,9 @@ export function systemAuthorities(): Authorities {
   return loaded;
 }
 
-/** Node 20 cannot list its default authorities. */
-function nodeAuthorities(): readonly string[] {
-  const { getCACertificates } = tls as Partial<typeof tls>;
-  return getCACertificates?.("default") ?? [...tls.rootCertificates, textOf(process.env["NODE_EXTRA_CA_CERTS"] ?? "")];
-}
-
 /** macOS keeps the authorities that a user has added in its keychains, and Windows in its certificate stores. */
 function storedAuthorities(): readonly string[] {
-  const { getCACertificates } = tls as Partial<typeof tls>;
-  return SYSTEM === "linux" ? [] : (getCACertificates?.("system") ?? []);
+  return SYSTEM === "linux" ? [] : getCACertificates("system");
 }
 
 function filesIn(directory: string): readonly string[] {

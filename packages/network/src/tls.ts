@@ -1,4 +1,4 @@
-/** TLS for protocols other than HTTP. The client library uses it too, so it also runs on Node 20. */
+/** TLS for protocols other than HTTP. The client library uses it too. */
 
 export { followAuthorities } from "./authority-files.ts";
 export { type ClientTls, clientIdentity, secureContextOf, tlsOptions, trustAnchors } from "./client-tls.ts";

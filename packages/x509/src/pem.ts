@@ -1,4 +1,4 @@
-/** Reads and writes PEM (RFC 7468). The client library uses this file too, so it also runs on Node 20. */
+/** Reads and writes PEM (RFC 7468). The client library uses this file too. */
 import { type DerElement, elementsOf, toHex } from "@strongroom/runtime";
 import { invalid, X509Error } from "./errors.ts";
 

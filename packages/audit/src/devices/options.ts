@@ -223,8 +223,8 @@ function syslogServer(
 
 function httpTarget(options: Readonly<Record<string, string>>): DeviceTarget {
   const uri = options["uri"] ?? "";
-  const url = URL.canParse(uri) ? new URL(uri) : undefined;
-  if (url === undefined || (url.protocol !== "https:" && url.protocol !== "http:")) {
+  const url = URL.parse(uri);
+  if (url === null || (url.protocol !== "https:" && url.protocol !== "http:")) {
     throw new DeviceOptionError("uri must be an http or https URL");
   }
   if (url.username !== "" || url.password !== "") {

@@ -1,4 +1,4 @@
-/** Helpers for abort signals. `AbortSignal.any` is avoided: on Node 20 it leaks memory with a long-lived signal. */
+/** Helpers for abort signals. */
 import { setMaxListeners } from "node:events";
 import type { Cancel } from "@strongroom/runtime";
 import { AbortedError } from "../errors.ts";
@@ -19,7 +19,10 @@ export function aborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => onAbort(signal, () => resolve()));
 }
 
-/** A controller that also aborts with any of `parents`. Abort it after use, to detach it from them. */
+/**
+ * A controller that also aborts with any of `parents`. Abort it after use, to detach it from them. A controller with
+ * `AbortSignal.any` costs twice as much, and many calls make one.
+ */
 export function linkedController(...parents: readonly (AbortSignal | undefined)[]): AbortController {
   const controller = new AbortController();
   setMaxListeners(0, controller.signal);

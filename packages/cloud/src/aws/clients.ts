@@ -187,17 +187,14 @@ async function explained<T>(
     ends.push(`status ${response.status}`);
     return response;
   };
-  let listener: Disposable | undefined;
   // No signal ends the SDK's pause between two attempts, or its search for credentials.
-  // The client library also runs this on Node 20, which lacks `Promise.withResolvers`.
-  const late = new Promise<never>((_, reject) => {
-    listener = addAbortListener(signal, () =>
-      reject(new NetworkError("the server did not answer in time", { unsent: false })),
-    );
-  });
+  const late = Promise.withResolvers<never>();
+  const listener = addAbortListener(signal, () =>
+    late.reject(new NetworkError("the server did not answer in time", { unsent: false })),
+  );
   try {
     const config = { ...settings, credentials: credentials.provider, requestHandler: awsRequestHandler(send) };
-    return await Promise.race([calls(config), late]);
+    return await Promise.race([calls(config), late.promise]);
   } catch (thrown) {
     if (thrown instanceof AwsError) throw thrown;
     const error: Error & { $metadata?: { httpStatusCode?: number; attempts?: number } } = asError(thrown);
@@ -223,6 +220,6 @@ async function explained<T>(
     const busy = passes && { refused: false, subcode: "provider_busy", retryAfterMs: 2000 };
     throw new AwsError(`AWS ${service}: ${reason}${earlier}`, { refused, unchanged: refused, ...busy });
   } finally {
-    listener?.[Symbol.dispose]();
+    listener[Symbol.dispose]();
   }
 }
