@@ -2,7 +2,7 @@
 import { AuthorizationManagementClient, type RoleDefinition } from "@azure/arm-authorization";
 import { cloudresourcemanager } from "@googleapis/cloudresourcemanager";
 import { auth, iam } from "@googleapis/iam";
-import { iamcredentials } from "@googleapis/iamcredentials";
+import { auth as credentialsAuth, iamcredentials } from "@googleapis/iamcredentials";
 import { Client, HTTPMessageHandler, RetryHandler } from "@microsoft/microsoft-graph-client";
 import { testContext } from "@strongroom/logical/testing";
 import { nodeTimers } from "@strongroom/runtime/node";
@@ -32,8 +32,9 @@ describe("Google's SDK", () => {
     const work = boundedWork({ mount, timers: nodeTimers, signal: undefined });
     return new GoogleAccounts(googleApi(google.fields(), mount), google.fields(), work);
   };
-  const options = async () => {
-    const client = new auth.OAuth2();
+  const options = () => optionsWith(new auth.OAuth2());
+  /** The SDKs depend on different releases of Google's library for credentials. */
+  const optionsWith = async <T extends { setCredentials(tokens: { access_token: string }): void }>(client: T) => {
     client.setCredentials({ access_token: (await ours().tokenOfKey(google.fields().credentials, SCOPES)).token });
     return { auth: client, rootUrl: google.url };
   };
@@ -55,7 +56,8 @@ describe("Google's SDK", () => {
     const theirs = google.requests.at(-1);
     expect([theirs?.url.pathname, theirs?.body]).toEqual([decodeURIComponent(sent?.url.pathname ?? ""), sent?.body]);
 
-    const tokens = iamcredentials({ version: "v1", ...(await options()) }).projects.serviceAccounts;
+    const credentials = await optionsWith(new credentialsAuth.OAuth2());
+    const tokens = iamcredentials({ version: "v1", ...credentials }).projects.serviceAccounts;
     const request = {
       name: `projects/-/serviceAccounts/${data.email}`,
       requestBody: { scope: SCOPES, lifetime: "60s" },
