@@ -1,12 +1,12 @@
 # The image holds the bundle, Node and the libraries that Node loads, and no shell.
-FROM --platform=$BUILDPLATFORM node:26.10.0-trixie-slim AS bundle
+FROM --platform=$BUILDPLATFORM node:26.15.1-trixie-slim AS bundle
 WORKDIR /strongroom
 COPY . .
 # The context has no .git: pass --build-arg STRONGROOM_COMMIT="$(git rev-parse --short=8 HEAD)".
 ARG STRONGROOM_COMMIT
 RUN npm ci && npm run package -- bundle
 
-FROM node:26.10.0-trixie-slim AS root
+FROM node:26.15.1-trixie-slim AS root
 COPY --from=bundle /strongroom /strongroom
 RUN /strongroom/packaging/container/root.sh /strongroom /image \
  && install -d -m 0700 /volumes/strongroom

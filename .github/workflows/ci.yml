@@ -29,7 +29,7 @@ jobs:
             command: npm ci && npm run long -- advisories
     # The tests install Debian's packages as root, and start network namespaces and a kubelet.
     container:
-      image: node:24-bookworm
+      image: node:26.15.1-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
@@ -49,7 +49,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     container:
-      image: node:24-bookworm
+      image: node:26.15.1-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
@@ -90,7 +90,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 26.10.0
+          node-version: 26.15.1
       - uses: actions/download-artifact@v5
         with:
           name: archives

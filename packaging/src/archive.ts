@@ -38,12 +38,12 @@ export function archive(root: string, release: string, files: string, system: Sy
     if (binding !== system.binding) rmSync(join(bindings, binding), { recursive: true });
   }
   if (!system.platform.startsWith("linux")) removeReleasePack(join(directory, "lib"));
-  const node = addNode(root, join(directory, "lib"), system.platform);
+  const node = addNode(join(directory, "lib"), system.platform);
   // bin is for the PATH, and has only the launcher.
   const commands = join(directory, "bin");
   const isWindows = system.platform === "win32-x64";
   for (const file of readdirSync(commands)) if (isWindows || file !== "strongroom") rmSync(join(commands, file));
-  if (isWindows) writeWindowsLauncher(root, { node, output: join(commands, "strongroom.exe") });
+  if (isWindows) writeWindowsLauncher({ node, output: join(commands, "strongroom.exe") });
   (isWindows ? writeZip : writeTarball)(root, release, name);
   return directory;
 }

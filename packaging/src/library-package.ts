@@ -1,4 +1,4 @@
-/** Builds the npm packages of the libraries: bundled JavaScript for Node 20 and newer, as an ES module and in CommonJS, and its types. */
+/** Builds the npm packages of the libraries: bundled JavaScript, as an ES module and in CommonJS, and its types. */
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,14 +14,12 @@ interface Library {
   /** The module with the public names, without its extension. */
   readonly entry: string;
   readonly description: string;
-  readonly node: string;
 }
 
 export const CLIENT_LIBRARY: Library = {
   workspace: "client",
   entry: "src/index",
   description: "Client library of Strongroom, a distributed secrets server",
-  node: ">=20",
 };
 
 export const LIBRARIES: readonly Library[] = [
@@ -30,7 +28,6 @@ export const LIBRARIES: readonly Library[] = [
     workspace: "audit",
     entry: "src/auditor/index",
     description: "Reads, follows and verifies the audit files of Strongroom",
-    node: ">=20.12",
   },
 ];
 
@@ -40,7 +37,7 @@ export const LIBRARIES: readonly Library[] = [
  * kept, so that stack traces stay readable.
  */
 const MINIFY: NonNullable<OutputOptions["minify"]> = {
-  compress: { target: "node20", keepNames: { function: true, class: true }, joinVars: false, sequences: false },
+  compress: { target: "node26", keepNames: { function: true, class: true }, joinVars: false, sequences: false },
   mangle: false,
   codegen: { removeWhitespace: false },
 };
@@ -55,7 +52,7 @@ export async function libraryPackage(root: string, release: string, library: Lib
 /** Writes the files of the package into `directory`. */
 export async function buildLibrary(
   { root, release, directory }: Readonly<Record<"root" | "release" | "directory", string>>,
-  { workspace, entry, description, node }: Library,
+  { workspace, entry, description }: Library,
 ): Promise<void> {
   const source = join(root, "packages", workspace);
   const types = join(release, "staging/types");
@@ -83,7 +80,7 @@ export async function buildLibrary(
     description,
     license,
     type,
-    engines: { node },
+    engines: readManifest(root)["engines"],
     // For tools that do not read `exports`.
     main: "./index.cjs",
     types: declarations,

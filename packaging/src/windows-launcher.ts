@@ -19,10 +19,7 @@ require("node:module").createRequire(script)("./import-command.cjs");
 `;
 
 /** Writes the launcher to `output`. `node` is the Node for Windows, in the folder `lib` of the archive. */
-export function writeWindowsLauncher(
-  root: string,
-  { node, output }: Readonly<Record<"node" | "output", string>>,
-): void {
+export function writeWindowsLauncher({ node, output }: Readonly<Record<"node" | "output", string>>): void {
   using temporary = mkdtempDisposableSync(join(tmpdir(), "strongroom-launcher-"));
   const cwd = temporary.path;
   // The embedded script can import only Node's own modules.
@@ -38,9 +35,10 @@ export function writeWindowsLauncher(
   };
   writeFileSync(join(cwd, "settings.json"), JSON.stringify(settings));
   // Only the same version of Node writes what that one reads.
+  const version = nodeVersion("win32-x64");
   const builder =
-    process.versions.node === nodeVersion(root)
+    process.versions.node === version
       ? process.execPath
-      : addNode(root, cwd, `${process.platform}-${process.arch}` as Platform);
+      : addNode(cwd, `${process.platform}-${process.arch}` as Platform, version);
   execFileSync(builder, ["--build-sea", "settings.json"], { cwd, stdio: ["ignore", "ignore", "inherit"] });
 }

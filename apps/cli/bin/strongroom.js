@@ -1,24 +1,31 @@
 #!/usr/bin/env -S node --conditions=source --
 /**
- * Finds a Node that can run Strongroom, and replaces this process with it. The file is plain JavaScript for any version of
- * Node, because the machine's Node may be old; npm installs another one with Strongroom (see `optionalDependencies`).
+ * Runs a command in a Node that has the flags which it needs. An old Node must get as far as the check of its version, so the
+ * file is plain JavaScript, and imports no name that such a Node lacks.
  */
 import { existsSync, mkdirSync, statSync } from "node:fs";
-import module, { createRequire } from "node:module";
-import { availableParallelism, constants, homedir } from "node:os";
+import module from "node:module";
+import os from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
+const NODE_MIN = "26.10";
+
+if (!isAtLeast(process.versions.node, NODE_MIN)) {
+  process.stderr.write(
+    `Strongroom needs Node ${NODE_MIN} or newer, and this is Node ${process.versions.node}: upgrade Node, or install Strongroom's archive, which has its own.\n`,
+  );
+  process.exit(1);
+}
+
 const IS_WINDOWS = process.platform === "win32";
-/** Private files and trees of processes on Windows need `node:ffi`. */
-const NODE_MIN = IS_WINDOWS ? "26.10" : "24";
 /** Packages export their sources under a condition. In the npm package everything is bundled. */
 const BASE_FLAGS = existsSync(new URL("../src/main.ts", import.meta.url)) ? ["--conditions=source"] : [];
 /**
  * Node starts four threads for V8's compiler and collector. On few cores they would leave requests a small share. With only
  * one, a worker marks much of its own heap, and pauses for that.
  */
-const V8_THREADS = Math.max(2, Math.min(4, availableParallelism() - 1));
+const V8_THREADS = Math.max(2, Math.min(4, os.availableParallelism() - 1));
 /** For a server: no inspector on a signal, no `__proto__` accessor, and a limit for headers. */
 const SERVER_FLAGS = [
   ...BASE_FLAGS,
@@ -48,7 +55,7 @@ const ONE_TIME_COMMANDS = ["kubernetes check", "kubernetes adopt", "kubernetes c
  */
 const ALLOCATOR = {
   GLIBC_TUNABLES: "glibc.malloc.mxfast=0:glibc.malloc.tcache_count=100",
-  MALLOC_ARENA_MAX: String(Math.max(2, availableParallelism())),
+  MALLOC_ARENA_MAX: String(Math.max(2, os.availableParallelism())),
   MALLOC_MMAP_THRESHOLD_: String(2 ** 17),
   MALLOC_TRIM_THRESHOLD_: String(2 ** 20),
 };
@@ -57,18 +64,8 @@ const script = fileURLToPath(import.meta.url);
 const commandArguments = process.argv.slice(2);
 const isOneTime = ONE_TIME_COMMANDS.includes(commandArguments.slice(0, 2).join(" "));
 const flags = (isOneTime ? undefined : FLAGS_OF_SERVICES.get(commandArguments[0])) ?? BASE_FLAGS;
-const node = isAtLeast(process.versions.node, NODE_MIN) ? process.execPath : bundledNode();
 
-if (node === undefined) {
-  const source =
-    process.platform === "linux" && process.arch === "x64"
-      ? "with its optional dependencies, which include one"
-      : "from its archive, which includes one";
-  process.stderr.write(
-    `strongroom needs Node ${NODE_MIN} or newer, and this is Node ${process.versions.node}. Install a newer Node, or install Strongroom ${source}.\n`,
-  );
-  process.exitCode = 1;
-} else if (node === process.execPath && flags.every((flag) => process.execArgv.includes(flag))) {
+if (flags.every((flag) => process.execArgv.includes(flag))) {
   enableCompileCache();
   if (flags === BASE_FLAGS) (await import("@strongroom/os/ignored-signals")).keepIgnoredSignals();
   // A service may still run when the next release is installed.
@@ -83,7 +80,7 @@ if (node === undefined) {
   process.exitCode = await main(commandArguments);
 } else {
   // Without "--", Node would take an argument --env-file for its own.
-  await become(node, [...flags, "--", script, ...commandArguments]);
+  await restartWith([...flags, "--", script, ...commandArguments]);
 }
 
 /**
@@ -101,7 +98,7 @@ function enableCompileCache() {
 function privateCacheDirectory() {
   // Windows gives this folder to its user alone.
   if (IS_WINDOWS) return process.env.LOCALAPPDATA && join(process.env.LOCALAPPDATA, "strongroom", "compiled");
-  const directory = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "strongroom", "compiled");
+  const directory = join(process.env.XDG_CACHE_HOME || join(os.homedir(), ".cache"), "strongroom", "compiled");
   try {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     const { uid, mode } = statSync(directory);
@@ -111,42 +108,30 @@ function privateCacheDirectory() {
   }
 }
 
-/** `minimum` is a major version, with or without a minor one. */
 function isAtLeast(version, minimum) {
   const [major, minor] = version.split(".").map(Number);
-  const [majorMin, minorMin = 0] = minimum.split(".").map(Number);
+  const [majorMin, minorMin] = minimum.split(".").map(Number);
   return major === majorMin ? minor >= minorMin : major > majorMin;
 }
 
-function bundledNode() {
-  if (process.platform !== "linux") return undefined;
-  try {
-    const manifest = createRequire(import.meta.url).resolve(`node-linux-${process.arch}/package.json`);
-    const path = join(dirname(manifest), "bin", "node");
-    return existsSync(path) ? path : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-async function become(file, args) {
+async function restartWith(args) {
+  const file = process.execPath;
   const environment = flags === SERVER_FLAGS ? { ...ALLOCATOR, ...process.env } : process.env;
-  if (!IS_WINDOWS && typeof process.execve === "function") {
+  if (!IS_WINDOWS) {
     process.removeAllListeners("warning");
     process.on("warning", () => {});
     process.execve(file, [file, ...args], environment);
   }
-  // Windows and an old Node cannot replace a process: it forwards signals to a child and exits with the child's exit code.
+  // Windows cannot replace a process, so this one waits for a child and exits with its code.
   const { spawn } = await import("node:child_process");
   const child = spawn(file, args, { stdio: "inherit", env: environment });
-  // A console of Windows sends its events to the child too, and any signal from here would kill it.
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGUSR2", "SIGBREAK"])
-    process.on(signal, () => IS_WINDOWS || child.kill(signal));
+  // The console sends its events to the child too, and any signal from here would kill it.
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGBREAK"]) process.on(signal, () => {});
   child.on("error", (error) => {
     process.stderr.write(`strongroom: ${error.message}\n`);
     process.exitCode = 1;
   });
   child.on("exit", (code, signal) => {
-    process.exitCode = code ?? 128 + (constants.signals[signal] ?? 0);
+    process.exitCode = code ?? 128 + (os.constants.signals[signal] ?? 0);
   });
 }

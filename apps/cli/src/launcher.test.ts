@@ -22,10 +22,9 @@ function launch(args: readonly string[], environment: Readonly<Record<string, st
   });
 }
 
-/** Runs `version` in a Node that reports another platform and version. */
-function launchAs(platform: string, version: string) {
-  const disguise = `Object.defineProperty(process, "platform", { value: "${platform}" });
-    Object.defineProperty(process.versions, "node", { value: "${version}" });`;
+/** Runs the command `version` in a Node that reports another version. */
+function launchAs(version: string) {
+  const disguise = `Object.defineProperty(process.versions, "node", { value: "${version}" });`;
   const flags = ["--conditions=source", `--import=data:text/javascript,${encodeURIComponent(disguise)}`];
   return spawnSync(process.execPath, [...flags, LAUNCHER, "version"], { env: { HOME: home }, encoding: "utf8" });
 }
@@ -63,24 +62,16 @@ describe("the launcher", () => {
     expect([code, said]).toEqual([141, ""]);
   });
 
-  it.each([
-    ["win32", "24.11.0", "26.10"],
-    ["win32", "26.9.1", "26.10"],
-    ["darwin", "22.20.0", "24"],
-  ])("on %s with Node %s says in one line that it needs %s", (platform, version, needed) => {
-    const { status, stderr } = launchAs(platform, version);
+  it.each(["24.11.0", "26.9.1"])("says in one sentence that Node %s is too old", (version) => {
+    const { status, stderr } = launchAs(version);
     expect([status, stderr]).toEqual([
       1,
-      `strongroom needs Node ${needed} or newer, and this is Node ${version}. Install a newer Node, or install Strongroom from its archive, which includes one.\n`,
+      `Strongroom needs Node 26.10 or newer, and this is Node ${version}: upgrade Node, or install Strongroom's archive, which has its own.\n`,
     ]);
   });
 
-  it.each([
-    ["win32", "26.10.0"],
-    ["win32", "27.0.0"],
-    ["darwin", "24.0.0"],
-  ])("on %s accepts Node %s", (platform, version) => {
-    expect(launchAs(platform, version)).toMatchObject({ status: 0, stdout: expect.stringMatching(/^Strongroom v/) });
+  it.each(["26.10.0", "27.0.0"])("accepts Node %s", (version) => {
+    expect(launchAs(version)).toMatchObject({ status: 0, stdout: expect.stringMatching(/^Strongroom v/) });
   });
 
   it("works without a home directory", async () => {

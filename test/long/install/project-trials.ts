@@ -7,7 +7,7 @@ import { environment } from "./trials.ts";
 import { released } from "./ways.ts";
 
 /** TypeScript 5 still has the resolution that `"module": "commonjs"` implies, which does not read `exports`. */
-const TOOLS = ["esbuild@0.28.2", "webpack@5.114.5", "typescript@5.9.3", "@types/node@20.19.9"];
+const TOOLS = ["esbuild@0.28.2", "webpack@5.114.5", "typescript@5.9.3", "@types/node@26.6.6"];
 
 /** The login by AWS loads the one part of the library that `connect` does not. */
 const APPLICATION = `import { auth, CallError, StrongroomClient } from "@strongroom/client";
@@ -55,7 +55,7 @@ export async function tryProjects(root: string, folder: string, address: string)
   await tool("tsc", ...strict, "--module", "commonjs", "app.ts");
   await expectRead("app.js");
   await expectRead("app.mjs");
-  // Like Node before 20.19, or Jest.
+  // Like Jest, which cannot require an ES module.
   await expectRead("--no-experimental-require-module", "app.js");
   await run("node", ["--eval", BOTH], { cwd });
 

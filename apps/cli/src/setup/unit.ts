@@ -29,7 +29,7 @@ export function mendedUnit(unit: string, command: string): string {
 /** An installation without a Node of its own needs the one that runs this command. */
 function nodeSetting(unit: string): string {
   const folder = dirname(process.execPath);
-  const isFound = SYSTEM_PATH.includes(folder) || /\/(?:lib|node-linux-\w+\/bin)$/.test(folder);
+  const isFound = SYSTEM_PATH.includes(folder) || folder.endsWith("/lib");
   const line = `Environment=${quoted(`PATH=${[folder, ...SYSTEM_PATH].join(delimiter)}`)}\n`;
   return isFound || unit.includes(line) ? "" : line;
 }
