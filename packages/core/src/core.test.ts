@@ -72,7 +72,7 @@ describe("init and unseal", () => {
       progress: 0,
       nonce: "",
       version: "2.0.1",
-      strongroom_version: "0.1.0",
+      strongroom_version: "1.0.0",
       build_date: "2030-01-01T00:00:00Z",
       migration: false,
       recovery_seal: false,

@@ -4,7 +4,6 @@ import { JsonNode } from "@strongroom/json";
 import { metricsText } from "@strongroom/runtime";
 import { BYTES_A_STEP } from "@strongroom/storage";
 import { describe, expect, it, vi } from "vitest";
-import { setClusterVersion } from "./testing/cluster-version.ts";
 import { addTenant, tenantScene } from "./testing/scenes/tenants.ts";
 import type { TestNodeOptions } from "./testing/test-node.ts";
 
@@ -16,7 +15,6 @@ const COUNT = 8;
 async function tenant(limits: TestNodeOptions["limits"] = {}) {
   const onOverrun = vi.fn();
   const world = await tenantScene({ limits, pauses: { stepsMax: (4.5 * LARGE) / BYTES_A_STEP, onOverrun } });
-  await setClusterVersion(world.node, 9);
   const token = await addTenant(world, "a/");
   await world.write("a/sys/mounts/kv", { type: "kv-v2" });
   const put = (name: string, data: object) => world.write(`a/kv/data/${name}`, { data });

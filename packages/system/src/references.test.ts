@@ -6,7 +6,6 @@ import { kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { setClusterVersion } from "./testing/cluster-version.ts";
 import { PLAIN_KDF } from "./testing/memory-cluster.ts";
 import { authOf, bodyOf, type CallOptions, TestNode } from "./testing/test-node.ts";
 
@@ -30,7 +29,6 @@ beforeEach(async () => {
   const store = new MemoryStore({ clock: time, timers: time });
   node = new TestNode([kvFactory, userpassFactory], { store, background: false, kdf: PLAIN_KDF });
   await node.initialize();
-  await setClusterVersion(node, 9);
   await fill("");
 });
 afterEach(() => time.advanceUntil(node.core.close()));
@@ -223,7 +221,7 @@ describe("a reference", () => {
     expect([await version("apps/web"), await status("apps/web")]).toEqual([undefined, {}]);
   });
 
-  it("shares no key with a rotation, and waits for cluster version 9", async () => {
+  it("shares no key with a rotation", async () => {
     await write("secret/rotation/db", { period: "1h", key: "password" });
     await expect(refer("secret/db", { password: "secret/db#user" })).rejects.toThrow("has a rotation");
     await refer("apps/web", { password: PASSWORD });
@@ -231,8 +229,6 @@ describe("a reference", () => {
     await write("secret/rotate/db", {});
     await runJobs();
     expect(await get("secret/db")).toMatchObject((await get("apps/web")) as Body);
-    await setClusterVersion(node, 8);
-    await expect(refer("apps/other", { password: PASSWORD })).rejects.toThrow("cluster version 9");
   });
 });
 

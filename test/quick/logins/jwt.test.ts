@@ -53,8 +53,6 @@ describe("the name of a person", () => {
     const { world } = mount;
     const ada = { sub: "00u7f3k2", email: "ada@example.com" };
     expect(await nameOf(ada)).toMatch(/^entity_/);
-    await expect(mount.write("role/ci", { name_claim: "email" })).rejects.toThrow("cluster version 12");
-    await world.setVersion();
     await mount.write("role/ci", { name_claim: "email" });
     expect([await nameOf(ada), await nameOf({ ...ada, email: "other@example.com" })]).toEqual([ada.email, ada.email]);
     await world.fill({ "sys/mounts/kv": { type: "kv" }, [`sys/shares/kv/shop/viewer:${ada.email}`]: {} });

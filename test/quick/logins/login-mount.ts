@@ -31,7 +31,7 @@ const FACTORIES = [
 
 /** `time` starts at the real time, which other programs put into tokens and certificates. */
 export async function openMount(type: string) {
-  const world = await tokenScene({ role: "leader", backends: FACTORIES, startMs: Date.now(), clusterVersion: 6 });
+  const world = await tokenScene({ role: "leader", backends: FACTORIES, startMs: Date.now() });
   await world.write("sys/auth/it", { type });
   const send = (operation: "read" | "update", path: string, options: CallOptions) =>
     world.other.call(operation, `auth/it/${path}`, { token: null, ...options });

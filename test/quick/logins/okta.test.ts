@@ -1,5 +1,5 @@
 import { OktaServer } from "@strongroom/cloud/testing";
-import { bodyOf, setClusterVersion } from "@strongroom/system/testing";
+import { bodyOf } from "@strongroom/system/testing";
 import { describe, expect, it, vi } from "vitest";
 import { listening, openMount } from "./login-mount.ts";
 
@@ -130,11 +130,9 @@ describe("an okta login", () => {
 });
 
 describe("production", () => {
-  it("chooses another address, which waits for cluster version 10 and gives way to base_url", async () => {
-    const { world, write, read } = await openMount("okta");
+  it("chooses another address, which gives way to base_url", async () => {
+    const { write, read } = await openMount("okta");
     await write("config", { org_name: "shop", api_token: "t", production: true });
-    await expect(write("config", { production: false })).rejects.toThrow("needs cluster version 10");
-    await setClusterVersion(world.leader, 10);
     await expect(write("config", { production: false })).rejects.toThrow("api_token");
     await write("config", { production: false, api_token: "t" });
     expect(await read("config")).toMatchObject({ production: false });

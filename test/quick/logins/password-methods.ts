@@ -22,7 +22,7 @@ export class CountingHasher implements PasswordHasher {
 /** Returns the node that has `role`, with its time and its hasher. */
 export async function openPasswordMethods(role: Role) {
   const kdf = new CountingHasher();
-  const cluster = await openCluster({ role, kdf, clusterVersion: 3, background: true });
+  const cluster = await openCluster({ role, kdf, background: true });
   await cluster.write("sys/mounts/secret", { type: "kv-v2" });
   await cluster.put("a", { v: 1 });
   await cluster.policy("reader", { "secret/data/*": "read" });

@@ -30,7 +30,7 @@ const newSecretId = async (body: object = {}): Promise<string> =>
 
 describe.each(ROLES)("on the %s", (asked) => {
   beforeEach(async () => {
-    ({ node } = await openCluster({ role: asked, clusterVersion: 3, background: true, kdf }));
+    ({ node } = await openCluster({ role: asked, background: true, kdf }));
     for (const type of ["userpass", "approle"]) await node.call("update", `sys/auth/${type}`, { body: { type } });
   });
 

@@ -3,7 +3,7 @@ import { BACKENDS } from "@strongroom/server/testing";
 import { type CallOptions, type MemoryCluster, openCluster } from "@strongroom/system/testing";
 
 export async function directoryScene(seed = 1): Promise<MemoryCluster> {
-  const cluster = await openCluster({ backends: BACKENDS, seed, startMs: Date.now(), clusterVersion: 6 });
+  const cluster = await openCluster({ backends: BACKENDS, seed, startMs: Date.now() });
   for (const type of ["ldap", "kerberos", "radius"]) await cluster.write(`sys/auth/${type}`, { type });
   await cluster.write("sys/mounts/ldap", { type: "ldap" });
   return cluster;

@@ -1,5 +1,4 @@
 import { VirtualTime } from "@strongroom/runtime/testing";
-import { CLUSTER_VERSION_KEY, encodeClusterVersion, runTransaction } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { bodyOf, TestNode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
@@ -13,17 +12,6 @@ async function open() {
 }
 
 describe("the heads of audit streams", () => {
-  it("wait for cluster version 8", async () => {
-    const { node, writer } = await open();
-    for (const version of [7, 8]) {
-      await runTransaction(node.store, (tx) => tx.put(CLUSTER_VERSION_KEY, 0, encodeClusterVersion(version)), {
-        mode: "write",
-        deadlineMs: node.store.clock.monotonicMs() + 1000,
-      });
-      expect(writer.canCommit()).toBe(version === 8);
-    }
-  });
-
   it("are limited to the streams that changed last, never move back, and need a policy to be read", async () => {
     const { node, time, writer } = await open();
     for (const [stream, seq] of [

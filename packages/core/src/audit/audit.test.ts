@@ -26,7 +26,7 @@ const enable = (path: string, options: object, type = "file") =>
 
 describe.each(ROLES)("on the %s", (role) => {
   beforeEach(async () => {
-    ({ node } = await openCluster({ role, clusterVersion: 3, background: true }));
+    ({ node } = await openCluster({ role, background: true }));
     await node.call("update", "sys/mounts/secret", { body: { type: "kv", options: { version: "2" } } });
     seen = node.auditRecords().length;
   });
@@ -146,7 +146,7 @@ describe.each(ROLES)("on the %s", (role) => {
     it("that is a login has the user in its response's record", async () => {
       const people = await openCluster({
         role,
-        clusterVersion: 3,
+
         background: true,
         kdf: {
           hash: async (password) => fromUtf8(password),

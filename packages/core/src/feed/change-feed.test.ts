@@ -169,9 +169,4 @@ describe("the change feed", () => {
     }
     await expect(world.stream("sys/watch/secret?after=12")).rejects.toMatchObject({ code: "invalid_request" });
   });
-
-  it("is refused while a member runs an older version", async () => {
-    world.node.cluster.summary = { ...world.node.cluster.summary, clusterVersion: 5 };
-    await expect(world.stream("sys/watch/secret")).rejects.toThrow("upgrade all members");
-  });
 });

@@ -9,7 +9,6 @@ import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { BackgroundWork } from "../background/background-work.ts";
 import type { Core } from "../core.ts";
-import { NAMESPACES } from "../node/cluster-view.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import { createRootToken } from "../token/root-token.ts";
 import { Idempotency } from "./idempotency.ts";
@@ -172,7 +171,6 @@ describe("a write with an idempotency key", () => {
       { namespace: "team" },
       { query: new Map([["version", ["1"]]]) },
     ];
-    node.cluster.summary = { ...node.cluster.summary, clusterVersion: NAMESPACES };
     await node.call("update", "sys/namespaces/team");
     for (const options of others) {
       expect(await wireCode(write(id, options)), JSON.stringify(options)).toMatch(/^idempotency_key_reused: /);

@@ -44,6 +44,7 @@ describe("the rows of the mount table", () => {
     await node.call("update", "a/data/x", { body: { data: { n: 1 } } });
     const before = await stored();
     const rows = (await node.store.rows()).length;
+    node.cluster.summary = { ...node.cluster.summary, clusterVersion: 3 };
     await node.core.background.run("mount-table-split");
     expect((await node.store.rows()).length).toBe(rows);
     allMembersUpgraded();

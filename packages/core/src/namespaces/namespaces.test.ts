@@ -71,11 +71,6 @@ describe("sys/namespaces", () => {
     const leaseId = await tenantLease(world, "a/");
     expect(await world.other.code(operation, path.replace("LEASE", leaseId))).toContain("the namespace a/");
   });
-
-  it("waits until all members know namespaces", async () => {
-    world.other.cluster.summary = { ...world.other.cluster.summary, clusterVersion: 5 };
-    expect(await world.other.code("update", "sys/namespaces/b")).toMatch(/upgrade all members/);
-  });
 });
 
 describe("a request to a namespace", () => {

@@ -1,14 +1,5 @@
 /** A client writes through a follower 30 ms from the leader, where another client changes settings all the time. */
 import type { Operation } from "@strongroom/logical";
-import {
-  CLUSTER_VERSION_KEY,
-  type CommandDraft,
-  EPOCH_KEY,
-  encodeClusterVersion,
-  KEY_KIND,
-  raiseClusterVersion,
-  runTransaction,
-} from "@strongroom/storage";
 import { DistantStore } from "@strongroom/storage/testing";
 import type { MemoryCluster } from "@strongroom/system/testing";
 import { addTenant, tenantScene, wireCode } from "@strongroom/system/testing";
@@ -21,10 +12,9 @@ const DENY = { policy: 'path "secret/*" { capabilities = ["deny"] }' };
 type Change = (world: MemoryCluster, n: number) => Promise<unknown>;
 
 /** The tenants `a/`, `a/team/` and `b/`. The follower's client is alice of `a/team/`. */
-async function cluster(version = 7) {
+async function cluster() {
   const world = await tenantScene();
   const { time, store, node } = world;
-  store.install([{ key: CLUSTER_VERSION_KEY, term: 0, value: encodeClusterVersion(version) }]);
   await addTenant(world, "a/");
   await addTenant(world, "b/");
   const alice = await addTenant(world, "a/team/");
@@ -159,9 +149,9 @@ const WITHDRAWALS: readonly (readonly [string, string, Change])[] = [
   ["its namespace is deleted", "namespace_not_found", (world) => world.data("delete", "a/sys/namespaces/team")],
 ];
 
-describe.each([6, 7])("at cluster version %i, a follower that has not seen it yet commits no write", (version) => {
+describe("a follower that has not seen it yet commits no write", () => {
   it.each(WITHDRAWALS)("after %s", async (_, code, withdraw) => {
-    const { world, link, secret, settle } = await cluster(version);
+    const { world, link, secret, settle } = await cluster();
     await world.write("a/team/auth/userpass/users/bob", { password: "pw", token_policies: "admin,later" });
     const token = (await world.logIn("a/team/auth/userpass/login/bob", { password: "pw" })).token;
     const { entity_id: entity } = await world.read("a/team/auth/token/lookup-self", { token });
@@ -183,46 +173,5 @@ describe("a token with many policies", () => {
     await settle();
     await world.write("a/team/sys/policies/acl/absent-49", DENY);
     expect(await world.time.advanceUntil(secret(token))).toMatch(/^permission_denied/);
-  });
-});
-
-describe("during a rolling upgrade", () => {
-  const narrowEpochs = async ({ store }: MemoryCluster) =>
-    (await store.rows()).filter(({ key }) => key[0] === KEY_KIND.epoch && key.length > 1);
-
-  /** The last command of the follower, with the one epoch that earlier releases guard. */
-  const asOldMember = ({ applied }: DistantStore): CommandDraft => ({
-    guards: applied.at(-1)?.guards.filter(({ kind }) => kind === "epoch") ?? [],
-    mutations: applied.at(-1)?.mutations ?? [],
-  });
-
-  it.each(["a change of a policy", "the switch to version 7"])("%s stops the write of an old member", async (what) => {
-    const { world, link, secret } = await cluster(6);
-    const wait = { deadlineMs: 10_000 };
-    await world.time.advanceUntil(secret());
-    expect(await world.store.commit(asOldMember(link), wait)).toMatchObject({ outcome: "applied" });
-    if (what === "a change of a policy") await world.write("a/team/sys/policies/acl/admin", DENY);
-    else await runTransaction(world.store, (tx) => raiseClusterVersion(tx, 7), { mode: "write", ...wait });
-    expect(await world.store.commit(asOldMember(link), wait)).toMatchObject({ outcome: "conflict" });
-    expect(await narrowEpochs(world)).toEqual([]);
-  });
-
-  it("a change that an old member proposed stops later writes, even if it commits after the switch", async () => {
-    const { world, link, far, secret, settle } = await cluster(6);
-    const wait = { deadlineMs: 10_000 };
-    const { time, store, node } = world;
-    const write = (policy: object) =>
-      time.advanceUntil(far("update", "sys/policies/acl/admin", policy, node.rootToken));
-    await write(DENY);
-    const { mutations } = asOldMember(link);
-    expect(mutations.filter(({ key }) => key[0] === KEY_KIND.epoch).map(({ key }) => [...key])).toEqual([
-      [...EPOCH_KEY],
-    ]);
-    await write(ALLOW);
-    await runTransaction(store, (tx) => raiseClusterVersion(tx, 7), { mode: "write", ...wait });
-    await settle();
-    expect(await time.advanceUntil(secret())).toBe("ok");
-    await store.commit({ guards: [], mutations }, wait);
-    expect(await time.advanceUntil(secret())).toMatch(/^permission_denied/);
   });
 });

@@ -1,8 +1,7 @@
 import type { LogicalResponse } from "@strongroom/logical";
 import type { MemoryCluster } from "@strongroom/system/testing";
-import { addTenant, setClusterVersion, tenantScene } from "@strongroom/system/testing";
+import { addTenant, tenantScene } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { LIST_FILTERS } from "../node/cluster-view.ts";
 import { filteredList } from "./filtered-list.ts";
 
 const listing = (pattern: string, filter = "{{ .path }}{{ .key }}") =>
@@ -15,7 +14,6 @@ let world: MemoryCluster;
 beforeEach(async () => {
   world = await tenantScene();
   await addTenant(world, "");
-  await setClusterVersion(world.node, LIST_FILTERS);
 });
 
 async function tokenWith(policy: string): Promise<string> {
@@ -105,12 +103,6 @@ describe("a policy with a filter", () => {
     [listing("secret/*").replace('"list", "scan"', '"read"'), "needs the capability list or scan"],
   ])("is refused as %s", async (policy, reason) => {
     await expect(tokenWith(policy)).rejects.toThrow(reason);
-  });
-
-  it("is refused while a member runs an older version", async () => {
-    await setClusterVersion(world.node, LIST_FILTERS - 1);
-    await expect(tokenWith(listing("secret/*"))).rejects.toThrow("upgrade all members first");
-    expect(await world.read("sys/policies/acl/p")).toBeUndefined();
   });
 });
 

@@ -1,14 +1,12 @@
 import type { MemoryCluster } from "@strongroom/system/testing";
-import { addTenant, setClusterVersion, tenantScene } from "@strongroom/system/testing";
+import { addTenant, tenantScene } from "@strongroom/system/testing";
 import { beforeAll, describe, expect, it } from "vitest";
-import { LIST_FILTERS } from "../node/cluster-view.ts";
 
 let world: MemoryCluster;
 
 beforeAll(async () => {
   world = await tenantScene();
   await addTenant(world, "");
-  await setClusterVersion(world.node, LIST_FILTERS);
   for (const name of ["Web-db", "a-db", "db", "mail", "shop/db"]) await world.write(`secret/${name}`, { v: "1" });
 });
 

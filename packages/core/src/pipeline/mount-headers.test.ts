@@ -17,7 +17,7 @@ const given = async (operation: "read" | "update" = "read"): Promise<unknown> =>
 
 describe.each(ROLES)("on the %s", (role) => {
   beforeEach(async () => {
-    ({ node } = await openCluster({ role, backends: [echoEngine()], clusterVersion: 3, background: true }));
+    ({ node } = await openCluster({ role, backends: [echoEngine()], background: true }));
     await node.call("update", "sys/mounts/e", { body: { type: "echo" } });
   });
 

@@ -264,7 +264,6 @@ describe.each(ROLES)("on the %s", (role) => {
     });
 
     it("loses at its renewal the external groups that the method no longer reports", async () => {
-      await world.setVersion();
       const { id } = await world.write("identity/group", { type: "external", policies: ["app"] });
       const mount_accessor = await world.accessor("method");
       await world.write("identity/group-alias", { name: "ops", canonical_id: id, mount_accessor });

@@ -5,15 +5,7 @@ import { present } from "@strongroom/runtime";
 import { cubbyholeFactory, kvFactory } from "@strongroom/secrets";
 import { isTracked, mapKey, OutdatedReadError, ReadSet, Transaction } from "@strongroom/storage";
 import { LaggingStore, type MemoryStore } from "@strongroom/storage/testing";
-import {
-  authOf,
-  bodyOf,
-  type CallOptions,
-  PLAIN_KDF,
-  setClusterVersion,
-  TestNode,
-  wireCode,
-} from "@strongroom/system/testing";
+import { authOf, bodyOf, type CallOptions, PLAIN_KDF, TestNode, wireCode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
@@ -33,7 +25,6 @@ async function open() {
   const entries: (readonly Uint8Array[])[] = [];
   leader.store.onInvalidation((event) => entries.push(event.type === "keys" ? event.keys : []));
   await leader.initialize();
-  await setClusterVersion(leader);
   const write = (path: string, body: object = {}, options?: CallOptions) =>
     leader.call("update", path, { body, ...options });
   const remove = (path: string) => leader.call("delete", path);

@@ -1,3 +1,4 @@
+import { present } from "@strongroom/runtime";
 import { runTransaction, type Transaction } from "@strongroom/storage";
 import type { MemoryCluster } from "@strongroom/system/testing";
 import {
@@ -8,7 +9,6 @@ import {
   identityScene,
   leaseEngine,
   OutsideWorld,
-  setClusterVersion,
   streamScene,
   wireCode,
 } from "@strongroom/system/testing";
@@ -24,10 +24,9 @@ const DENIED = "permission_denied: permission denied";
 let world: MemoryCluster;
 let outside: OutsideWorld;
 
-async function open(clusterVersion = 9): Promise<void> {
+async function open(): Promise<void> {
   outside = new OutsideWorld();
   world = await identityScene([leaseEngine(outside)]);
-  await setClusterVersion(world.node, clusterVersion);
   await world.write("sys/policies/acl/db", { policy: 'path "db/*" { capabilities = ["read"] }' });
   for (const name of ["alice", "alice2", "bob"]) {
     const user = { password: "pw", token_type: "batch", token_policies: "app,db" };
@@ -103,7 +102,6 @@ describe("a cutoff", () => {
 
   it("closes an open watch", async () => {
     const streams = await streamScene();
-    await setClusterVersion(streams.node, 9);
     await streams.policy("client", { "secret/*": ["read", "list", "subscribe"], "sys/watch/*": ["read"] });
     const watch = await streams.stream("sys/watch/secret/a", { token: await clientToken(streams, { type: "batch" }) });
     await watch.next();
@@ -182,18 +180,12 @@ describe("a cutoff", () => {
     expect(outside.asked).toEqual([ended?.["credential"]]);
   });
 
-  it("waits for cluster version 9, and then ends the tokens of earlier releases", async () => {
-    await open(8);
-    const { token, entityId } = await world.logInAs("alice");
+  it("ends the tokens from before cluster version 9, which have no record and any spelling", async () => {
     const batch = new BatchTokens(world.node.barrier);
-    const entry = batch.open(Buffer.from(token));
-    if (entry === undefined) throw new Error("the token does not open");
-    expect(entry.record).toBeUndefined();
-    const asSpelled = Buffer.from(batch.seal({ ...entry, path: "auth/userpass/login/ALICE" }) ?? "").toString();
-    const warnings = [expect.any(String), expect.stringMatching(/^Batch tokens .* stay valid/)];
-    expect(await revokePath("auth/userpass/login/alice")).toMatchObject({ warnings });
-    await expect(revokeEntity(entityId)).rejects.toThrow("earlier release");
-    await setClusterVersion(world.node, 9);
+    const issued = batch.open(Buffer.from((await world.logInAs("alice")).token));
+    const { record: _record, origin: _origin, ...entry } = present(issued, "the token opens");
+    const tokenAt = (path: string) => Buffer.from(batch.seal({ ...entry, path }) ?? "").toString();
+    const [token, asSpelled] = [tokenAt(entry.path), tokenAt("auth/userpass/login/ALICE")];
     expect([await works(token), await works(asSpelled)]).toEqual([true, true]);
     await revokePath("auth/userpass/login/alice");
     expect([await works(token), await works(asSpelled)]).toEqual([false, false]);
@@ -282,6 +274,8 @@ describe("the records of batch logins", () => {
 
   it("are known to be incomplete for the longest lifetime after an upgrade", async () => {
     const untilMs = (): Promise<number> => read((tx) => records.unrecordedUntilMs(tx, nowMs()));
+    expect(await untilMs()).toBe(0);
+    await world.node.openCore({ version: "0.3.0" }).background.run("version-history");
     const upgradedMs = Math.floor(nowMs());
     await world.node.core.background.run("batch-logins");
     world.time.jumpWall(DAY_MS);

@@ -3,7 +3,6 @@ import { approleFactory, userpassFactory } from "@strongroom/auth";
 import { kvFactory } from "@strongroom/secrets";
 import fc from "fast-check";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { setClusterVersion } from "../testing/cluster-version.ts";
 import { PLAIN_KDF } from "../testing/memory-cluster.ts";
 import { bodyOf, TestNode } from "../testing/test-node.ts";
 import { Candidates } from "./candidates.ts";
@@ -115,7 +114,6 @@ const question = fc.record({
 async function company() {
   const node = new TestNode([kvFactory, userpassFactory, approleFactory], { kdf: PLAIN_KDF });
   await node.initialize();
-  await setClusterVersion(node);
   const write = (path: string, body: object) => node.call("update", path, { body });
   const data = async (path: string) => bodyOf(await node.call("read", path)) as { id: string; accessor: string };
   const ids: Ids = async (kind, name) => (await data(`identity/${kind}/name/${name}`))?.id ?? "none";

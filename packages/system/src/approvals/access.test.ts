@@ -79,16 +79,6 @@ describe("a request for access", () => {
   it("cannot be given to approvers that do not exist", async () => {
     await expect(world.write(GROUP, { approver_group_ids: ["none"] })).rejects.toThrow('approver group ID "none"');
   });
-
-  it("waits for the cluster version", async () => {
-    const old = await approvalScene(8);
-    const { id } = await old.read("identity/group/name/security");
-    await expect(old.write(GROUP, { approver_group_ids: [id], max_access_ttl: "1h" })).rejects.toThrow("upgrade all");
-    await expect(old.write(`identity/membership/${String(id)}/${old.id("ann")}`, { ttl: 60 })).rejects.toThrow(
-      "upgrade all",
-    );
-    await old.close();
-  });
 });
 
 describe("a membership with an end", () => {

@@ -268,15 +268,6 @@ describe("a gate", () => {
       warnings: [expect.stringContaining("gates of this policy expire")],
     });
   });
-
-  it("waits for the cluster version", async () => {
-    const old = await approvalScene(8);
-    await expect(old.policy("own", gated("secret/*"))).rejects.toThrow("upgrade all members");
-    await expect(old.write("sys/approvals/webhook", { webhook_url: "http://127.0.0.1:1" })).rejects.toThrow(
-      "upgrade all members",
-    );
-    await old.close();
-  });
 });
 
 describe("the approvers", () => {

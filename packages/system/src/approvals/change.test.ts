@@ -265,14 +265,6 @@ describe("a held change", () => {
     expect(await identityRows(world, "approval")).toEqual([]);
   });
 
-  it("needs cluster version 12, which a change without a gate does not", async () => {
-    const old = await changeScene(11);
-    await sendChange(old, "ann", [await editOf(old, "dev/db", { set: { a: 1 } })]);
-    const holding = holdChange(old, [await editOf(old, "prod/db", { set: { a: 1 } })]);
-    await expect(holding).rejects.toMatchObject({ subcode: "older_cluster" });
-    await old.close();
-  });
-
   it("reaches the secrets of a namespace below its author's", async () => {
     const gate = `control_group = { factor "f" { identity { group_names = ["ops"] approvals = 1 } } }`;
     await world.write("sys/namespaces/team");

@@ -1,6 +1,7 @@
 import { present } from "@strongroom/runtime";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { storedWithout } from "../testing/old-rows.ts";
 import { approvalScene, identityRows, sendAccessor } from "../testing/scenes/approvals.ts";
 import { authOf, bodyOf, wrapOf } from "../testing/test-node.ts";
 
@@ -16,19 +17,19 @@ const gate = (path: string, approvals = 1) =>
 const CREATE = rule("auth/token/create*", ["update"]);
 const HOOK = { period: "720h", key: "password", webhook_url: "http://127.0.0.1:1/" };
 const DENIED = "permission denied";
+/** The members that entities, tokens and leases have had since cluster version 10. */
+const SINCE_10 = ["groupGrants", "grant", "bounds", "gates", "entityIds"];
 
 let world: MemoryCluster;
 let membership: string;
 
-async function open(version: number) {
-  world = await approvalScene(version);
+beforeEach(async () => {
+  world = await approvalScene();
   const { id } = await world.write("identity/group/name/oncall", { policies: ["timed"] });
   membership = `identity/membership/${String(id)}/${world.id("ann")}`;
   await world.policy("admin", rule("secret/*", [...ALL, "sudo"]) + rule("db/creds/*") + CREATE);
   await world.write("auth/token/roles/admin", { allowed_policies: ["admin"], allowed_entity_aliases: ["job-*"] });
-}
-
-beforeEach(() => open(10));
+});
 afterEach(() => world.close());
 
 const as = (token: string, path: string, body?: object, more: object = {}) =>
@@ -203,13 +204,12 @@ describe("what descends from a timed membership", () => {
   });
 
   it("ends also if the membership is from before cluster version 10", async () => {
-    await world.close();
-    await open(9);
-    await timed(rule("auth/token/create/admin") + rule("db/creds/app"));
-    await lease(ann());
-    await mergeAnn();
-    await eventually(() => identityRows(world, "member-end/")).toHaveLength(1);
-    await world.setVersion(10);
+    await storedWithout(SINCE_10, async () => {
+      await timed(rule("auth/token/create/admin") + rule("db/creds/app"));
+      await lease(ann());
+      await mergeAnn();
+      await eventually(() => identityRows(world, "member-end/")).toHaveLength(1);
+    });
     const orphan = await create(await create(ann(), "create/admin"), "create-orphan");
     await world.write(membership, { ttl: "2h" });
     await read(orphan);
@@ -220,12 +220,11 @@ describe("what descends from a timed membership", () => {
   });
 
   it("ends too if a token or a lease from before cluster version 10 passes it on", async () => {
-    await world.close();
-    await open(9);
     await world.policy("own", rule("sys/leases/renew"));
-    await timed(rule("auth/token/create/admin") + rule("db/creds/app"));
-    const [token, { leaseId }] = [await create(ann(), "create/admin"), await lease(ann())];
-    await world.setVersion(10);
+    const [token, { leaseId }] = await storedWithout(SINCE_10, async () => {
+      await timed(rule("auth/token/create/admin") + rule("db/creds/app"));
+      return [await create(ann(), "create/admin"), await lease(ann())] as const;
+    });
     await world.write(membership, { ttl: "10m" });
     const renewed = await as(ann(), "sys/leases/renew", { lease_id: leaseId, increment: "5h" });
     expect(renewed).toMatchObject({ lease: { ttlSeconds: 600 } });
@@ -369,32 +368,25 @@ describe("the creators of a token", () => {
 
 describe("an origin", () => {
   it("costs a login and the creation of a token no row, without a gate or a timed membership", async () => {
-    const rowsOfRequests = async () => {
-      await world.policy("own", CREATE);
-      await world.write("sys/auth/approle", { type: "approle" });
-      await world.write("auth/approle/role/ci", { role_id: "ci", token_type: "batch" });
-      const secretId = async () => (await world.write("auth/approle/role/ci/secret-id", {}))["secret_id"];
-      await as("", "auth/approle/login", { role_id: "ci", secret_id: await secretId() });
-      const requests: [string, object][] = [
-        ["auth/userpass/login/ann", { password: "pw" }],
-        ["auth/approle/login", { role_id: "ci", secret_id: await secretId() }],
-        ["auth/token/create", { policies: ["own"] }],
-        ["auth/token/create-orphan", {}],
-        ["auth/token/create/admin", {}],
-      ];
-      const proposed = vi.spyOn(world.node.store, "commit");
-      const counts: number[] = [];
-      for (const [path, body] of requests) {
-        proposed.mockClear();
-        await as(ann(), path, body);
-        counts.push(proposed.mock.calls.reduce((sum, [{ mutations }]) => sum + mutations.length, 0));
-      }
-      return counts;
-    };
-    const withOrigins = await rowsOfRequests();
-    await world.close();
-    await open(9);
-    expect(withOrigins).toEqual(await rowsOfRequests());
-    expect(withOrigins).toEqual([4, 0, 5, 4, 5]);
+    await world.policy("own", CREATE);
+    await world.write("sys/auth/approle", { type: "approle" });
+    await world.write("auth/approle/role/ci", { role_id: "ci", token_type: "batch" });
+    const secretId = async () => (await world.write("auth/approle/role/ci/secret-id", {}))["secret_id"];
+    await as("", "auth/approle/login", { role_id: "ci", secret_id: await secretId() });
+    const requests: [string, object][] = [
+      ["auth/userpass/login/ann", { password: "pw" }],
+      ["auth/approle/login", { role_id: "ci", secret_id: await secretId() }],
+      ["auth/token/create", { policies: ["own"] }],
+      ["auth/token/create-orphan", {}],
+      ["auth/token/create/admin", {}],
+    ];
+    const proposed = vi.spyOn(world.node.store, "commit");
+    const counts: number[] = [];
+    for (const [path, body] of requests) {
+      proposed.mockClear();
+      await as(ann(), path, body);
+      counts.push(proposed.mock.calls.reduce((sum, [{ mutations }]) => sum + mutations.length, 0));
+    }
+    expect(counts).toEqual([4, 0, 5, 4, 5]);
   });
 });

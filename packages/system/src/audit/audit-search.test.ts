@@ -1,5 +1,5 @@
 /** The names that a search prints and accepts, for the tokens of this release and for those of the previous one. */
-import { type FoundRequest, NO_NAMES, type SearchGap, type SearchQuery } from "@strongroom/audit";
+import { type FoundRequest, NO_NAMES, type SearchGap } from "@strongroom/audit";
 import { approleFactory, userpassFactory } from "@strongroom/auth";
 import { AuditHeadWriter } from "@strongroom/core";
 import { ROOT_NAMESPACE } from "@strongroom/core/common";
@@ -20,7 +20,6 @@ import { describe, expect, it } from "vitest";
 import { isTokenOf } from "../access/client.ts";
 import { readsOf } from "../access/client-reads.ts";
 import { resolveClient, unknownClient } from "../access/resolve-client.ts";
-import { setClusterVersion } from "../testing/cluster-version.ts";
 import { PLAIN_KDF } from "../testing/memory-cluster.ts";
 import { authOf, bodyOf, TestNode } from "../testing/test-node.ts";
 
@@ -36,14 +35,13 @@ const POLICY = `path "kv/*" { capabilities = ["read"] }
 path "auth/token/create*" { capabilities = ["update"] }
 path "auth/token/revoke-accessor" { capabilities = ["update"] }`;
 
-async function world(clusterVersion = 9, namespace = "") {
+async function world(namespace = "") {
   const time = new VirtualTime();
   const node = new TestNode([kvFactory, approleFactory, userpassFactory], {
     store: new MemoryStore({ clock: time, timers: time }),
     kdf: PLAIN_KDF,
   });
   await node.initialize();
-  await setClusterVersion(node, clusterVersion);
   if (namespace !== "") await node.call("update", `sys/namespaces/${namespace}`, { body: {} });
   const write = (path: string, body: object, token?: string) =>
     node.call("update", path, { body, namespace, ...(token && { token }) });
@@ -137,7 +135,7 @@ describe("sys/audit-search", () => {
   });
 
   it("resolves names downwards only", async () => {
-    const { node, search, readers, mia } = await world(9, "team");
+    const { node, search, readers, mia } = await world("team");
     for (const name of ["team/mia", "team/auth/userpass/users/mia", mia.entityId, mia.accessor])
       expect(await readers(name, ""), name).toEqual(OF_MIA);
     expect((await search({ client: mia.accessor }, "")).requests.at(-1)).toMatchObject({ person: "team/userpass-mia" });
@@ -147,7 +145,7 @@ describe("sys/audit-search", () => {
   });
 
   it("accounts for each denied part of a batch, to its namespace and its client only", async () => {
-    const { node, time, write, search, mia } = await world(9, "team");
+    const { node, time, write, search, mia } = await world("team");
     await node.call("update", "sys/namespaces/other", { body: {} });
     await write("sys/batch-read", { paths: Array.from({ length: 200 }, (_, i) => `hidden/${i}`) }, mia.token);
     time.advance(1000);
@@ -228,22 +226,6 @@ describe("sys/audit-search", () => {
     });
     expect(await search({ path: DB, since: before })).toMatchObject({ complete: false, gaps: [{ kind: "departed" }] });
     expect(await search({ path: DB, since: at })).toMatchObject({ complete: true, gaps: [] });
-  });
-
-  it("lists what a member of the previous release finds, and says that it cannot follow a client", async () => {
-    const { node, search } = await world();
-    const auditMembers = async () =>
-      (await node.dependencies.auditMembers()).map((member) => ({
-        ...member,
-        search: async (query: SearchQuery) => {
-          const { requests, more, gaps } = await member.search({ ...query, names: undefined, only: undefined });
-          return { requests, more, gaps };
-        },
-      }));
-    const core = node.openCore({ auditMembers });
-    expect(await search({ path: DB }, "", core)).toMatchObject({ complete: true });
-    const { requests, gaps } = await search({ path: DB, client: "mia" }, "", core);
-    expect([requests[0]?.client, gaps]).toMatchObject(["userpass-mia", [{ kind: "old_release" }]]);
   });
 
   it("takes no result and no version from the data of a client", async () => {

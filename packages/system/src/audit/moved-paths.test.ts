@@ -114,10 +114,6 @@ describe("sys/audit-search after a move", () => {
       expect(await world.reads(path, root)).toMatchObject([{ recorded_path: "team/kv/data/old/db" }]);
   });
 
-  it("stores no move until all members are upgraded", async () => {
-    expect(await (await moved({ clusterVersion: 11 })).readers("other/new/db")).toEqual([]);
-  });
-
   it("follows a copy that a batch declares, if the token may read its source", async () => {
     const world = await moved();
     const batch = {

@@ -1,7 +1,6 @@
 import { CLUSTER_KEY, encodeHold, HOLD_KEY, RESTORES_KEY, runTransaction, type Transaction } from "@strongroom/storage";
 import { describe, expect, it } from "vitest";
 import { MAX_TASKS } from "../common/task-list.ts";
-import { setClusterVersion } from "../testing/cluster-version.ts";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
 import { identityScene } from "../testing/scenes/identities.ts";
 import { authOf } from "../testing/test-node.ts";
@@ -11,7 +10,6 @@ const HOLD = "sys/storage/raft/hold";
 async function held(restoredMs = 2000, given?: MemoryCluster): Promise<MemoryCluster> {
   const world = given ?? (await identityScene());
   const [node] = world.nodes;
-  if (given === undefined) await setClusterVersion(node, 9);
   const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
   await runTransaction(node.store, (tx) => tx.put(HOLD_KEY, 0, encodeHold({ snapshotMs: 1000, restoredMs })), wait);
   return world;
@@ -49,7 +47,6 @@ describe("the tokens of a hold", () => {
 describe("the endpoints of a reconciliation", () => {
   it.each(["tokens", "hashes", "tasks", "done"])("%s needs sudo and a restore, which may be released", async (name) => {
     const world = await identityScene();
-    await setClusterVersion(world.node, 9);
     const call = () => world.write(`${HOLD}/${name}`, { paths: ["a"] });
     await expect(call()).rejects.toThrow("no record of a restore");
     await held(2000, world);
@@ -159,7 +156,6 @@ describe("the tasks of a restore", () => {
 
   it("exist without a hold too, and remember an earlier, unreconciled restore", async () => {
     const world = await identityScene();
-    await world.setVersion();
     const restores = Buffer.concat([2000, 3000].map((restoredMs) => encodeHold({ snapshotMs: 1000, restoredMs })));
     await runTransaction(world.node.store, (tx) => tx.put(RESTORES_KEY, 0, restores), {
       mode: "write",

@@ -1,28 +1,20 @@
-import { afterEach, describe, expect, it } from "vitest";
-import { setClusterVersion, TestNode } from "../testing/index.ts";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { TestNode } from "../testing/index.ts";
 
 const CONFIG = "sys/storage/raft/snapshot-auto/config";
 const BUCKET = { storage_type: "aws-s3", interval: "1h", path_prefix: "site", aws_s3_bucket: "backups" };
 let node: TestNode;
 
 /** No background work runs, so no store is called. */
-async function start(clusterVersion: number): Promise<void> {
+beforeEach(async () => {
   node = new TestNode([], { background: false });
   await node.initialize();
-  await setClusterVersion(node, clusterVersion);
-}
+});
 
 afterEach(() => node.core.close());
 
 describe("backup schedules", () => {
-  it("wait until all members know them", async () => {
-    await start(7);
-    await expect(node.call("update", `${CONFIG}/a`, { body: BUCKET })).rejects.toThrow("older version");
-    expect(await node.call("list", `${CONFIG}/`)).toMatchObject({ kind: "not-found" });
-  });
-
   it("keep the fields that a write leaves out, and show no secret", async () => {
-    await start(8);
     const keys = { aws_access_key_id: "id", aws_secret_access_key: "hidden-key", aws_session_token: "hidden-token" };
     await node.call("update", `${CONFIG}/a`, { body: { ...BUCKET, ...keys } });
     await node.call("update", `${CONFIG}/a`, { body: { retain: "5" } });
@@ -34,12 +26,9 @@ describe("backup schedules", () => {
     );
   });
 
-  it("archive the log only if asked, and only when all members can", async () => {
-    await start(11);
+  it("archive the log only if asked", async () => {
     const write = (body: object) => node.call("update", `${CONFIG}/a`, { body: { ...body } });
     await write({ ...BUCKET, log_window: 0 });
-    await expect(write({ log_window: "24h" })).rejects.toThrow("older version without log_window");
-    await setClusterVersion(node, 12);
     await write({ retain: 2 });
     expect(await node.call("read", `${CONFIG}/a`)).toMatchObject({ data: { log_window: 0 } });
     await expect(write({ log_window: "9000h" })).rejects.toThrow("one year");
@@ -49,7 +38,6 @@ describe("backup schedules", () => {
   });
 
   it("are limited in number", async () => {
-    await start(8);
     for (let index = 0; index < 32; index++) await node.call("update", `${CONFIG}/s${index}`, { body: BUCKET });
     await expect(node.call("update", `${CONFIG}/more`, { body: BUCKET })).rejects.toThrow("at most 32");
   });

@@ -14,15 +14,15 @@ const list = () => members.list();
 const accept = (kind: string, body = {}) => members.accept(kind, body);
 const leakAt = (i: number) => world.nodeAt(i).dependencies.metrics.condition(LEAK, world.time);
 
-async function open(clusterVersion = 11): Promise<void> {
-  members = await TwoMembers.open({ clusterVersion });
+async function open(): Promise<void> {
+  members = await TwoMembers.open();
   world = members.world;
 }
 
 beforeEach(() => open());
 
 describe("the plan", () => {
-  it("changes by field, refuses bad values, and waits for the last member", async () => {
+  it("changes by field, and refuses bad values", async () => {
     await world.write("sys/plan", { voters: 3, tls_names: "lb.example.com,::1" });
     await world.write("sys/plan", { shared_backups: true });
     for (const bad of [
@@ -38,19 +38,16 @@ describe("the plan", () => {
       tls_names: ["lb.example.com", "::1"],
       shared_backups: true,
     });
-    await open(10);
-    await expect(world.write("sys/plan", { voters: 3 })).rejects.toThrow("cluster version 11");
-    await expect(accept("leak")).rejects.toThrow("cluster version 11");
   });
 
   it("makes each difference a condition, and a cluster without one has none", async () => {
-    members.answers.set("2 release", async () => "0.2.0");
+    members.answers.set("2 release", async () => "1.1.0");
     await world.write("sys/plan", { voters: 3, tls_names: "lb", shared_backups: true });
     expect(await list()).toEqual([
       "open backup_unscheduled",
       "open certificate_name_missing lb",
       "open certificate_name_missing @node-2 lb",
-      "open releases_differ node-1 runs 0.1.0 node-2 runs 0.2.0",
+      "open releases_differ node-1 runs 1.0.0 node-2 runs 1.1.0",
       "open voters_differ 2 of 3",
     ]);
     await world.call("delete", "sys/plan");

@@ -5,7 +5,6 @@ import { VirtualTime } from "@strongroom/runtime/testing";
 import { kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { describe, expect, it } from "vitest";
-import { setClusterVersion } from "../testing/cluster-version.ts";
 import { authOf, bodyOf, type CallOptions, TestNode } from "../testing/test-node.ts";
 
 interface Listing {
@@ -17,12 +16,11 @@ const DB = "kv/data/app/db";
 const MINUTE_MS = 60_000;
 const query = (given: Record<string, string>) => new Map(Object.entries(given).map(([name, text]) => [name, [text]]));
 
-async function world(clusterVersion = 9, namespace = "") {
+async function world(namespace = "") {
   const time = new VirtualTime();
   const store = new MemoryStore({ clock: time, timers: time });
   const node = new TestNode([kvFactory, approleFactory], { store, background: false });
   await node.initialize();
-  await setClusterVersion(node, clusterVersion);
   if (namespace !== "") await node.call("update", `sys/namespaces/${namespace}`, { body: {} });
   const write = (path: string, body: object) => node.call("update", path, { body, namespace });
   const tokenWith = async (name: string, rules: Record<string, string[]>, more: object = {}) => {
@@ -171,7 +169,7 @@ describe("sys/consumer-reports", () => {
   });
 
   it("keeps a tenant within its namespace, however it names the path", async () => {
-    const { node, tokenWith, send, list, states } = await world(9, "team");
+    const { node, tokenWith, send, list, states } = await world("team");
     await node.call("update", "sys/mounts/kv", { body: { type: "kv", options: { version: "2" } } });
     await node.call("update", DB, { body: { data: { a: 1 } } });
     await node.call("update", "sys/policies/acl/all", { body: { policy: 'path "*" { capabilities = ["read"] }' } });
@@ -231,17 +229,11 @@ describe("sys/consumer-reports", () => {
     const { send, app } = await world();
     await expect(send(app, body)).rejects.toThrow(message);
   });
-
-  it("waits for cluster version 9", async () => {
-    const { report, list, app } = await world(8);
-    await expect(report(app, "a", 1)).rejects.toThrow("cluster version 9");
-    await expect(list()).rejects.toThrow("cluster version 9");
-  });
 });
 
 describe("sys/unreported-readers", () => {
   it.each(["", "team"])("names the readers that no report covers, in the namespace %j", async (namespace) => {
-    const { time, node, write, tokenWith, report, readers } = await world(9, namespace);
+    const { time, node, write, tokenWith, report, readers } = await world(namespace);
     await write("sys/auth/approle", { type: "approle" });
     const role = { role_id: "id", bind_secret_id: false, token_bound_cidrs: "0.0.0.0/0", token_policies: "app" };
     await write("auth/approle/role/web", role);

@@ -1,14 +1,13 @@
 import { describe, expect, it } from "vitest";
-import { bodyOf, setClusterVersion } from "../testing/index.ts";
+import { bodyOf } from "../testing/index.ts";
 import { clientToken, streamScene } from "../testing/scenes/streams.ts";
 
 const SHOP = "secret/data/shop/";
 
 const set = (...names: string[]) => [{ path: SHOP, names }];
 
-async function scene(clusterVersion = 12) {
+async function scene() {
   const world = await streamScene();
-  await setClusterVersion(world.node, clusterVersion);
   await world.policy("client", { [`${SHOP}*`]: ["read"], [`${SHOP}denied`]: ["deny"] });
   const token = await clientToken(world);
   for (const name of ["a", "b", "c", "denied"]) await world.put(`shop/${name}`, { value: name });
@@ -61,7 +60,7 @@ describe("the healthy folders of a group", () => {
     expect(await status()).toMatchObject({ added: [] });
   });
 
-  it("are dropped after a turn of release 0.6.0", async () => {
+  it("are dropped after a turn that names no folders", async () => {
     const { send, healthy } = await scene();
     await healthy("a");
     await send("take", "x");
@@ -76,11 +75,4 @@ describe("the healthy folders of a group", () => {
       await expect(send("take", "x", { folders })).rejects.toMatchObject({ code: "invalid_field" });
     },
   );
-
-  it("wait for cluster version 12", async () => {
-    const { send, healthy, status } = await scene(11);
-    await expect(healthy("a")).rejects.toMatchObject({ subcode: "older_cluster" });
-    expect((await send("take", "x", { held_folders: set("a"), folders: set("a", "b") })).state).toBe("granted");
-    expect(await status()).toMatchObject({ added: [] });
-  });
 });

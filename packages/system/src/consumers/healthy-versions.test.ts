@@ -1,12 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { bodyOf, setClusterVersion } from "../testing/index.ts";
+import { bodyOf } from "../testing/index.ts";
 import { clientToken, streamScene } from "../testing/scenes/streams.ts";
 
 const WEB = "secret/data/web";
 
-async function scene(clusterVersion = 10) {
+async function scene() {
   const world = await streamScene();
-  await setClusterVersion(world.node, clusterVersion);
   await world.policy("client", { [WEB]: ["read"], "secret/data/copy": ["read"] });
   const token = await clientToken(world);
   const data = async (path: string) => bodyOf(await world.node.call("read", path));
@@ -49,7 +48,7 @@ describe("the healthy versions of a group", () => {
     expect([await healthy(), await changes()]).toMatchObject([{ version: 2 }, []]);
   });
 
-  it("come from an instance that ran before the upgrade, and are dropped after a turn of release 0.4.0", async () => {
+  it("come from an instance that holds them, and are dropped after a turn that names no versions", async () => {
     const { send, put, healthy, first } = await scene();
     await send("take", "a", { held: [first], secrets: [await put("two")] });
     expect(await healthy()).toMatchObject({ version: 1 });
@@ -119,11 +118,4 @@ describe("the healthy versions of a group", () => {
       await expect(send("take", "a", body)).rejects.toMatchObject({ code: "invalid_field" });
     },
   );
-
-  it("wait for cluster version 10", async () => {
-    const { send, put, healthy, changes, first } = await scene(9);
-    await expect(healthy()).rejects.toMatchObject({ subcode: "older_cluster" });
-    expect((await send("take", "a", { held: [first], secrets: [await put("two")] })).state).toBe("granted");
-    expect(await changes()).toEqual([]);
-  });
 });

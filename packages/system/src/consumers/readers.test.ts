@@ -5,7 +5,7 @@ import { VirtualTime } from "@strongroom/runtime/testing";
 import { kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { authOf, bodyOf, setClusterVersion, TestNode } from "../testing/index.ts";
+import { authOf, bodyOf, TestNode } from "../testing/index.ts";
 
 const APP = "secret/data/app";
 const ROLE = "auth/approle/role/web";
@@ -16,7 +16,7 @@ const queryOf = (query: Record<string, string>) =>
   new Map(Object.entries(query).map(([name, value]) => [name, [value]]));
 
 /** All programs log in with one role, from one address. Five seconds pass before each request. */
-async function scene(clusterVersion?: number) {
+async function scene() {
   const time = new VirtualTime();
   const node = new TestNode([kvFactory, approleFactory], {
     store: new MemoryStore({ clock: time, timers: nodeTimers }),
@@ -24,7 +24,6 @@ async function scene(clusterVersion?: number) {
   });
   onTestFinished(() => node.close());
   await node.initialize();
-  await setClusterVersion(node, clusterVersion);
   const call: TestNode["call"] = (...request) => {
     time.advance(5000);
     return node.call(...request);
@@ -213,8 +212,8 @@ describe("a consumer that does not name its reads", () => {
 });
 
 describe("a consumer that has passed its value on", () => {
-  async function passedOn(clusterVersion?: number) {
-    const world = await scene(clusterVersion);
+  async function passedOn() {
+    const world = await scene();
     await (await world.start("compose")).stop({ passed_on: true });
     await world.rotate();
     await world.start("web");
@@ -222,8 +221,8 @@ describe("a consumer that has passed its value on", () => {
     return world;
   }
 
-  it.each([10, 11])("is a reader until it passes the current one on, at cluster version %i", async (clusterVersion) => {
-    const { start, ask, readers } = await passedOn(clusterVersion);
+  it("is a reader until it passes the current one on", async () => {
+    const { start, ask, readers } = await passedOn();
     expect(await readers()).toMatchObject([{ consumer: "compose/i", role: ROLE, version: 1 }]);
     await (await start("compose")).stop({ passed_on: true });
     expect(await ask()).toBe("yes");
@@ -291,11 +290,5 @@ describe("a forgotten reader", () => {
     await write("sys/policies/acl/deploy", { policy: 'path "sys/consumers/secret/app" { capabilities = ["delete"] }' });
     const { token } = authOf(await write("auth/token/create", { policies: ["deploy"] }));
     expect([await forget(ROLE, { token }), await forget(ROLE)]).toMatchObject([{ old_readers: 0 }, { old_readers: 1 }]);
-  });
-
-  it("waits for cluster version 11", async () => {
-    const { logIn, read, forget } = await scene(10);
-    await read(await logIn());
-    await expect(forget(ROLE)).rejects.toThrow("cluster version 11");
   });
 });

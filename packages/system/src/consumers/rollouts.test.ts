@@ -1,7 +1,7 @@
 import type { CoreResult } from "@strongroom/core/request";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import { bodyOf, setClusterVersion } from "../testing/index.ts";
+import { bodyOf } from "../testing/index.ts";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
 import { tokenScene } from "../testing/scenes/tokens.ts";
 
@@ -38,7 +38,6 @@ const expiring = async (token?: string) => {
 
 beforeEach(async () => {
   world = await tokenScene({ role: "follower" });
-  await setClusterVersion(world.leader, 9);
   reader = await tokenWith("reader");
 });
 
@@ -171,11 +170,5 @@ describe("turns", () => {
     ["finish", { result: "done" }, "result must be"],
   ])("refuse %s with %j", async (verb, body, message) => {
     await expect(send(verb, "a", body)).rejects.toThrow(message);
-  });
-
-  it("wait for cluster version 9", async () => {
-    await setClusterVersion(world.leader, 8);
-    await expect(take("a")).rejects.toMatchObject({ subcode: "older_cluster" });
-    expect(await status()).toEqual([]);
   });
 });

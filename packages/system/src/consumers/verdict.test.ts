@@ -1,6 +1,6 @@
 import type { Verdict } from "@strongroom/runtime";
 import { describe, expect, it } from "vitest";
-import { bodyOf, setClusterVersion } from "../testing/index.ts";
+import { bodyOf } from "../testing/index.ts";
 import { clientToken, streamScene } from "../testing/scenes/streams.ts";
 
 const APP = "secret/data/app";
@@ -8,10 +8,9 @@ const OLD_READER = "no: 1 reader has last read an old version, without reporting
 const queryOf = (text: string) => new Map([...new URLSearchParams(text)].map(([name, value]) => [name, [value]]));
 
 /** One consumer reports the current version. The token that asks may only list the consumers of the secret. */
-async function scene(clusterVersion = 10) {
+async function scene() {
   const world = await streamScene();
   const { node, time } = world;
-  await setClusterVersion(node, clusterVersion);
   await world.policy("client", { "secret/data/*": ["read"], "plain/*": ["read"] });
   await world.write("sys/policies/acl/deploy", { policy: 'path "sys/consumers/+/app" { capabilities = ["read"] }' });
   const [token, deploy] = [await clientToken(world), await clientToken(world, { policies: ["deploy"] })];
@@ -75,7 +74,7 @@ describe("the verdict about the holders of a secret", () => {
     expect(answers).toEqual([OLD_READER, "unknown: no consumer reports the secret"]);
   });
 
-  it("is unknown without a whole search, and before all members are upgraded", async () => {
+  it("is unknown without a whole search", async () => {
     const { world, ask } = await scene();
     expect(await ask("")).toBe("unknown: readers that do not report were not searched for");
     const [member] = await world.node.dependencies.auditMembers();
@@ -84,7 +83,6 @@ describe("the verdict about the holders of a secret", () => {
     Object.assign(world.node.dependencies, { auditMembers: async () => [member, away] });
     expect(await ask()).toBe("unknown: the search for readers is incomplete (unreachable)");
     expect(await ask("since=24h&accept_readers=true")).toBe("yes");
-    expect(await (await scene(9)).ask()).toContain("unknown: until all members are upgraded");
   });
 
   it("covers a follower and its holders, but takes neither the reference nor its author for a reader", async () => {

@@ -1,4 +1,3 @@
-import { KEPT_CAPITALS } from "@strongroom/core/node";
 import { describe, expect, it } from "vitest";
 import { addTenant, tenantScene } from "../testing/scenes/tenants.ts";
 
@@ -16,7 +15,7 @@ describe("an alias", () => {
   });
 
   it("keeps its capitals with keep_case until it is renamed, and is found by its name in any case", async () => {
-    const world = await tenantScene({ clusterVersion: KEPT_CAPITALS });
+    const world = await tenantScene();
     await addTenant(world, "");
     const { accessor: mount_accessor } = await world.read("sys/auth/userpass");
     const { id } = await world.write("identity/entity-alias", { name: "Ada", mount_accessor, keep_case: true });
@@ -26,14 +25,6 @@ describe("an alias", () => {
     expect(await world.read(path)).toMatchObject({ name: "Ada" });
     await world.write(path, { name: "Eve" });
     expect(await world.read(path)).toMatchObject({ name: "eve" });
-  });
-
-  it("loses its capitals while a member of the cluster would not put them into templates", async () => {
-    const world = await tenantScene({ clusterVersion: KEPT_CAPITALS - 1 });
-    await addTenant(world, "");
-    const { accessor: mount_accessor } = await world.read("sys/auth/userpass");
-    const { id } = await world.write("identity/entity-alias", { name: "Ada", mount_accessor, keep_case: true });
-    expect(await world.read(`identity/entity-alias/id/${String(id)}`)).toMatchObject({ name: "ada" });
   });
 });
 

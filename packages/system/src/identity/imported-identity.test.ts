@@ -10,7 +10,6 @@ const ID = "0f6a82bc-9afb-a2d8-96e7-d14860383bca";
 
 async function duringMove(): Promise<MemoryCluster> {
   const world = await identityScene();
-  await world.setVersion(10);
   await world.write("sys/move", { source: "old/", addresses: ["http://127.0.0.1:1"] });
   return world;
 }

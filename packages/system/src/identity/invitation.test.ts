@@ -158,15 +158,6 @@ describe("an invitation", () => {
     await world.write("sys/offboard/ann", {});
     expect(await accept(other, {}, { namespace: "team" })).toMatch(ENDED);
   });
-
-  it("waits until no member runs the last release", async () => {
-    const old = await approvalScene(9);
-    expect(await wireCode(old.write("identity/invitation/dan", {}))).toMatch(/need cluster version 10/);
-    expect(await old.read("auth/userpass/users/dan")).toBeUndefined();
-    await old.setVersion(10);
-    expect(await wireCode(old.write("identity/invitation/dan", {}))).toBe("ok");
-    await old.close();
-  });
 });
 
 describe("an invitation takes over nothing", () => {

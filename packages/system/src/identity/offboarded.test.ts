@@ -1,5 +1,4 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { setClusterVersion } from "../testing/cluster-version.ts";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
 import { approvalScene } from "../testing/scenes/approvals.ts";
 
@@ -107,12 +106,6 @@ describe("the login of an offboarded person", () => {
     );
     expect(found).toContain("users/ann");
     expect(found).not.toContain("users/eve");
-  });
-
-  it("works again, with a warning, if a member is too old to refuse it", async () => {
-    await setClusterVersion(cluster.node, 10);
-    expect(await deleteEntity()).toMatchObject({ warnings: [expect.stringContaining("can now log in again")] });
-    await logIn();
   });
 
   it("is free for a namesake if the user was deleted before the entity", async () => {

@@ -1,8 +1,7 @@
 /** What the pages of people need: names for all entities, edits that lose nothing, and the state of enrolments. */
 import { defaultBudgetLimits } from "@strongroom/core/budget-limits";
-import { LIST_FILTERS } from "@strongroom/core/node";
 import { describe, expect, it } from "vitest";
-import { authOf, bodyOf, setClusterVersion } from "../testing/index.ts";
+import { authOf, bodyOf } from "../testing/index.ts";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
 import { identityScene } from "../testing/scenes/identities.ts";
 
@@ -45,7 +44,6 @@ describe("the brief list of entities", () => {
 
   it("follows each change on both workers, in each namespace", async () => {
     const world = await identityScene();
-    await setClusterVersion(world.node, LIST_FILTERS);
     await world.write("sys/namespaces/team");
     await world.write("team/identity/entity", { name: "tim" });
     const query = new Map([["brief", ["true"]]]);
@@ -71,7 +69,6 @@ describe("the brief list of entities", () => {
 
   it("tells nothing about the entities that a filter hides", async () => {
     const world = await identityScene();
-    await setClusterVersion(world.node, LIST_FILTERS);
     const [hidden = "", ...shown] = await created(world, "ann", "anna", "anne", "annika");
     const policy = `path "identity/entity/id/" {
         capabilities = ["list"]

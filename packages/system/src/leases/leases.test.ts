@@ -7,7 +7,6 @@ import { VirtualTime } from "@strongroom/runtime/testing";
 import { KEY_KIND, Transaction } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import { setClusterVersion } from "../testing/cluster-version.ts";
 import { leaseEngine, OutsideWorld } from "../testing/lease-engine.ts";
 import { authOf, bodyOf, TestNode } from "../testing/test-node.ts";
 import { wireCode } from "../testing/wire-code.ts";
@@ -69,7 +68,6 @@ it.each(["revoke-prefix/db/creds", "revoke-force/db"])("%s spares the mount that
 it.each(["revoke", "revoke-prefix"])(
   "%s returns the warnings of the leader's engine, and no old ones",
   async (verb) => {
-    await setClusterVersion(leader);
     const revoke = async () => time.advanceUntil(follower.call("update", `sys/leases/${verb}/${(await grant()).id}`));
     outside.warning = "open sessions stay";
     expect(await revoke()).toMatchObject({ kind: "data", status: 200, warnings: ["open sessions stay"] });
@@ -258,6 +256,7 @@ describe("leases", () => {
   });
 
   it("that cannot be revoked are counted and listed, keep their mount enabled, and can be removed by force", async () => {
+    await leader.core.background.run("mount-table-split");
     const rows = await leader.store.rowCount();
     const { id } = await grant();
     const accessor = (bodyOf(await leader.call("read", "sys/mounts/db")) as { accessor: string }).accessor;

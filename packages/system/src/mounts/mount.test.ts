@@ -4,7 +4,7 @@ import { kvFactory } from "@strongroom/secrets";
 import { LIMITS, runTransaction } from "@strongroom/storage";
 import { beforeEach, describe, expect, it } from "vitest";
 import { openCluster, ROLES } from "../testing/memory-cluster.ts";
-import { bodyOf, TestNode } from "../testing/test-node.ts";
+import { bodyOf, type TestNode } from "../testing/test-node.ts";
 import { wireCode } from "../testing/wire-code.ts";
 
 const people = {
@@ -41,24 +41,10 @@ const refusal = (at: TestNode, path: string, body: unknown): Promise<string> =>
 const read = async (path: string): Promise<Record<string, unknown>> =>
   bodyOf(await other.call("read", path)) as Record<string, unknown>;
 
-describe("a type that a member does not have yet", () => {
-  it("is refused, also under its other names, until all members are upgraded", async () => {
-    const upgraded = new TestNode([{ ...kvFactory, clusterVersion: 6 }]);
-    await upgraded.initialize();
-    for (const type of ["kv", "kv-v2"]) {
-      expect(await refusal(upgraded, "sys/mounts/new", { type })).toContain(
-        `without ${type}: upgrade all members first`,
-      );
-    }
-    upgraded.cluster.summary = { ...upgraded.cluster.summary, clusterVersion: 6 };
-    expect(await refusal(upgraded, "sys/mounts/new", { type: "kv" })).toBe("ok");
-  });
-});
-
 describe.each(ROLES)("on the %s", (role) => {
   /** Changes on either node must be visible on the other. */
   beforeEach(async () => {
-    ({ node, other } = await openCluster({ role, backends: [kvFactory, people], clusterVersion: 3, background: true }));
+    ({ node, other } = await openCluster({ role, backends: [kvFactory, people], background: true }));
   });
 
   describe("sys/auth", () => {
@@ -290,7 +276,7 @@ describe.each(ROLES)("on the %s", (role) => {
       return (body as { migration_id: string }).migration_id;
     };
 
-    it("moves an engine with all its data, and rewrites only the table", async () => {
+    it("moves an engine with all its data, and rewrites none of it", async () => {
       await node.call("update", "sys/mounts/old", { body: { type: "kv-v2" } });
       await node.call("update", "old/data/a", { body: { data: { n: 1 } } });
       const before = new Map(
@@ -302,7 +288,8 @@ describe.each(ROLES)("on the %s", (role) => {
         return revision === undefined || revision.index !== row.revision.index;
       });
       // The table, the list of moves, and the epochs of the mount, of its table and of all mounts.
-      expect(changed).toHaveLength(5);
+      // The history of secrets adds its head, the two ends of the move, and the two rows of the job that sweeps them.
+      expect(changed).toHaveLength(10);
       expect(bodyOf(await node.call("read", "new/place/data/a"))).toMatchObject({ data: { n: 1 } });
       expect(await wireCode(node.call("read", "old/data/a"))).toMatch(/^unsupported_path/);
       expect(await read(`sys/remount/status/${id}`)).toEqual({

@@ -3,7 +3,6 @@ import { authOf, bodyOf, TestNode } from "../testing/test-node.ts";
 
 it("counts the valid service tokens and the entities of one namespace", async () => {
   const node = new TestNode([]);
-  node.cluster.summary = { ...node.cluster.summary, clusterVersion: 6 };
   await node.initialize();
   const create = async (type: string) =>
     authOf(await node.call("update", "auth/token/create", { body: { type, policies: ["default"] } }));

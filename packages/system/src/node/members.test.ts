@@ -1,5 +1,4 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { setClusterVersion } from "../testing/cluster-version.ts";
 import { authOf, bodyOf, TestNode } from "../testing/test-node.ts";
 import { wireCode } from "../testing/wire-code.ts";
 
@@ -24,7 +23,6 @@ describe("sys/members", () => {
       cluster_id: (await health())["cluster_id"],
       members: [{ name: "node-1", api_address: "https://127.0.0.1:8200", grpc_address: "" }],
     };
-    await setClusterVersion(node, 9);
     await node.call("update", "sys/namespaces/team", { body: {} });
     for (const token of [await newToken({}), await newToken({ type: "batch" }), await newToken({}, "team")]) {
       expect(bodyOf(await node.call("read", "sys/members", { token }))).toEqual(expected);

@@ -1,11 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { authOf, bodyOf, leaseEngine, OutsideWorld, setClusterVersion, TestNode } from "../testing/index.ts";
+import { authOf, bodyOf, leaseEngine, OutsideWorld, storedWithout, TestNode } from "../testing/index.ts";
 
-async function world(clusterVersion = 12) {
+async function world() {
   const outside = new OutsideWorld();
   const node = new TestNode([leaseEngine(outside)]);
   await node.initialize();
-  await setClusterVersion(node, clusterVersion);
   const write = (path: string, body: object = {}, token = node.rootToken) => node.call("update", path, { body, token });
   await write("sys/mounts/db", { type: "lease-test" });
   for (const role of ["app", "other"]) await write(`db/roles/${role}`);
@@ -51,9 +50,9 @@ describe("the leases of an offboarded client", () => {
     await node.core.close();
   });
 
-  it("are listed for review if an earlier release has stored no owner, and their token is gone", async () => {
-    const { node, outside, client, offboard } = await world(11);
-    const { accessor } = await client("app");
+  it("are listed for review if their row names no owner, and their token is gone", async () => {
+    const { node, outside, client, offboard } = await world();
+    const { accessor } = await storedWithout(["creator"], () => client("app"));
     outside.failing = true;
     expect(await offboard(accessor)).toMatchObject({ clean: false });
     await node.core.background.run("token-sweep");

@@ -3,6 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { storedWithout } from "../testing/old-rows.ts";
 import { approvalScene, identityRows } from "../testing/scenes/approvals.ts";
 import { authOf, bodyOf, wrapOf } from "../testing/test-node.ts";
 
@@ -13,15 +14,13 @@ const ENDED = { clean: true, verdict: { answer: "yes" } };
 
 let world: MemoryCluster;
 
-async function open(version: number) {
-  world = await approvalScene(version);
+beforeEach(async () => {
+  world = await approvalScene();
   await world.policy("more", ALL);
   await world.write("secret/rotation/db", { period: "720h", key: "password" });
   await world.write("sys/auth/approle", { type: "approle" });
   await world.write(ROLE, { role_id: "ci", token_policies: "more" });
-}
-
-beforeEach(() => open(10));
+});
 afterEach(() => world.close());
 
 const as = (token: string, path: string, body: object = {}) => world.callAs("eve", "update", path, { token, body });
@@ -32,6 +31,9 @@ const logIn = async ({ secret_id }: { secret_id: string }) =>
 const wrap = async (user: "ann" | "eve") =>
   wrapOf(await world.callAs(user, "read", "secret/data/db", { wrapTtlSeconds: 86_400 }));
 const read = (token: string) => world.node.call("read", "secret/data/db", { token });
+
+/** Stores rows as they were before cluster version 10. */
+const unowned = <T>(write: () => Promise<T>) => storedWithout(["origin", "delegation"], write);
 
 /** Each node of this world searches only its own audit trail. */
 async function offboard(body: object = {}) {
@@ -216,11 +218,8 @@ describe("the offboarding of Eve", () => {
   });
 
   it("lists a batch token from a secret ID without an owner, also after that is used up", async () => {
-    await world.close();
-    await open(9);
     await world.write(ROLE, { token_type: "batch", secret_id_num_uses: 1 });
-    const secret = await secretId();
-    await world.setVersion(10);
+    const secret = await unowned(secretId);
     const token = await logIn(secret);
     await world.write(ROLE, { bind_secret_id: false, token_bound_cidrs: "192.0.2.0/24" });
     expect(await offboard()).toMatchObject({
@@ -232,18 +231,13 @@ describe("the offboarding of Eve", () => {
     expect(await offboard()).toMatchObject({ clean: true, grants: [] });
   });
 
-  it("reports what 0.4.0 has made as without an owner, and leaves it working", async () => {
-    await world.close();
-    await open(9);
-    const [secret, wrapping] = [await secretId(), await wrap("eve")];
+  it("reports what was made before cluster version 10 as without an owner, and leaves it working", async () => {
+    const [secret, wrapping] = [await unowned(secretId), await storedWithout(["lineage"], () => wrap("eve"))];
     await read(world.tokenOf("eve"));
-    await as(world.tokenOf("eve"), WEBHOOK, { webhook_url: "http://127.0.0.1:1/" });
-    await expect(world.write("sys/standing/stop", { path: WEBHOOK })).rejects.toThrow("cluster version 10");
-    await expect(offboard({ adopt_unowned_secret_ids: true })).rejects.toThrow("cluster version 10");
-    await world.setVersion(10);
+    await unowned(() => as(world.tokenOf("eve"), WEBHOOK, { webhook_url: "http://127.0.0.1:1/" }));
     expect(await offboard()).toMatchObject({
       ...ENDED,
-      review: ["role", "webhook", "wrapping token", "batch tokens", "root token", "key shares"].map((kind) => ({
+      review: ["role", "webhook", "wrapping token", "root token", "key shares"].map((kind) => ({
         kind,
       })),
       standing: [{ path: WEBHOOK, state: "running", has_owner: false }],
@@ -258,10 +252,7 @@ describe("the offboarding of Eve", () => {
   it.each([false, true])(
     "lists a login before and after the end of its unowned secret ID (only its orphan is left: %s)",
     async (ends) => {
-      await world.close();
-      await open(9);
-      const secret = await secretId();
-      await world.setVersion(10);
+      const secret = await unowned(secretId);
       const { token, accessor } = authOf(await as("", "auth/approle/login", { role_id: "ci", ...secret }));
       if (ends) for (const step of ["create-orphan", "revoke-self"]) await as(token, `auth/token/${step}`);
       expect(JSON.stringify(await offboard())).toContain(`unowned-tokens/${accessor}`);

@@ -3,7 +3,6 @@ import { setImmediate } from "node:timers/promises";
 import { userpassFactory } from "@strongroom/auth";
 import { kvFactory } from "@strongroom/secrets";
 import { beforeEach, describe, expect, it } from "vitest";
-import { setClusterVersion } from "../testing/cluster-version.ts";
 import { PLAIN_KDF } from "../testing/memory-cluster.ts";
 import { authOf, bodyOf, type CallOptions, TestNode } from "../testing/test-node.ts";
 
@@ -51,7 +50,6 @@ async function login(name: string, fields: object = {}) {
 beforeEach(async () => {
   node = new TestNode([kvFactory, userpassFactory], { kdf: PLAIN_KDF });
   await node.initialize();
-  await setClusterVersion(node, 9);
   await write("sys/auth/userpass", { type: "userpass" });
   await write("sys/mounts/kv", { type: "kv" });
   await write("sys/policies/acl/app", { policy: rule("kv/app/*", "read") + rule("auth/token/create*", "update") });
@@ -151,7 +149,7 @@ describe.each([
   });
 
   it("warns of the batch tokens that no release has recorded", async () => {
-    await setClusterVersion(node, 8);
+    await node.openCore({ version: "0.3.0" }).background.run("version-history");
     expect((await review(endpoint, body)).warnings).toContain("batch tokens from before the upgrade");
   });
 });

@@ -43,7 +43,6 @@ const mayRead = async (token: string, path: string) =>
 
 beforeAll(async () => {
   await node.initialize();
-  node.cluster.summary = { ...node.cluster.summary, clusterVersion: 8 };
   for (const type of ["approle", "userpass", "jwt", "ldap"]) await write(`sys/auth/${type}`, { type });
   await write("sys/mounts/kv", { type: "kv" });
 });

@@ -8,6 +8,8 @@ import { openCluster, ROLES } from "../testing/memory-cluster.ts";
 import { authOf, bodyOf, type TestNode } from "../testing/test-node.ts";
 
 const APP = 'path "secret/data/app/*" {\n  capabilities = ["read"]\n}\n';
+/** The settings of a policy after its first write. */
+const FIRST = { version: 1, modified: "2030-01-01T00:00:00Z", cas_required: false };
 
 let node: TestNode;
 
@@ -48,13 +50,17 @@ const data = async (answer: Promise<CoreResult>): Promise<unknown> => bodyOf(awa
 
 describe.each(ROLES)("on the %s", (role) => {
   beforeEach(async () => {
-    ({ node } = await openCluster({ role, clusterVersion: 3, background: true }));
+    ({ node } = await openCluster({ role, background: true }));
   });
 
   describe("sys/policies/acl", () => {
     it("writes, reads, lists and deletes, whatever the case of the name", async () => {
       await put("App/One", APP);
-      expect(await data(node.call("read", "sys/policies/acl/app/one"))).toEqual({ name: "app/one", policy: APP });
+      expect(await data(node.call("read", "sys/policies/acl/app/one"))).toEqual({
+        name: "app/one",
+        policy: APP,
+        ...FIRST,
+      });
       expect(await data(node.call("list", "sys/policies/acl/"))).toEqual({ keys: ["app/one", "default", "root"] });
       await node.call("delete", "sys/policies/acl/APP/ONE");
       expect((await node.call("read", "sys/policies/acl/app/one")).kind).toBe("not-found");
@@ -65,7 +71,7 @@ describe.each(ROLES)("on the %s", (role) => {
       const json = '{"path":{"a":{"capabilities":["read"]}}}';
       for (const text of [APP, json]) {
         await put("x", Buffer.from(text).toString("base64"));
-        expect(await data(node.call("read", "sys/policies/acl/x"))).toEqual({ name: "x", policy: text });
+        expect(await data(node.call("read", "sys/policies/acl/x"))).toMatchObject({ name: "x", policy: text });
       }
     });
 
@@ -75,7 +81,7 @@ describe.each(ROLES)("on the %s", (role) => {
         /^invalid_policy: failed to parse policy: line 2, column 19: invalid capability "reed"/,
       );
       expect(await refusal(put("app", ""))).toBe("invalid_request: 'policy' parameter not supplied or empty");
-      expect(await data(node.call("read", "sys/policies/acl/app"))).toEqual({ name: "app", policy: APP });
+      expect(await data(node.call("read", "sys/policies/acl/app"))).toEqual({ name: "app", policy: APP, ...FIRST });
     });
 
     it("never changes root or response-wrapping, and never deletes default", async () => {
@@ -95,8 +101,18 @@ describe.each(ROLES)("on the %s", (role) => {
         expect(await refusal(put(name, APP)), name).toMatch(/^invalid_path: a policy name has/);
       }
       await put("default", APP);
-      expect(await data(node.call("read", "sys/policies/acl/default"))).toEqual({ name: "default", policy: APP });
-      expect(await data(node.call("read", "sys/policies/acl/root"))).toEqual({ name: "root", policy: "" });
+      expect(await data(node.call("read", "sys/policies/acl/default"))).toEqual({
+        name: "default",
+        policy: APP,
+        ...FIRST,
+        version: 2,
+      });
+      expect(await data(node.call("read", "sys/policies/acl/root"))).toEqual({
+        name: "root",
+        policy: "",
+        version: 0,
+        cas_required: false,
+      });
     });
 
     it("applies from the next request on: written, changed, deleted", async () => {
@@ -194,7 +210,10 @@ describe.each(ROLES)("on the %s", (role) => {
         warnings: ["'rules' is deprecated, please use 'policy' instead"],
       });
       const read = await node.call("read", "sys/policy/app");
-      expect([bodyOf(read), read.kind === "data" && read.topLevel]).toEqual([{ name: "app", rules: APP }, true]);
+      expect([bodyOf(read), read.kind === "data" && read.topLevel]).toEqual([
+        { name: "app", rules: APP, ...FIRST },
+        true,
+      ]);
       for (const operation of ["read", "list"] as const) {
         const keys = ["app", "default", "root"];
         expect(await data(node.call(operation, "sys/policy"))).toEqual({ keys, policies: keys });

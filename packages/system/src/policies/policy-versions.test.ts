@@ -1,6 +1,7 @@
+import { runTransaction } from "@strongroom/storage";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import { bodyOf, setClusterVersion } from "../testing/index.ts";
+import { bodyOf } from "../testing/index.ts";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
 import { clientToken, streamScene } from "../testing/scenes/streams.ts";
 import { tokenScene } from "../testing/scenes/tokens.ts";
@@ -34,11 +35,17 @@ const runJobs = async () => {
 
 beforeEach(async () => {
   world = await tokenScene({ role: "follower" });
-  await world.setVersion(9);
 });
 
 describe("the versions of a policy", () => {
   it("have each text with its author and time, beginning with the one from before the upgrade", async () => {
+    // A policy from before cluster version 9 has its own row, and no history.
+    await world.call("delete", `${ACL}/reader`);
+    await world.pass(31 * 86_400);
+    await runTransaction(world.store, (tx) => world.node.services.policies.put(tx, "reader", READ), {
+      mode: "write",
+      deadlineMs: Number.POSITIVE_INFINITY,
+    });
     expect(await read("reader")).toEqual({ name: "reader", policy: READ, version: 1, cas_required: false });
     await put("admin", `path "${ACL}/reader" { capabilities = ["update"] }`);
     const { token } = await world.createToken({ policies: ["admin"], display_name: "mia" });
@@ -113,20 +120,6 @@ describe("the versions of a policy", () => {
     await runJobs();
     expect(bodyOf(await world.call("list", `team/${ACL}/`))).toEqual({ keys: ["default"] });
     expect(await read("reader")).toMatchObject({ policy: READ });
-  });
-
-  it("wait for cluster version 9", async () => {
-    world = await tokenScene({ role: "leader" });
-    await setClusterVersion(world.leader, 8);
-    for (const more of [{ ttl: 60 }, { expiration: inMs(DAY_MS) }, { cas: 0 }, { cas_required: true }])
-      expect(await put("reader", READ, more)).toContain("need cluster version 9");
-    await expect(numbers("reader")).rejects.toThrow("need cluster version 9");
-    const before = (await world.store.rows()).length;
-    await put("reader", DENY);
-    expect([await read("reader"), (await world.store.rows()).length]).toEqual([
-      { name: "reader", policy: DENY },
-      expect.toSatisfy((rows: number) => rows <= before + 2),
-    ]);
   });
 });
 
@@ -230,7 +223,6 @@ describe("a policy that expires", () => {
 
   it("ends a watch", async () => {
     const streams = await streamScene();
-    await setClusterVersion(streams.node, 9);
     await streams.put("a");
     await streams.write(`${ACL}/brief`, { policy: READ, ttl: 2 });
     const client = await streams.stream("sys/watch/secret/data/a", {

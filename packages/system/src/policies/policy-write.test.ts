@@ -5,6 +5,8 @@ import { authOf, bodyOf, type TestNode } from "../testing/test-node.ts";
 import { wireCode } from "../testing/wire-code.ts";
 
 const APP = 'path "secret/data/app/*" {\n  capabilities = ["read"]\n}\n';
+/** The settings of a policy after its first write. */
+const FIRST = { version: 1, modified: "2030-01-01T00:00:00Z", cas_required: false };
 
 let node: TestNode;
 
@@ -13,7 +15,7 @@ const put = (name: string, policy: string, path = "sys/policies/acl"): Promise<C
 
 describe.each(ROLES)("a policy that is written on the %s", (role) => {
   beforeEach(async () => {
-    ({ node } = await openCluster({ role, clusterVersion: 3, background: true }));
+    ({ node } = await openCluster({ role, background: true }));
   });
 
   it("is listed below each folder of its name, with its text in the detailed list", async () => {
@@ -24,7 +26,7 @@ describe.each(ROLES)("a policy that is written on the %s", (role) => {
     expect(await list("policy/team")).toEqual({ keys, policies: keys });
     expect(await list("policies/detailed/acl/team/b")).toEqual({
       keys: ["team/b/c"],
-      key_info: { "team/b/c": { name: "team/b/c", policy: APP } },
+      key_info: { "team/b/c": { name: "team/b/c", policy: APP, ...FIRST } },
     });
     expect(await list("policies/detailed/acl")).toMatchObject({ keys: ["default", "team", ...keys, "teams", "root"] });
   });
@@ -36,8 +38,12 @@ describe.each(ROLES)("a policy that is written on the %s", (role) => {
     await put("app", "# no rules");
     expect([await patch({ policy: APP }), await patch({})]).toEqual(["ok", "ok"]);
     for (const policy of [null, ""]) expect(await patch({ policy })).toContain("not supplied or empty");
-    expect(await patch({ ttl: "1h" })).toContain("need cluster version 9");
-    expect(bodyOf(await node.call("read", "sys/policies/acl/app"))).toEqual({ name: "app", policy: APP });
+    expect(bodyOf(await node.call("read", "sys/policies/acl/app"))).toEqual({
+      name: "app",
+      policy: APP,
+      ...FIRST,
+      version: 3,
+    });
   });
 
   it("is not reached by a name with dots as a segment", async () => {
@@ -68,7 +74,7 @@ describe.each(ROLES)("a policy that is written on the %s", (role) => {
       "-a/b c",
     ];
     for (const name of names) expect(await wireCode(put(name, APP)), name).toBe("ok");
-    expect(bodyOf(await node.call("read", "sys/policies/acl/ÜBER"))).toEqual({ name: "über", policy: APP });
+    expect(bodyOf(await node.call("read", "sys/policies/acl/ÜBER"))).toEqual({ name: "über", policy: APP, ...FIRST });
     const { keys } = bodyOf(await node.call("list", "sys/policies/acl/")) as { readonly keys: readonly string[] };
     expect(keys).toEqual([...[...names, "default"].sort(), "root"]);
     for (const name of names) {
@@ -85,14 +91,6 @@ describe.each(ROLES)("a policy that is written on the %s", (role) => {
     }
   });
 
-  it("cannot have a name that members with an older version would not accept", async () => {
-    node.cluster.summary = { ...node.cluster.summary, clusterVersion: 2 };
-    expect(await wireCode(put("team a", APP))).toMatch(
-      /^invalid_request: a member of the cluster runs an older version/,
-    );
-    expect(await wireCode(put("team-a", APP))).toBe("ok");
-  });
-
   it("returns warnings about rules that no request can match", async () => {
     const policy = ["v1/secret/*", "a/*/b", "*/x/*", "a//b", "./a", "a/b*", "+/x", "a/"]
       .map((path) => `path "${path}" { capabilities = ["read"] }`)
@@ -105,18 +103,9 @@ describe.each(ROLES)("a policy that is written on the %s", (role) => {
     expect(await put("dead", many)).toMatchObject({ warnings: { length: 11, 10: "2 more rules match no request" } });
   });
 
-  it("is refused if it has an expiry or check-and-set, before cluster version 9", async () => {
+  it("takes empty values for its expiry and check-and-set", async () => {
     const write = (more: object): Promise<string> =>
       wireCode(node.call("update", "sys/policies/acl/app", { body: { policy: APP, ...more } }));
-    for (const more of [
-      { ttl: "1h" },
-      { ttl: 60 },
-      { expiration: "2999-01-01T00:00:00Z" },
-      { cas: 1 },
-      { cas_required: true },
-    ]) {
-      expect(await write(more), JSON.stringify(more)).toContain("need cluster version 9");
-    }
     for (const more of [
       { ttl: "" },
       { ttl: 0 },
@@ -131,6 +120,6 @@ describe.each(ROLES)("a policy that is written on the %s", (role) => {
 
   it("can also be read with a slash at the end of its path", async () => {
     await put("app", APP);
-    expect(bodyOf(await node.call("read", "sys/policies/acl/app/"))).toEqual({ name: "app", policy: APP });
+    expect(bodyOf(await node.call("read", "sys/policies/acl/app/"))).toEqual({ name: "app", policy: APP, ...FIRST });
   });
 });

@@ -1,4 +1,4 @@
-import { READ_LEASES_KEY, raiseClusterVersion, runTransaction } from "@strongroom/storage";
+import { READ_LEASES_KEY } from "@strongroom/storage";
 import { beforeEach, describe, expect, it } from "vitest";
 import { bodyOf, TestNode } from "../testing/test-node.ts";
 import { wireCode } from "../testing/wire-code.ts";
@@ -15,11 +15,6 @@ beforeEach(async () => {
 const set = (enabled: unknown) => node.call("update", PATH, { body: { enabled } });
 const status = async () => bodyOf(await node.call("read", PATH));
 
-function upgrade(version: number): Promise<unknown> {
-  const deadlineMs = node.store.clock.monotonicMs() + 1_000;
-  return runTransaction(node.store, (tx) => raiseClusterVersion(tx, version), { mode: "write", deadlineMs });
-}
-
 function rowIndex(): number | undefined {
   const snapshot = node.store.localSnapshot();
   const index = snapshot.get(READ_LEASES_KEY)?.revision.index;
@@ -28,16 +23,13 @@ function rowIndex(): number | undefined {
 }
 
 describe("the setting of read leases", () => {
-  it("is off by default, and waits for cluster version 9", async () => {
-    await upgrade(8);
+  it("is off by default", async () => {
     expect(await status()).toEqual({ enabled: false, holders: [] });
-    await expect(set(true)).rejects.toThrow("older version without read leases");
     await set(false);
     expect(rowIndex()).toBeUndefined();
   });
 
   it("is turned on and off, and names the holders that the leader knows", async () => {
-    await upgrade(9);
     await set(true);
     const index = rowIndex();
     await set(true);
@@ -49,7 +41,6 @@ describe("the setting of read leases", () => {
   });
 
   it("needs a value and a token", async () => {
-    await upgrade(9);
     await expect(set(undefined)).rejects.toThrow("enabled is required");
     await expect(set("perhaps")).rejects.toThrow("enabled");
     expect(await wireCode(node.call("update", PATH, { token: null, body: { enabled: true } }))).toMatch(

@@ -1,7 +1,6 @@
 import { WatchedPath } from "@strongroom/core/streams";
 import { UnavailableError } from "@strongroom/storage";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { setClusterVersion } from "../testing/cluster-version.ts";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
 import { clientToken, streamScene } from "../testing/scenes/streams.ts";
 import type { StreamClient } from "../testing/stream-client.ts";
@@ -79,7 +78,6 @@ describe("sys/watch", () => {
   });
 
   it("sends a resync when a policy or a group changes the token's rights, and not when they stay equal", async () => {
-    await setClusterVersion(world.node, 9);
     const rules = { "secret/data/b": ["read"] };
     await world.policy("client", rules);
     await world.write("sys/policies/acl/more", { policy: 'path "secret/data/a" { capabilities = ["read"] }' });
@@ -106,7 +104,6 @@ describe("sys/watch", () => {
   });
 
   it("begins with a resync if the rights have changed between two connections", async () => {
-    await setClusterVersion(world.node, 9);
     await world.policy("client", { "secret/data/b": ["read"] });
     const token = await clientToken(world);
     const { revision } = await (await world.stream("sys/watch/secret", { token })).next();
@@ -196,7 +193,6 @@ describe("a stream whose client reads nothing", () => {
     const wait = () => world.time.jumpWall(60_000);
 
     beforeEach(async () => {
-      await setClusterVersion(world.node, 10);
       await world.write("sys/policies/acl/client", { policy: READER });
     });
 
@@ -341,11 +337,6 @@ describe("sys/events/subscribe", () => {
     const events = await client.take(2);
     expect(events).toMatchObject(["b", "c"].map((name) => ({ data: { event: { metadata: { name } } } })));
     expect(await (await world.stream(`${target}&after=${String(events[0]?.["id"])}`)).next()).toEqual(events[1]);
-  });
-
-  it("stores no policy that an older member could not parse", async () => {
-    world.node.cluster.summary = { ...world.node.cluster.summary, clusterVersion: 5 };
-    await expect(world.write("sys/policies/acl/client", { policy: POLICY })).rejects.toThrow("upgrade all members");
   });
 });
 

@@ -1,7 +1,6 @@
 /** The requests with which `strongroom import -complete` fills a cluster. */
 import { createHash } from "node:crypto";
 import type { BackendFactory } from "@strongroom/logical";
-import { SUPPORTED_VERSION } from "@strongroom/storage";
 import type { MemoryCluster } from "./memory-cluster.ts";
 import { tokenScene } from "./scenes/tokens.ts";
 import type { CallOptions } from "./test-node.ts";
@@ -39,7 +38,7 @@ export class MoveClient {
 
   /** Opens a move in a new cluster. Its requests go to a node that follows. */
   static async open(backends: readonly BackendFactory[]): Promise<MoveClient> {
-    const move = new MoveClient(await tokenScene({ backends, role: "follower", clusterVersion: SUPPORTED_VERSION }));
+    const move = new MoveClient(await tokenScene({ backends, role: "follower" }));
     await move.begin();
     return move;
   }

@@ -27,7 +27,7 @@ export class LeaseParts extends MemoryCluster {
 
   /** With mounts of the engine at these paths; leases of those that begin with `quiet` have no effect to undo. */
   static async open(...paths: readonly string[]): Promise<LeaseParts> {
-    const world = await new LeaseParts({ clusterVersion: 3 }).start();
+    const world = await new LeaseParts().start();
     world.store.onInvalidation((event) => world.mounts.onInvalidation(event));
     for (const path of paths) {
       const options = path.startsWith("quiet") ? { effect: "none" } : {};

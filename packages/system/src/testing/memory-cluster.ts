@@ -1,7 +1,6 @@
 /** The fixture for nodes in memory: one or two whole cores on one store and on virtual time, and the requests that most tests need. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { approleFactory, userpassFactory } from "@strongroom/auth";
-import { NARROW_EPOCHS } from "@strongroom/core/common";
 import type { CoreResult } from "@strongroom/core/request";
 import { LiveStream } from "@strongroom/core/streams";
 import type { BackendFactory, Operation, PasswordHasher } from "@strongroom/logical";
@@ -9,7 +8,6 @@ import { type Cancel, present } from "@strongroom/runtime";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { cubbyholeFactory, kvFactory } from "@strongroom/secrets";
-import { SUPPORTED_VERSION } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { setClusterVersion } from "./cluster-version.ts";
 import { leaseEngine, OutsideWorld } from "./lease-engine.ts";
@@ -31,7 +29,7 @@ export interface ClusterOptions extends Omit<TestNodeOptions, "background" | "ba
   readonly backends?: readonly BackendFactory[];
   /** Adds a second node, and gives this role to the one that gets the requests. */
   readonly role?: Role;
-  /** Default: the newest. A node is initialized with the rows of version 7, so a lower version is only in its status. */
+  /** Default: the newest. */
   readonly clusterVersion?: number | undefined;
   /** The wall time at the start (default: 2030). */
   readonly startMs?: number;
@@ -79,7 +77,7 @@ export class MemoryCluster {
   node: TestNode;
   /** The node that runs background work. */
   leader: TestNode;
-  readonly #clusterVersion: number;
+  readonly #clusterVersion: number | undefined;
   readonly #people = new Map<string, Person>();
   #turn = 0;
 
@@ -98,7 +96,7 @@ export class MemoryCluster {
     this.store =
       rest.store ??
       new MemoryStore(realTime ? { clock: nodeClock, timers: nodeTimers } : { clock: this.time, timers: this.time });
-    this.#clusterVersion = clusterVersion ?? SUPPORTED_VERSION;
+    this.#clusterVersion = clusterVersion;
     const standard = [kvFactory, cubbyholeFactory, userpassFactory, approleFactory, leaseEngine(this.outside)];
     const all = [...backends, ...standard.filter(({ type }) => !backends.some((given) => given.type === type))];
     const options = {
@@ -133,9 +131,7 @@ export class MemoryCluster {
   async start(): Promise<this> {
     await this.leader.initialize();
     for (const node of this.nodes) if (node !== this.leader) await node.join(this.leader);
-    const clusterVersion = this.#clusterVersion;
-    if (clusterVersion >= NARROW_EPOCHS) await this.setVersion(clusterVersion);
-    else for (const { cluster } of this.nodes) cluster.summary = { ...cluster.summary, clusterVersion };
+    if (this.#clusterVersion !== undefined) await this.setVersion(this.#clusterVersion);
     return this;
   }
 

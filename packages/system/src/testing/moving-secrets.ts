@@ -3,7 +3,6 @@ import type { FoundRequest } from "@strongroom/audit";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { setClusterVersion } from "./cluster-version.ts";
 import { authOf, bodyOf, type CallOptions, TestNode } from "./test-node.ts";
 
 interface Found {
@@ -14,7 +13,6 @@ interface Found {
 
 interface Options {
   readonly namespace?: string;
-  readonly clusterVersion?: number;
 }
 
 const STEP_MS = 5000;
@@ -30,10 +28,9 @@ export class MovingSecrets {
     this.#namespace = namespace;
   }
 
-  static async open({ namespace = "", clusterVersion = 12 }: Options = {}): Promise<MovingSecrets> {
+  static async open({ namespace = "" }: Options = {}): Promise<MovingSecrets> {
     const world = new MovingSecrets(namespace);
     await world.node.initialize();
-    await setClusterVersion(world.node, clusterVersion);
     if (namespace !== "") await world.node.call("update", `sys/namespaces/${namespace}`, { body: {} });
     for (const mount of ["kv", "other"]) await world.write(`sys/mounts/${mount}`, { type: "kv-v2" });
     return world;

@@ -3,7 +3,6 @@
  * nodes. For tests of the request path and of the listeners.
  */
 import { Barrier, createKeyWrap, decodeClusterRecord, SharedKeys } from "@strongroom/barrier";
-import { NARROW_EPOCHS } from "@strongroom/core/common";
 import { type InitializeOptions, replaceSeal, type SealGate, type SealStatus } from "@strongroom/core/node";
 import { AlreadyInitializedError } from "@strongroom/core/request";
 import { generateRootToken } from "@strongroom/core/token";
@@ -38,6 +37,7 @@ import {
   raiseClusterVersion,
   runTransaction,
   SEAL_RECORD_KEY,
+  SUPPORTED_VERSION,
 } from "@strongroom/storage";
 
 export class SingleNodeGate implements SealGate {
@@ -137,7 +137,7 @@ export class SingleNodeGate implements SealGate {
         prepared = true;
         tx.put(SEAL_RECORD_KEY, 0, seal.record);
         for (const put of made.mutations) if (put.kind === "put") tx.put(put.key, put.term, put.value);
-        raiseClusterVersion(tx, NARROW_EPOCHS);
+        raiseClusterVersion(tx, SUPPORTED_VERSION);
         prepare(tx, barrier);
       },
       { mode: "write", deadlineMs },

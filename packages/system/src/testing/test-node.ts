@@ -18,6 +18,7 @@ import {
 } from "@strongroom/logical";
 import { MetricsRegistry, present, SecretBytes, silentLogger, utf8 } from "@strongroom/runtime";
 import { SeededRandom } from "@strongroom/runtime/testing";
+import { SUPPORTED_VERSION } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { ENDPOINTS } from "../index.ts";
 import { inEitherTime } from "./either-time.ts";
@@ -38,7 +39,7 @@ export class TestClusterView implements ClusterView {
     commitIndex: 7,
     appliedIndex: 7,
     configurationIndex: 1,
-    clusterVersion: 3,
+    clusterVersion: SUPPORTED_VERSION,
     members: [
       {
         nodeId: 1,
@@ -260,7 +261,7 @@ export class TestNode {
         })),
       logs: this.logs,
       allMetrics: async () => [metrics.snapshot()],
-      version: "0.1.0",
+      version: "1.0.0",
       buildDate: "2030-01-01T00:00:00Z",
     };
     let services: CoreServices | undefined;

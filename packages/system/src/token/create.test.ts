@@ -142,8 +142,7 @@ describe("the origin of a child token", () => {
     expect((await originOfChild())?.gates).toBeUndefined();
   });
 
-  it("is stored from cluster version 9 on", async () => {
-    world = await openCluster({ clusterVersion: 9 });
+  it("has an empty role if no role has created it", async () => {
     expect(await originOfChild()).toMatchObject({ role: "" });
   });
 });

@@ -10,8 +10,8 @@ const OWN = 'path "db/*" { capabilities = ["read"] } path "auth/token/create*" {
 
 let world: MemoryCluster;
 
-async function open(version = 10): Promise<void> {
-  world = await approvalScene(version);
+async function open(): Promise<void> {
+  world = await approvalScene();
   await world.policy("own", OWN);
 }
 afterEach(() => world.close());
@@ -89,9 +89,8 @@ describe("a logout", () => {
     });
   });
 
-  it("is refused for a token that may not revoke itself, for a batch token, and before cluster version 10", async () => {
-    await open(9);
-    await expect(world.callAs("ann", "update", LOGOUT)).rejects.toThrow("cluster version 10");
+  it("is refused for a token that may not revoke itself, and for a batch token", async () => {
+    await open();
     for (const [body, error] of [
       [{ no_default_policy: true, policies: ["own"] }, "permission denied"],
       [{ type: "batch" }, "cannot be logged out"],

@@ -1,7 +1,6 @@
 /** Which logins an enforcement covers: after a merge of entities, and in the namespaces below its own. */
 import { codeOf, fromBase32 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { CLUSTER_VERSION_KEY, encodeClusterVersion } from "@strongroom/storage";
 import type { MemoryCluster } from "@strongroom/system/testing";
 import { addTenant, authOf, tenantScene } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
@@ -40,14 +39,12 @@ it("takes no member of every object for a method", async () => {
   expect(await world.code("update", RULE, { body })).toContain("doesn't exist");
 });
 
-it("exempts an entity until the list is cleared, and only once all members can", async () => {
+it("exempts an entity until the list is cleared", async () => {
   const body = {
     mfa_method_ids: methodId,
     auth_method_types: "userpass",
     exempt_entity_ids: (await logIn("")).entityId,
   };
-  expect(await world.code("update", RULE, { body })).toContain("upgrade all members first");
-  await world.setVersion();
   await world.write(RULE, body);
   await world.write(RULE, { mfa_method_ids: methodId });
   expect(await constraints("")).toEqual([]);
@@ -147,11 +144,5 @@ describe("the enforcement of a parent namespace", () => {
     );
     await world.write(`a/${RULE}`, { ...rule, identity_entity_ids: inside.entityId });
     expect([await constraints("a/"), await constraints("a/team/")]).toEqual([[], ["../all"]]);
-  });
-
-  it("cannot be inheritable while a member would ignore that", async () => {
-    world.store.install([{ key: CLUSTER_VERSION_KEY, term: 0, value: encodeClusterVersion(6) }]);
-    const rule = { mfa_method_ids: methodId, auth_method_types: "userpass", inheritable: true };
-    await expect(world.write(RULE, rule)).rejects.toThrow("upgrade all members first");
   });
 });

@@ -57,7 +57,6 @@ describe("a login with a second factor", () => {
     ["delete", "auth/userpass/users/alice"],
     ["update", "sys/leases/revoke-prefix/auth/userpass/login/alice"],
   ] as const)("is refused if it has waited during the %s of %s", async (operation, path) => {
-    await world.setVersion();
     const id = await requestId();
     await world.call(operation, path, { body: { password: "another one", sync: false } });
     await expect(validate(id, appCode())).rejects.toThrow("log in again");
@@ -106,13 +105,10 @@ describe("a login with a second factor", () => {
   });
 
   it.each([{ algorithm: "SHA256" }, { digits: 8 }, { period: 60 }])(
-    "works after the method has changed to %j, which waits for all members",
+    "works after the method has changed to %j",
     async (body) => {
       const path = `identity/mfa/method/totp/${methodId}`;
-      await world.setVersion(10);
       await world.write(path, { issuer: "Other", digits: 6 });
-      await expect.soft(world.write(path, body)).rejects.toThrow("upgrade all members");
-      await world.setVersion();
       for (const change of [body, { period: 90 }]) await world.write(path, change);
       expect(authOf(await validate(await requestId(), appCode())).token).not.toBe("");
     },
@@ -122,7 +118,6 @@ describe("a login with a second factor", () => {
     const path = "identity/mfa/method/totp";
     const { entityId } = authOf(await validate(await requestId(), appCode()));
     const enrolment = { method_id: methodId, entity_id: entityId };
-    await world.setVersion();
     await world.write(`${path}/${methodId}`, { digits: 8, period: 60 });
     await world.write(`${path}/admin-destroy`, enrolment);
     const url = new URL(String((await world.write(`${path}/admin-generate`, enrolment))?.["url"]));

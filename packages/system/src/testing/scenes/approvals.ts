@@ -8,8 +8,8 @@ import { bodyOf } from "../test-node.ts";
 type Body = Readonly<Record<string, unknown>>;
 
 /** Ann, bob, cat and eve have the policies `own` and `more`, which do not exist yet. Bob and cat are the group `Security`. */
-export async function approvalScene(clusterVersion?: number): Promise<MemoryCluster> {
-  const cluster = await openCluster({ role: "leader", clusterVersion });
+export async function approvalScene(): Promise<MemoryCluster> {
+  const cluster = await openCluster({ role: "leader" });
   await cluster.fill({
     "sys/mounts/secret": { type: "kv-v2" },
     "sys/mounts/db": { type: "lease-test" },

@@ -14,8 +14,8 @@ export interface Edit {
  * Ann and eve edit `secret/` through shares, and have the policy `own`, which does not exist yet. Bob approves `prod/` and may
  * read it. Cat approves `pay/`, and may read nothing.
  */
-export async function changeScene(clusterVersion?: number): Promise<MemoryCluster> {
-  const world = await openCluster({ role: "leader", clusterVersion });
+export async function changeScene(): Promise<MemoryCluster> {
+  const world = await openCluster({ role: "leader" });
   await world.write("sys/mounts/secret", { type: "kv-v2" });
   for (const name of ["ann", "bob", "cat", "eve"]) await world.person(name, ["own"]);
   for (const share of ["editor:ann", "editor:eve", "prod/approver:bob", "prod/viewer:bob", "pay/approver:cat"])

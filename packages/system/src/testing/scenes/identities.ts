@@ -5,7 +5,7 @@ import { type MemoryCluster, openCluster } from "../memory-cluster.ts";
 
 /** Has KV version 1 at `secret/`, the policies `app` and `home`, and the users alice and bob, who have not logged in. */
 export async function identityScene(backends: readonly BackendFactory[] = []): Promise<MemoryCluster> {
-  const cluster = await openCluster({ role: "leader", backends, clusterVersion: 6 });
+  const cluster = await openCluster({ role: "leader", backends });
   await cluster.fill({
     "sys/mounts/secret": { type: "kv" },
     "sys/auth/userpass": { type: "userpass" },

@@ -1,10 +1,9 @@
 /** KV and a client for tests of streams. */
-import { CHANGE_FEED } from "@strongroom/core/node";
 import { type MemoryCluster, openCluster } from "../memory-cluster.ts";
 
-/** Has KV at `secret/`, and the first cluster version with a change feed. */
+/** Has KV at `secret/`. */
 export async function streamScene(): Promise<MemoryCluster> {
-  const cluster = await openCluster({ clusterVersion: CHANGE_FEED });
+  const cluster = await openCluster();
   await cluster.write("sys/mounts/secret", { type: "kv-v2" });
   return cluster;
 }

@@ -1,14 +1,13 @@
 /** Tenants for tests of namespaces and quotas. */
-import { NAMESPACES } from "@strongroom/core/node";
 import { present } from "@strongroom/runtime";
 import { type ClusterOptions, type MemoryCluster, openCluster } from "../memory-cluster.ts";
 import type { CallOptions, TestNode } from "../test-node.ts";
 
 const EVERYTHING = 'path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "sudo"] }';
 
-/** Two nodes at the first cluster version with namespaces. */
+/** Has two nodes. */
 export function tenantScene(options: ClusterOptions = {}): Promise<MemoryCluster> {
-  return openCluster({ role: "leader", clusterVersion: NAMESPACES, ...options });
+  return openCluster({ role: "leader", ...options });
 }
 
 /**

@@ -2,9 +2,8 @@
 import { present } from "@strongroom/runtime";
 import { type ClusterOptions, type MemoryCluster, openCluster } from "../memory-cluster.ts";
 
-/** By default the cluster version is one without entities. */
 export async function tokenScene(options: ClusterOptions): Promise<MemoryCluster> {
-  const cluster = await openCluster({ clusterVersion: 3, ...options });
+  const cluster = await openCluster(options);
   await cluster.write("sys/mounts/secret", { type: "kv-v2" });
   await cluster.put("a", { n: 1 });
   await cluster.policy("app", { "secret/*": "create read update delete list" });
