@@ -1,4 +1,5 @@
 /** Live streams over a WebSocket. The token stays out of the URL: each connection uses a ticket that works once. */
+import { backoffMs } from "@strongroom/runtime/backoff";
 import { useEffect, useEffectEvent, useState } from "react";
 import { useNamespace } from "./location.ts";
 import { apiUrl, type Query } from "./paths.ts";
@@ -21,9 +22,9 @@ export interface StreamOptions<Message> {
   readonly onMessage: (message: Message, isFirst: boolean) => void;
 }
 
-const FIRST_RETRY_MS = 500;
+const BACKOFF = { minMs: 500, maxMs: 30_000 };
+const random = { below: (bound: number) => Math.floor(Math.random() * bound) };
 const SILENCE_MS = 20_000;
-const LAST_RETRY_MS = 30_000;
 /** The stream has ended, or the token may no longer follow it (RFC 6455 §7.4.1). */
 const FINAL_CODES = [1000, 1008];
 
@@ -41,13 +42,12 @@ export function useStream<Message>(options: StreamOptions<Message>): StreamState
     const ending = new AbortController();
     const { signal } = ending;
     const prefix = namespace === "" || anonymous ? "" : `${namespace}/`;
-    let [socket, timer, pauseMs] = [undefined as WebSocket | undefined, 0, FIRST_RETRY_MS];
+    let [socket, timer, failures] = [undefined as WebSocket | undefined, 0, 0];
     const lost = (isFinal: boolean): void => {
       if (signal.aborted) return;
       clearTimeout(timer);
       setState(isFinal ? "closed" : "reconnecting");
-      if (!isFinal) timer = window.setTimeout(connect, (pauseMs * (1 + Math.random())) / 2);
-      pauseMs = Math.min(2 * pauseMs, LAST_RETRY_MS);
+      if (!isFinal) timer = window.setTimeout(connect, backoffMs({ random }, { ...BACKOFF, failures: failures++ }));
     };
     const awaitMessage = (): void => {
       if (!isSteady) return;
@@ -67,7 +67,7 @@ export function useStream<Message>(options: StreamOptions<Message>): StreamState
       awaitMessage();
       socket.onmessage = ({ data }: MessageEvent<string>) => {
         const message = JSON.parse(data) as Message & { type?: string };
-        if (message.type !== "error") pauseMs = FIRST_RETRY_MS;
+        if (message.type !== "error") failures = 0;
         if (signal.aborted) return;
         onMessage(message, isFirst);
         if (isFirst) setState("live");
