@@ -1,6 +1,8 @@
 /** The certificates that TLS clients have shown, for the cert auth method. */
+
 import type { Server, Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
+import { LRUCache } from "lru-cache";
 import { clientAddress } from "./client-address.ts";
 
 /** DER, the client's own first. */
@@ -15,7 +17,7 @@ export class PeerCertificates {
   readonly #chains = new WeakMap<Socket, Chain>();
   readonly #byEndpoint = new Map<string, Set<Socket>>();
   /** By the fingerprint of the client's certificate, which is all that a resumed session has. Oldest first. */
-  readonly #remembered = new Map<string, Chain>();
+  readonly #remembered = new LRUCache<string, Chain>({ max: REMEMBERED_CHAINS });
 
   /** Reads the certificates of each connection once, after its handshake. */
   attach(server: Server): void {
@@ -55,8 +57,6 @@ export class PeerCertificates {
     }
     if (chain.length > 1 && Buffer.concat(chain).length <= MAX_REMEMBERED_BYTES) {
       this.#remembered.set(own.fingerprint256, chain);
-      const [oldest = ""] = this.#remembered.keys();
-      if (this.#remembered.size > REMEMBERED_CHAINS) this.#remembered.delete(oldest);
     }
     return chain;
   }

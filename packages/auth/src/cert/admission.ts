@@ -4,6 +4,7 @@ import { type ClientCertificates, type PrepareContext, refused } from "@strongro
 import type { PresentMs } from "@strongroom/runtime";
 import { type Chain, findChain, loadLibrary, PeerCertificate } from "@strongroom/x509";
 import { X509Error } from "@strongroom/x509/pem";
+import { LRUCache } from "lru-cache";
 import { checkExtensions, meetsConstraints } from "./constraints.ts";
 import { isRevoked } from "./crl-row.ts";
 import type { OcspClient } from "./ocsp-client.ts";
@@ -21,7 +22,7 @@ const MAX_RECENT = 128;
 const MAX_RECENT_BYTES = 8192;
 
 /** The certificates of the last logins by their bytes, because parsing is most of a login's work. */
-const recent = new Map<string, PeerCertificate | undefined>();
+const recent = new LRUCache<string, PeerCertificate>({ max: MAX_RECENT });
 
 /** Returns the client's certificates. Throws `LogicalError` if the client has shown no certificate. */
 export function presentedChain(certificates: ClientCertificates | undefined): Chain {
@@ -72,9 +73,7 @@ function chainFor(role: CertRole, presented: Chain, presentMs: PresentMs): Chain
 function parseRecent(der: Uint8Array): PeerCertificate | undefined {
   if (der.length > MAX_RECENT_BYTES) return PeerCertificate.parse(der);
   const key = Buffer.from(der).toString("latin1");
-  if (!recent.has(key)) {
-    if (recent.size >= MAX_RECENT) recent.clear();
-    recent.set(key, PeerCertificate.parse(Uint8Array.from(der)));
-  }
-  return recent.get(key);
+  const certificate = recent.get(key) ?? PeerCertificate.parse(Uint8Array.from(der));
+  if (certificate !== undefined) recent.set(key, certificate);
+  return certificate;
 }

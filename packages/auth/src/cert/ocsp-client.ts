@@ -1,9 +1,11 @@
 /** Asks a role's OCSP responders about a certificate, and keeps their responses for a short time. */
+
 import { LogicalError, type PrepareContext, refused } from "@strongroom/logical";
 import { HttpCallError, sendHttp } from "@strongroom/logical/http";
 import { toHex } from "@strongroom/runtime";
 import { type Chain, type OcspAnswer, type OcspQuestion, ocspRequest, readOcspResponse } from "@strongroom/x509";
 import { X509Error } from "@strongroom/x509/pem";
+import { LRUCache } from "lru-cache";
 import { readConfig } from "./path-config.ts";
 import { type CertRole, certificatesOf, storedCertificates } from "./role-row.ts";
 
@@ -14,10 +16,18 @@ const CACHED_MS = 5 * 60_000;
 /** Also the lifetime of a response without a nextUpdate. */
 const CLOCK_SKEW_MS = 5 * 60_000;
 
+interface CachedResponse {
+  readonly body: Uint8Array;
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
 export class OcspClient {
-  /** By responder and request, oldest first. A response is verified at each use, because roles trust different signers. */
-  readonly #cache = new Map<string, { readonly body: Uint8Array; readonly fromMs: number; readonly untilMs: number }>();
-  #cachedBytes = 0;
+  /** By responder and request. A response is verified at each use, because roles trust different signers. */
+  readonly #cache = new LRUCache<string, CachedResponse>({
+    maxSize: MAX_CACHED_BYTES,
+    sizeCalculation: ({ body }) => body.length,
+  });
 
   /** Throws `LogicalError` if the status is unknown, unless the role fails open. */
   async isRevoked(context: PrepareContext, role: CertRole, [certificate, ...above]: Chain): Promise<boolean> {
@@ -55,14 +65,9 @@ export class OcspClient {
     if (presentMs > endMs || answer.thisUpdateMs > presentMs + CLOCK_SKEW_MS)
       throw refused("the response is not current");
     if (!isCached && answer.nextUpdateMs !== undefined) {
-      this.#cachedBytes += body.length - (this.#cache.get(key)?.body.length ?? 0);
       this.#cache.set(key, { body, fromMs: presentMs, untilMs: Math.min(endMs, presentMs + CACHED_MS) });
       const { ocsp_cache_size: size } = readConfig(storage);
-      for (const [oldest, entry] of this.#cache) {
-        if (this.#cache.size <= size && this.#cachedBytes <= MAX_CACHED_BYTES) break;
-        this.#cache.delete(oldest);
-        this.#cachedBytes -= entry.body.length;
-      }
+      while (this.#cache.size > size) this.#cache.pop();
     }
     return answer;
   }

@@ -5,7 +5,6 @@ import type { ByteReader, Chunks } from "./byte-reader.ts";
 
 const TYPE_AT = 156;
 const MAGIC_AT = 257;
-const PREFIX = { start: 345, end: 500 } as const;
 const EXTENSION_BYTES_MAX = 1024 * 1024;
 
 export function isTar(head: Buffer): boolean {
@@ -23,25 +22,18 @@ export async function forEachFile(
     // Another archive may follow the zeros at the end of one.
     if (block.every((byte) => byte === 0)) continue;
     const header = block.length === TAR_BLOCK_BYTES ? decodeTarHeader(block) : undefined;
-    if (header === undefined || header.bytes < 0) throw new LeakScanError("the tar archive is damaged");
+    if (header === undefined) throw new LeakScanError("the tar archive is damaged");
     const type = block.toString("latin1", TYPE_AT, TYPE_AT + 1);
     if ((type === "L" || type === "x") && header.bytes <= EXTENSION_BYTES_MAX) {
       const content = await reader.read(header.bytes);
       longName = type === "L" ? textOf(content) : /^\d+ path=(.*)$/m.exec(content.toString())?.[1];
     } else {
-      const name = longName ?? nameOf(block);
+      const name = longName ?? header.name;
       longName = undefined;
       if (header.bytes > 0) await reader.part(header.bytes, (content) => visit(name.replace(/^\.\//, ""), content));
     }
     await reader.read(tarPadding(header.bytes));
   }
-}
-
-function nameOf(block: Buffer): string {
-  const name = textOf(block.subarray(0, 100));
-  // GNU's magic has a space here, and other data in place of the prefix.
-  const prefix = block[MAGIC_AT + 5] === 0 ? textOf(block.subarray(PREFIX.start, PREFIX.end)) : "";
-  return prefix === "" ? name : `${prefix}/${name}`;
 }
 
 function textOf(field: Buffer): string {

@@ -42,6 +42,10 @@ describe("base32", () => {
     expect(fromBase32(encoded)).toEqual(latin1(text));
   });
 
+  it("ignores the spare bits of the last digit", () => {
+    expect([fromBase32("MZ"), fromBase32("MZXW6YTBOL")]).toEqual([latin1("f"), latin1("foobar")]);
+  });
+
   it("reads keys as people type them, and nothing else", () => {
     expect(fromBase32("mzxw 6ytb-oi")).toEqual(latin1("foobar"));
     for (const text of ["MZXW1", "M", "MZXW6YTBO", "MZ=XW"]) expect(fromBase32(text)).toBe(undefined);

@@ -10,6 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createPrivateFile } from "@strongroom/os";
 import { asError, ByteReader, ByteWriter, present } from "@strongroom/runtime";
+import { LRUCache } from "lru-cache";
 import { alteredError, SnapshotError } from "./errors.ts";
 import { gcmOpen, gcmSeal } from "./gcm.ts";
 import { MEBIBYTE } from "./limits.ts";
@@ -33,7 +34,7 @@ type Entry = readonly [key: string, value: Buffer];
 
 export class RowStore {
   readonly #blocks: Block[] = [];
-  readonly #cache = new Map<number, readonly Entry[]>();
+  readonly #cache = new LRUCache<number, readonly Entry[]>({ max: CACHED_BLOCKS });
   readonly #key = randomBytes(32);
   #memoryBytes: number;
   #writer = new ByteWriter(2 * BLOCK_BYTES);
@@ -107,7 +108,6 @@ export class RowStore {
     // The views of a Buffer are Buffers.
     while (reader.remaining > 0)
       entries.push([(reader.bytes() as Buffer).toString("latin1"), reader.bytes() as Buffer]);
-    if (this.#cache.size === CACHED_BLOCKS) this.#cache.delete(this.#cache.keys().next().value ?? 0);
     this.#cache.set(index, entries);
     return entries;
   }

@@ -1,6 +1,8 @@
 /** The scheduled jobs of links. A link has one job, so its secrets reach the target in order. */
+
 import { isDeepStrictEqual } from "node:util";
 import { type JobContext, type JobKind, LogicalError, refused } from "@strongroom/logical";
+import { LRUCache } from "lru-cache";
 import { STOPPED_CHECK_MS } from "../ownership.ts";
 import { linkSyncs } from "./link-metrics.ts";
 import { failureOf, LEFTOVERS, LINKS, type Link, QUEUE, SECRETS, STATES } from "./link-rows.ts";
@@ -14,7 +16,9 @@ const ROWS_PER_COMMAND = 256;
 const KEPT_CLIENTS = 256;
 
 /** A client keeps its access token between runs. The keys are the ids of links. */
-const clients = new Map<string, { readonly access: Link["access"]; readonly vault: CloudVault }>();
+const clients = new LRUCache<string, { readonly access: Link["access"]; readonly vault: CloudVault }>({
+  max: KEPT_CLIENTS,
+});
 
 const SYNC_JOB: JobKind = {
   rows: STATES.folder,
@@ -87,7 +91,6 @@ async function clientOf({ mount }: JobContext, { id, access }: Link): Promise<Cl
   const kept = clients.get(id);
   if (kept !== undefined && isDeepStrictEqual(kept.access, access)) return kept.vault;
   const vault = await connectVault(access);
-  if (clients.size >= KEPT_CLIENTS) clients.clear();
   clients.set(id, { access, vault });
   return vault;
 }
