@@ -34,7 +34,7 @@ const SYSTEM_TOPICS: readonly (readonly [file: string, title: string, paths: Reg
     /^(?:init|seal|unseal|member-unseal|ceremon|custodian|generate-root|decode|re?key|rotate|key-)/,
   ],
   ["backups", "Backups and restores", /^storage\/raft\/(?:snapshot|hold)/],
-  ["members", "Members", /^(?:storage|leader|members|plan|ha-status|step-down|replication|version-history)/],
+  ["members", "Members", /^(?:storage|leader|members|plan|ha-status|step-down|replication|version-history|migrations)/],
   [
     "delivery",
     "Batches, watches and rollouts",

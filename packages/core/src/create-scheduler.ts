@@ -8,7 +8,7 @@ import type { LeaderStore } from "./background/leader-store.ts";
 import { backupJobs } from "./backup/backup-job.ts";
 import { accountIn } from "./budgets/budgets.ts";
 import { Hold } from "./budgets/pool.ts";
-import { enterNamespace, isBehindSeal, lockedBy, type Namespace, ownedBy, ROOT_NAMESPACE } from "./common/namespace.ts";
+import { enterNamespace, isBehindSeal, lockedBy, type Namespace, ROOT_NAMESPACE } from "./common/namespace.ts";
 import { IDENTITY_MOUNT_UUID, SYSTEM_SCOPE, scopesOf } from "./common/system-scope.ts";
 import type { CoreServices } from "./endpoint/services.ts";
 import { JobKeeper } from "./jobs/job-keeper.ts";
@@ -17,7 +17,6 @@ import type { CoreJobKind, JobOwner, JobOwners } from "./jobs/job-owner.ts";
 import type { JobPlanner } from "./jobs/job-planner.ts";
 import type { JobRows } from "./jobs/job-rows.ts";
 import { JobRunner } from "./jobs/job-runner.ts";
-import { JobUpgrade } from "./jobs/job-upgrade.ts";
 import { scheduler } from "./jobs/scheduler.ts";
 import { EngineWork, type EngineWorkParts } from "./mounts/engine-work.ts";
 import { IDENTITY_MOUNT, SYSTEM_MOUNT } from "./mounts/mount-entry.ts";
@@ -68,11 +67,7 @@ export function createScheduler(services: SchedulerServices): readonly Backgroun
     pacerOf: (mount, signal) =>
       budgets.pacer(accountIn(namespaces.latest.ownerOf(mount) ?? ROOT_NAMESPACE, mount.uuid), { signal }),
   });
-  const upgrade = new JobUpgrade({ rows, owners, logger });
-  return [
-    scheduler(runner, upgrade, timers, () => store.logTimeMs()),
-    new JobKeeper({ rows, owners, runner, metrics }),
-  ];
+  return [scheduler(runner, timers, () => store.logTimeMs()), new JobKeeper({ rows, owners, runner, metrics })];
 }
 
 export function ownersOf(services: SchedulerServices): JobOwners {
@@ -94,13 +89,6 @@ export function ownersOf(services: SchedulerServices): JobOwners {
       const mount = all.enabled(ref.uuid);
       return mount === undefined ? "waits" : mountOwner(services, namespace, mount);
     },
-    all: (tx) => [
-      ...[ROOT_NAMESPACE, ...namespaces.tree(tx, "read").all].map((each) => ({
-        ...ownedBy(each),
-        uuid: IDENTITY_MOUNT_UUID,
-      })),
-      ...mounts.all(tx, "read").entries.parts.flatMap(({ state }) => state.mounts),
-    ],
   };
 }
 

@@ -26,7 +26,6 @@ import { feedSweeper } from "./feed/feed-sweeper.ts";
 import { moveSweepJob } from "./history/move-sweep.ts";
 import { Idempotency } from "./idempotency/idempotency.ts";
 import { IdempotencySweeper } from "./idempotency/idempotency-sweeper.ts";
-import { aliasIndexJob } from "./identity/alias-indexer.ts";
 import { Bounds } from "./identity/bounds.ts";
 import { EXPIRY_JOBS } from "./identity/expiring-rows.ts";
 import { groupSweepJobs } from "./identity/group-sweeper.ts";
@@ -40,7 +39,6 @@ import { JobPlanner } from "./jobs/job-planner.ts";
 import { JobRows } from "./jobs/job-rows.ts";
 import { createLeases, type Leases } from "./lease/leases.ts";
 import { MountSweeper } from "./lease/mount-sweeper.ts";
-import { mountTableSplit } from "./mounts/mount-table-split.ts";
 import { Mounts } from "./mounts/mounts.ts";
 import { KeyKeeper } from "./namespaces/key-keeper.ts";
 import { lostKeySweeper } from "./namespaces/lost-key-sweeper.ts";
@@ -88,11 +86,14 @@ export function createServices(
   const planner = new JobPlanner(jobs, () => store.logTimeMs());
   const mounts = new Mounts(barrier, backends, dependencies.leaseTtls, dependencies.userLockout, keys, planner);
   const identityRows = new IdentityRows(keys, (tx, scope) => planner.watcher(tx, scope, identityJobs));
-  const identities = new Identities(identityRows, () => store.logTimeMs());
+  const identities = new Identities(
+    identityRows,
+    () => store.logTimeMs(),
+    (tx) => endpoints.requireAliasSpellings(tx, barrier),
+  );
   const bounds = new Bounds(identities, namespaces, () => store.logTimeMs());
   const identityJobs: readonly CoreJobKind[] = [
     EXPIRY_JOBS,
-    aliasIndexJob(identities),
     groupSweepJobs(identities.groups),
     keyRotationJobs(identities.oidc, entropy),
     cutoffJobs(identities.rows, (leader) => standing.stopEnded(leader)),
@@ -197,7 +198,6 @@ export function createServices(
       metrics,
     }),
     lostKeySweeper(sealParts),
-    mountTableSplit(mounts, dependencies.cluster, logger),
     new IdempotencySweeper(barrier),
     feedSweeper(barrier),
     tokenSweeper,

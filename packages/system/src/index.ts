@@ -8,8 +8,9 @@ import { ROLLOUT_JOBS } from "./consumers/groups.ts";
 import { stoppedRolloutSource } from "./consumers/stopped-source.ts";
 import { verdictForJob } from "./consumers/verdict.ts";
 import { membershipJobs } from "./identity/membership-end.ts";
+import { MigrationRunner } from "./migrations/runner.ts";
+import { MIGRATIONS, requireAliasSpellings } from "./migrations/steps.ts";
 import { expiringPolicySource, policyEndJobs } from "./policies/policy-ends.ts";
-import { ShareConversion } from "./shares/conversion.ts";
 import { systemBackends } from "./system-backend.ts";
 
 export const ENDPOINTS: Endpoints = {
@@ -21,7 +22,8 @@ export const ENDPOINTS: Endpoints = {
     membershipJobs(services),
     policyEndJobs(services),
   ],
-  background: (services) => [new ShareConversion(services)],
+  background: (services) => [new MigrationRunner(services, MIGRATIONS)],
+  requireAliasSpellings,
   gatekeeper: GATEKEEPER,
   standing: WEBHOOK_STANDING,
   expiring: (services) => [stoppedRolloutSource(services), expiringPolicySource(services)],

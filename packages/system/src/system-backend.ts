@@ -51,6 +51,9 @@ import { leasesListPath, leasesLookupPath } from "./leases/leases-lookup.ts";
 import { leaseRenewPaths } from "./leases/leases-renew.ts";
 import { leaseRevokePaths } from "./leases/leases-revoke.ts";
 import { leaseRevokePrefixPaths } from "./leases/leases-revoke-prefix.ts";
+import { formerSharesPath } from "./migrations/former-shares.ts";
+import { migrationsPath } from "./migrations/migrations.ts";
+import { startCluster, startNamespace } from "./migrations/steps.ts";
 import { internalUiMountPath, internalUiMountsPath } from "./mounts/internal-ui-mounts.ts";
 import { mountPath } from "./mounts/mount.ts";
 import { mountTunePath } from "./mounts/mount-tune.ts";
@@ -120,7 +123,6 @@ import { sealStatusPath } from "./seal/seal-status.ts";
 import { setupStatusPath } from "./seal/setup-status.ts";
 import { startRootTokenPath } from "./seal/start-root-token.ts";
 import { unsealPath } from "./seal/unseal.ts";
-import { formerSharesPath } from "./shares/former-shares.ts";
 import { sharesPath } from "./shares/shares.ts";
 import { auditTailPath } from "./streams/audit-tail.ts";
 import { eventsSubscribePath } from "./streams/events-subscribe.ts";
@@ -178,7 +180,8 @@ const SYSTEM_PATHS = [
   healthPath,
   hostInfoPath,
   inFlightRequestsPath,
-  initPath,
+  (services: CoreServices) => initPath(services, startCluster),
+  migrationsPath,
   setupStatusPath,
   overviewPath,
   keyStatusPath,
@@ -253,7 +256,7 @@ const NAMESPACE_PATHS = [
   mfaValidatePath,
   mountPaths("secret"),
   namespaceLockPaths,
-  namespacePath,
+  (services: CoreServices) => namespacePath(services, startNamespace),
   namespaceSealPaths,
   namespacesPath,
   policiesAclPath,

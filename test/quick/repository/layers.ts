@@ -173,6 +173,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "mounts",
     "namespaces",
     "offboard",
+    "migrations",
   ],
   "packages/workflows": ["api.ts", "responses.ts", "promote", "shares", "offboard"],
   "packages/api": [

@@ -103,7 +103,6 @@ describe("the layers", () => {
   it("folders import only the folders below them", () => {
     const broken = all
       .filter(({ file, specifier }) => specifier.startsWith(".") && !isTest(file))
-      .filter(({ file, specifier }) => !/shares\/former-share/.test(file + specifier))
       .filter(({ file, specifier }) => {
         const [group, owner, , folder = ""] = file.split("/");
         const order = FOLDERS[`${group}/${owner}`];

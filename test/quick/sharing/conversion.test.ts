@@ -1,9 +1,8 @@
 /** The conversion of shares. `former-shares.json` has the policies that release 0.5.0 has written for this office. */
 
 import { readFileSync } from "node:fs";
-import { CLUSTER_VERSION_KEY, encodeClusterVersion } from "@strongroom/storage";
-import { wrapOf } from "@strongroom/system/testing";
-import { accessTo, endApproval, requireApproval, share, unshare } from "@strongroom/workflows/shares";
+import { forgetMigrations, wrapOf } from "@strongroom/system/testing";
+import { accessTo, endApproval, requireApproval, unshare } from "@strongroom/workflows/shares";
 import { describe, expect, it } from "vitest";
 import { Office, rule } from "./office.ts";
 import { DB, HOUR_MS, PROD, PROD_DB, viewer } from "./shop.ts";
@@ -16,8 +15,8 @@ const nameOf = (who: string): string => Object.keys(POLICIES).find((name) => nam
 const COPY = nameOf("dev");
 
 /** Returns the office, and the token of its application. */
-async function formerOffice(namespace = "", version = 10): Promise<readonly [Office, string]> {
-  const office = await Office.open(namespace, version);
+async function formerOffice(namespace = ""): Promise<readonly [Office, string]> {
+  const office = await Office.open(namespace);
   for (const name of ["ann", "bob", "carl", "dora"]) await office.person(name);
   await office.policy("dev", rule("old/*", ["read", "update"]));
   await office.group("dev", ["dev"], "dora");
@@ -39,8 +38,8 @@ async function formerOffice(namespace = "", version = 10): Promise<readonly [Off
 }
 
 async function upgrade({ cluster }: Office): Promise<void> {
-  await cluster.setVersion();
-  await cluster.runTasks("share-conversion");
+  await forgetMigrations(cluster.leader);
+  await cluster.runTasks("migrations");
 }
 
 async function rights(office: Office, token: string): Promise<readonly string[]> {
@@ -55,23 +54,11 @@ async function rights(office: Office, token: string): Promise<readonly string[]>
 const left = (office: Office) => office.names(office.cluster.node.rootToken, "sys/former-shares/");
 
 describe("the shares of release 0.5.0", () => {
-  it("are converted by the pass that the rise of the version wakes", async () => {
-    const [office] = await formerOffice();
-    const { cluster } = office;
-    const woken = cluster.runTasks("share-conversion");
-    cluster.store.install([{ key: CLUSTER_VERSION_KEY, term: 0, value: encodeClusterVersion(11) }]);
-    await woken;
-    expect(await left(office)).toEqual([COPY]);
-  });
-
   it.each(["", "bank/"])(
     "become rows with the same rights and ends, and a copy of rights is named (%s)",
     async (namespace) => {
       const [office, token] = await formerOffice(namespace);
       const before = await rights(office, token);
-      await office.cluster.runTasks("share-conversion");
-      await expect(share(office.api, viewer("bob"))).rejects.toThrow("upgrade all members first");
-      await expect(office.write("sys/shares/secret/shop/viewer:bob", {})).rejects.toThrow("cluster version 11");
       await upgrade(office);
       expect(await left(office)).toEqual([COPY]);
       expect(await rights(office, token)).toEqual(before);
@@ -104,9 +91,7 @@ describe("the shares of release 0.5.0", () => {
     await upgrade(office);
     expect([await rights(office, token), await left(office)]).toEqual([before, [nameOf("ann"), nameOf("bob"), COPY]]);
     expect(await office.condition("share_unconverted")).toContain(reason);
-    expect(JSON.stringify((await unshare(office.api, viewer("ann"))).verdict)).toContain(
-      `delete sys/former-shares/${nameOf("ann")}`,
-    );
+    expect(JSON.stringify((await unshare(office.api, viewer("ann"))).verdict)).toContain(`the policy ${nameOf("ann")}`);
     for (const who of ["ann", "bob"]) await office.write(`sys/former-shares/${nameOf(who)}`, {});
     expect([await left(office), await office.tries("ann", "update", DB)]).toEqual([[COPY], "allowed"]);
   });
@@ -128,19 +113,17 @@ describe("the shares of release 0.5.0", () => {
     expect(await office.read(PROD_DB)).toMatchObject(body);
   });
 
-  it("name a replaced approver whom an unconverted editor still needs, and do not bring him back", async () => {
+  it("keep the gate of an unconverted editor when the approver is replaced, and do not bring him back", async () => {
     const [office] = await formerOffice();
     await office.policy("own", rule(DB, ["read"]));
     await office.group("own", ["own"], "ann");
     await upgrade(office);
-    const named = expect.stringMatching(/release 0\.5\.0 still need the approval of bob.*share\/bob-approver/);
-    expect((await accessTo(office.api, PROD)).notes).not.toContainEqual(named);
-    expect((await endApproval(office.api, { folder: PROD })).notes).toContainEqual(named);
-    expect((await requireApproval(office.api, { folder: PROD, approvers: ["carl"] })).notes).toContainEqual(named);
-    expect((await accessTo(office.api, PROD)).notes).toContainEqual(named);
+    await endApproval(office.api, { folder: PROD });
+    expect(await office.tries("ann", "update", PROD_DB)).toBe("gated");
+    await requireApproval(office.api, { folder: PROD, approvers: ["carl"] });
     for (const who of ["ann", "bob"]) await office.write(`sys/former-shares/${nameOf(who)}`, {});
-    const { approvers, notes } = await accessTo(office.api, PROD);
-    expect([approvers.map(({ label }) => label), notes]).toEqual([["carl"], expect.not.arrayContaining([named])]);
+    const { approvers } = await accessTo(office.api, PROD);
+    expect(approvers.map(({ label }) => label)).toEqual(["carl"]);
     expect(await office.tries("ann", "update", PROD_DB)).toBe("gated");
   });
 
@@ -156,20 +139,20 @@ describe("the shares of release 0.5.0", () => {
     const [office, token] = await formerOffice();
     const { store } = office.cluster;
     const before = await rights(office, token);
-    await office.cluster.setVersion();
+    await forgetMigrations(office.cluster.leader);
     let terms = 0;
-    for (; terms < 20 && (await office.objects()).includes(nameOf("support")); terms++) {
+    for (; terms < 20 && (await left(office)).length > 1; terms++) {
       const stop = store.onInvalidation(() => store.setLeadership({ leader: true, raftTerm: store.raftTerm() + 1 }));
-      await office.cluster.runTasks("share-conversion").catch(() => undefined);
+      await office.cluster.runTasks("migrations").catch(() => undefined);
       stop();
       expect(await rights(office, token)).toEqual(before);
     }
-    expect([terms, await left(office)]).toEqual([6, [COPY]]);
+    expect([terms, await left(office)]).toEqual([7, [COPY]]);
   });
 
   it("are named if they arrive later, and no editor is converted before its approver", async () => {
-    const [office] = await formerOffice("", 11);
-    await upgrade(office);
+    const [office] = await formerOffice();
+    await office.cluster.runTasks("migrations");
     expect(await left(office)).toEqual(Object.keys(POLICIES));
     await expect(office.write(`sys/former-shares/${nameOf("ann")}`, {})).rejects.toThrow("that one first");
   });

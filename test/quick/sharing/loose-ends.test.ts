@@ -2,7 +2,7 @@
 import { accessTo, roleText, share } from "@strongroom/workflows/shares";
 import { describe, expect, it } from "vitest";
 import { ALL, Office, rule } from "./office.ts";
-import { DB, editor, HOUR_MS, PROD, SHOP, viewer, withAnn } from "./shop.ts";
+import { DB, editor, PROD, SHOP, viewer, withAnn } from "./shop.ts";
 
 const POLICY = "sys/policies/acl/ci";
 const remove = (office: Office, path: string) => office.api.send({ operation: "delete", path });
@@ -78,17 +78,6 @@ describe("a share that needs its giver's expiring policy", () => {
     await share(office.as(token), editor("ann"));
     expect(await office.tries("ann", "read", DB)).toBe("allowed");
     await cluster.call("delete", POLICY);
-    expect(await office.tries("ann", "read", DB)).toBe("denied");
-  });
-
-  it("stores nothing that a member of the last release would ignore, and ends at the expiry", async () => {
-    const office = await Office.open("", 11);
-    await office.write(POLICY, INCIDENT);
-    for (const name of ["ann", "lea"]) await office.person(name, ...(name === "lea" ? ["ci"] : []));
-    await share(office.as("lea"), editor("ann"));
-    await remove(office, POLICY);
-    expect(await office.tries("ann", "read", DB)).toBe("allowed");
-    office.cluster.time.advance(HOUR_MS);
     expect(await office.tries("ann", "read", DB)).toBe("denied");
   });
 });

@@ -56,7 +56,7 @@ export const SHARE_MUTANTS: readonly Mutant[] = [
       "lackingFor(identity, true)",
     ],
   ]),
-  ...mutantsOf({ file: "packages/system/src/shares/conversion.ts", test: `${TESTS}/conversion.test.ts` }, [
+  ...mutantsOf({ file: "packages/system/src/migrations/share-conversion.ts", test: `${TESTS}/conversion.test.ts` }, [
     [
       "conversion-gives-more",
       "a share is converted although a holder gains",

@@ -43,6 +43,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"host-info","operations":["read"]},
     {"pattern":"in-flight-req","operations":["read"]},
     {"pattern":"init","operations":["read","update"],"fields":{"stored_shares":{"lacking":"no-effect"}},"effects":{"update":{"class":"key"}}},
+    {"pattern":"migrations","operations":["read"]},
     {"pattern":"setup-status","operations":["read"]},
     {"pattern":"overview","operations":["read"]},
     {"pattern":"key-status","operations":["read"]},

@@ -3,4 +3,5 @@
 export { type BackgroundTask, BackgroundWork } from "./background-work.ts";
 export { eachAtMost } from "./each-at-most.ts";
 export { isHeld } from "./hold.ts";
+export { Lanes } from "./lanes.ts";
 export type { LeaderStore } from "./leader-store.ts";

@@ -95,7 +95,7 @@ export class Schedules {
   put(tx: Transaction, name: string, schedule: Schedule): void {
     const names = this.names(tx);
     if (!names.includes(name)) {
-      if (clusterVersionOf(tx) < BACKUPS || !this.#parts.jobs.isIndexed(tx)) {
+      if (clusterVersionOf(tx) < BACKUPS) {
         throw refused("a member of the cluster runs an older version without scheduled backups: upgrade it first");
       }
       if (names.length >= MAX_SCHEDULES) throw refused(`a cluster has at most ${MAX_SCHEDULES} backup schedules`);

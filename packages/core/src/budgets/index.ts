@@ -1,3 +1,4 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
+export { accountIn } from "./budgets.ts";
 export { UPKEEP } from "./turns.ts";

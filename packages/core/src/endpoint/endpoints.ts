@@ -1,5 +1,6 @@
 /** The server's own endpoints, as the core needs them. `@strongroom/system` implements them. */
 
+import type { Barrier } from "@strongroom/barrier";
 import type { Pacer } from "@strongroom/logical";
 import type { Verdict } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
@@ -18,6 +19,8 @@ export interface Endpoints {
   identityJobs(services: () => CoreServices): readonly CoreJobKind[];
   /** Creates the endpoints' own tasks of the leader. */
   background(services: CoreServices): readonly BackgroundTask[];
+  /** Throws while a migration has still to list the spellings of the aliases in the transaction's namespace. */
+  requireAliasSpellings(tx: Transaction, barrier: Barrier): void;
   readonly gatekeeper: Gatekeeper<CoreServices>;
   readonly standing: SystemStanding;
   /** Creates the endpoints' own sources of `sys/expiring`. */

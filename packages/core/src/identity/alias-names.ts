@@ -3,10 +3,9 @@
  * row lists the names with capital letters under their lower-case form, for auth methods that ignore case.
  */
 
-import type { AliasCase } from "@strongroom/logical";
+import { type AliasCase, flatMapPaced } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
-import { ALIAS_SPELLINGS } from "../node/cluster-view.ts";
+import type { Transaction } from "@strongroom/storage";
 import { type IdentityRows, readJson, readText, writeJson, writeText } from "./identity-rows.ts";
 import { isName, segmentOf } from "./names.ts";
 
@@ -67,32 +66,36 @@ export class AliasNames {
   remove(tx: Transaction, alias: AliasName): void {
     const view = this.#rows.view(tx);
     view.delete(this.#path(alias));
-    if (!hasSpellingRow(tx, alias)) return;
+    if (!hasCapitals(alias)) return;
     const names = this.#spellings(tx, alias).filter((name) => name !== alias.name);
     if (names.length === 0) view.delete(this.#spellingsPath(alias));
     else writeJson(view, this.#spellingsPath(alias), { names });
   }
 
-  /** Returns at most `limit` aliases in storage order, with the position from which to continue. */
+  /** Looks at `limit` aliases in storage order. Returns those whose spelling is not listed, and the position from which to continue. */
   async page(
     tx: Transaction,
     options: { readonly after: Uint8Array | undefined; readonly limit: number },
-  ): Promise<{ readonly aliases: readonly AliasName[]; readonly last: Uint8Array | undefined }> {
+  ): Promise<{ readonly unlisted: readonly AliasName[]; readonly last: Uint8Array | undefined }> {
     const rows = await this.#rows.view(tx).walk(`${this.#directory}/`, options);
-    const aliases = rows.map(({ path }) => {
+    const unlisted = await flatMapPaced(tx.pacer, rows, ({ path }) => {
       const [, mountAccessor = "", name = ""] = path.split("/").map(decodeURIComponent);
-      return { mountAccessor, name };
+      const alias = { mountAccessor, name };
+      return hasCapitals(alias) && !this.#spellings(tx, alias).includes(name) ? [alias] : [];
     });
-    return { aliases, last: rows.at(-1)?.storageKey };
+    return { unlisted, last: rows.at(-1)?.storageKey };
   }
 
-  /** Enters the spelling of an alias that an earlier release stored, unless the alias was deleted meanwhile. */
-  enter(tx: Transaction, alias: AliasName): void {
-    if (hasSpellingRow(tx, alias) && this.ownerOf(tx, alias) !== undefined) this.#addSpelling(tx, alias);
+  /** Lists the spellings of the aliases that still exist. */
+  async list(tx: Transaction, aliases: readonly AliasName[]): Promise<void> {
+    for (const alias of aliases) {
+      if (this.ownerOf(tx, alias) !== undefined) this.#addSpelling(tx, alias);
+      await tx.pacer.step();
+    }
   }
 
   #addSpelling(tx: Transaction, alias: AliasName): void {
-    if (!hasSpellingRow(tx, alias)) return;
+    if (!hasCapitals(alias)) return;
     const names = this.#spellings(tx, alias);
     if (names.includes(alias.name) || names.length >= MAX_SPELLINGS) return;
     writeJson(this.#rows.view(tx), this.#spellingsPath(alias), { names: [...names, alias.name] });
@@ -129,6 +132,6 @@ export function checkBinding(
   if (!after.every(isKnown)) present(check, "an alias is bound only with a check of the client's permission")(owner);
 }
 
-function hasSpellingRow(tx: Transaction, { name }: AliasName): boolean {
-  return name !== name.toLowerCase() && clusterVersionOf(tx) >= ALIAS_SPELLINGS;
+function hasCapitals({ name }: AliasName): boolean {
+  return name !== name.toLowerCase();
 }

@@ -2,11 +2,10 @@
 
 import { generateKeyPairSync, sign } from "node:crypto";
 import { jwtFactory } from "@strongroom/auth";
-import { CLUSTER_VERSION_KEY, encodeClusterVersion, runTransaction } from "@strongroom/storage";
+import { CLUSTER_VERSION_KEY, encodeClusterVersion, runTransaction, type Transaction } from "@strongroom/storage";
 import type { MemoryCluster } from "@strongroom/system/testing";
-import { authOf, identityScene } from "@strongroom/system/testing";
+import { authOf, forgetJobIndex, forgetMigrations, identityScene } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { SWITCH_KEY } from "../jobs/job-keys.ts";
 
 const { privateKey, publicKey } = generateKeyPairSync("ed25519");
 const KEYS = { jwt_validation_pubkeys: [publicKey.export({ type: "spki", format: "pem" })] };
@@ -39,14 +38,6 @@ async function create(kind: "entity" | "group", name: string): Promise<{ id: str
 
 function ignoreCase(): Promise<unknown> {
   return world.write("auth/jwt/config", { ...KEYS, aliases_ignore_case: true });
-}
-
-/** Does the due jobs, and those that they plan. */
-async function runJobs(): Promise<void> {
-  for (let pass = 0; pass < 2; pass++) {
-    world.time.advance(1000);
-    await world.node.core.background.run("scheduler");
-  }
 }
 
 function setClusterVersion(version: number): void {
@@ -153,17 +144,30 @@ describe("a JWT login", () => {
     expect(after.map(({ warnings }) => warnings.length)).toEqual([1, 1]);
   });
 
-  it("finds the aliases of an earlier release in any case once all members are upgraded", async () => {
-    setClusterVersion(6);
-    await runTransaction(world.node.store, (tx) => tx.delete(SWITCH_KEY), { mode: "write", deadlineMs: Infinity });
+  it("finds aliases whose spellings were never listed after their migration, and creates no second entity before it", async () => {
     const { id } = await create("entity", "Ada");
     await create("group", "OPS");
-    await expect(ignoreCase()).rejects.toThrow("upgrade all members first");
-    await runJobs();
-    setClusterVersion(7);
-    await runJobs();
     await ignoreCase();
+    await forgetJobIndex(world.node);
+    const forgetSpellings = async (tx: Transaction): Promise<number> => {
+      const view = world.node.services.identities.rows.view(tx);
+      const pages = ["alias-name-lower/", "group-alias-name-lower/"].map((folder) => view.walk(folder, { limit: 10 }));
+      return (await Promise.all(pages)).flat().map(({ path }) => view.delete(path)).length;
+    };
+    expect((await runTransaction(world.store, forgetSpellings, { mode: "write", deadlineMs: Infinity })).result).toBe(
+      2,
+    );
+    await expect(logIn("aDa")).rejects.toMatchObject({ code: "unavailable" });
+    expect((await logIn("Ada")).entityId).toBe(id);
+    await world.runTasks("migrations");
     expect(await logIn("aDa", ["Ops"])).toMatchObject({ entityId: id, identityPolicies: ["entity", "group"] });
+    expect((await logIn("Bob")).entityId).not.toBe(id);
+  });
+
+  it("lets no first login wait for the migration of data that has always listed spellings", async () => {
+    await ignoreCase();
+    await forgetMigrations(world.node);
+    expect((await logIn("Ada")).entityId).toBe((await logIn("aDa")).entityId);
   });
 
   it("follows the writes of operators, who find an alias in any case", async () => {

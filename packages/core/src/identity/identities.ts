@@ -36,12 +36,15 @@ export class Identities {
   readonly mfa: MfaStore;
   readonly oidc: OidcStore;
   readonly expiring: ExpiringRows;
+  /** Throws while `AliasNames.match` may miss an alias with another spelling. */
+  readonly requireSpellings: (tx: Transaction) => void;
   readonly #epochs = new Epochs();
   readonly #cache = new StateCache<CachedIdentity>("row", CACHED);
   readonly #nowMs: () => number;
 
   /** `nowMs` returns the log time. */
-  constructor(rows: IdentityRows, nowMs: () => number) {
+  constructor(rows: IdentityRows, nowMs: () => number, requireSpellings: (tx: Transaction) => void = () => {}) {
+    this.requireSpellings = requireSpellings;
     this.#nowMs = nowMs;
     this.rows = rows;
     this.entities = new EntityStore(rows);

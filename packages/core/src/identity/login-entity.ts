@@ -21,6 +21,7 @@ const PLAIN_NAME = /^[\p{L}\p{N}][\p{L}\p{M}\p{N} .@'+_-]{0,127}$/u;
 interface Stores {
   readonly entities: EntityStore;
   readonly groups: GroupStore;
+  readonly requireSpellings: (tx: Transaction) => void;
 }
 
 interface Login {
@@ -41,7 +42,7 @@ export interface LoginEntity {
 /** Undefined for a login without an alias. Throws `LogicalError` for a name that is too long, or was a leaver's. */
 export function entityOfLogin(
   tx: Transaction,
-  { entities, groups }: Stores,
+  { entities, groups, requireSpellings }: Stores,
   grant: Reported,
   login: Login,
 ): LoginEntity | undefined {
@@ -52,6 +53,8 @@ export function entityOfLogin(
   const { ownerIds, hasLookalike } = entities.aliasNames.match(tx, alias);
   const known = entities.get(tx, ownerIds[0] ?? "");
   if (known === undefined) refuseLeaver(entities, tx, alias);
+  // A second entity for the same person would last, while a group that is missed returns with the next login.
+  if (known === undefined && aliasCase === "ignored") requireSpellings(tx);
   const metadata = Object.fromEntries(aliasMetadata ?? []);
   const before =
     known ??

@@ -30,22 +30,20 @@ export class JobKeeper implements BackgroundTask {
   }
 
   async run(store: LeaderStore): Promise<void> {
-    const { rows, owners, metrics } = this.#parts;
+    const { owners, metrics } = this.#parts;
     for await (const { first, range } of DUE_JOBS.parkedByOwner(store)) {
       const mount = mountOfJob(DUE_JOBS.idOf(first.key));
       if ((await store.readLocally((tx) => owners.find(tx, mount))) !== "waits") await this.#unpark(store, range);
     }
     if (store.monotonicMs() < this.#countAtMs) return;
     this.#countAtMs = store.monotonicMs() + COUNT_EVERY_MS;
-    const unindexed = [...rows.unindexed.values()].filter(({ failures }) => failures > 0).length;
-    metrics.overdue.set(unindexed + (await store.countLocal(FAILING_JOBS, MANY)) + (await this.#countLate(store)));
+    metrics.overdue.set((await store.countLocal(FAILING_JOBS, MANY)) + (await this.#countLate(store)));
     metrics.parked.set(await store.countLocal(DUE_JOBS.parked, MANY));
     metrics.interrupted.set(await this.#countInterrupted(store));
   }
 
   standBy(): void {
-    const { rows, metrics } = this.#parts;
-    rows.unindexed.clear();
+    const { metrics } = this.#parts;
     metrics.overdue.set(0);
     metrics.parked.set(0);
     metrics.interrupted.set(0);

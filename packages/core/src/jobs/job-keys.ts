@@ -7,7 +7,7 @@ import { DueIndex } from "../background/due-index.ts";
 import type { Owned } from "../common/namespace.ts";
 import { IDENTITY_MOUNT_UUID, ROOT_NAMESPACE_ID } from "../common/system-scope.ts";
 
-const INDEX = { switch: 0x10, job: 0x11, due: 0x12, failing: 0x13, unfinished: 0x14 } as const;
+const INDEX = { job: 0x11, due: 0x12, failing: 0x13, unfinished: 0x14 } as const;
 const NAMESPACE_BYTES = 4;
 const HASH_BYTES = 16;
 const BACKFILL_HASH = new Uint8Array(HASH_BYTES);
@@ -15,10 +15,6 @@ const BACKFILL_HASH = new Uint8Array(HASH_BYTES);
 /** The scope of a job's row, then a hash of the row's key. */
 export type JobId = Uint8Array;
 
-/** Exists once jobs are kept in the index. */
-export const SWITCH_KEY: Uint8Array = makeKey(KEY_KIND.index, Uint8Array.of(INDEX.switch));
-/** The values of the switch: whether each mount has received its backfill. */
-export const SWITCH = { starting: 1, complete: 2 } as const;
 export const DUE_JOBS: DueIndex = new DueIndex(INDEX.due);
 export const FAILING_JOBS: KeyRange = prefixRange(failingKey(new Uint8Array(0)));
 export const UNFINISHED_JOBS: KeyRange = prefixRange(unfinishedKey(new Uint8Array(0)));
@@ -28,7 +24,7 @@ export function jobIdOf(scope: Scope, storageKey: Uint8Array): JobId {
   return concatBytes([scopeKey(scope).subarray(1), hash.subarray(0, HASH_BYTES)]);
 }
 
-/** The id of the job that plans the rows which an earlier release has written in a scope. */
+/** The id of the job that plans all rows of a scope. A migration creates it for rows that were written without their jobs. */
 export function backfillIdOf(scope: Scope): JobId {
   return concatBytes([scopeKey(scope).subarray(1), BACKFILL_HASH]);
 }

@@ -40,7 +40,6 @@ export interface JobOwners {
    * `pathOfJob` asks about the one job of that row, which may be exempt from a lock.
    */
   find(tx: Transaction, mount: MountRef, pathOfJob?: () => string): JobOwner | "gone" | "waits";
-  all(tx: Transaction): readonly MountRef[];
 }
 
 /** A page of the jobs that the owner's rows may have, and the position after it, if there is more. */

@@ -28,7 +28,7 @@ export class JobPlanner {
   /** The `onWrite` of a view whose rows have jobs of these kinds. */
   watcher(tx: Transaction, scope: Scope, kinds: readonly JobRule[]): (view: BarrierView, path: string) => void {
     return (view, path) => {
-      for (const job of jobsAffectedBy(kinds, path)) if (this.#rows.isIndexed(tx)) this.plan({ tx, scope, view }, job);
+      for (const job of jobsAffectedBy(kinds, path)) this.plan({ tx, scope, view }, job);
     };
   }
 

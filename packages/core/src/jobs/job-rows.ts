@@ -1,24 +1,14 @@
 /**
  * The state of jobs. Each has a row, an entry in the index of due jobs and, while it fails, one in the index of failing
- * jobs. Until all members know these rows, the leader keeps the states of the jobs that it has run in memory.
+ * jobs.
  */
 import type { Barrier } from "@strongroom/barrier";
 import { JsonRow } from "@strongroom/logical";
 import { fromHex, fromUtf8, NO_BYTES, present, toHex, utf8 } from "@strongroom/runtime";
-import { mapKey, prefixRange, type Transaction } from "@strongroom/storage";
+import { prefixRange, type Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
-import {
-  DUE_JOBS,
-  failingKey,
-  idInJobKey,
-  type JobId,
-  jobKey,
-  jobsBelow,
-  mountOfJob,
-  SWITCH,
-  SWITCH_KEY,
-} from "./job-keys.ts";
+import { DUE_JOBS, failingKey, idInJobKey, type JobId, jobKey, jobsBelow, mountOfJob } from "./job-keys.ts";
 import { UnfinishedRuns } from "./unfinished-runs.ts";
 
 export interface JobState {
@@ -48,8 +38,6 @@ const ROW = new JsonRow<Stored>("a job's row", { version: 1 });
 const JOBS_PER_COMMAND = 256;
 
 export class JobRows {
-  /** The keys are the `mapKey` of each id. */
-  readonly unindexed: Map<string, JobState> = new Map();
   readonly unfinished: UnfinishedRuns;
   readonly #barrier: Barrier;
   readonly #keys: NamespaceKeys;
@@ -60,16 +48,11 @@ export class JobRows {
     this.#keys = keys;
   }
 
-  /** Guarded, so that no row that was written without its job commits after the backfill has begun. */
-  isIndexed(tx: Transaction): boolean {
-    return tx.get(SWITCH_KEY) !== undefined;
-  }
-
   get(tx: Transaction, id: JobId): JobState | undefined {
-    return this.isIndexed(tx) ? this.#stored(tx, id) : this.unindexed.get(mapKey(id));
+    return this.#stored(tx, id);
   }
 
-  /** The path of an indexed job's row. Throws `NamespaceSealedError`. */
+  /** The path of a job's row. Throws `NamespaceSealedError`. */
   pathOf(tx: Transaction, id: JobId): string {
     const { term, value } = present(this.#stored(tx, id)?.path, "a job names its row");
     const key = this.#keys.ofOwner(tx, mountOfJob(id));
@@ -79,10 +62,6 @@ export class JobRows {
   /** A new job needs the `path` of its row, unless it is a backfill. */
   put(tx: Transaction, id: JobId, { dueMs, plannedMs, failures, cursor }: JobState, path?: string): void {
     const state = { dueMs: Math.ceil(dueMs), plannedMs, failures, cursor };
-    if (!this.isIndexed(tx)) {
-      this.unindexed.set(mapKey(id), state);
-      return;
-    }
     const before = this.#stored(tx, id);
     const stored = { ...state, path: before?.path ?? (path === undefined ? undefined : this.#seal(tx, id, path)) };
     this.#barrier.rows(tx, PURPOSE).put(jobKey(id), ROW.encode(stored));
@@ -93,7 +72,6 @@ export class JobRows {
 
   /** Removing an absent job is no error. */
   remove(tx: Transaction, id: JobId): void {
-    this.unindexed.delete(mapKey(id));
     const before = this.#stored(tx, id);
     if (before === undefined) return;
     tx.delete(jobKey(id));
@@ -127,9 +105,4 @@ export class JobRows {
     const { term, value } = this.#barrier.sealValue(id, PATH_PURPOSE, utf8(path), key);
     return { term, value: toHex(value) };
   }
-}
-
-/** A new cluster has no rows of earlier releases. */
-export function createJobIndex(tx: Transaction): void {
-  tx.put(SWITCH_KEY, 0, Uint8Array.of(SWITCH.complete));
 }

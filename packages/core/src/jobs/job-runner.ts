@@ -27,8 +27,11 @@ const REST_MS = 1_000;
 const JOBS_AT_A_TIME = 4;
 const JOBS_PER_COMMAND = 128;
 
-/** A job as the index names it, or as a search of the rows has found it. */
-export type DueJob = { readonly id: JobId } & ({ readonly key: Uint8Array } | { readonly path: string });
+export interface DueJob {
+  readonly id: JobId;
+  /** Its entry in the index of due jobs. */
+  readonly key: Uint8Array;
+}
 
 export interface JobRunnerParts {
   readonly rows: JobRows;
@@ -44,13 +47,12 @@ export interface JobRunnerParts {
 interface FoundJob {
   readonly id: JobId;
   readonly owner: JobOwner;
-  readonly state: JobState | undefined;
+  readonly state: JobState;
   /** Undefined for a backfill. */
   readonly job: NamedJob<CoreJobKind> | undefined;
 }
 
 interface BegunJob extends FoundJob {
-  readonly due: DueJob;
   readonly plan: JobPlan;
   /** Set if the job does not run now, because its last runs ended with their leaders. */
   readonly pause?: Unfinished | undefined;
@@ -75,12 +77,12 @@ export class JobRunner {
       return { name: `${tenant}/${mount.uuid}/${name}`, tenant, width, batchSize };
     };
     try {
-      const found = this.#find(tx, due);
+      const found = this.#find(tx, due.id);
       if (typeof found === "string" || found.job === undefined || "apply" in found.job.kind) {
         return lane("storage", 1, JOBS_PER_COMMAND);
       }
       const name = planOrRun(found.owner.view(tx), found.job, nowMs)?.lane ?? "";
-      return (found.state?.failures ?? 0) > 0 ? lane(`failed/${name}`, 1) : lane(`due/${name}`, JOBS_AT_A_TIME);
+      return found.state.failures > 0 ? lane(`failed/${name}`, 1) : lane(`due/${name}`, JOBS_AT_A_TIME);
     } catch {
       // The job's rows are damaged. Its run finds that out and reports it.
       return lane(`damaged/${mapKey(due.id)}`, 1);
@@ -112,13 +114,12 @@ export class JobRunner {
     return [...this.#longRuns].some((begun) => equalBytes(begun.id, id));
   }
 
-  #find(tx: Transaction, due: DueJob): FoundJob | "gone" | "waits" {
+  #find(tx: Transaction, id: JobId): FoundJob | "gone" | "waits" {
     const { rows, owners } = this.#parts;
-    const { id } = due;
     const state = rows.get(tx, id);
-    const path = (): string => ("path" in due ? due.path : rows.pathOf(tx, id));
-    const isGone = state === undefined && "key" in due;
-    const owner = isGone ? "gone" : owners.find(tx, mountOfJob(id), isBackfill(id) ? undefined : path);
+    if (state === undefined) return "gone";
+    const path = (): string => rows.pathOf(tx, id);
+    const owner = owners.find(tx, mountOfJob(id), isBackfill(id) ? undefined : path);
     if (typeof owner === "string") return owner;
     enterNamespace(tx, owner.namespace);
     if (isBackfill(id)) return owner.kinds.length === 0 ? "gone" : { id, owner, state, job: undefined };
@@ -131,30 +132,30 @@ export class JobRunner {
     const { rows } = this.#parts;
     const state = rows.get(tx, due.id);
     // The job has moved since this node found it. An entry that still exists would be found again and again.
-    if ("key" in due && (state === undefined || state.dueMs > nowMs)) {
+    if (state === undefined || state.dueMs > nowMs) {
       const isCurrent = state !== undefined && equalBytes(due.key, DUE_JOBS.key(state.dueMs, due.id));
       if (!isCurrent && tx.get(due.key) !== undefined) tx.delete(due.key);
       return undefined;
     }
-    const found = this.#find(tx, due);
+    const found = this.#find(tx, due.id);
     if (found === "gone") rows.remove(tx, due.id);
-    if (found === "waits" && state !== undefined) rows.put(tx, due.id, { ...state, dueMs: PARKED_MS });
+    if (found === "waits") rows.put(tx, due.id, { ...state, dueMs: PARKED_MS });
     if (typeof found === "string") return undefined;
     const { id, owner, job } = found;
-    if (job === undefined) return { ...found, due, plan: { dueMs: 0 } };
+    if (job === undefined) return { ...found, plan: { dueMs: 0 } };
     const { kind, name } = job;
     const plan = kind.plan(owner.view(tx), name, nowMs);
     if (plan === undefined || dueMsOf(plan, state) > nowMs) {
       const notBeforeMs = plan === undefined ? 0 : dueMsOf(plan, state);
-      this.#move(tx, { id, owner, job }, nowMs, () => ({ failures: state?.failures ?? 0, notBeforeMs }));
+      this.#move(tx, { id, owner, job }, nowMs, () => ({ failures: state.failures, notBeforeMs }));
       return undefined;
     }
     if ("run" in kind) {
-      const pause = state && rows.unfinished.begin(tx, id, nowMs);
-      if (pause === undefined) return { ...found, due, plan };
-      const failures = Math.max(1, state?.failures ?? 0);
+      const pause = rows.unfinished.begin(tx, id, nowMs);
+      if (pause === undefined) return { ...found, plan };
+      const failures = Math.max(1, state.failures);
       this.#move(tx, { id, owner, job }, nowMs, () => ({ failures, notBeforeMs: pause.pausedUntilMs }));
-      return { ...found, due, plan, pause };
+      return { ...found, plan, pause };
     }
     kind.apply(owner.view(tx), name);
     this.#move(tx, { id, owner, job }, nowMs, () => ({ failures: 0, notBeforeMs: nowMs + REST_MS }));
@@ -163,7 +164,7 @@ export class JobRunner {
 
   async #perform(store: LeaderStore, pacer: TransactionPacer, begun: BegunJob): Promise<void> {
     const { rows, timers, metrics, logger } = this.#parts;
-    const { job, due, owner, pause } = begun;
+    const { id, job, owner, pause } = begun;
     if (job === undefined || !("run" in job.kind)) return this.#backfill(store, begun);
     if (pause !== undefined) {
       const until = new Date(pause.pausedUntilMs).toISOString();
@@ -179,8 +180,8 @@ export class JobRunner {
     ).finally(() => this.#longRuns.delete(begun));
     const againMs = typeof result === "number" ? result : 0;
     await store.write((tx) => {
-      rows.unfinished.end(tx, due.id);
-      const found = this.#find(tx, { id: due.id, path: pathOf(job) });
+      rows.unfinished.end(tx, id);
+      const found = this.#find(tx, id);
       if (typeof found === "string") return;
       const nowMs = store.nowMs();
       this.#move(tx, { ...found, job }, nowMs, ({ dueMs }) => ({
@@ -190,10 +191,10 @@ export class JobRunner {
     });
   }
 
-  /** Plans the next page of the rows that an earlier release has written. */
+  /** Plans the next page of the owner's rows. */
   async #backfill(store: LeaderStore, { id, owner, state }: BegunJob): Promise<void> {
     const { rows, planner } = this.#parts;
-    const { jobs, next } = await store.read((tx) => jobsOf(owner.view(tx), owner.kinds, state?.cursor));
+    const { jobs, next } = await store.read((tx) => jobsOf(owner.view(tx), owner.kinds, state.cursor));
     await store.write(async (tx) => {
       if (rows.get(tx, id) === undefined) return;
       const view = owner.view(tx);
@@ -210,15 +211,14 @@ export class JobRunner {
     const { rows, metrics, logger } = this.#parts;
     const fields = await store.write((tx) => {
       const nowMs = store.nowMs();
-      const state = rows.get(tx, due.id);
-      const failures = (state?.failures ?? 0) + 1;
-      const notBeforeMs = nowMs + Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (failures - 1));
       rows.unfinished.end(tx, due.id);
-      const found = this.#find(tx, due);
+      const found = this.#find(tx, due.id);
       // A job that has lost its mount or its key is still due, and the next search removes or parks it.
       if (typeof found === "string") return undefined;
-      const { id, owner, job } = found;
-      if (job === undefined) rows.put(tx, id, { plannedMs: 0, ...state, dueMs: notBeforeMs, failures });
+      const { id, owner, state, job } = found;
+      const failures = state.failures + 1;
+      const notBeforeMs = nowMs + Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (failures - 1));
+      if (job === undefined) rows.put(tx, id, { ...state, dueMs: notBeforeMs, failures });
       else this.#move(tx, { id, owner, job }, nowMs, () => ({ failures, notBeforeMs }));
       return { mount: owner.namespace.path + owner.path, job: job === undefined ? "backfill" : pathOf(job), failures };
     });

@@ -1,10 +1,9 @@
 import { metricsText } from "@strongroom/runtime";
-import { CLUSTER_VERSION_KEY, runTransaction, type Transaction } from "@strongroom/storage";
 import type { MemoryCluster } from "@strongroom/system/testing";
-import { SealedNamespace, sweepTenants, type TestNode } from "@strongroom/system/testing";
+import { forgetJobIndex, SealedNamespace, sweepTenants, type TestNode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { LeaderStore } from "../background/leader-store.ts";
-import { FAILING_JOBS, SWITCH_KEY } from "./job-keys.ts";
+import { FAILING_JOBS } from "./job-keys.ts";
 
 let seals: SealedNamespace;
 let world: MemoryCluster;
@@ -33,22 +32,10 @@ async function metric(name: string): Promise<number> {
   return Number(new RegExp(`^${name} (\\d+)`, "m").exec(text)?.[1]);
 }
 
-const write = (body: (tx: Transaction) => void) =>
-  runTransaction(world.store, body, { mode: "write", deadlineMs: Number.POSITIVE_INFINITY });
-const setVersion = (version: number) =>
-  write((tx) => tx.put(CLUSTER_VERSION_KEY, 0, Uint8Array.of(1, 0, 0, 0, version)));
 const jobRows = async (): Promise<number> =>
   (await world.store.rows()).filter(({ key }) => key[0] === 0x40 && (key[1] ?? 0) >> 4 === 1).length;
 
-/** The state that the last release leaves behind. */
-async function downgrade(): Promise<void> {
-  await setVersion(6);
-  await write((tx) => tx.delete(SWITCH_KEY));
-}
-
-describe.each([6, 7])("at cluster version %i a job", (version) => {
-  beforeEach(() => (version === 6 ? downgrade() : undefined));
-
+describe("a job", () => {
   it("runs at the time of its row, follows a change of it, and ends with it", async () => {
     const rows = await jobRows();
     await world.write("db/rotations/r", { period: 5 });
@@ -58,7 +45,7 @@ describe.each([6, 7])("at cluster version %i a job", (version) => {
     expect(runsOf("r")).toBe(3);
     await world.write("db/rotations/r", { period: 20 });
     await pass(20);
-    expect([runsOf("r"), await jobRows()]).toEqual([4, version === 6 ? 0 : rows + 2]);
+    expect([runsOf("r"), await jobRows()]).toEqual([4, rows + 2]);
     await world.data("delete", "db/rotations/r");
     expect(await jobRows()).toBe(rows);
     await pass(20);
@@ -90,7 +77,7 @@ describe.each([6, 7])("at cluster version %i a job", (version) => {
     await pass(80);
     expect(Math.min(runsOf("same"), runsOf("other"))).toBeGreaterThanOrEqual(13);
     expect(world.outside.rotations.filter((name) => name.startsWith("hangs"))).toHaveLength(3 + 4);
-    if (version === 7) expect(await metric("strongroom_jobs_overdue")).toBe(23);
+    expect(await metric("strongroom_jobs_overdue")).toBe(23);
     hold.resolve();
   });
 
@@ -116,7 +103,7 @@ describe.each([6, 7])("at cluster version %i a job", (version) => {
     await seals.seal();
     await pass(30);
     expect([runsOf("r"), await metric("strongroom_job_failures")]).toEqual([0, 0]);
-    if (version === 7) expect(await metric("strongroom_jobs_parked")).toBe(1);
+    expect(await metric("strongroom_jobs_parked")).toBe(1);
     await seals.unseal();
     await pass(2);
     expect(runsOf("r")).toBe(1);
@@ -149,8 +136,7 @@ describe("a job whose runs end with their leaders", () => {
   const seconds: number[] = [];
   const endLeader = () => world.store.setLeadership({ leader: true, raftTerm: world.store.raftTerm() + 1 });
 
-  async function start(version: number): Promise<void> {
-    await setVersion(version);
+  async function start(): Promise<void> {
     const startMs = world.store.logTimeMs();
     seconds.length = 0;
     world.outside.rotate = async (name) => {
@@ -162,7 +148,7 @@ describe("a job whose runs end with their leaders", () => {
   }
 
   it("gets a growing pause after the second, is counted, and is never dropped", async () => {
-    await start(9);
+    await start();
     await pass(225);
     expect(seconds).toEqual([5, 6, 37, 98, 219]);
     await pass(15);
@@ -175,7 +161,7 @@ describe("a job whose runs end with their leaders", () => {
 
   it("keeps its pause when its row changes, delays no other job, and leaves no row", async () => {
     const rows = await jobRows();
-    await start(9);
+    await start();
     await pass(8);
     await world.write("db/rotations/r", { period: 1 });
     await world.write("db/rotations/other", { period: 5 });
@@ -186,26 +172,19 @@ describe("a job whose runs end with their leaders", () => {
   });
 
   it("has no pause after single failovers with a finished run between them", async () => {
-    await start(9);
+    await start();
     world.outside.rotate = async () => (runsOf("r") % 2 === 1 ? endLeader() : undefined);
     await pass(29);
     expect(runsOf("r")).toBeGreaterThanOrEqual(9);
   });
-
-  it("is counted only from cluster version 9 on", async () => {
-    await start(8);
-    await pass(9);
-    expect(seconds).toEqual([5, 6, 7, 8, 9]);
-  });
 });
 
-describe("the rows of an earlier release", () => {
+describe("the rows from before the index of jobs", () => {
   it("get their jobs in commands of limited size, also in a namespace that is sealed at the time", async () => {
-    await downgrade();
     for (let i = 0; i < 600; i++) await world.write(`db/rotations/r${i}`, { period: 30 });
     await world.write("a/db/rotations/sealed", { period: 30 });
     await seals.seal();
-    await setVersion(7);
+    await forgetJobIndex(world.node);
     const commit = world.store.commit.bind(world.store);
     let largest = 0;
     world.store.commit = (draft, options) => {
@@ -218,7 +197,7 @@ describe("the rows of an earlier release", () => {
     };
     for (let i = 0; i < 30; i++) {
       world.time.advance(1000);
-      await world.node.core.background.run("scheduler");
+      await world.runTasks("migrations", "scheduler");
     }
     expect([world.outside.rotations.length, new Set(world.outside.rotations).size]).toEqual([600, 600]);
     expect(largest).toBeLessThan(600);
@@ -227,15 +206,8 @@ describe("the rows of an earlier release", () => {
     expect(runsOf("sealed")).toBe(1);
   });
 
-  it("include one whose request began before the index and commits after the search for them", async () => {
-    await downgrade();
-    const commit = world.store.commit.bind(world.store);
-    world.store.commit = async (draft, options) => {
-      world.store.commit = commit;
-      await setVersion(7);
-      await world.other.core.background.run("scheduler");
-      return commit(draft, options);
-    };
+  it("do not delay the job of a row that is written before their migration", async () => {
+    await forgetJobIndex(world.node);
     await world.write("db/rotations/r", {});
     await pass(5);
     expect(runsOf("r")).toBe(1);
@@ -251,7 +223,7 @@ describe("the index of jobs", () => {
     expect(texts).toHaveLength(1);
     const { path } = JSON.parse(texts[0] ?? "") as { path: { term: number; value: string } };
     const sealed = { term: path.term, value: Buffer.from(path.value, "hex") };
-    expect(() => barrier.openValue(jobs[0]?.key.subarray(2) ?? SWITCH_KEY, "job-path", sealed)).toThrow();
+    expect(() => barrier.openValue(jobs[0]?.key.subarray(2) ?? new Uint8Array(0), "job-path", sealed)).toThrow();
   });
 });
 

@@ -9,18 +9,18 @@ import { isHeld } from "../background/hold.ts";
 import { Lanes } from "../background/lanes.ts";
 import { DUE_JOBS, isHeldJob } from "./job-keys.ts";
 import type { DueJob, JobRunner } from "./job-runner.ts";
-import type { JobUpgrade } from "./job-upgrade.ts";
 
 /** `nowMs` returns the log time. */
-export function scheduler(runner: JobRunner, upgrade: JobUpgrade, timers: Timers, nowMs: () => number): BackgroundTask {
+export function scheduler(runner: JobRunner, timers: Timers, nowMs: () => number): BackgroundTask {
   return {
     name: "scheduler",
     everyMs: 1000,
     wakesOn: (event) => DUE_JOBS.wakes(event, nowMs()),
     run(store) {
       const lanes = new Lanes<DueJob>(store, timers, (jobs) => runner.run(store, jobs));
-      const offer = (jobs: readonly DueJob[]): Promise<void> =>
+      const offer = (page: readonly KeyedRow[]): Promise<void> =>
         store.readLocally(async (tx) => {
+          const jobs = page.map(({ key }) => ({ key, id: DUE_JOBS.idOf(key) }));
           for (const job of isHeld(tx) ? jobs.filter(({ id }) => !isHeldJob(id)) : jobs) {
             const id = mapKey(job.id);
             if (lanes.has(id)) continue;
@@ -28,14 +28,7 @@ export function scheduler(runner: JobRunner, upgrade: JobUpgrade, timers: Timers
             await tx.pacer.step();
           }
         });
-      const visit = (page: readonly KeyedRow[]): Promise<void> =>
-        offer(page.map(({ key }) => ({ key, id: DUE_JOBS.idOf(key) })));
-      const searchIndex = DUE_JOBS.search(store, visit);
-      return lanes.run(async () => {
-        if (await upgrade.startIndex(store)) return searchIndex();
-        await upgrade.searchRows(store, offer);
-        return "end";
-      });
+      return lanes.run(DUE_JOBS.search(store, offer));
     },
   };
 }

@@ -4,11 +4,9 @@
  */
 import type { Barrier } from "@strongroom/barrier";
 import { JsonRow } from "@strongroom/logical";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import { type JobId, unfinishedKey } from "./job-keys.ts";
 
-/** The cluster version from which all members delete these rows. */
-const SUPPORTED_FROM = 9;
 /** Any failover interrupts the jobs that happen to run, so the first interruption means nothing. */
 const RUNS_BEFORE_PAUSE = 2;
 const FIRST_PAUSE_MS = 30_000;
@@ -32,7 +30,6 @@ export class UnfinishedRuns {
 
   /** Counts a run that is about to begin. If the job must pause first, it counts none and returns the pause. */
   begin(tx: Transaction, id: JobId, nowMs: number): Unfinished | undefined {
-    if (clusterVersionOf(tx) < SUPPORTED_FROM) return undefined;
     const { runs = 0, pausedUntilMs = 0 } = this.#get(tx, id) ?? {};
     const pauseMs = Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (runs - RUNS_BEFORE_PAUSE));
     const pause = { runs, pausedUntilMs: pausedUntilMs || Math.ceil(nowMs + pauseMs) };

@@ -1,6 +1,6 @@
 import { kvFactory } from "@strongroom/secrets";
 import { KEY_KIND, runTransaction, type Transaction } from "@strongroom/storage";
-import { bodyOf, TestNode } from "@strongroom/system/testing";
+import { TestNode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { type MountEntry, type MountTableState, PLAIN_MOUNT } from "./mount-entry.ts";
@@ -21,10 +21,6 @@ const write = <T>(body: (tx: Transaction) => T) =>
 const stored = async (): Promise<MountTableState> =>
   (await write((tx) => new Mounts(node.barrier, [kvFactory]).table(tx, "read").state)).result;
 
-const allMembersUpgraded = (): void => {
-  node.cluster.summary = { ...node.cluster.summary, clusterVersion: 4 };
-};
-
 const entry = (id: number, description = ""): MountEntry => ({
   ...PLAIN_MOUNT,
   path: `m${id}/`,
@@ -38,29 +34,7 @@ const sorted = (table: MountTableState) =>
   [table.mounts, table.closing, table.tuned].map((list) => list.toSorted((a, b) => (a.uuid < b.uuid ? -1 : 1)));
 
 describe("the rows of the mount table", () => {
-  it("are split once all members support that, and lose no mount", async () => {
-    for (const at of ["a", "b", "c"]) await node.call("update", `sys/mounts/${at}`, { body: { type: "kv-v2" } });
-    await node.call("delete", "sys/mounts/c");
-    await node.call("update", "a/data/x", { body: { data: { n: 1 } } });
-    const before = await stored();
-    const rows = (await node.store.rows()).length;
-    node.cluster.summary = { ...node.cluster.summary, clusterVersion: 3 };
-    await node.core.background.run("mount-table-split");
-    expect((await node.store.rows()).length).toBe(rows);
-    allMembersUpgraded();
-    await node.core.background.run("mount-table-split");
-    expect((await node.store.rows()).length).toBeGreaterThan(rows);
-    expect(sorted(await stored())).toEqual(sorted(before));
-    await node.call("update", "sys/mounts/d", { body: { type: "kv-v2" } });
-    expect(Object.keys(bodyOf(await node.call("read", "sys/mounts")) as object)).toEqual(
-      expect.arrayContaining(["a/", "b/", "d/"]),
-    );
-    expect(bodyOf(await node.call("read", "a/data/x"))).toMatchObject({ data: { n: 1 } });
-  });
-
   it("contain every change, which rewrites only the part of its mount", async () => {
-    allMembersUpgraded();
-    await node.core.background.run("mount-table-split");
     const mounts = new Mounts(node.barrier, [kvFactory]);
     node.store.onInvalidation((event) => mounts.onInvalidation(event));
     let model: MountTableState = await stored();
@@ -92,8 +66,6 @@ describe("the rows of the mount table", () => {
   });
 
   it("keep two simultaneous changes", async () => {
-    allMembersUpgraded();
-    await node.core.background.run("mount-table-split");
     const paths = Array.from({ length: 20 }, (_, i) => `race-${i}`);
     await Promise.all(paths.map((at) => node.call("update", `sys/mounts/${at}`, { body: { type: "kv" } })));
     expect((await stored()).mounts.map(({ path }) => path).toSorted()).toEqual(paths.map((at) => `${at}/`).toSorted());

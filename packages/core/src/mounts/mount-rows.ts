@@ -1,7 +1,6 @@
 /**
- * The rows of the mount table. Before cluster version 4 the table is a single row, which every change rewrites. From
- * then on it has parts, which divide the mounts by UUID, and a change rewrites and decodes only the parts that it
- * affects. `mountTableSplit` converts the old form into the new one.
+ * The rows of the mount table. Its parts divide the mounts by UUID, and a change rewrites and decodes only the parts that it
+ * affects. A table in format 1 or 2 is a single row, until a migration splits it.
  */
 import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
@@ -9,10 +8,10 @@ import { type Invalidation, mapKey, type Transaction } from "@strongroom/storage
 import { StateCache } from "../common/state-cache.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 import { decodeMountTable, EMPTY_MOUNT_TABLE, encodeMountTable } from "./mount-entry.ts";
-import { type MountChange, MountPart, MountParts } from "./mount-parts.ts";
+import { entriesOf, type MountChange, MountPart, MountParts } from "./mount-parts.ts";
 
 const TABLE_PATH = "core/mounts";
-/** The content of the table's own row once it has parts. An older program rejects the version. */
+/** The content of the table's own row once it has parts. */
 const SPLIT = JSON.stringify({ version: 3, parts: 64 });
 const PARTS = 64;
 const PART_PATHS = Array.from({ length: PARTS }, (_, part) => `${TABLE_PATH}/${part}`);
@@ -93,7 +92,8 @@ export class MountRows {
       if (part === undefined || part === before.parts[at]) continue;
       // A part also has the mounts of other namespaces, whose epochs the transaction does not guard.
       tx.get(view.storageKey(path));
-      view.put(path, encodeMountTable(part.state));
+      if (path !== TABLE_PATH && entriesOf(part.state).length === 0) view.delete(path);
+      else view.put(path, encodeMountTable(part.state));
     }
     this.#written.set(tx, after);
   }
@@ -105,7 +105,7 @@ export class MountRows {
 
 /** The first row of a new cluster. */
 export function createMountRows(tx: Transaction, barrier: Barrier): void {
-  barrier.view(tx, SYSTEM_SCOPE).put(TABLE_PATH, encodeMountTable(EMPTY_MOUNT_TABLE));
+  barrier.view(tx, SYSTEM_SCOPE).put(TABLE_PATH, utf8(SPLIT));
 }
 
 function isSplitRow(bytes: Uint8Array): boolean {

@@ -31,7 +31,6 @@ import { type BarrierViews, scopesOf } from "../common/system-scope.ts";
 import { SYSTEM_LEASE_TTL_SECONDS } from "../common/ttl.ts";
 import { Recordings } from "../feed/recordings.ts";
 import type { JobPlanner } from "../jobs/job-planner.ts";
-import { createJobIndex } from "../jobs/job-rows.ts";
 import {
   CUBBYHOLE_MOUNT,
   EMPTY_MOUNT_TABLE,
@@ -214,13 +213,12 @@ export class Mounts {
     return this.#tableRows.isSplit(tx);
   }
 
-  /** Splits the table into parts. False if it already has them. */
-  split(tx: Transaction): boolean {
-    if (this.#tableRows.isSplit(tx)) return false;
+  /** Splits the table into parts. */
+  split(tx: Transaction): void {
+    if (this.#tableRows.isSplit(tx)) return;
     this.#epochs.guard(tx, MOUNTS_EPOCH);
     this.#tableRows.split(tx);
     raiseEpochs(tx, [MOUNTS_EPOCH]);
-    return true;
   }
 
   /**
@@ -373,10 +371,9 @@ export class Mounts {
   }
 }
 
-/** Writes core's first rows: an empty table, the index of jobs and the first epoch. */
+/** Writes core's first rows: an empty table and the first epoch. */
 export function createMountTable(tx: Transaction, barrier: Barrier): void {
   createMountRows(tx, barrier);
-  createJobIndex(tx);
   raiseEpochs(tx, [CLUSTER_EPOCH]);
 }
 

@@ -70,10 +70,6 @@ export const IDENTITIES = 6;
 export const QUOTAS = 6;
 /** The cluster version from which on all members keep the mounts and tokens of namespaces apart. */
 export const NAMESPACES = 6;
-/** The cluster version from which on all members keep the index of scheduled jobs up to date. */
-export const JOB_INDEX = 7;
-/** The cluster version from which on all members record the spellings of aliases. */
-export const ALIAS_SPELLINGS = 7;
 /** The cluster version from which on all members apply a login enforcement in the namespaces below its own. */
 export const INHERITED_MFA = 7;
 /** The cluster version from which on the cluster keeps the heads of the audit streams. */

@@ -2,9 +2,9 @@
 
 export { lastingAcl, lastingIdentity, policyEndMs } from "./lasting-access.ts";
 export { escapedPolicies, judgeMove, lackingRight } from "./moved-shares.ts";
-export { SHARES, type Share } from "./share-rows.ts";
+export type { Share } from "./share-rows.ts";
 export { factorsOf, rulesOfRole } from "./share-rules.ts";
-export { byEnd, type Term, termsOf } from "./share-terms.ts";
+export { byEnd, joinTerms, type Term, termsOf } from "./share-terms.ts";
 export {
   pathOfFolder,
   ROLE_SEGMENT,

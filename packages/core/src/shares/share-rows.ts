@@ -7,9 +7,6 @@ import { folderPages } from "../common/pages.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 import type { Terms } from "./share-terms.ts";
 
-/** The cluster version from which all members evaluate shares. */
-export const SHARES = 11;
-
 export interface Share extends Terms {
   readonly mountUuid: string;
   /** The path below the mount, with a slash at the end. Empty for the whole mount. */
@@ -31,11 +28,10 @@ type HolderId = Pick<ShareHolder, "kind" | "id">;
 
 export const FOLDER = "share/";
 const APPROVERS = "share-approvers";
-const ROW = new JsonRow<Share>("a share", { version: 2, older: { 1: (stored) => stored as Share }, versionOf });
+const ROW = new JsonRow<Share>("a share", { version: 2, older: { 1: (stored) => stored as Share } });
 const INDEX = new JsonRow<Index>("an index of shares", {
   version: 2,
   older: { 1: (stored) => stored as Index },
-  versionOf: ({ shares }) => Math.max(1, ...shares.map(versionOf)),
 });
 const INDEXED_MAX = 1000;
 const ROWS_PER_PAGE = 256;
@@ -122,10 +118,6 @@ export function deleteShare(storage: Storage, share: Share): void {
 export function isSameShare(a: Share, b: Share): boolean {
   const isSameHolder = a.holder.kind === b.holder.kind && a.holder.id === b.holder.id;
   return a.folder === b.folder && a.mountUuid === b.mountUuid && a.role === b.role && isSameHolder;
-}
-
-function versionOf({ incarnation, policies, shorter }: Share): number {
-  return (incarnation ?? policies ?? shorter) === undefined ? 1 : 2;
 }
 
 function othersIn(storage: Storage, index: string, share: Share): readonly Share[] {

@@ -5,7 +5,7 @@
 
 import { createHash } from "node:crypto";
 import { type CompiledAcl, mergeRules, type PathRule, RuleSet, type ShareHolder } from "@strongroom/policy";
-import { clusterVersionOf, type Invalidation, type Transaction } from "@strongroom/storage";
+import type { Invalidation, Transaction } from "@strongroom/storage";
 import { noteEnd } from "../common/access-end.ts";
 import { Epochs, lineageEpochs, mountTableEpoch, raiseEpochs, type Stamp, sharesEpoch } from "../common/epochs.ts";
 import { enclosingOwner, inNamespace, type Namespace, namespaceOf } from "../common/namespace.ts";
@@ -15,7 +15,7 @@ import { idsOf } from "../identity/entity.ts";
 import type { IdentityRows } from "../identity/identity-rows.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import { isOversized } from "../policies/policy-size.ts";
-import { INCARNATIONS, type PolicyLife, type ShareSource, type ShareSubject } from "../policies/policy-store.ts";
+import type { PolicyLife, ShareSource, ShareSubject } from "../policies/policy-store.ts";
 import { bytesOfReach, type Reach, reachOf } from "../policies/reach.ts";
 import {
   approversIn,
@@ -30,7 +30,7 @@ import {
   writeShare,
 } from "./share-rows.ts";
 import { rulesOfShares } from "./share-rules.ts";
-import { joinTerms, type PolicyBound, type Term, type Terms, termsOf } from "./share-terms.ts";
+import { joinTerms, type PolicyBound, type Term, termsOf } from "./share-terms.ts";
 import { isFolder, lineageOf, type SharedFolder, whyUnshareable } from "./shared-folder.ts";
 
 const CACHED_NAMESPACES = 4096;
@@ -145,12 +145,6 @@ export class ShareStore implements ShareSource {
     return Math.min(holderMs ?? Infinity, Math.max(...termsOf(share).map((term) => this.#endOfTerm(tx, term))));
   }
 
-  /** Works like `joinTerms`, but leaves out what a member of the cluster would ignore. */
-  join(tx: Transaction, terms: readonly Term[]): Terms {
-    const joined = joinTerms(terms);
-    return clusterVersionOf(tx) >= INCARNATIONS ? joined : { ...joined, policies: undefined, shorter: undefined };
-  }
-
   /** Returns the shares of a folder, with those of its subfolders unless `only` is set. Guarded. */
   async at(tx: Transaction, { mount, folder }: SharedFolder, only?: "own"): Promise<readonly Share[]> {
     this.#epochs.guard(tx, sharesEpoch(namespaceOf(tx).id));
@@ -202,7 +196,7 @@ export class ShareStore implements ShareSource {
   add(tx: Transaction, share: Share): void {
     const stored = this.of(tx, share.holder).find((each) => isSameShare(each, share));
     if (stored === undefined) this.put(tx, share);
-    else if (stored.endMs !== undefined) this.put(tx, { ...share, ...this.join(tx, [stored, share].flatMap(termsOf)) });
+    else if (stored.endMs !== undefined) this.put(tx, { ...share, ...joinTerms([stored, share].flatMap(termsOf)) });
   }
 
   delete(tx: Transaction, share: Share): void {
@@ -227,7 +221,7 @@ export class ShareStore implements ShareSource {
     const cached = this.#known.get(tx, home.id);
     if (cached !== undefined && this.#epochs.isCurrent(tx, cached)) return cached;
     const all = inNamespace(tx, home, () => tx.unguarded(() => approversIn(this.#parts.rows.view(tx))));
-    const known = {
+    const known: Known = {
       approvers: all && Map.groupBy(all, ({ mountUuid }) => mountUuid),
       held: new WeakMap(),
       epochs: [sharesEpoch(home.id), mountTableEpoch(home.id), ...lineageEpochs(home)],

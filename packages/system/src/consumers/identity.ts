@@ -3,7 +3,7 @@
 import { ownerId } from "@strongroom/core/common";
 import type { TokenEntry } from "@strongroom/core/token";
 import { shortHash } from "@strongroom/logical";
-import { FORMER_PREFIX } from "../shares/former-share.ts";
+import { APPLICATION_PREFIX } from "../shares/share-holders.ts";
 
 /**
  * Tokens without an entity are one client if they have the same policies, as for the `client_id` of audit records. `key` is safe
@@ -14,7 +14,7 @@ export function identityOf(token: TokenEntry): { readonly key: string; readonly 
   if (entityId === "") {
     const sorted = policies.toSorted();
     // `kv share -app` generates the name of the policy, and gives the token that of the application.
-    const isShared = sorted.length === 1 && sorted[0]?.startsWith(FORMER_PREFIX);
+    const isShared = sorted.length === 1 && sorted[0]?.startsWith(APPLICATION_PREFIX);
     const name = isShared ? displayName : `token(${sorted.join(",")})`;
     return { key: shortHash(["policies", ownerId(token), ...sorted]), name };
   }

@@ -1,5 +1,6 @@
 /** `sys/namespaces/:name`: create, read, change and delete a child of the request's namespace. */
 
+import type { Barrier } from "@strongroom/barrier";
 import { hexJson, type Namespace, namespaceOf, randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
 import type { NamespaceDetails } from "@strongroom/core/namespaces";
@@ -21,7 +22,11 @@ const MAX_DEPTH = 16;
 const MAX_NAMESPACES = 20_000;
 const MAX_METADATA_BYTES = 8192;
 
-export function namespacePath(services: Services): SystemPath {
+/** `onCreate` adds rows to the command that creates a namespace. */
+export function namespacePath(
+  services: Services,
+  onCreate: (tx: Transaction, barrier: Barrier, namespace: Namespace) => void,
+): SystemPath {
   const { namespaces } = services;
   return defineSystemPath({
     pattern: "namespaces/*path",
@@ -64,6 +69,7 @@ export function namespacePath(services: Services): SystemPath {
           if (known !== undefined && seal !== undefined) throw refused("cannot modify existing namespace seal config");
           const uuid = known === undefined ? randomUuid(entropy) : namespaces.details(transaction, known).uuid;
           const namespace = known ?? (await create(services, transaction, name));
+          if (known === undefined) onCreate(transaction, services.dependencies.barrier, namespace);
           const data = save(services, transaction, namespace, { uuid, customMetadata });
           if (seal === undefined) return { kind: "data", data };
           const pgpKeys = await pgpKeysOf(fields.get("pgp_keys"), seal.shares);

@@ -6,7 +6,6 @@ import { type LogicalResponse, refused, withWarnings } from "@strongroom/logical
 import { isPlainPolicyName, LIST_FILTER_KEY } from "@strongroom/policy";
 import { openRuleWarnings } from "../access/open-paths.ts";
 import { locatePath } from "../access/policy-body.ts";
-import { noteFormerShare } from "../shares/former-share.ts";
 import { bypassWarnings } from "./bypass-warnings.ts";
 import { parameterWarnings } from "./parameter-warnings.ts";
 import { type HistoryServices, VersionedPolicy } from "./policy-history.ts";
@@ -43,7 +42,6 @@ export async function putPolicy(
     await requireVersion(LIST_FILTERS, LIST_FILTER_KEY, "leave it out");
   if (policy.rules.some((rule) => rule.gate !== undefined))
     await requireVersion(APPROVALS, "control_group", "leave the rule out");
-  noteFormerShare(services, transaction, policy, "it was written or imported as a policy");
   const targetOf = (pattern: string) =>
     locatePath(services, systems, transaction, pattern.replace(/(?<=\/)\*$/, "any").replace(/\*$/, "")).served;
   const ineffective = [...openRuleWarnings(policy, targetOf), ...parameterWarnings(policy, targetOf)];

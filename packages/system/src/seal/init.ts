@@ -3,6 +3,7 @@
 import { base64Json, textJson } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { createMountTable } from "@strongroom/core/mounts";
+import type { InitializeOptions } from "@strongroom/core/node";
 import { recordVersion, type SealStatus } from "@strongroom/core/node";
 import { AlreadyInitializedError } from "@strongroom/core/request";
 import { createRootToken } from "@strongroom/core/token";
@@ -26,7 +27,11 @@ const DEFAULT_THRESHOLD = 3;
 /** Of the seal that init creates. */
 const FIRST_GENERATION = 1;
 
-export function initPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
+/** `onCreate` adds rows to the first command. */
+export function initPath(
+  { dependencies }: Pick<CoreServices, "dependencies">,
+  onCreate: InitializeOptions["prepare"],
+): SystemPath {
   const { seal, store, entropy, logger, clock } = dependencies;
   return defineSystemPath({
     pattern: "init",
@@ -96,6 +101,7 @@ export function initPath({ dependencies }: Pick<CoreServices, "dependencies">): 
               // An empty log has no time yet.
               const nowMs = Math.max(store.logTimeMs(), clock.wallMs());
               createMountTable(tx, barrier);
+              onCreate(tx, barrier);
               if (labels.length > 0) tx.put(CUSTODIANS_KEY, 0, encodeCustodians(FIRST_GENERATION, unproven(labels)));
               recordVersion(tx, barrier, dependencies, nowMs);
               rootToken = createRootToken(tx, barrier, { entropy, nowMs, given: dependencies.firstRootToken });

@@ -1,10 +1,11 @@
 /** Writes a share. No giver shortens what the holder has from another, unless the request asks for an earlier end. */
+
 import type { SystemContext } from "@strongroom/core/endpoint";
-import { type Share, type Term, termsOf, whyUnshareable } from "@strongroom/core/shares";
+import { joinTerms, type Share, type Term, termsOf, whyUnshareable } from "@strongroom/core/shares";
 import { formatTimestamp, invalid, type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
+import type { ReviewServices } from "../access/review.ts";
 import { requireGiver, requireOtherNames, requireRemoval } from "./giver.ts";
 import { lookUp, type Named, noHolder } from "./named-share.ts";
-import type { ShareServices } from "./share-holders.ts";
 
 interface Wish {
   /** Undefined if the share is to last. */
@@ -16,7 +17,7 @@ interface Wish {
 
 /** Throws `LogicalError`. */
 export async function putShare(
-  services: ShareServices,
+  services: ReviewServices,
   context: SystemContext,
   named: Named,
   { askedMs, endText, merges }: Wish,
@@ -38,7 +39,7 @@ export async function putShare(
   // An editor who becomes a viewer keeps reading, however short the giver's own access is.
   const demoted = role === "viewer" ? others.filter(lasts) : [];
   const had = [...stored, ...demoted].flatMap(termsOf).map((each) => (merges ? each : until(each, askedMs)));
-  const terms = role === "approver" ? {} : services.shares.join(tx, [until(term, askedMs), ...had]);
+  const terms = role === "approver" ? {} : joinTerms([until(term, askedMs), ...had]);
   const replaced = role === "editor" && lasts(terms) ? others : demoted;
   if (replaced.length > 0) await requireRemoval(services, context, other, holder);
 

@@ -1,4 +1,5 @@
 /** The conditions of shares. */
+
 import { inNamespaceAsync, namespaceOf } from "@strongroom/core/common";
 import type { ConditionSource } from "@strongroom/core/endpoint";
 import { openNamespaces } from "@strongroom/core/expiring";
@@ -7,8 +8,8 @@ import { factorsOf } from "@strongroom/core/shares";
 import type { Factor } from "@strongroom/policy";
 import { type ConditionKind, defineCondition } from "@strongroom/runtime";
 import { authMountsOf } from "../access/login-names.ts";
-import { notedShares } from "./former-share.ts";
-import type { Scope, ShareServices } from "./share-holders.ts";
+import type { ReviewServices } from "../access/review.ts";
+import type { Scope } from "./share-holders.ts";
 import { foldersBelow } from "./share-list.ts";
 
 export const APPROVER_MISSING: ConditionKind = defineCondition({
@@ -19,27 +20,9 @@ export const APPROVER_MISSING: ConditionKind = defineCondition({
   remedy: "Name another one with `strongroom kv protect SUBJECT APPROVER`, or run `strongroom kv unprotect SUBJECT`.",
 });
 
-export const SHARE_UNCONVERTED: ConditionKind = defineCondition({
-  name: "share_unconverted",
-  severity: "warning",
-  scope: "cluster",
-  summary:
-    "Shares of release 0.5.0, or the copies of rights that they made, are still policies, which can override other rules.",
-  remedy:
-    "Accept what the detail says and convert one with `strongroom write -f SUBJECT`, or end it with `strongroom delete SUBJECT`. " +
-    "`strongroom list -detailed sys/former-shares` names all.",
-});
-
-export function approverConditions(services: ShareServices): ConditionSource {
+export function approverConditions(services: ReviewServices): ConditionSource {
   return sourceOf(services, APPROVER_MISSING, async (scope) =>
     (await foldersWithoutApprover(scope)).map((name) => ({ name, listedAt: `sys/shares/${name}` })),
-  );
-}
-
-export function formerShareConditions(services: ShareServices): ConditionSource {
-  const listedAt = "sys/former-shares/";
-  return sourceOf(services, SHARE_UNCONVERTED, async (scope) =>
-    (await notedShares(scope)).map(({ name, reason }) => ({ name: listedAt + name, detail: reason, listedAt })),
   );
 }
 
@@ -86,8 +69,8 @@ async function hasPerson({ services, tx }: Scope, factor: Factor, counts: (one: 
 }
 
 /** `find` runs in each open namespace. A viewer sees a subject if it may list `listedAt`. */
-function sourceOf(
-  services: ShareServices,
+export function sourceOf(
+  services: ReviewServices,
   kind: ConditionKind,
   find: (scope: Scope) => Promise<readonly { name: string; detail?: string; listedAt: string }[]>,
 ): ConditionSource {

@@ -1,15 +1,12 @@
 /** Finds the holder that a name stands for, and what has become of a stored one. */
 
 import { namespaceOf } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
 import { idsOf } from "@strongroom/core/identity";
 import { pathOfFolder, type SharedFolder } from "@strongroom/core/shares";
 import { canonicalPolicyName, refused } from "@strongroom/logical";
 import { ROOT_POLICY, type ShareHolder } from "@strongroom/policy";
 import { authMountsOf, displayPrefixOf, personOf } from "../access/login-names.ts";
-import type { Review, ReviewServices } from "../access/review.ts";
-
-export type ShareServices = ReviewServices & Pick<CoreServices, "clusterVersion">;
+import type { Review } from "../access/review.ts";
 
 export interface Scope {
   readonly services: Pick<Review["services"], "identities" | "mounts" | "policies" | "shares">;
@@ -25,6 +22,9 @@ export interface CurrentHolder extends ShareHolder {
   /** The IDs under which its shares are stored. */
   readonly ids: readonly string[];
 }
+
+/** Begins the name of an application's policy. */
+export const APPLICATION_PREFIX = "share/";
 
 const KIND = /^(person|entity|group|policy):(.+)$/s;
 const APPLICATION = /^application:([a-z0-9-]{1,64})$/i;
@@ -75,7 +75,7 @@ export async function searchHolder(
   const { services, tx } = scope;
   const name = APPLICATION.exec(given)?.[1]?.toLowerCase();
   if (name === undefined) return findHolder(scope, given);
-  const prefix = `share/${name}-`;
+  const prefix = `${APPLICATION_PREFIX}${name}-`;
   const folders = new Map<string, readonly string[]>();
   for (const id of await services.policies.namesBelow(tx, prefix)) {
     await tx.pacer.step();

@@ -1,21 +1,15 @@
 /** `sys/shares/FOLDER/ROLE:HOLDER`: the folder comes first, so that one rule can let a team lead share it. */
+
 import { defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
-import { escapedPolicies, judgeMove, lastingAcl, SHARES, sectionsOf } from "@strongroom/core/shares";
-import {
-  type Fields,
-  type LogicalResponse,
-  type Operation,
-  requireClusterVersion,
-  type Touch,
-  withWarnings,
-} from "@strongroom/logical";
+import { escapedPolicies, judgeMove, lastingAcl, sectionsOf } from "@strongroom/core/shares";
+import { type Fields, type LogicalResponse, type Operation, type Touch, withWarnings } from "@strongroom/logical";
+import type { ReviewServices } from "../access/review.ts";
 import { expiryOf, SETTING_FIELDS } from "../policies/policy-settings.ts";
-import { formerApprovers } from "./former-approvers.ts";
 import { requireGiver, requireOtherNames } from "./giver.ts";
 import { lookUp, type Named, namedBy, noHolder, requireNamed } from "./named-share.ts";
 import { putShare } from "./put-share.ts";
 import { approverConditions } from "./share-conditions.ts";
-import { type Scope, type ShareServices, searchHolder } from "./share-holders.ts";
+import { type Scope, searchHolder } from "./share-holders.ts";
 import { folderAt, holderBody, shareBody, shareList } from "./share-list.ts";
 
 const FIELDS = {
@@ -48,7 +42,7 @@ const FIELDS = {
   name: { type: "string", description: "With destination: only this secret of the folder moves.", default: "" },
 } as const;
 
-export function sharesPath(services: ShareServices): SystemPath {
+export function sharesPath(services: ReviewServices): SystemPath {
   const scopeOf = ({ transaction: tx }: Pick<SystemContext, "transaction">): Scope => ({ services, tx });
   return defineSystemPath({
     pattern: "shares/*path",
@@ -81,7 +75,6 @@ export function sharesPath(services: ShareServices): SystemPath {
       update: {
         summary: "Share a folder, or name an approver of its changes.",
         handler: (context, fields) => {
-          requireShares(services, context);
           return putShare(services, context, requireNamed(scopeOf(context), fields.get("path")), {
             askedMs: expiryOf(fields, context.nowMs, "share")?.atMs,
             endText: fields.get("expiration")?.asString(),
@@ -110,12 +103,11 @@ export function sharesPath(services: ShareServices): SystemPath {
 }
 
 async function listShares(
-  services: ShareServices,
+  services: ReviewServices,
   context: SystemContext,
   fields: Fields<typeof FIELDS>,
 ): Promise<LogicalResponse> {
   const { transaction: tx } = context;
-  if (services.clusterVersion.of(tx) < SHARES) return { kind: "not-found" };
   const scope = { services, tx };
   const [from, to] = [folderAt(scope, fields.get("path")), folderAt(scope, fields.get("destination"))];
   const holder = fields.get("find") === "" ? undefined : await searchHolder(scope, fields.get("find"), from);
@@ -126,7 +118,8 @@ async function listShares(
     to && { from: { ...from, folder: from.folder + name }, to: name ? { ...to, folder: to.folder.slice(0, -1) } : to };
   const data = {
     ...(await shareList(scope, fields.get("path"))),
-    former_approvers: await formerApprovers(scope, fields.get("path")),
+    // The command of 0.7.0 sends `merge` only to a server that has this member.
+    former_approvers: [],
     ...(holder && { found: { ...holderBody(holder), shares: services.shares.of(tx, holder).length } }),
     ...(ends && {
       obstacles: (await judgeMove(services, tx, mover, ends)).obstacles.map(({ text }) => text),
@@ -135,11 +128,6 @@ async function listShares(
     }),
   };
   return { kind: "data", data };
-}
-
-/** Throws `LogicalError` while a member would ignore shares. */
-export function requireShares({ clusterVersion }: ShareServices, { transaction }: SystemContext): void {
-  requireClusterVersion({ clusterVersion: () => clusterVersion.of(transaction) }, SHARES, "a share");
 }
 
 /** A client meets its own gates on all that it gives. */

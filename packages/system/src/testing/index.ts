@@ -40,4 +40,5 @@ export {
   wrapOf,
 } from "./test-node.ts";
 export { TestWorkerCalls } from "./test-worker-calls.ts";
+export { forgetJobIndex, forgetMigrations } from "./unmigrated.ts";
 export { wireCode } from "./wire-code.ts";

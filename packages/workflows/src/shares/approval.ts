@@ -3,7 +3,6 @@ import { type Api, orDenied, read, SharingError } from "../api.ts";
 import { membersOf } from "./directory.ts";
 import type { Folder } from "./folder.ts";
 import { folderNotes } from "./folder-check.ts";
-import { formerApproverNotes } from "./listed-shares.ts";
 import { requireHolder } from "./recipients.ts";
 import {
   givesAccess,
@@ -52,17 +51,14 @@ export async function requireApproval(
   const outcome = await run(steps, wish, [...folderWarnings, ...stuckEditors(shares, folder, approvers), ...blind]);
   if (wish.plans) return outcome;
   const after = await listShares(api, folder);
-  if (approversAt(after.shares, folder).length > 0)
-    return { ...outcome, notes: [...outcome.notes, ...formerApproverNotes(after)] };
+  if (approversAt(after.shares, folder).length > 0) return outcome;
   throw new SharingError(`Another administrator has removed the approvers of ${folder} meanwhile. Repeat the command.`);
 }
 
 export async function endApproval(api: Api, wish: Wish): Promise<Outcome> {
   const { path } = wish.folder;
-  const listing = await listShares(api, path);
-  const ending = approversAt(listing.shares, path);
-  const shares = listing.shares.filter((each) => !ending.includes(each));
-  const notes = [...(await folderNotes(api, wish.folder, ending)), ...formerApproverNotes({ ...listing, shares })];
+  const ending = approversAt((await listShares(api, path)).shares, path);
+  const notes = await folderNotes(api, wish.folder, ending);
   return run(
     ending.map((each) => removal(api, each)),
     wish,

@@ -6,7 +6,7 @@ import { holdersOf, roleAmong } from "./credentials.ts";
 import { loginName } from "./directory.ts";
 import { type Folder, valuesPath } from "./folder.ts";
 import { loginMounts } from "./recipients.ts";
-import { givesAccess, type Listing, named, type Recipient, type Role, recipientOf, type StoredShare } from "./share.ts";
+import { givesAccess, type Listing, type Recipient, type Role, type StoredShare } from "./share.ts";
 
 export interface ListedShare extends Recipient {
   readonly role: Role;
@@ -66,27 +66,15 @@ export function roleText({ role, denied, except }: ListedShare): string {
   return except.length === 0 ? role : `${role}, except ${except.join(", ")}`;
 }
 
-/** Returns notes on disabled or deleted holders, and on shares of release 0.5.0 that still have their former approvers. */
+/** Returns notes on disabled or deleted holders. */
 export function listingNotes(listing: Listing): readonly string[] {
-  return [...listing.shares.flatMap(absenceOf), ...formerApproverNotes(listing)];
+  return listing.shares.flatMap(absenceOf);
 }
 
 function absenceOf({ folder, role, to, state }: StoredShare): readonly string[] {
   if (state === "enabled") return [];
   const effect = role === "approver" ? `approves no change in ${folder}` : `gets nothing from the share of ${folder}`;
   return [`The ${to.kind} ${to.label ?? to.name} is ${state}, and ${effect}.`];
-}
-
-export function formerApproverNotes({ shares, former_approvers: all = [] }: Listing): readonly string[] {
-  return [...Map.groupBy(all, ({ folder }) => folder)].flatMap(([folder, formers]) => {
-    const former = formers.flatMap(({ holders }) => holders.map(recipientOf));
-    const present = shares.filter((each) => each.folder === folder && !givesAccess(each)).map(({ to }) => to);
-    const idsOf = (some: readonly Recipient[]): string => [...new Set(some.map(({ id }) => id))].sort().join();
-    if (idsOf(former) === idsOf(present)) return [];
-    const names = former.map(named).join(" or ") || "a deleted approver";
-    const policies = formers.map(({ policy }) => policy).join(" and ");
-    return `Editors of ${folder} with a share of release 0.5.0 still need the approval of ${names}, and of nobody else. Convert their shares, and then end ${policies}: strongroom list -detailed sys/former-shares`;
-  });
 }
 
 /**

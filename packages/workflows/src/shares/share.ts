@@ -77,7 +77,7 @@ export interface RunOptions {
   readonly plans?: boolean | undefined;
 }
 
-/** Begins the names of the policies of applications, and of the shares of release 0.5.0. */
+/** Begins the names of the policies of applications. */
 export const NAME_PREFIX = "share/";
 
 const APPLICATION = /^share\/([a-z0-9-]{1,64})-(?:viewer|editor)-[0-9a-z]{1,32}$/;

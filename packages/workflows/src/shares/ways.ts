@@ -4,7 +4,7 @@ import { type Api, list, orDenied } from "../api.ts";
 import { NO_REVIEW, type OtherAccess, review, summarized } from "./access.ts";
 import { loginName, membersOf } from "./directory.ts";
 import type { Folder } from "./folder.ts";
-import { givesAccess, NAME_PREFIX, named, type Recipient, recipientOf, sharesAround } from "./share.ts";
+import { givesAccess, named, type Recipient, recipientOf, sharesAround } from "./share.ts";
 import type { Found, Rule } from "./who-can.ts";
 
 export const UNCHECKED_WAYS = "Not checked: rights to make credentials or change policies, and credentials of others.";
@@ -111,7 +111,7 @@ function mountsAround(role: string): readonly string[] {
 function sentence({ kind, name, reads, writes, policies }: OtherAccess, can: string, found: readonly Found[]): string {
   const wayOf = (policy: string): string => {
     if (found.some(({ rules }) => rules.some((rule) => rule.share && rule.policy === policy))) return `the ${policy}`;
-    return `the policy ${policy}${policy.startsWith(NAME_PREFIX) ? ` (end it with \`strongroom delete sys/former-shares/${policy}\`)` : ""}`;
+    return `the policy ${policy}`;
   };
   const verbs = [...(reads ? ["read"] : []), ...(writes ? ["write"] : [])].join(" and ");
   return `the ${kind} ${name} ${can} ${verbs}${policies.length === 0 ? "" : ` through ${policies.map(wayOf).join(" and ")}`}`;

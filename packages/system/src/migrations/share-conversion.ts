@@ -1,18 +1,16 @@
-/** Converts the shares of release 0.5.0 once all members evaluate shares. One by which a holder may gain stays a policy. */
-import type { BackgroundTask, LeaderStore } from "@strongroom/core/background";
-import { isBehindSeal, lockedBy, namespaceOf, ROOT_NAMESPACE } from "@strongroom/core/common";
-import { factorsOf, SHARES, type Share, sectionsOf } from "@strongroom/core/shares";
-import { LogicalError, refused } from "@strongroom/logical";
+/** Converts the shares of release 0.5.0 into rows. One by which a holder may gain stays a policy. */
+import { namespaceOf } from "@strongroom/core/common";
+import { factorsOf, type Share, sectionsOf } from "@strongroom/core/shares";
+import { flatMapPaced, LogicalError, refused } from "@strongroom/logical";
 import { compileAcl, type Factor, gainsWithin, type Policy, ROOT_POLICY } from "@strongroom/policy";
-import { type Invalidation, KEY_KIND } from "@strongroom/storage";
 import { type Holder, visitHolders } from "../access/holders.ts";
 import { authMountsOf } from "../access/login-names.ts";
 import { pacerOfAcl, type Review, reviewOf } from "../access/review.ts";
 import { aclKeyOf } from "../access/review-policies.ts";
-import { FORMER_PREFIX, type FormerShare, formerShareOf, notedShares, noteFormerShare } from "./former-share.ts";
+import { folderAt } from "../shares/share-list.ts";
+import { FORMER_PREFIX, type FormerShare, formerShares, noteFormerShare, noteOf } from "./former-share.ts";
 import { convert, STILL_NAMED, sharesFor } from "./former-shares.ts";
-import type { ShareServices } from "./share-holders.ts";
-import { folderAt } from "./share-list.ts";
+import type { Migration, MigrationWork } from "./migration.ts";
 
 /** Those that hold a former share, and the roles whose policies any person can have besides. */
 interface Holders {
@@ -20,82 +18,50 @@ interface Holders {
   readonly roles: readonly Holder[];
 }
 
-/** A new leader looks at each namespace again, and finds what the last one has left. */
-export class ShareConversion implements BackgroundTask {
-  readonly name = "share-conversion";
-  /** A later pass converts a namespace that was sealed or locked. */
-  readonly everyMs = 60_000;
-  readonly #services: ShareServices;
-  readonly #done = new Set<string>();
-
-  constructor(services: ShareServices) {
-    this.#services = services;
-  }
-
-  readonly wakesOn = (event: Invalidation): boolean =>
-    this.#done.size === 0 && (event.type === "all" || event.keys.some((key) => key[0] === KEY_KIND.cluster));
-
-  async run(store: LeaderStore): Promise<void> {
-    const { clusterVersion, namespaces, namespaceKeys } = this.#services;
-    // A change wakes the task just before the node's own state shows it.
-    await Promise.resolve();
-    const all = await store.readLocally((tx) =>
-      clusterVersion.of(tx) < SHARES ? [] : [ROOT_NAMESPACE, ...namespaces.tree(tx, "read").all],
+/** It needs no cursor: each share that it has examined is gone, or has a note. */
+export const SHARES: Migration = {
+  name: "shares",
+  async run(work) {
+    const { services, store, commit } = work;
+    const waiting = await store.read(async (tx) =>
+      flatMapPaced(tx.pacer, await formerShares({ services, tx }), (former) =>
+        noteOf({ services, tx }, former.policy.name) === undefined ? [former] : [],
+      ),
     );
-    const failures: unknown[] = [];
-    for (const home of all.filter(({ id, closing }) => !this.#done.has(id) && !closing)) {
-      if (isBehindSeal(home) || lockedBy(home) !== undefined || !namespaceKeys.isOpen(home) || store.signal.aborted)
-        continue;
-      await this.#convertAll(store.in(home)).then(
-        () => this.#done.add(home.id),
-        (error: unknown) => failures.push(error),
-      );
-    }
-    if (failures.length > 0) throw failures[0];
-  }
-
-  async #convertAll(store: LeaderStore): Promise<void> {
-    const services = this.#services;
-    const waiting = await store.readLocally(async (tx) => {
-      const noted = new Set((await notedShares({ services, tx })).map(({ name }) => name));
-      const found: FormerShare[] = [];
-      for (const name of await services.policies.namesBelow(tx, FORMER_PREFIX)) {
-        const former = noted.has(name) ? undefined : formerShareOf(services.policies.get(tx, name));
-        if (former !== undefined) found.push(former);
-        await tx.pacer.step(former?.policy.text.length);
-      }
-      return found;
-    });
     if (waiting.length === 0) return;
     const holders = await store.read((transaction) =>
       holdersIn(reviewOf(services, { transaction, nowMs: store.nowMs() })),
     );
     // Approvers protect their folders before any editor is converted, and their groups go once no gate names them.
     const approvers = waiting.filter(({ role }) => role === "approver");
-    for (const former of approvers) await this.#convert(store, former, holders);
+    for (const former of approvers) await convertUnlessGain(work, former, holders);
     for (const former of [...waiting.filter(({ role }) => role !== "approver"), ...approvers]) {
-      const reason = await this.#convert(store, former, holders);
-      if (reason !== undefined) await store.write((tx) => noteFormerShare(services, tx, former.policy, reason));
+      const reason = await convertUnlessGain(work, former, holders);
+      if (reason !== undefined)
+        await commit((tx) => noteFormerShare({ services, tx }, { name: former.policy.name, reason }));
     }
-  }
+  },
+};
 
-  /** Returns the reason if the share stays a policy. */
-  async #convert(store: LeaderStore, former: FormerShare, holders: Holders): Promise<string | undefined> {
-    const services = this.#services;
-    try {
-      return await store.write(async (tx) => {
-        const conversion = { services, tx, nowMs: store.nowMs() };
-        if (services.policies.textOf(tx, former.policy.name) !== former.policy.text) return undefined;
-        services.shares.guard(tx, namespaceOf(tx));
-        const shares = await sharesFor(conversion, former);
-        if (former.isEdited) return "its policy was edited by hand";
-        await requireNoGain({ ...conversion, pacer: tx.pacer }, former, shares, holders);
-        return (await convert(conversion, former, shares)) ? undefined : STILL_NAMED;
-      });
-    } catch (error) {
-      if (error instanceof LogicalError && error.code === "invalid_request") return error.message;
-      throw error;
-    }
+/** Returns the reason if the share stays a policy. */
+async function convertUnlessGain(
+  { services, store, commit }: MigrationWork,
+  former: FormerShare,
+  holders: Holders,
+): Promise<string | undefined> {
+  try {
+    return await commit(async (tx) => {
+      const conversion = { services, tx, nowMs: store.nowMs() };
+      if (services.policies.textOf(tx, former.policy.name) !== former.policy.text) return undefined;
+      services.shares.guard(tx, namespaceOf(tx));
+      const shares = await sharesFor(conversion, former);
+      if (former.isEdited) return "its policy was edited by hand";
+      await requireNoGain({ ...conversion, pacer: tx.pacer }, former, shares, holders);
+      return (await convert(conversion, former, shares)) ? undefined : STILL_NAMED;
+    });
+  } catch (error) {
+    if (error instanceof LogicalError && error.code === "invalid_request") return error.message;
+    throw error;
   }
 }
 

@@ -2,6 +2,7 @@
 import { jwtFactory } from "@strongroom/auth";
 import { beforeEach, describe, expect, it } from "vitest";
 import { type MemoryCluster, openCluster } from "../testing/memory-cluster.ts";
+import { forgetMigrations } from "../testing/unmigrated.ts";
 
 const NAME = "share/ann";
 const GROUP = `identity/group/name/${NAME}`;
@@ -18,7 +19,7 @@ function former(header: object = {}): { policy: string } {
 const POLICY = `sys/policies/acl/${NAME}`;
 
 beforeEach(async () => {
-  world = await openCluster({ clusterVersion: 10, backends: [jwtFactory] });
+  world = await openCluster({ backends: [jwtFactory] });
   const { id } = await world.person("ann");
   await world.fill({
     "sys/mounts/kv": { type: "kv" },
@@ -29,8 +30,8 @@ beforeEach(async () => {
 });
 
 async function upgrade(prefix = "") {
-  await world.setVersion();
-  await world.runTasks("share-conversion");
+  await forgetMigrations(world.leader);
+  await world.runTasks("migrations");
   const left = await world.data<{ key_info: object } | undefined>("list", `${prefix}sys/former-shares/`);
   return { shares: (await world.data("list", `${prefix}sys/shares/`))["keys"], left: left?.key_info };
 }
@@ -80,19 +81,19 @@ describe("a former share", () => {
   });
 
   it("is left alone if its policy is rewritten during the conversion", async () => {
-    await world.setVersion();
+    await forgetMigrations(world.leader);
     world.beforeNextCommit(() => world.policy(NAME, RULE));
-    await world.runTasks("share-conversion");
+    await world.runTasks("migrations");
     expect(await upgrade()).toEqual({ shares: [], left: undefined });
     expect(await world.read(POLICY)).toMatchObject({ policy: RULE });
   });
 
   it("stays if its holder would gain, because another share ends during the conversion", async () => {
     const other = "sys/shares/kv/a/viewer:policy:narrower";
-    await world.setVersion();
+    await forgetMigrations(world.leader);
     await world.fill({ "identity/entity/name/ann": { policies: ["narrower"] }, [other]: {} });
     world.beforeNextCommit(() => world.call("delete", other));
-    await world.runTasks("share-conversion");
+    await world.runTasks("migrations");
     expect(await upgrade()).toEqual({
       shares: [],
       left: { [NAME]: { reason: expect.stringContaining("could then") } },

@@ -1,4 +1,5 @@
 /** `sys/former-shares`: converts or ends a share that is still a policy. Each is one command, so a crash leaves no half of one. */
+
 import { namespaceOf } from "@strongroom/core/common";
 import { defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type Share, whyUnshareable } from "@strongroom/core/shares";
@@ -7,30 +8,31 @@ import type { ShareHolder } from "@strongroom/policy";
 import type { Review } from "../access/review.ts";
 import { HeldRequests } from "../approvals/held-requests.ts";
 import { VersionedPolicy } from "../policies/policy-history.ts";
+import { sourceOf } from "../shares/share-conditions.ts";
+import { currentHolder, type Scope } from "../shares/share-holders.ts";
+import { folderAt } from "../shares/share-list.ts";
 import {
   FORMER_PREFIX,
   type FormerShare,
   forgetFormerShare,
   formerShareOf,
-  notedShares,
   noteFormerShare,
   noteOf,
+  notesOf,
 } from "./former-share.ts";
-import { formerShareConditions } from "./share-conditions.ts";
-import { currentHolder, type Scope, type ShareServices } from "./share-holders.ts";
-import { folderAt } from "./share-list.ts";
-import { requireShares } from "./shares.ts";
+import type { MigrationServices } from "./migration.ts";
+import { SHARE_UNCONVERTED } from "./migration-conditions.ts";
 
-export type Conversion = Pick<Review, "tx" | "nowMs"> & { readonly services: ShareServices };
+export type Conversion = Pick<Review, "tx" | "nowMs"> & { readonly services: MigrationServices };
 
+const ROUTE = "sys/former-shares/";
 const MEMBERS_MAX = 100;
 /** The note on an approver that is stored as a row. Release 0.6.0 has written this text, so it must not change. */
 export const STILL_NAMED = "the gate of another former share names its group: convert or end that one first";
 
-export function formerSharesPath(services: ShareServices): SystemPath {
+export function formerSharesPath(services: MigrationServices): SystemPath {
   const open = (context: SystemContext, name: string): readonly [Conversion, FormerShare] => {
     const { transaction: tx, nowMs } = context;
-    requireShares(services, context);
     const former = formerShareOf(services.policies.get(tx, canonicalPolicyName(name)));
     if (former === undefined) throw refused("no policy with this name is a share of release 0.5.0");
     return [{ services, tx, nowMs }, former];
@@ -51,7 +53,9 @@ export function formerSharesPath(services: ShareServices): SystemPath {
             ],
     },
     access: "sudo",
-    conditions: formerShareConditions(services),
+    conditions: sourceOf(services, SHARE_UNCONVERTED, async (scope) =>
+      (await notesOf(scope)).map(({ name, reason }) => ({ name: ROUTE + name, detail: reason, listedAt: ROUTE })),
+    ),
     fields: {
       name: { type: "string", description: "The name of the policy, such as share/ann-viewer-1a2b3c4d.", default: "" },
     },
@@ -59,7 +63,7 @@ export function formerSharesPath(services: ShareServices): SystemPath {
       list: {
         summary: "List the shares that are still policies, with the reasons.",
         handler: async ({ transaction: tx }) => {
-          const info = new Map((await notedShares({ services, tx })).map(({ name, reason }) => [name, { reason }]));
+          const info = new Map((await notesOf({ services, tx })).map(({ name, reason }) => [name, { reason }]));
           return info.size === 0
             ? { kind: "not-found" }
             : { kind: "data", data: { keys: [...info.keys()].sort(), key_info: info } };
@@ -72,7 +76,7 @@ export function formerSharesPath(services: ShareServices): SystemPath {
           const origin = context.origin("sudo");
           const shares = (await sharesFor(conversion, former)).map((share) => ({ ...share, origin }));
           if (await convert(conversion, former, shares)) return { kind: "empty" };
-          noteFormerShare(services, conversion.tx, former.policy, STILL_NAMED);
+          noteFormerShare(conversion, { name: former.policy.name, reason: STILL_NAMED });
           return { kind: "empty", warnings: [`The approver is stored, but the policy stays, because ${STILL_NAMED}.`] };
         },
       },

@@ -1,12 +1,10 @@
 /** A share as release 0.5.0 stored it: a policy with a header and a checksum, and for people a group of the same name. */
 import { createHash } from "node:crypto";
-import { SHARES, type Share } from "@strongroom/core/shares";
-import { JsonRow } from "@strongroom/logical";
+import type { Share } from "@strongroom/core/shares";
+import { flatMapPaced, JsonRow } from "@strongroom/logical";
 import type { Policy } from "@strongroom/policy";
 import { utf8 } from "@strongroom/runtime";
-import type { Transaction } from "@strongroom/storage";
-import type { HistoryServices } from "../policies/policy-history.ts";
-import type { Scope } from "./share-holders.ts";
+import type { Scope } from "../shares/share-holders.ts";
 
 export interface FormerShare {
   readonly policy: Policy;
@@ -29,6 +27,7 @@ export const FORMER_PREFIX = "share/";
 const HEADER = "# Share: ";
 const CHECKSUM = "# Checksum: ";
 const NOTES = "former-share/";
+const UNEXAMINED = "it was written or imported as a policy, or its migration has not run yet";
 const NOTE = new JsonRow<Note>("the note on a former share", { version: 1 });
 
 /** Returns undefined for any other policy. */
@@ -54,10 +53,9 @@ export function formerShareOf(policy: Policy | undefined): FormerShare | undefin
   }
 }
 
-/** Leaves a former share to the operator. Does nothing for another policy. */
-export function noteFormerShare(services: HistoryServices, tx: Transaction, policy: Policy, reason: string): void {
-  if (formerShareOf(policy) === undefined || services.clusterVersion.of(tx) < SHARES) return;
-  NOTE.write(services.identities.rows.view(tx), notePath(policy.name), { name: policy.name, reason });
+/** Leaves a former share to the operator. */
+export function noteFormerShare({ services, tx }: Scope, note: Note): void {
+  NOTE.write(services.identities.rows.view(tx), notePath(note.name), note);
 }
 
 export function noteOf({ services, tx }: Scope, name: string): Note | undefined {
@@ -68,16 +66,23 @@ export function forgetFormerShare({ services, tx }: Scope, name: string): void {
   services.identities.rows.view(tx).delete(notePath(name));
 }
 
-/** Returns the notes of the policies that are still former shares. */
-export async function notedShares({ services, tx }: Scope): Promise<readonly Note[]> {
-  const view = services.identities.rows.view(tx);
-  const notes: Note[] = [];
-  for (const id of await view.list(NOTES)) {
-    const note = NOTE.read(view, NOTES + id);
-    if (note && services.policies.textOf(tx, note.name)?.includes(HEADER)) notes.push(note);
-    await tx.pacer.step();
+/** Returns the former shares of the transaction's namespace. */
+export async function formerShares({ services: { policies }, tx }: Scope): Promise<readonly FormerShare[]> {
+  const found: FormerShare[] = [];
+  for (const name of await policies.namesBelow(tx, FORMER_PREFIX)) {
+    const text = policies.textOf(tx, name);
+    const former = text?.includes(HEADER) ? formerShareOf(policies.get(tx, name)) : undefined;
+    if (former !== undefined) found.push(former);
+    await tx.pacer.step(former?.policy.text.length);
   }
-  return notes;
+  return found;
+}
+
+/** Says for each former share why it is still a policy. */
+export async function notesOf(scope: Scope): Promise<readonly Note[]> {
+  return flatMapPaced(scope.tx.pacer, await formerShares(scope), ({ policy: { name } }) => [
+    noteOf(scope, name) ?? { name, reason: UNEXAMINED },
+  ]);
 }
 
 function notePath(name: string): string {
