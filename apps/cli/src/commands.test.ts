@@ -49,6 +49,21 @@ describe("status", () => {
     expect((await harness.run(["status"])).out).toMatch(/^Version +0\.2\.0\nVault API Version +1\.17\.0$/m);
   });
 
+  it("shows the migrations only while a namespace is behind", async () => {
+    const shown = async (data: object) => {
+      harness.routes = {
+        "GET /v1/sys/seal-status": [200, OPEN],
+        "GET /v1/sys/leader": [200, LEADER],
+        "GET /v1/sys/migrations": [200, { data }],
+      };
+      return (await harness.run(["status"], { environment: { VAULT_TOKEN: "t" } })).out;
+    };
+    expect(await shown({ pending: 2, waiting: 1 })).toMatch(
+      /^Migrations +namespaces under way: 2, sealed or locked: 1 /m,
+    );
+    expect(await shown({ pending: 0, waiting: 0 })).not.toContain("Migrations");
+  });
+
   it("shows why a node cannot unseal itself, and no such row otherwise", async () => {
     const shown = async (seal: object) => {
       harness.routes = { "GET /v1/sys/seal-status": [200, seal], "GET /v1/sys/leader": [200, LEADER] };

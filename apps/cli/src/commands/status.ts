@@ -58,6 +58,8 @@ export const status: Command = defineApiCommand({
     }
     const members = seal["sealed"] === true ? [] : await membersOf(api, connection);
     if (members.length > 1) rows.push(["Members", unsealSummary(members)]);
+    const migrations = await migrationsOf(api, connection, seal);
+    if (migrations !== undefined) rows.push(["Migrations", migrationsText(migrations)]);
     const backups = await restorableOf(api, connection, seal);
     rows.push(...restorableRows(backups));
     const isWanted = flags.field === undefined || flags.field.startsWith("conditions");
@@ -68,7 +70,14 @@ export const status: Command = defineApiCommand({
       conditions_unseen: report.unseen,
       ...(accepted && { conditions_accepted: accepted }),
     };
-    const body = { ...seal, ...leader, ...(members.length > 1 ? { members } : {}), ...backups, ...listed };
+    const body = {
+      ...seal,
+      ...leader,
+      ...(members.length > 1 ? { members } : {}),
+      ...(migrations && { migrations }),
+      ...backups,
+      ...listed,
+    };
     // An operator who has given a token would take silence for health.
     const unseen = connection.token === undefined ? [] : (report?.unseen ?? []);
     const below =
@@ -108,6 +117,25 @@ async function membersOf(api: ServerApi, { token }: Connection): Promise<readonl
   if (token === undefined) return [];
   const response = await api.send({ method: "GET", path: "sys/ha-status" }).catch(() => undefined);
   return (response?.json?.data?.["nodes"] as readonly Member[] | undefined) ?? [];
+}
+
+/** The numbers of the open and of the closed namespaces whose data is not converted yet. */
+type Migrations = Readonly<Record<"pending" | "waiting", number>>;
+
+/** Returns undefined if all are converted, or if the token may not ask. */
+async function migrationsOf(
+  api: ServerApi,
+  { token }: Connection,
+  seal: Readonly<Record<string, unknown>>,
+): Promise<Migrations | undefined> {
+  if (token === undefined || seal["sealed"] === true) return undefined;
+  const response = await api.send({ method: "GET", path: "sys/migrations" }).catch(() => undefined);
+  const { pending = 0, waiting = 0 } = (response?.json?.data ?? {}) as Partial<Migrations>;
+  return pending + waiting > 0 ? { pending, waiting } : undefined;
+}
+
+function migrationsText({ pending, waiting }: Migrations): string {
+  return `namespaces under way: ${display(pending)}, sealed or locked: ${display(waiting)} (see read sys/migrations)`;
 }
 
 interface Restorable {
