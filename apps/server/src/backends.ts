@@ -1,4 +1,4 @@
-/** The secrets engines and auth methods that can be mounted. Register a new one here, under the cluster version of the release that adds it. */
+/** The secrets engines and auth methods that can be mounted. A new one declares its `clusterVersion`. */
 import { createRequire } from "node:module";
 import {
   approleFactory,
@@ -35,34 +35,33 @@ export function allBackends(load: () => OnUse = requireOnUse): readonly BackendF
     create: (mount) => load()[name].create(mount),
   });
   return [
-    ...since(1, [kvFactory, cubbyholeFactory, userpassFactory, approleFactory]),
-    ...since(6, [
-      transitFactory,
-      databaseFactory,
-      pkiFactory,
-      rabbitmqFactory,
-      awsFactory,
-      kubernetesFactory,
-      ldapFactory,
-      totpFactory,
-      sshFactory,
-      awsAuthFactory,
-      kubernetesAuthFactory,
-      onUse("auth", "jwt", "jwtFactory"),
-      onUse("auth", "oidc", "oidcFactory"),
-      certFactory,
-      ldapAuthFactory,
-      kerberosFactory,
-      radiusFactory,
-    ]),
-    ...since(9, [
-      onUse("secret", "gcp", "gcpFactory"),
-      onUse("secret", "azure", "azureFactory"),
-      onUse("auth", "gcp", "gcpAuthFactory"),
-      onUse("auth", "azure", "azureAuthFactory"),
-      onUse("auth", "github", "githubFactory"),
-      onUse("auth", "okta", "oktaFactory"),
-    ]),
+    kvFactory,
+    cubbyholeFactory,
+    userpassFactory,
+    approleFactory,
+    transitFactory,
+    databaseFactory,
+    pkiFactory,
+    rabbitmqFactory,
+    awsFactory,
+    kubernetesFactory,
+    ldapFactory,
+    totpFactory,
+    sshFactory,
+    awsAuthFactory,
+    kubernetesAuthFactory,
+    onUse("auth", "jwt", "jwtFactory"),
+    onUse("auth", "oidc", "oidcFactory"),
+    certFactory,
+    ldapAuthFactory,
+    kerberosFactory,
+    radiusFactory,
+    onUse("secret", "gcp", "gcpFactory"),
+    onUse("secret", "azure", "azureFactory"),
+    onUse("auth", "gcp", "gcpAuthFactory"),
+    onUse("auth", "azure", "azureAuthFactory"),
+    onUse("auth", "github", "githubFactory"),
+    onUse("auth", "okta", "oktaFactory"),
   ];
 }
 
@@ -70,8 +69,4 @@ export function allBackends(load: () => OnUse = requireOnUse): readonly BackendF
 function requireOnUse(): OnUse {
   const path = import.meta.url.endsWith(".ts") ? "./backends-on-use.ts" : "../chunks/backends-on-use.js";
   return createRequire(import.meta.url)(path) as OnUse;
-}
-
-function since(clusterVersion: number, factories: readonly BackendFactory[]): readonly BackendFactory[] {
-  return factories.map((factory) => ({ ...factory, clusterVersion }));
 }

@@ -49,7 +49,6 @@ export { servePkcs11 } from "./key-services/pkcs11/pkcs11-process.ts";
 export { readStaticKey } from "./key-services/static/static-kind.ts";
 export { openShares } from "./open-seal.ts";
 export { encryptShares, encryptToPgpKey, type PgpKey, parsePgpKey } from "./pgp.ts";
-export { trialRecord } from "./seal-migration.ts";
 export type { KeyWrap, SealedUnsealKey, SealRecord, SealType, WrappedKey } from "./seal-record.ts";
 export { decodeSealRecord, encodeSealRecord } from "./seal-record.ts";
 export { checkSealConfig, checkShare, combineShares, type SealConfig, splitKey, UNSEAL_KEY_BYTES } from "./shamir.ts";

@@ -12,7 +12,6 @@ import { sealRootKey, wrapRootKey } from "./create-seal.ts";
 import { CeremonyRefusedError } from "./errors.ts";
 import type { SealFilter } from "./key-services/key-services.ts";
 import { decodeSealRecord, encodeSealRecord, type SealRecord } from "./seal-record.ts";
-import { UNSEAL_KEY_BYTES } from "./shamir.ts";
 
 const ROOT_KEY_BYTES = 32;
 
@@ -119,21 +118,4 @@ export class SealMigration {
     if (outcome === "unknown")
       throw new CeremonyRefusedError("the cluster did not report whether the new seal is in force; look at its status");
   }
-}
-
-/**
- * A record like `present` that only the newest key of the seal `name` opens, and that contains no key of the cluster. A
- * member that opens it has that key. Undefined if this node has no newer key. Throws `KeyServiceError`.
- */
-export async function trialRecord(
-  present: SealRecord,
-  name: string,
-  { keyServices, keyWrap, entropy }: Pick<CeremonyParts, "keyServices" | "keyWrap" | "entropy">,
-): Promise<Uint8Array | undefined> {
-  if (present.type !== "auto") return undefined;
-  const unsealKey = entropy.bytes(UNSEAL_KEY_BYTES);
-  const named = present.sealedKeys.filter((sealed) => sealed.name === name);
-  const sealedKeys = await keyServices.renew(named, unsealKey);
-  if (sealedKeys === undefined) return undefined;
-  return encodeSealRecord(wrapRootKey({ ...present, sealedKeys }, unsealKey, entropy.bytes(ROOT_KEY_BYTES), keyWrap));
 }

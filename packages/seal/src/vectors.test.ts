@@ -51,7 +51,6 @@ interface Vectors {
     sealed: string;
   };
   readonly requests: readonly { message: unknown; encoded: string }[];
-  readonly signedCancel: string;
   readonly replies: readonly { message: unknown; encoded: string }[];
 }
 
@@ -210,10 +209,6 @@ describe("the seal's vectors", () => {
     const request = withBytes(message) as CeremonyRequest;
     expect(toHex(encodeRequest(request))).toBe(encoded);
     expect(decodeRequest(fromHex(encoded))).toEqual(request);
-  });
-
-  it("of a request to cancel with signatures, which is read as one without", () => {
-    expect(decodeRequest(fromHex(vectors.signedCancel))).toEqual({ type: "cancel" });
   });
 
   it.each(vectors.replies)("of the reply $encoded", ({ message, encoded }) => {

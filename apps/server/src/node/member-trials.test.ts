@@ -127,7 +127,7 @@ describe("a trial raises no alarm", () => {
     expect(await subjectsAfter()).toEqual([]);
   });
 
-  it("for a member of an earlier release", async () => {
+  it("for a member that does not tell its certificates", async () => {
     await listen(certificate({ ageDays: 100 }));
     chains = undefined;
     expect(await subjectsAfter()).toEqual([]);

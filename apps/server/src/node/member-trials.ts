@@ -11,7 +11,7 @@ export type TriedMember = Pick<KnownNode, "nodeId" | "name" | "apiAddress">;
 
 interface MemberTrialsParts extends RuntimeParts {
   readonly members: () => readonly TriedMember[];
-  /** Asks a member for the certificates of its listeners. Undefined if it does not answer, or runs an earlier release. */
+  /** Asks a member for the certificates of its listeners. Undefined if it does not answer. */
   readonly chainsOf: (nodeId: number) => Promise<readonly string[] | undefined>;
   /** A node whose own clock is wrong would refuse every certificate. */
   readonly isClockWrong: () => Promise<boolean>;

@@ -17,7 +17,7 @@ export function restartCondition(): ConditionState {
   const kept = keptRelease();
   const installed = kept && installedRelease(kept);
   if (kept === undefined || installed?.pack === kept.record.pack) return { kind: RESTART_DUE, subjects: [] };
-  const other = installed === undefined ? "an earlier release or none" : titleOf(installed);
+  const other = installed === undefined ? "an unknown release or none" : titleOf(installed);
   const detail = `it runs ${titleOf(kept.record)}, and ${other} is installed`;
   return { kind: RESTART_DUE, subjects: [{ name: "", detail }] };
 }

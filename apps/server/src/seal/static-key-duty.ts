@@ -5,7 +5,7 @@
 import type { Barrier } from "@strongroom/barrier";
 import type { WorkerStore } from "@strongroom/cluster";
 import type { StaticKeyStatus } from "@strongroom/core";
-import { type Logger, PeriodicDuty, sleep, type Timers, utf8 } from "@strongroom/runtime";
+import { type Clock, type Logger, PeriodicDuty, sleep, type Timers, utf8 } from "@strongroom/runtime";
 import { isStaticSeal, type SealFilter, type SealRecord } from "@strongroom/seal";
 import { StaticKeySurvey, type StaticKeySurveyParts } from "./static-key-survey.ts";
 import { storedSealRecord } from "./stored-seal-record.ts";
@@ -14,6 +14,7 @@ export interface StaticKeyDutyParts extends Omit<StaticKeySurveyParts, "nodeId">
   readonly store: Pick<WorkerStore, "nodeId" | "localSnapshot" | "isLeaderNode">;
   readonly barrier: Pick<Barrier, "sealed">;
   readonly renewSeal: (isDue: SealFilter) => Promise<void>;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
 }

@@ -159,7 +159,7 @@ export class CertificateReloader {
       });
     const host = URL.parse(this.#parts.apiAddress)?.hostname;
     if (host === undefined) return;
-    // After a restart, only a file says that an earlier certificate had the name. Release 0.6.0 wrote one at the loss.
+    // After a restart, only a file says that an earlier certificate had the name. Its first format is `name-lost`.
     const fileOf = (prefix: string): string => join(this.#parts.dataDirectory, `${prefix}-${listener}-${host}`);
     const hadName =
       coversHost(chains.current, host) || existsSync(fileOf("name-held")) || existsSync(fileOf("name-lost"));

@@ -161,7 +161,7 @@ export function foundsCluster(
   { storage: { retryJoin, nonVoter, restore }, joinFile }: ServerConfig,
   apiAddress: string,
 ): boolean {
-  // `setup` leaves a file, because an earlier release would refuse a new key after a rollback.
+  // `setup` leaves this file on a machine that must join.
   if (nonVoter === true || (joinFile && !restore && existsSync(`${joinFile}.required`))) return false;
   const [first] = retryJoin;
   return first === undefined ? !joinFile : first.leaderApiAddress === apiAddress;

@@ -56,10 +56,12 @@ async function twoMembers(timers: Parts["timers"] = nodeTimers) {
 }
 
 describe("the audit streams of the members", { timeout: 60_000 }, () => {
-  it("name a member of an older release", async () => {
+  it("name a member that is still starting", async () => {
     const { own, old } = await twoMembers();
     expect(await own.search(QUERY)).toEqual({ requests: [], more: false, gaps: [], namesTokens: true });
-    expect((await old.search(QUERY)).gaps).toMatchObject([{ node: "node-2", kind: "old_release" }]);
+    expect((await old.search(QUERY)).gaps).toMatchObject([
+      { node: "node-2", kind: "unreachable", message: "it is still starting" },
+    ]);
   });
 
   it("are searched on one thread, which ends when it is idle or the node closes", async () => {

@@ -128,8 +128,7 @@ export class NodeAuditMembers {
 function gapOf(node: string, error: unknown): SearchGap {
   const code = error instanceof StrongroomError ? error.code : "";
   if (code === "sealed") return { node, kind: "sealed", message: "it is sealed" };
-  if (code === "unknown_method")
-    return { node, kind: "old_release", message: "it runs an older release, or is still starting" };
+  if (code === "unknown_method") return { node, kind: "unreachable", message: "it is still starting" };
   // The transport's message has the peer's internal id and address, and tenants read gaps too.
   if (code === "peer_unavailable") return { node, kind: "unreachable", message: "it did not answer" };
   const kind = code === "overloaded" || code === "permission_denied" || code === "internal" ? "failed" : "unreachable";

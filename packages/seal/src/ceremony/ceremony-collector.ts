@@ -78,11 +78,11 @@ export class CeremonyCollector {
   /** Takes a share that was given to another member. */
   async takeFrom(
     caller: number,
-    request: GivenShare & { readonly type: string; readonly client?: string },
+    request: GivenShare & { readonly type: string; readonly client: string },
   ): Promise<CeremonyReply> {
     const current = this.#live();
     if (current === undefined || !equalBytes(current.nonce, request.nonce)) return refused("no-such-ceremony");
-    const client = request.client ?? unnamedClientOf(caller);
+    const { client } = request;
     const migrate = request.type === "migration-share";
     return this.#members.receive(current, caller, request, (share) => this.#take(current, { share, client, migrate }));
   }
@@ -103,12 +103,6 @@ export class CeremonyCollector {
       }
     }
     return this.counts();
-  }
-
-  /** Discards the shares that came through a member of an older version, which names no clients. */
-  cancel(caller: number): CeremonyReply {
-    const reply = this.withdraw(unnamedClientOf(caller));
-    return reply.type === "refused" ? reply : { type: "done" };
   }
 
   /** Wipes the collected shares. Idempotent. */
@@ -283,10 +277,6 @@ export class CeremonyCollector {
     this.#expiry.set(begun.approval.expiresAtMs);
     return this.#current;
   }
-}
-
-function unnamedClientOf(member: number): string {
-  return `member ${member}`;
 }
 
 function countsOf({ progress, record }: UnsealCeremony): CeremonyCounts {

@@ -9,20 +9,13 @@ import type { MemberProof } from "./member-proof.ts";
 export type CeremonyRequest =
   /** To the collector: open a ceremony, or identify the open one. */
   | { readonly type: "begin" }
-  /**
-   * To the collector: a share, encrypted to its key for that ceremony. Members of older versions send and accept only
-   * this kind.
-   */
-  | ShareMessage<"share">
-  /** The same with the client that the share came from, which alone can withdraw it. */
+  /** To the collector: a share, encrypted to its key for that ceremony, and its client, which alone can withdraw it. */
   | (ShareMessage<"client-share"> & { readonly client: string })
   /** The same, and the custodian approves that the seal is replaced by that of the collector's configuration. */
   | (ShareMessage<"migration-share"> & { readonly client: string })
   | { readonly type: "status" }
   /** To the collector: discard the shares that came from this client. */
   | { readonly type: "withdraw"; readonly client: string }
-  /** Sent by members of older versions, which do not name the client. */
-  | { readonly type: "cancel" }
   /** From the collector: prove your identity for this ceremony. */
   | { readonly type: "prove"; readonly nonce: Uint8Array; readonly barrierId: Uint8Array }
   /** From the collector: the root key, encrypted to the proven key. */

@@ -157,7 +157,7 @@ function readRekeyStatus(reader: ByteReader): PlainRekeyStatus {
   };
 }
 
-/** Left out without PGP keys: older members accept nothing here. */
+/** Writes nothing without PGP keys. */
 function writePgp(
   writer: ByteWriter,
   { backup, pgpFingerprints }: RekeyStatus,

@@ -22,8 +22,6 @@ const BARE_KIND = {
 } as const;
 const KIND = {
   ...BARE_KIND,
-  share: 2,
-  cancel: 4,
   prove: 5,
   deliver: 6,
   stage: 7,
@@ -38,7 +36,7 @@ const KIND = {
   "try-seal": 24,
 } as const;
 const TYPES = Object.keys(KIND) as (keyof typeof KIND)[];
-/** A `rekey-begin` with PGP keys or labels, which older members do not know. */
+/** A `rekey-begin` with PGP keys or labels. */
 const REKEY_BEGIN_WITH = 22;
 /** In the order of their codes. */
 const PHASES = ["approve", "verify"] as const;
@@ -52,7 +50,6 @@ export function encodeRequest(request: CeremonyRequest): Uint8Array {
   if (isBare(request.type)) return writer.finish();
   switch (request.type) {
     case "rekey-share":
-    case "share":
     case "client-share":
     case "migration-share":
     case "root-share":
@@ -64,10 +61,6 @@ export function encodeRequest(request: CeremonyRequest): Uint8Array {
       break;
     case "withdraw":
       writer.bytes(utf8(request.client));
-      break;
-    case "cancel":
-      // Unsigned, with no signatures.
-      writer.u8(0).u8(0);
       break;
     case "prove":
       writer.bytes(request.nonce).bytes(request.barrierId);
@@ -99,7 +92,6 @@ function readRequest(kind: number, reader: ByteReader): CeremonyRequest {
   const type = kind === REKEY_BEGIN_WITH ? "rekey-begin" : TYPES.find((each) => KIND[each] === kind);
   if (isBare(type)) return { type };
   switch (type) {
-    case "share":
     case "root-share":
       return { type, ...readShare(reader) };
     case "client-share":
@@ -109,11 +101,6 @@ function readRequest(kind: number, reader: ByteReader): CeremonyRequest {
       return { type, record: copy(reader) };
     case "withdraw":
       return { type, client: readText(reader, TEXT_BYTES_MAX) };
-    case "cancel":
-      // The format has room for signatures of custodians, which authorize nothing.
-      reader.u8();
-      for (let signatures = reader.u8(); signatures > 0; signatures--) reader.bytes();
-      return { type };
     case "prove":
       return { type, nonce: copy(reader), barrierId: copy(reader) };
     case "deliver":

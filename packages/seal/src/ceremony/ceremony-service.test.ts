@@ -178,7 +178,13 @@ describe("CeremonyService", () => {
     const begun = decodeReply(await cluster.node(1).service.handle(encodeRequest({ type: "begin" }), 2));
     assert(begun.type === "begun", "an initialised collector begins");
     const proof = { nodeId: 1, bootCounter: 2, publicKey: new Uint8Array(32), signature: new Uint8Array(64) };
-    const share = encodeRequest({ type: "share", nonce: begun.nonce, proof, sealedShare: new Uint8Array(50) });
+    const share = encodeRequest({
+      type: "client-share",
+      nonce: begun.nonce,
+      proof,
+      sealedShare: new Uint8Array(50),
+      client: CLIENT,
+    });
     expect([...(await cluster.node(1).service.handle(share, 1))]).toEqual([1, 7, 4]);
   });
 
@@ -323,16 +329,6 @@ describe("CeremonyService", () => {
     await submit(cluster, 2, 0, "127.0.0.1");
     expect(await cluster.node(3).service.withdrawShares("127.0.0.1")).toMatchObject({ progress: 1 });
     expect(await cluster.node(2).service.withdrawShares("127.0.0.1")).toMatchObject({ progress: 0 });
-  });
-
-  it("accepts shares and resets through members of older versions, which name no client", async () => {
-    const cluster = await TestCluster.start(3);
-    cluster.olderNodes.add(1);
-    await submit(cluster, 2, 0);
-    expect(await submit(cluster, 3, 1)).toMatchObject({ progress: 2 });
-    cluster.olderNodes.clear();
-    await submit(cluster, 2, 2, "192.0.2.2");
-    expect(cluster.open).toEqual([true, true, true]);
   });
 
   it("says what to do if the cluster is not initialised, or the collector does not respond", async () => {

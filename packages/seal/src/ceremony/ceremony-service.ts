@@ -4,7 +4,7 @@
  * collector sees the shares; nothing protects against that.
  */
 import { SecretBytes } from "@strongroom/runtime";
-import { CeremonyRefusedError, CeremonyUnavailableError, SealedMessageError } from "../errors.ts";
+import { CeremonyUnavailableError, SealedMessageError } from "../errors.ts";
 import type { SealFilter } from "../key-services/key-services.ts";
 import { refusalError } from "../refusal-error.ts";
 import { CeremonyCollector } from "./ceremony-collector.ts";
@@ -101,23 +101,12 @@ export class CeremonyService implements OperationsHost {
    * addresses stay. Throws `NotInitializedError` or `CeremonyUnavailableError`.
    */
   async withdrawShares(client: string): Promise<CeremonyStatus> {
-    const collector = this.#collectorId();
-    const reply = await this.#ask(collector, { type: "withdraw", client: this.#nameOf(client) });
-    // A collector of an older version does not know the request, and discards all shares.
-    if (reply.type === "refused" && reply.reason === "malformed") await this.#ask(collector, { type: "cancel" });
+    await this.#ask(this.#collectorId(), { type: "withdraw", client: this.#nameOf(client) });
     return this.status();
   }
 
-  async ask(request: CollectorQuestion): Promise<CeremonyReply> {
-    try {
-      return await this.#untilSettled((collector) => this.#ask(collector, request));
-    } catch (cause) {
-      // `Operations` makes no malformed requests.
-      if (!(cause instanceof SealedMessageError)) throw cause;
-      throw new CeremonyRefusedError("the leader runs an older version, which cannot do this; upgrade it first", {
-        cause,
-      });
-    }
+  ask(request: CollectorQuestion): Promise<CeremonyReply> {
+    return this.#untilSettled((collector) => this.#ask(collector, request));
   }
 
   async give(phase: OperationPhase, nonce: Uint8Array, share: Uint8Array): Promise<OperationReply> {
@@ -178,14 +167,14 @@ export class CeremonyService implements OperationsHost {
     if (!this.#parts.members().some(({ nodeId }) => nodeId === caller)) return refused("not-a-member");
     if (request.type === "try-seal") return this.#attendant.trySeal(request.record);
     if (this.#parts.collector() !== this.#parts.nodeId) return refused("not-collector");
-    if (request.type === "share" || request.type === "client-share" || request.type === "migration-share")
+    if (request.type === "client-share" || request.type === "migration-share")
       return this.#collector.takeFrom(caller, request);
     if (request.type === "rekey-share") return this.#rekeys.takeFrom(caller, request);
     if (request.type === "root-share") return this.#rootTokens.takeFrom(caller, request);
-    return this.#collectorAnswer(request, caller);
+    return this.#collectorAnswer(request);
   }
 
-  async #collectorAnswer(request: CollectorQuestion, caller: number): Promise<CeremonyReply> {
+  async #collectorAnswer(request: CollectorQuestion): Promise<CeremonyReply> {
     switch (request.type) {
       case "begin":
         return this.#collector.begin();
@@ -193,8 +182,6 @@ export class CeremonyService implements OperationsHost {
         return this.#collector.counts();
       case "withdraw":
         return this.#collector.withdraw(request.client);
-      case "cancel":
-        return this.#collector.cancel(caller);
       case "rekey-begin":
         return this.#rekeys.begin(request);
       case "rekey-status":
@@ -248,11 +235,7 @@ export class CeremonyService implements OperationsHost {
     const begun = await this.#ask(collector, { type: "begin" });
     if (begun.type !== "begun") return begun;
     const message = this.#encryptShare(begun, share);
-    if (migrate) return this.#ask(collector, { type: "migration-share", ...message, client });
-    const reply = await this.#ask(collector, { type: "client-share", ...message, client });
-    // A collector of an older version knows only shares without a client.
-    if (reply.type !== "refused" || reply.reason !== "malformed") return reply;
-    return this.#ask(collector, { type: "share", ...message });
+    return this.#ask(collector, { type: migrate ? "migration-share" : "client-share", ...message, client });
   }
 
   #encryptShare({ nonce, barrierId, publicKey }: Extract<CeremonyReply, { type: "begun" }>, share: Uint8Array) {
@@ -280,8 +263,7 @@ export class CeremonyService implements OperationsHost {
     request: CollectorQuestion | GivenShareRequest,
     timeoutMs?: number,
   ): Promise<CeremonyReply> {
-    if (collector === this.#parts.nodeId && !("sealedShare" in request))
-      return this.#collectorAnswer(request, collector);
+    if (collector === this.#parts.nodeId && !("sealedShare" in request)) return this.#collectorAnswer(request);
     try {
       return decodeReply(await this.#parts.peers.call(collector, CEREMONY_METHOD, encodeRequest(request), timeoutMs));
     } catch (cause) {

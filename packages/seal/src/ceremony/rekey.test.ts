@@ -130,13 +130,6 @@ describe("rekey", () => {
     expect([(await approve(cluster)).outcome, cluster.backup]).toEqual(["committed", undefined]);
   });
 
-  it("tells the operator to upgrade a leader that does not know a request", async () => {
-    const cluster = await openCluster();
-    cluster.olderNodes.add(1);
-    const options = { ...NEW_SEAL, verify: false, pgpKeys: [], backup: false, labels: ["a", "b", "c", "d"] };
-    await expect(cluster.node(2).service.operations.beginRekey(options)).rejects.toThrow("upgrade it first");
-  });
-
   it("sends neither shares nor a root key in clear text", async () => {
     const cluster = await openCluster();
     await begin(cluster.node(2).service, NEW_SEAL, false);

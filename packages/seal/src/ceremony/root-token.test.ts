@@ -56,12 +56,10 @@ describe("the generation of a root token", () => {
     expect(cluster.tokens).toEqual([]);
   });
 
-  it("is refused by a sealed leader, and by one of an older version", async () => {
+  it("is refused by a sealed leader", async () => {
     const cluster = await openCluster();
     cluster.node(1).open = false;
     await expect(operations(cluster, 2).beginRootToken(password())).rejects.toThrow(/sealed/);
-    cluster.olderNodes.add(1);
-    await expect(operations(cluster, 2).beginRootToken(password())).rejects.toThrow(/older version/);
   });
 });
 

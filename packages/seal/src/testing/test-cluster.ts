@@ -13,16 +13,12 @@ import {
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import type { CeremonyStep } from "../ceremony/ceremony-journal.ts";
 import type { KeyBackup } from "../ceremony/ceremony-parts.ts";
-import { encodeReply } from "../ceremony/ceremony-replies.ts";
 import { CeremonyService } from "../ceremony/ceremony-service.ts";
 import type { CeremonyMember } from "../ceremony/member-proof.ts";
 import { createSeal } from "../create-seal.ts";
 import type { KeyServices } from "../key-services/key-services.ts";
 import { newAutoSealKey, testKeyServices } from "./test-key-services.ts";
 import { createTestKeyWrap } from "./test-key-wrap.ts";
-
-/** The newest kind of request that the first version of the cluster knows. */
-const OLDER_KINDS = 13;
 
 export interface TestNode {
   readonly service: CeremonyService;
@@ -45,8 +41,6 @@ export class TestCluster {
   readonly nodes: Map<number, TestNode> = new Map();
   /** Nodes that cannot be called. */
   readonly unreachable: Set<number> = new Set();
-  /** Nodes whose version knows only the first kinds of requests. */
-  readonly olderNodes: Set<number> = new Set();
   /** The steps that collectors recorded, as `kind step progress/required`, with the share and its custodian. */
   readonly steps: string[] = [];
   /** The root tokens that were created. */
@@ -181,9 +175,6 @@ export class TestCluster {
     if (this.#messagesLeft-- <= 0) throw new Error(`node ${from} is dead`);
     this.calls.push({ from, to, payload: copyBytes(payload) });
     if (this.unreachable.has(to)) throw new Error(`node ${to} is unreachable`);
-    if (this.olderNodes.has(to) && (payload[1] ?? 0) > OLDER_KINDS) {
-      return encodeReply({ type: "refused", reason: "malformed" });
-    }
     return this.node(to).service.handle(payload, from);
   }
 }
