@@ -134,7 +134,6 @@ export {
   decodeClusterVersion,
   encodeClusterVersion,
   SUPPORTED_VERSION,
-  VERSION_OF,
 } from "./state/cluster-version.ts";
 export { REPLACE_NODE, ReplicaFatalError } from "./state/errors.ts";
 export { type GenerationBuild, type GenerationStore, INITIAL_GENERATION } from "./state/generation-store.ts";
@@ -154,6 +153,7 @@ export { StateMachine, type StateMachineOptions } from "./state/state-machine.ts
 export type { RowReader } from "./state/types.ts";
 export { AddressError, formatHostPort, type HostPort, isWildcardHost, parseHostPort } from "./transport/address.ts";
 export { decodeMessage, encodeMessage } from "./transport/codec.ts";
+export { MEMBER_TOO_OLD } from "./transport/member-conditions.ts";
 export { MemoryNetwork } from "./transport/memory-peer-transport.ts";
 export type { PeerMessage } from "./transport/message.ts";
 export { TlsPeerTransport } from "./transport/tls-peer-transport.ts";

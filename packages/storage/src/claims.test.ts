@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { describe, expect, it, vi } from "vitest";
 import { Claims, LONGEST_CLAIM } from "./claims.ts";
-import { raiseClusterVersion } from "./cluster-version-row.ts";
+import { raiseClusterVersion, SUPPORTED_VERSION } from "./cluster-version-row.ts";
 import { KEY_KIND } from "./keys.ts";
 import { LIMITS } from "./limits.ts";
 import { runTransaction } from "./run-transaction.ts";
@@ -21,13 +21,13 @@ const increment =
   (tx: Transaction): void =>
     tx.put(key, 0, Uint8Array.of((tx.get(key)?.value[0] ?? 0) + 1));
 
-async function cluster(version = 7) {
+async function cluster() {
   const time = new VirtualTime();
   const leader = new MemoryStore({ clock: time, timers: time });
   const wait = (limitMs = 10_000) => ({ deadlineMs: time.monotonicMs() + limitMs });
   const write = (store: ReplicatedStore, body: (tx: Transaction) => unknown, limitMs?: number) =>
     runTransaction(store, body, { mode: "write", ...wait(limitMs) });
-  await write(leader, (tx) => raiseClusterVersion(tx, version));
+  await write(leader, (tx) => raiseClusterVersion(tx, SUPPORTED_VERSION));
   const sleep = (ms: number) => new Promise<void>((resolve) => time.after(ms, resolve));
   /** Runs `work` while a client of the leader increments each of `keys` every 5 ms. */
   const beside = async <T>(keys: readonly Uint8Array[], work: Promise<T>): Promise<T> => {
@@ -101,13 +101,6 @@ describe("a transaction on a distant node", () => {
     };
     await beside([HOT], Promise.all(nodes.map(client)));
     for (const { lost } of nodes) expect(lost.length).toBeLessThanOrEqual(3 * 5);
-  });
-
-  it("writes no claim before cluster version 7", async () => {
-    const { leader, write, beside } = await cluster(6);
-    const far = new DistantStore(leader, 30);
-    await expect(beside([HOT], write(far, increment(HOT), 500))).rejects.toThrow(/deadline/);
-    expect(far.applied).toEqual([]);
   });
 });
 

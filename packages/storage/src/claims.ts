@@ -4,7 +4,6 @@
  * node, until the claim is released or has lapsed. Claims only delay: the guards alone decide what commits.
  */
 import { ByteReader, ByteWriter, StrongroomError } from "@strongroom/runtime";
-import { CLUSTER_VERSION_KEY, decodeClusterVersion } from "./cluster-version-row.ts";
 import type { CommandDraft, Mutation } from "./command.ts";
 import { commandBytes } from "./command-codec.ts";
 import { compareKeys, KEY_KIND, makeKey, mapKey, prefixRange } from "./keys.ts";
@@ -12,9 +11,6 @@ import { LIMITS } from "./limits.ts";
 import type { Row } from "./row.ts";
 import type { Invalidation, ReplicatedStore, SnapshotReader, WaitOptions } from "./store.ts";
 import { limitMs, type TimeLimit } from "./time-limit.ts";
-
-/** The cluster version from which on all members respect claims. */
-const CLAIMS = 7;
 
 /** The longest life of a claim, and the longest time that one transaction waits for the claims of others. */
 export const LONGEST_CLAIM: TimeLimit = { leastMs: 3_000, roundTrips: 10 };
@@ -51,7 +47,7 @@ export class Claims {
 
   /**
    * Claims the rows of `keys` for a transaction whose last attempt took `attemptMs`. Returns the keys of the claims,
-   * for `release`; none before cluster version 7. A claim that cannot be committed is no error.
+   * for `release`. A claim that cannot be committed is no error.
    */
   async claim(
     keys: readonly Uint8Array[],
@@ -59,7 +55,6 @@ export class Claims {
     wait: WaitOptions,
   ): Promise<readonly Uint8Array[]> {
     const store = this.#store;
-    if (this.#read((state) => decodeClusterVersion(state.get(CLUSTER_VERSION_KEY)?.value)) < CLAIMS) return [];
     const lifeMs = Math.min(limitMs(LONGEST_CLAIM, store.timings), MIN_CLAIM_MS + CLAIMED_ATTEMPTS * attemptMs);
     const value = new ByteWriter(6).u48(Math.ceil(store.logTimeMs() + lifeMs)).finish();
     const rows = keys

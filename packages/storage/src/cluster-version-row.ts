@@ -8,6 +8,10 @@ export const CLUSTER_VERSION_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Ar
 /** The newest version that this software supports. */
 export const SUPPORTED_VERSION = 12;
 
+/** The oldest release that can be a member beside this one, and the version that it supports. */
+export const PREVIOUS_RELEASE = { name: "0.7.0", clusterVersion: 12 } as const;
+
+/** The version of data without the row. */
 const FIRST_VERSION = 1;
 const FORMAT = 1;
 
@@ -35,8 +39,8 @@ export function clusterVersionOf(tx: Transaction): number {
 }
 
 /**
- * Raises the version unless it has reached `version`. The cluster's epoch is raised with it: a write that older software
- * proposed guards no other epoch, and may still be on its way.
+ * Raises the version unless it has reached `version`. The cluster's epoch is raised with it, so that a write which was
+ * prepared for the lower version, and is still on its way, loses a conflict.
  */
 export function raiseClusterVersion(tx: Transaction, version: number): void {
   if (decodeClusterVersion(tx.get(CLUSTER_VERSION_KEY)?.value) >= version) return;

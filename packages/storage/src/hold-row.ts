@@ -6,8 +6,6 @@ import { ByteReader, ByteWriter } from "@strongroom/runtime";
 import { KEY_KIND, makeKey } from "./keys.ts";
 
 export const HOLD_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(3));
-/** The cluster version from which on all members respect the row. */
-export const HOLD_VERSION = 8;
 
 export interface Hold {
   /** The restored moment: the log time of the snapshot, or of the last entry that was replayed after it. */
@@ -23,10 +21,10 @@ export const RESTORES_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(
 export const OLD_MEMBERS_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(6));
 /** The id in that row that stands for the nodes which an unused join token could still admit. */
 export const UNKNOWN_MEMBER = 0;
-/** The row with the names of those members, as a JSON object by id. It exists from cluster version 12 on. */
+/** The row with the names of those members, as a JSON object by id. It may be absent although the ids are there. */
 export const OLD_NAMES_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(7));
 
-/** The first byte says where the restore has ended. Releases up to 0.6.0 write 1, and do not read it. */
+/** The first byte says where the restore has ended. */
 const ENDED = { earlier: 1, atArchiveEnd: 2 } as const;
 const HOLD_BYTES = 13;
 

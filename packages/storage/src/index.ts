@@ -9,6 +9,7 @@ export {
   clusterVersionOf,
   decodeClusterVersion,
   encodeClusterVersion,
+  PREVIOUS_RELEASE,
   raiseClusterVersion,
   SUPPORTED_VERSION,
 } from "./cluster-version-row.ts";
@@ -46,7 +47,6 @@ export {
   decodeRestores,
   encodeHold,
   HOLD_KEY,
-  HOLD_VERSION,
   type Hold,
   OLD_MEMBERS_KEY,
   OLD_NAMES_KEY,

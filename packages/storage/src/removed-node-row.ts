@@ -3,8 +3,6 @@ import { ByteReader, ByteWriter } from "@strongroom/runtime";
 import { KEY_KIND, makeKey, prefixRange } from "./keys.ts";
 import type { Transaction } from "./transaction.ts";
 
-/** The cluster version from which on the row has the time of the removal. */
-const TIMED_VERSION = 11;
 const FORMAT = 1;
 const TIMED_BYTES = 7;
 
@@ -13,12 +11,11 @@ export function removedNodeKey(nodeId: number): Uint8Array {
 }
 
 /** `removedMs` is 0 for a node that never got the log, and so has served nothing. */
-export function encodeRemoval(removedMs: number, clusterVersion: number): Uint8Array {
-  if (clusterVersion < TIMED_VERSION) return new Uint8Array(0);
+export function encodeRemoval(removedMs: number): Uint8Array {
   return new ByteWriter(TIMED_BYTES).u8(FORMAT).u48(Math.ceil(removedMs)).finish();
 }
 
-/** Returns the time of the removal, or 0 if the row has none. */
+/** Returns the time of the removal, or 0 for the empty row of the first format. */
 export function decodeRemoval(value: Uint8Array | undefined): number {
   return value?.length === TIMED_BYTES ? new ByteReader(value, 1).u48() : 0;
 }

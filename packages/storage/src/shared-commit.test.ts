@@ -3,7 +3,7 @@ import { sleep } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { describe, expect, it, vi } from "vitest";
 import { Claims } from "./claims.ts";
-import { raiseClusterVersion } from "./cluster-version-row.ts";
+import { raiseClusterVersion, SUPPORTED_VERSION } from "./cluster-version-row.ts";
 import { EPOCH_KEY, prefixRange } from "./keys.ts";
 import { LIMITS } from "./limits.ts";
 import { UNPACED } from "./pacer.ts";
@@ -24,7 +24,7 @@ async function line(firstSignal?: AbortSignal) {
   const time = new VirtualTime();
   const store = new MemoryStore({ clock: time, timers: time });
   const alone = (body: (tx: Transaction) => void) => runTransaction(store, body, { mode: "write", deadlineMs: 10_000 });
-  await alone((tx) => raiseClusterVersion(tx, 7));
+  await alone((tx) => raiseClusterVersion(tx, SUPPORTED_VERSION));
   const ends: Promise<{ at: unknown; end: unknown }>[] = [];
   const join = (more?: More, options?: Partial<TransactionOptions>) => {
     const id = ends.length;

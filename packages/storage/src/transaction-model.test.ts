@@ -7,7 +7,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { equalBytes } from "@strongroom/runtime";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { expect, it } from "vitest";
-import { raiseClusterVersion } from "./cluster-version-row.ts";
+import { raiseClusterVersion, SUPPORTED_VERSION } from "./cluster-version-row.ts";
 import { DiskFullError } from "./errors.ts";
 import { EPOCH_KEY, KEY_KIND } from "./keys.ts";
 import { runTransaction } from "./run-transaction.ts";
@@ -60,7 +60,7 @@ async function race(random: SeededRandom) {
   const time = new VirtualTime();
   const sleep = (ms: number) => new Promise<void>((resolve) => time.after(ms, resolve));
   const leader = new MemoryStore({ clock: time, timers: time });
-  await runTransaction(leader, (tx) => raiseClusterVersion(tx, 7), { mode: "write", deadlineMs: 1 });
+  await runTransaction(leader, (tx) => raiseClusterVersion(tx, SUPPORTED_VERSION), { mode: "write", deadlineMs: 1 });
   /** The committed setting at each index, as a cache would have it. */
   const settings = [0, 0];
   leader.onInvalidation(({ index }) => {

@@ -191,7 +191,7 @@ export class Transaction {
     this.#writes.set(id, { kind: "put", key: this.#ownKey(id, key), term, value });
   }
 
-  /** Writes a row like `put`, at the end of the feed. Requires cluster version 6. */
+  /** Writes a row like `put`, at the end of the feed. */
   append(term: number, value: Uint8Array): void {
     if (this.#appended >= FEED_ROWS) throw new TooLargeError("one request may add 256 rows to the change feed");
     this.put(feedPlaceholder(this.#appended++), term, value);

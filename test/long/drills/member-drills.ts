@@ -2,6 +2,11 @@
 import assert from "node:assert/strict";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { NodeIdentity } from "@strongroom/cluster";
+import { playMember, statusSupporting } from "@strongroom/cluster/testing";
+import { toNodeId } from "@strongroom/raft";
+import { present } from "@strongroom/runtime";
+import { PREVIOUS_RELEASE } from "@strongroom/storage";
 import { damageTable } from "../chaos/table-damage.ts";
 import type { Drill } from "./drill.ts";
 import { THREE_NODES } from "./plans.ts";
@@ -49,6 +54,31 @@ const seal: Drill = {
     for (const [i, remedy] of remedies.entries())
       await remedy.run("operator unseal", { node: 1, input: `${cluster.unsealKeys[i]}\n` });
     await Promise.all(remedies.map((remedy) => remedy.cleared()));
+  },
+};
+
+const olderMember: Drill = {
+  name: "a member returns with a release before the previous one",
+  kinds: ["member_too_old"],
+  plan: THREE_NODES,
+  async run(site, onCall) {
+    const { cluster } = site;
+    await cluster.kill(2);
+    const { nodeId, clusterAddress } = present(NodeIdentity.open(site.dataPath(0)).membership, "it is a member");
+    const old = await playMember(NodeIdentity.open(site.dataPath(2)), {
+      id: toNodeId(nodeId),
+      address: clusterAddress,
+    });
+    const reports = setInterval(() => void old.send([statusSupporting(PREVIOUS_RELEASE.clusterVersion - 1)]), 1_000);
+    const remedy = await onCall.paged("member_too_old").finally(() => {
+      clearInterval(reports);
+      old.close();
+    });
+    assert.match(remedy.finding, /node-2/);
+    remedy.says("install this node's release");
+    await cluster.startNode(2);
+    await cluster.openNode(2);
+    await remedy.cleared();
   },
 };
 
@@ -105,4 +135,4 @@ const damage: Drill = {
   },
 };
 
-export const MEMBER_DRILLS: readonly Drill[] = [quorum, seal, replacement, damage];
+export const MEMBER_DRILLS: readonly Drill[] = [quorum, seal, olderMember, replacement, damage];

@@ -236,7 +236,7 @@ describe("the list of readers", () => {
     await site.open(`incident/${PATH}`);
     await sees("userpass-mia");
     expect(text()).not.toContain("The result is incomplete.");
-    const removal = encodeRemoval(Math.floor(site.store.logTimeMs()), 11);
+    const removal = encodeRemoval(Math.floor(site.store.logTimeMs()));
     const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
     await runTransaction(site.store, (tx) => tx.put(removedNodeKey(3), 0, removal), wait);
     await site.open(`incident/${PATH}`);

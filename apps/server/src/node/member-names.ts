@@ -1,7 +1,7 @@
 /** Puts the names of members into log lines, in place of the ids by which Raft and the transport know them. */
 import type { LogFields, Logger, LogLevel } from "@strongroom/runtime";
 
-type Members = () => readonly { readonly nodeId: number; readonly name: string }[];
+export type Members = () => readonly { readonly nodeId: number; readonly name: string }[];
 
 /** Fields whose value may be a node id, or several with spaces between them. */
 const MEMBER_FIELDS: ReadonlySet<string> = new Set([
@@ -31,8 +31,13 @@ export function withMemberNames(logger: Logger, members: Members): Logger {
   };
 }
 
+/** Returns the id of a member whose name is not known yet. */
+export function nameAmong(members: Members, id: string): string {
+  return members().find(({ nodeId }) => String(nodeId) === id)?.name || id;
+}
+
 function named(fields: LogFields, members: Members): LogFields {
-  const nameOf = (id: string): string => members().find(({ nodeId }) => String(nodeId) === id)?.name || id;
+  const nameOf = (id: string): string => nameAmong(members, id);
   return Object.fromEntries(
     Object.entries(fields).map(([field, value]) => {
       if (!MEMBER_FIELDS.has(field) || value === undefined) return [field, inText(value, nameOf)];

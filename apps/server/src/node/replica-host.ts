@@ -60,7 +60,8 @@ import {
 } from "@strongroom/runtime";
 import type { NodeSettings } from "../settings/settings.ts";
 import { describeDisk } from "../wiring/disk-usage.ts";
-import { withMemberNames } from "./member-names.ts";
+import { type Members, withMemberNames } from "./member-names.ts";
+import { olderMemberReport } from "./older-member-report.ts";
 import { type HealingParts, healTable } from "./table-healing.ts";
 
 export interface ReplicaHostParts extends Pick<HealingParts, "onFetching">, RuntimeParts {
@@ -110,7 +111,7 @@ export class ReplicaHost {
    */
   static async open(parts: ReplicaHostParts): Promise<ReplicaHost> {
     const { settings, clock, timers, random, keys } = parts;
-    let knownMembers: Parameters<typeof withMemberNames>[1] = () => [];
+    let knownMembers: Members = () => [];
     const logger = withMemberNames(parts.logger, () => knownMembers());
     const directory = settings.dataDirectory;
     refuseQuarantined(directory);
@@ -119,7 +120,11 @@ export class ReplicaHost {
     const generations = await Generations.open(directory);
     const diskSpace = new NodeDiskSpace(directory, () => describeDisk(settings));
     await giveUpReserveIfFull(diskSpace, settings.disk);
-    const transport = new TlsPeerTransport({ listen: settings.clusterListen }, { clock, timers, random, logger });
+    const onOlderMembers = olderMemberReport(parts, () => knownMembers());
+    const transport = new TlsPeerTransport(
+      { listen: settings.clusterListen },
+      { clock, timers, random, logger, onOlderMembers },
+    );
     const walDirectory = join(directory, "wal");
     const begin = { ...parts, identity, transport, generations, walDirectory };
     const { wal: recovered, members } = await recoverOrBegin(begin);

@@ -4,10 +4,10 @@
  * root key seals itself, since it could not decrypt anything that the others write from then on.
  */
 import { type Barrier, IntegrityError } from "@strongroom/barrier";
-import { CLUSTER_VERSION_KEY, decodeClusterVersion, VERSION_OF, type WorkerStore } from "@strongroom/cluster";
+import type { WorkerStore } from "@strongroom/cluster";
 import { replaceSeal } from "@strongroom/core";
 import { type Cancel, equalBytes, present, type RuntimeParts } from "@strongroom/runtime";
-import { CEREMONY_TTL_MS, CeremonyRefusedError, decodeSealRecord, type RekeyChange } from "@strongroom/seal";
+import { CEREMONY_TTL_MS, CeremonyRefusedError, type RekeyChange } from "@strongroom/seal";
 import { EPOCH_KEY, KEYRING_KEY, OutcomeUnknownError, runTransaction, SEAL_RECORD_KEY } from "@strongroom/storage";
 
 const ATTEMPT_MS = 10_000;
@@ -72,12 +72,9 @@ export class RekeyHost {
   async #tryCommit(change: RekeyChange): Promise<void> {
     const { rootKey, record, previous } = change;
     const { store, barrier, clock } = this.#parts;
-    const needed = decodeSealRecord(record).type === "auto" ? VERSION_OF.autoSeal : 0;
     await runTransaction(
       store,
       (tx) => {
-        if (decodeClusterVersion(tx.get(CLUSTER_VERSION_KEY)?.value) < needed)
-          throw new CeremonyRefusedError("key services need a newer version on every node; upgrade all of them first");
         const current = present(tx.get(SEAL_RECORD_KEY), "a cluster that is open has a seal").value;
         // An earlier attempt with an unknown outcome has taken effect.
         if (equalBytes(current, record)) return;

@@ -5,13 +5,7 @@
 import { decodeJoinTokenRow, type JoinAuthority, signNodeCertificate } from "@strongroom/cluster";
 import type { Core } from "@strongroom/core";
 import { StrongroomError, toUuid } from "@strongroom/runtime";
-import {
-  CLUSTER_VERSION_KEY,
-  decodeClusterVersion,
-  localRow,
-  runTransaction,
-  type Transaction,
-} from "@strongroom/storage";
+import { runTransaction, type Transaction } from "@strongroom/storage";
 import type { NodeClusterViewParts } from "./node-cluster-view.ts";
 import type { NodeDirectory } from "./node-directory.ts";
 
@@ -37,7 +31,6 @@ export function joinAuthority(parts: JoinAuthorityParts): JoinAuthority {
       return barrier.sealed;
     },
     logTimeMs: () => store.logTimeMs(),
-    clusterVersion: () => decodeClusterVersion(localRow(store, CLUSTER_VERSION_KEY)?.value),
     hashToken: (idAndSecret) => barrier.hashTokenId(idAndSecret),
     async readTokenRow(key) {
       const read = (tx: Transaction) => {

@@ -6,13 +6,12 @@
  * next check.
  */
 import { type Cancel, PeriodicDuty } from "@strongroom/runtime";
-import { LeadershipLostError, localRow, NotCommittedError, runTransaction } from "@strongroom/storage";
+import { LeadershipLostError, NotCommittedError, runTransaction } from "@strongroom/storage";
 import type { ClusterClient } from "../port/cluster-client.ts";
 import type { ClusterStatus } from "../port/cluster-status.ts";
 import { commandWait, type DutyParts } from "../port/duty-parts.ts";
 import type { CommandSigner } from "../state/authenticator.ts";
 import { CHECKPOINT_KEY, checkpointMacInput, decodeCheckpoint, encodeCheckpoint } from "../state/checkpoint.ts";
-import { CLUSTER_VERSION_KEY, decodeClusterVersion, VERSION_OF } from "../state/cluster-version.ts";
 import { MILESTONE_EVERY } from "../state/milestones.ts";
 import type { Milestone } from "../state/types.ts";
 
@@ -60,7 +59,7 @@ export class CheckpointKeeper extends PeriodicDuty {
   /** Signs the newest milestone if it is due and this node's turn. */
   protected override async pass(): Promise<void> {
     const { client, isOpen } = this.#parts;
-    if (!isOpen() || !this.#hasUnsigned() || this.#clusterVersion() < VERSION_OF.checkpoints) return;
+    if (!isOpen() || !this.#hasUnsigned()) return;
     this.lookIn(UNSIGNED_MS);
     const milestone = await client.agreedMilestone();
     if (milestone === undefined || milestone.index <= this.#signedIndex) return;
@@ -87,11 +86,6 @@ export class CheckpointKeeper extends PeriodicDuty {
     } finally {
       snapshot.release();
     }
-  }
-
-  /** Members of an older version would treat the row as an ordinary one. */
-  #clusterVersion(): number {
-    return decodeClusterVersion(localRow(this.#parts.store, CLUSTER_VERSION_KEY)?.value);
   }
 
   async #sign(milestone: Milestone): Promise<void> {

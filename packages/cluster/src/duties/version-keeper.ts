@@ -1,13 +1,14 @@
 /**
  * Raises the cluster's version. Runs in one worker of each node and acts on the leader's, once every member, learners
  * included, is online and reports support for a newer version. The command is guarded by the membership that was
- * checked, so that no node with older software can join in between.
+ * checked, so that no node of the previous release can join in between. Up to that release's version it waits for no member.
  */
 import { PeriodicDuty } from "@strongroom/runtime";
 import {
   equalRevisions,
   LeadershipLostError,
   NotCommittedError,
+  PREVIOUS_RELEASE,
   type Revision,
   raiseClusterVersion,
   runTransaction,
@@ -44,10 +45,10 @@ export class VersionKeeper extends PeriodicDuty {
     const { store, client, isOpen, logger } = this.#parts;
     if (!isOpen() || !store.isLeaderNode()) return;
     const { version, membership } = this.#read();
-    const supported = supportedByAll(await client.status());
+    const supported = Math.max(PREVIOUS_RELEASE.clusterVersion, supportedByAll(await client.status()));
     if (supported <= version) return;
     await this.#raise(supported, membership);
-    logger.info("raised the cluster's version, which all members support", { version: supported });
+    logger.info("raised the cluster's version", { version: supported });
   }
 
   protected override failed(error: Error): void {

@@ -25,7 +25,7 @@ export const FILES: Readonly<Record<"certPem" | "keyPem" | "caPem" | "caKeyPem",
   caKeyPem: "https-ca.key",
 };
 const RENEW_BEFORE_MS = (SERVER_CERTIFICATE_DAYS / 3) * DAY_MS;
-/** Earlier versions created certificates for ten years. A new one is valid from the day before it is created. */
+/** A stored certificate that lasts longer is replaced. A new one is valid from the day before it is created. */
 const LIFETIME_MS_MAX = (SERVER_CERTIFICATE_DAYS + 2) * DAY_MS;
 
 /** The result of `makeServerCertificates` and its location. */

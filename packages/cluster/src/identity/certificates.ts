@@ -246,10 +246,7 @@ interface Leaf {
 
 const ALGORITHM = algorithmNamed("ECDSAWithSHA256");
 
-/**
- * A member of an earlier release does not copy the CA's name and key identifier into what it signs, but computes them. So
- * the name stays one UTF8String, and the identifier the first 160 bits of SHA-256 of the SubjectPublicKeyInfo.
- */
+/** The name is one UTF8String, and the key identifier the first 160 bits of SHA-256 of the SubjectPublicKeyInfo. */
 function newCa(commonName: string, serial: string, validity: Validity): ClusterCa {
   const { publicKey, privateKey: key } = newKeyPair();
   const [subject, spki] = [commonNameSubject(commonName), spkiOf(publicKey)];

@@ -11,18 +11,12 @@ import {
   toBinary,
 } from "@strongroom/proto";
 import { backoffMs, type Random, type RuntimeParts, StrongroomError, sleep } from "@strongroom/runtime";
-import { limitMs, type TimeLimit } from "@strongroom/storage";
+import { limitMs, SUPPORTED_VERSION, type TimeLimit } from "@strongroom/storage";
 import { caFingerprint } from "../identity/certificates.ts";
 import type { NodeIdentity, NodeMembership } from "../identity/identity.ts";
 import type { NodeContact } from "../state/node-record.ts";
 import { JOIN_METHOD, PeerCallError, type PeerTransport } from "../transport/transport.ts";
-import {
-  type JoinedMember,
-  joinProofMessage,
-  TOO_OLD_FOR_NON_VOTERS,
-  UNKNOWN_TOKEN,
-  WRONG_PROOF,
-} from "./join-service.ts";
+import { type JoinedMember, joinProofMessage } from "./join-service.ts";
 import { decodeJoinToken, type JoinToken } from "./join-token.ts";
 
 /**
@@ -105,11 +99,10 @@ export async function joinCluster(options: JoinOptions, dependencies: JoinDepend
           return resultOf(fromBinary(JoinResponseSchema, answer), token, options);
         } catch (error) {
           if (!(error instanceof PeerCallError)) throw error;
-          const isTooOld = options.nonVoter === true && error.message === WRONG_PROOF;
-          if (!isTooOld && !isTransient(error)) throw finalRefusal(error);
+          if (!isTransient(error)) throw finalRefusal(error);
           // A call that the deadline cut short says less than the refusal before it.
           if (last !== undefined && clock.monotonicMs() + CUT_SHORT_MS >= deadlineMs) break;
-          last = isTooOld ? new PeerCallError("peer_refused", TOO_OLD_FOR_NON_VOTERS) : error;
+          last = error;
           logger.info("a node cannot admit this one now; trying another", { address, reason: last.message });
         }
       }
@@ -141,6 +134,7 @@ function requestPayload(token: JoinToken, options: JoinOptions): Uint8Array {
     publicKey,
     proof: identity.sign(joinProofMessage(token.id, publicKey, nonVoter)),
     nonVoter,
+    supportedVersion: SUPPORTED_VERSION,
     name,
     clusterAddress,
     apiAddress,
@@ -176,7 +170,6 @@ function resultOf(response: JoinResponse, token: JoinToken, options: JoinOptions
 }
 
 function finalRefusal(error: PeerCallError): JoinFailedError {
-  // Members up to release 0.5.0 send only the text.
-  const isUnknown = error.remoteCode === "unknown_join_token" || error.message === UNKNOWN_TOKEN;
+  const isUnknown = error.remoteCode === "unknown_join_token";
   return new JoinFailedError(isUnknown ? "unknown_join_token" : "join_refused", error.message, { cause: error });
 }

@@ -16,9 +16,8 @@ import {
 } from "@strongroom/proto";
 import type { Entropy, Logger } from "@strongroom/runtime";
 import { concatBytes, equalBytes, orUndefined, StrongroomError, toHex, utf8 } from "@strongroom/runtime";
-import type { CommandDraft, Revision } from "@strongroom/storage";
+import { type CommandDraft, PREVIOUS_RELEASE, type Revision } from "@strongroom/storage";
 import { drawNodeId, verifyIdentitySignature } from "../identity/identity.ts";
-import { VERSION_OF } from "../state/cluster-version.ts";
 import { demotedNodeKey, type NodeContact, type NodeRecord } from "../state/node-record.ts";
 import { AddressError, parseHostPort } from "../transport/address.ts";
 import type { Caller } from "../transport/transport.ts";
@@ -51,7 +50,6 @@ export interface JoinAuthority {
   readonly sealed: boolean;
   /** The log time. */
   logTimeMs(): number;
-  clusterVersion(): number;
   /** The keyed hash under which a token's row is stored; `idAndSecret` is their concatenation. 32 bytes. */
   hashToken(idAndSecret: Uint8Array): Uint8Array;
   /** The current row, read linearizably. */
@@ -81,11 +79,10 @@ export function joinProofMessage(tokenId: Uint8Array, publicKeySpki: Uint8Array,
   ]);
 }
 
-/** Members of earlier releases also give this answer to a non-voter. */
-export const WRONG_PROOF = "the request to join is not signed with its own key";
-export const TOO_OLD_FOR_NON_VOTERS = "a non-voter can join when all members run release 0.3 or later";
+/** The most that a node supports whose request states no version. If it supports less, the transport refuses it later. */
+const UNSTATED_VERSION = 12;
 
-export const UNKNOWN_TOKEN =
+const UNKNOWN_TOKEN =
   "the join token is unknown, expired or already used; create a new one with `operator raft join-token`";
 /** Repeated conflicts mean that another node uses the token, or that the membership keeps changing. */
 const MAX_TRIES = 3;
@@ -112,8 +109,6 @@ export class JoinService {
         "this node is sealed and cannot admit other nodes; unseal it, or use another node",
       );
     const request = parseRequest(payload);
-    if (request.nonVoter && this.#authority.clusterVersion() < VERSION_OF.nonVoters)
-      throw new JoinRefusedError("sealed", TOO_OLD_FOR_NON_VOTERS);
     const secret = concatBytes([request.tokenId, request.tokenSecret]);
     const key = joinTokenKey(this.#authority.hashToken(secret));
     secret.fill(0);
@@ -185,6 +180,10 @@ export class JoinService {
     request: JoinRequest,
     { remoteAddress, replaced }: { readonly remoteAddress: string; readonly replaced: number | undefined },
   ): Promise<void> {
+    if ((request.supportedVersion ?? UNSTATED_VERSION) < PREVIOUS_RELEASE.clusterVersion)
+      throw refused(
+        `the node "${request.name}" runs a release before ${PREVIOUS_RELEASE.name}; install the cluster's release on it, and join again with the same token`,
+      );
     if (row.name !== undefined && row.name !== request.name)
       throw refused(`the join token is for a node named "${row.name}"; start the server with that name`);
     if (row.cidr !== undefined && !isInNetwork(remoteAddress, row.cidr))
@@ -212,7 +211,7 @@ function parseRequest(payload: Uint8Array): JoinRequest {
     publicKey.length > 256 ||
     !verifyIdentitySignature(publicKey, joinProofMessage(tokenId, publicKey, request.nonVoter), proof)
   )
-    throw refused(WRONG_PROOF);
+    throw refused("the request to join is not signed with its own key");
   if (!isNodeName(name)) throw refused(NODE_NAME_RULE);
   if (apiAddress.length > 512 || grpcAddress.length > 512) throw refused("an address is too long");
   try {

@@ -2,11 +2,12 @@ import { createHmac } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { create, JoinRequestSchema, toBinary } from "@strongroom/proto";
+import { create, fromBinary, JoinRequestSchema, toBinary } from "@strongroom/proto";
 import { present, StrongroomError, silentLogger, toHex } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import type { CommandDraft, Revision } from "@strongroom/storage";
+import { PREVIOUS_RELEASE } from "@strongroom/storage";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { caFingerprint, signNodeCertificate } from "../identity/certificates.ts";
 import { NodeIdentity } from "../identity/identity.ts";
@@ -49,10 +50,6 @@ class MemoryAuthority implements JoinAuthority {
     this.#nodes = nodes;
   }
 
-  version = 8;
-  clusterVersion(): number {
-    return this.version;
-  }
   logTimeMs(): number {
     return this.nowMs;
   }
@@ -189,20 +186,19 @@ describe("a join over the network", () => {
     expect(authority.members).toEqual([expect.objectContaining({ nodeId })]);
   });
 
-  it("lets a non-voter wait for members that would not promote it", async () => {
-    const first = await member(1);
-    const old = await nodes.start(nodes.identity(2));
-    // A member of an earlier release does not know the field.
-    old.transport.serve(JOIN_METHOD, (payload, caller) => service.handle(payload.subarray(0, -2), caller));
-    authority.version = 7;
-    for (const { transport } of [first, old]) {
-      const options = { ...newcomer(), token: authority.token([transport.address]), nonVoter: true, timeoutMs: 1_500 };
-      await expect(joinCluster(options, dependencies())).rejects.toThrow(/all members run release 0.3/);
-    }
+  it("refuses a node that supports less than the previous release, and leaves its token unspent", async () => {
+    const { transport } = await nodes.start(nodes.identity(1));
+    let supportedVersion: number | undefined = PREVIOUS_RELEASE.clusterVersion - 1;
+    transport.serve(JOIN_METHOD, (payload, caller) => {
+      const request = { ...fromBinary(JoinRequestSchema, payload), supportedVersion };
+      return service.handle(toBinary(JoinRequestSchema, request), caller);
+    });
+    const options = { ...newcomer(), token: authority.token([transport.address]) };
+    await expect(joinCluster(options, dependencies())).rejects.toThrow(/"n2" runs a release before .*install/);
     expect(authority.members).toEqual([]);
-    authority.version = 8;
-    const token = authority.token([old.transport.address, first.transport.address]);
-    await joinCluster({ ...newcomer(), token, nonVoter: true }, dependencies());
+    // The previous release states no version.
+    supportedVersion = undefined;
+    await joinCluster(options, dependencies());
     expect(authority.members).toHaveLength(1);
   });
 

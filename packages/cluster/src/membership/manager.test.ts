@@ -1,6 +1,6 @@
 import type { Timers } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
-import { type CommandDraft, decodeRemoval, removedNodeKey, type Verdict } from "@strongroom/storage";
+import { type CommandDraft, decodeRemoval, removedNodeKey, SUPPORTED_VERSION, type Verdict } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { describe, expect, it } from "vitest";
 import type { ClusterMember, ClusterStatus } from "../port/cluster-status.ts";
@@ -47,9 +47,10 @@ function managerOf(members: readonly ClusterMember[], tenure: Partial<ClusterSta
     appliedIndex: 5_000,
     logTimeMs: 0,
     logTimeAheadMs: 0,
-    clusterVersion: 1,
+    clusterVersion: SUPPORTED_VERSION,
     diskLow: false,
     refusesGrowth: false,
+    readLeases: { enabled: false, holders: [], reads: 0, delayedReads: 0, waitedOut: 0 },
     members,
     ...tenure,
   };
@@ -101,13 +102,12 @@ describe("MembershipManager", () => {
     expect(log).toEqual(["ConfChangeAddLearnerNode 9"]);
   });
 
-  it.each([10, 11])("stores the time of a removal from cluster version 11 on, here at %i", async (clusterVersion) => {
-    const { manager, memory, time } = managerOf([member(1), member(2, { voter: false })], { clusterVersion });
+  it("stores the time of a removal", async () => {
+    const { manager, memory, time } = managerOf([member(1), member(2, { voter: false })]);
     time.advance(5_000);
     await manager.removePeer(2, OPTIONS);
     const row = (await memory.linearizableSnapshot(OPTIONS)).get(removedNodeKey(2));
-    expect(row?.value).toHaveLength(clusterVersion === 11 ? 7 : 0);
-    expect(decodeRemoval(row?.value)).toBe(clusterVersion === 11 ? time.wallMs() : 0);
+    expect(decodeRemoval(row?.value)).toBe(time.wallMs());
   });
 
   it("promotes only nodes that have caught up and are online", async () => {
@@ -154,7 +154,7 @@ describe("MembershipManager", () => {
 
   it("stores no time for the removal of a learner that has served nothing", async () => {
     const learner = member(2, { voter: false, online: false, match: 0 });
-    const { manager, memory, time } = managerOf([member(1), learner], { clusterVersion: 11, leadsSinceIndex: 0 });
+    const { manager, memory, time } = managerOf([member(1), learner]);
     time.advance(5_000);
     await manager.addLearner(2, RECORD, NOTHING, OPTIONS);
     expect(await manager.removeUnreached(2, NOTHING, OPTIONS)).toBe(true);

@@ -111,7 +111,7 @@ export class MembershipManager {
     const status = await this.#parts.client.leaderStatus();
     const member = memberOf(status, nodeId);
     if (member.voter) await this.#relinquishVote(member, status);
-    const value = encodeRemoval(this.#parts.clock.wallMs(), status.clusterVersion);
+    const value = encodeRemoval(this.#parts.clock.wallMs());
     await this.#remove(nodeId, value, { guards: [], mutations: [] }, options);
   }
 
@@ -128,7 +128,7 @@ export class MembershipManager {
     if (member?.match !== 0 || member.voter || member.permanentNonVoter === true) return false;
     const { revision } = await this.#read(nodeId, options);
     if (leadsSinceIndex === undefined || (revision?.index ?? 0) <= leadsSinceIndex) return false;
-    await this.#remove(nodeId, encodeRemoval(0, status.clusterVersion), draft, options);
+    await this.#remove(nodeId, encodeRemoval(0), draft, options);
     return true;
   }
 

@@ -124,19 +124,22 @@ async function restored(stream: AsyncIterable<Uint8Array>, more: Partial<Restore
 }
 
 describe("a restored state", () => {
-  it.each([7, 8])(
-    "of cluster version %i has the hold from the start, and admits no member that ignores it",
-    async (version) => {
-      const old = await clusterState([CLUSTER_VERSION_KEY, encodeClusterVersion(version)]);
-      const { table } = await restored(streamOf(old), { holdSinceMs: 1_800_000_000_000 });
-      expect(StateMachine.open(table, { authenticator: sealedAuthenticator }).clusterVersion).toBe(8);
-      // A second restore verifies the digest of the first.
-      const again = await restored(streamOf(table));
-      const hold = decodeHold(decodeRow(again.table.getSync(HOLD_KEY) ?? new Uint8Array(0)).value);
-      expect(hold).toEqual({ snapshotMs: 1_700_000_000_000, restoredMs: 1_800_000_000_000 });
-      expect((await restored(streamOf(old))).table.getSync(HOLD_KEY)).toBeUndefined();
-    },
-  );
+  it("has the hold from the start", async () => {
+    const old = await clusterState();
+    const { table } = await restored(streamOf(old), { holdSinceMs: 1_800_000_000_000 });
+    // A second restore verifies the digest of the first.
+    const again = await restored(streamOf(table));
+    const hold = decodeHold(decodeRow(again.table.getSync(HOLD_KEY) ?? new Uint8Array(0)).value);
+    expect(hold).toEqual({ snapshotMs: 1_700_000_000_000, restoredMs: 1_800_000_000_000 });
+    expect((await restored(streamOf(old))).table.getSync(HOLD_KEY)).toBeUndefined();
+  });
+
+  it("has the newest version, whatever the snapshot's was", async () => {
+    for (const old of [await clusterState(), await clusterState([CLUSTER_VERSION_KEY, encodeClusterVersion(7)])]) {
+      const { table } = await restored(streamOf(old));
+      expect(StateMachine.open(table, { authenticator: sealedAuthenticator }).clusterVersion).toBe(SUPPORTED_VERSION);
+    }
+  });
 
   it("records each restore, also without a hold", async () => {
     const first = await restored(streamOf(await clusterState()), { restoredMs: 1 });
@@ -149,20 +152,11 @@ describe("a restored state", () => {
   });
 
   it("records the names of the snapshot's members, and drops those of an earlier restore", async () => {
-    const old = await clusterState(
-      [nodeKey(2), encodeNodeRecord({ ...node, name: "node-2" })],
-      [CLUSTER_VERSION_KEY, encodeClusterVersion(12)],
-    );
+    const old = await clusterState([nodeKey(2), encodeNodeRecord({ ...node, name: "node-2" })]);
     const first = await restored(streamOf(old), { restoredMs: 1 });
     const second = await restored(streamOf(first.table), { restoredMs: 2 });
     const names = [first, second].map(({ table }) => decodeRow(table.getSync(OLD_NAMES_KEY) as Uint8Array).value);
     expect(names).toEqual([utf8('{"2":"node-2"}'), utf8("{}")]);
-  });
-
-  it("records no names before cluster version 12", async () => {
-    const old = await clusterState([CLUSTER_VERSION_KEY, encodeClusterVersion(11)]);
-    const { table } = await restored(streamOf(old), { restoredMs: 1 });
-    expect(table.getSync(OLD_NAMES_KEY)).toBeUndefined();
   });
 
   it.each([
@@ -198,7 +192,7 @@ describe("a restored state", () => {
     });
     expect(decodeNodeRecord(row(nodeKey(77)).value)).toEqual(node);
     const image = await table.image();
-    expect(await scrubPass(image, async () => {})).toMatchObject({ index: 101, rows: 6, difference: undefined });
+    expect(await scrubPass(image, async () => {})).toMatchObject({ index: 101, rows: 7, difference: undefined });
     await image.close();
   });
 

@@ -13,7 +13,6 @@ import {
   encodeRow,
   FIRST_REPLICATED_KIND,
   HOLD_KEY,
-  HOLD_VERSION,
   KEY_KIND,
   KEYRING_KEY,
   OLD_MEMBERS_KEY,
@@ -34,7 +33,6 @@ import {
   decodeClusterVersion,
   encodeClusterVersion,
   SUPPORTED_VERSION,
-  VERSION_OF,
 } from "../state/cluster-version.ts";
 import { CHAIN_START } from "../state/entry-chain.ts";
 import type { GenerationBuild, GenerationStore } from "../state/generation-store.ts";
@@ -121,7 +119,6 @@ class Restore {
   #hasKeyring = false;
   #joinableUntilMs = 0;
   #isHeld = false;
-  #version = 0;
 
   constructor(options: RestoreOptions, parts: RestoreParts) {
     this.#options = options;
@@ -173,9 +170,8 @@ class Restore {
     if (token && !token.used) this.#joinableUntilMs = Math.max(this.#joinableUntilMs, token.expiresAtMs);
     if (DROPPED_KINDS.has(key[0] as number) || DROPPED_KEYS.some((each) => equalBytes(key, each))) return;
     if (equalBytes(key, CLUSTER_VERSION_KEY)) {
-      this.#version = decodeClusterVersion(decodeRow(value).value);
-      requireKnown(this.#version);
-      if (this.#version < HOLD_VERSION && this.#options.holdSinceMs !== undefined) return;
+      requireKnown(decodeClusterVersion(decodeRow(value).value));
+      return;
     }
     if (equalBytes(key, HOLD_KEY) && this.#options.holdSinceMs !== undefined) return;
     if (equalBytes(key, CLUSTER_KEY)) this.#cluster = decodeRow(value).value;
@@ -206,20 +202,17 @@ class Restore {
     const moment = { snapshotMs: logTimeMs, reachedArchiveEnd: replay?.reachedEnd };
     const row = (value: Uint8Array) => encodeRow({ revision: { index, position: 0 }, term: 0, value });
     this.#keep(CLUSTER_KEY, row(renewCluster(this.#cluster)));
+    // As at an init: this node is the only member, and the rows below have the newest formats.
+    this.#keep(CLUSTER_VERSION_KEY, row(encodeClusterVersion(SUPPORTED_VERSION)));
     this.#keep(nodeKey(nodeId), row(encodeNodeRecord(node)));
     if (restoredMs !== undefined) {
       const own = encodeHold({ ...moment, restoredMs });
       this.#keep(RESTORES_KEY, row(Uint8Array.of(...this.#restores, ...own)));
       if (this.#joinableUntilMs > logTimeMs) this.#members.set(UNKNOWN_MEMBER, undefined);
       this.#keep(OLD_MEMBERS_KEY, row(utf8([...this.#members.keys()].join())));
-      if (this.#version >= VERSION_OF.oldNames)
-        this.#keep(OLD_NAMES_KEY, row(utf8(JSON.stringify(Object.fromEntries(this.#members)))));
+      this.#keep(OLD_NAMES_KEY, row(utf8(JSON.stringify(Object.fromEntries(this.#members)))));
     }
-    if (holdSinceMs !== undefined) {
-      this.#keep(HOLD_KEY, row(encodeHold({ ...moment, restoredMs: holdSinceMs })));
-      // A member of an earlier release would ignore the hold, so none may join.
-      if (this.#version < HOLD_VERSION) this.#keep(CLUSTER_VERSION_KEY, row(encodeClusterVersion(HOLD_VERSION)));
-    }
+    if (holdSinceMs !== undefined) this.#keep(HOLD_KEY, row(encodeHold({ ...moment, restoredMs: holdSinceMs })));
     const { epochRevision } = decodeReplicaState(present(this.#state, "a valid snapshot has its replica's position"));
     const state = {
       appliedIndex: index,

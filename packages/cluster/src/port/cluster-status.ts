@@ -70,7 +70,7 @@ export interface ClusterStatus {
   readonly logAhead?: { readonly aheadMs: number; readonly untilMs: number; readonly sinceMs: number } | undefined;
   /** Wall clock at which this node became leader in its present term; undefined on others. */
   readonly leadsSinceMs?: number;
-  /** The last index of its log at that time. Absent from the status of a leader before version 11. */
+  /** The last index of its log at that time. */
   readonly leadsSinceIndex?: number;
   readonly term: number;
   readonly state: "leader" | "follower" | "candidate" | "pre-candidate";
@@ -87,7 +87,6 @@ export interface ClusterStatus {
   readonly diskLow: boolean;
   /** True if this node, as the leader, would reject commands that grow the store. */
   readonly refusesGrowth: boolean;
-  /** Absent from the status of a leader before version 9. */
-  readonly readLeases?: ReadLeaseStatus;
+  readonly readLeases: ReadLeaseStatus;
   readonly members: readonly ClusterMember[];
 }

@@ -2,13 +2,17 @@ import { toNodeId } from "@strongroom/raft";
 import { silentLogger } from "@strongroom/runtime";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import {
+  CLUSTER_VERSION_KEY,
   type Command,
   DiskFullError,
   decodeCommand,
+  encodeClusterVersion,
+  encodeRow,
   isMalformed,
   KEY_KIND,
   MemoryTable,
   makeKey,
+  SUPPORTED_VERSION,
 } from "@strongroom/storage";
 import { describe, expect, it } from "vitest";
 import { bootstrapTable } from "../replica/recovered.ts";
@@ -25,6 +29,8 @@ async function worker(replica: (command: Command) => ReplicaToWorker): Promise<W
   const [workerEnd, replicaEnd] = localChannelPair<readonly WorkerToReplica[], readonly ReplicaToWorker[]>(nodeTimers);
   const table = new MemoryTable();
   await bootstrapTable(table, toNodeId(1));
+  const version = { revision: { index: 1, position: 0 }, term: 0, value: encodeClusterVersion(SUPPORTED_VERSION) };
+  await table.write([{ type: "put", key: CLUSTER_VERSION_KEY, value: encodeRow(version) }]);
   replicaEnd.onMessage((messages) => {
     for (const message of messages) {
       if (message.type !== "propose") continue;

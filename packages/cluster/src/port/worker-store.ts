@@ -36,6 +36,7 @@ import { passFloor } from "./pass-floor.ts";
 import { PendingCommits } from "./pending-commits.ts";
 import { SharedReadLease } from "./shared-read-lease.ts";
 import { SnapshotShelf } from "./snapshot-shelf.ts";
+import { VersionFloor } from "./version-floor.ts";
 import type { WorkerPort } from "./worker-port.ts";
 import { WorkerReads } from "./worker-reads.ts";
 import { WorkerRegistration } from "./worker-registration.ts";
@@ -73,6 +74,7 @@ export class WorkerStore implements ReplicatedStore {
   readonly #roomWaiters: (() => void)[] = [];
   #outgoing: Outgoing[] = [];
   readonly #registration: WorkerRegistration;
+  readonly #versionFloor: VersionFloor;
   #leaderId = 0;
   #term = 0;
   /** Messages that wait while a new generation is being opened; undefined otherwise. */
@@ -103,6 +105,11 @@ export class WorkerStore implements ReplicatedStore {
       },
       limit: (options, reject, atDeadline) => this.#limit(options, reject, atDeadline),
       onFatal: parts.onFatal,
+    });
+    this.#versionFloor = new VersionFloor({
+      localSnapshot: () => this.localSnapshot(),
+      commit: (draft, options) => this.#commit(draft, options, true),
+      logger: parts.logger,
     });
   }
 
@@ -178,7 +185,7 @@ export class WorkerStore implements ReplicatedStore {
   }
 
   async commit(draft: CommandDraft, options: WaitOptions): Promise<Verdict> {
-    await this.#registration.wait(options);
+    await this.#untilWritable(options);
     return this.#commit(draft, options, true);
   }
 
@@ -196,7 +203,7 @@ export class WorkerStore implements ReplicatedStore {
     change: Omit<ConfChangeV2, "context">,
     options: WaitOptions,
   ): Promise<Verdict> {
-    await this.#registration.wait(options);
+    await this.#untilWritable(options);
     const send = (sequence: number, command: Uint8Array) => {
       const timeoutMs = Math.max(0, options.deadlineMs - this.clock.monotonicMs());
       const proposed = { ...change, context: copyBytes(command) };
@@ -251,6 +258,12 @@ export class WorkerStore implements ReplicatedStore {
     this.#commits.endAll();
     this.#parts.port.close();
     await this.#shelf.close();
+  }
+
+  /** Undefined if nothing has to precede a signed command. */
+  #untilWritable(options: WaitOptions): Promise<void> | undefined {
+    const registering = this.#registration.wait(options);
+    return registering?.then(() => this.#versionFloor.wait(options)) ?? this.#versionFloor.wait(options);
   }
 
   async #commit(

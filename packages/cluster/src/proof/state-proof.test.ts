@@ -4,7 +4,6 @@ import { afterEach, describe, expect, it } from "vitest";
 import { CheckpointKeeper } from "../duties/checkpoint-keeper.ts";
 import type { Authenticity } from "../state/authenticator.ts";
 import { CHECKPOINT_KEY, decodeCheckpoint, encodeCheckpoint } from "../state/checkpoint.ts";
-import { CLUSTER_VERSION_KEY, encodeClusterVersion } from "../state/cluster-version.ts";
 import { MILESTONES_KEY } from "../state/keys.ts";
 import { decodeMilestones } from "../state/milestones.ts";
 import { ORIGIN_KEY } from "../state/origin.ts";
@@ -23,11 +22,6 @@ async function put(node: TestNode, name: string): Promise<void> {
     cluster.within(10_000),
   );
   expect(verdict.outcome).toBe("applied");
-}
-
-async function raiseVersion(node: TestNode): Promise<void> {
-  const put = { kind: "put", key: CLUSTER_VERSION_KEY, term: 0, value: encodeClusterVersion(2) } as const;
-  await node.store.commit({ guards: [], mutations: [put] }, cluster.within(10_000));
 }
 
 /** Writes one entry after the other until the node has passed `count` milestones. */
@@ -84,7 +78,6 @@ describe("a state that a node applied itself", () => {
     const options = { tailLimits: { maxBytes: 4_096, maxEntries: 16 }, flushEveryBytes: 8_192 };
     const first = await cluster.start(1, { bootstrap: true, ...options });
     await cluster.leader();
-    await raiseVersion(first);
     await passMilestones(first, 1);
     await keeper(first).look();
     expect(checkpointOf(first)).toBe(64);
@@ -109,7 +102,6 @@ describe("a state that a node applied itself", () => {
     cluster = new TestCluster();
     const first = await cluster.start(1, { bootstrap: true });
     await cluster.leader();
-    await raiseVersion(first);
     await passMilestones(first, 1);
     await keeper(first).look();
     const again = await restartSealed(1);
@@ -273,10 +265,6 @@ describe("checkpoints", () => {
     const others = cluster.nodes.filter((node) => node !== leader);
     await passMilestones(leader, 1);
     await cluster.until(async () => (await leader.client.agreedMilestone())?.index === 64);
-    // A member of an older version might not know the row.
-    await keeper(leader).look();
-    expect(checkpointOf(leader)).toBe(0);
-    await raiseVersion(leader);
     for (const other of others) await keeper(other).look();
     expect(checkpointOf(leader)).toBe(0);
     await keeper(leader, () => false).look();
@@ -293,7 +281,6 @@ describe("checkpoints", () => {
     cluster = new TestCluster();
     await cluster.startVoters(3);
     const leader = await cluster.leader();
-    await raiseVersion(leader);
     const started = keeper(leader);
     started.start();
     await passMilestones(leader, 1);
@@ -306,7 +293,6 @@ describe("checkpoints", () => {
     cluster = new TestCluster();
     await cluster.startVoters(3);
     const leader = await cluster.leader();
-    await raiseVersion(leader);
     await passMilestones(leader, 1);
     const idle = (agreedMilestone: () => Promise<undefined>) =>
       new CheckpointKeeper(

@@ -4,7 +4,6 @@ import { decodeRow, KEYRING_KEY } from "@strongroom/storage";
 import type { ClusterStatus } from "../port/cluster-status.ts";
 import type { ControlReply, ControlRequest } from "../port/messages.ts";
 import { packEntries } from "../port/packed.ts";
-import { VERSION_OF } from "../state/cluster-version.ts";
 import type { Instant, LogClock } from "../state/log-clock.ts";
 import { ORIGIN_KEY } from "../state/origin.ts";
 import type { NodeStatusMessage } from "../transport/message.ts";
@@ -182,7 +181,7 @@ export class Control {
       clusterAddress: options.clusterAddress,
       sealed: !gate.isOpen,
       diskLow: this.#parts.disk.isLow,
-      watched: this.#watching.size > 0 && storage.state.clusterVersion >= VERSION_OF.lateCommitNotices,
+      watched: this.#watching.size > 0,
       appliedIndex: storage.written.index,
       supportedVersion: options.supportedVersion,
       digestIndex: newest.index,

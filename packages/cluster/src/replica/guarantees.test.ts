@@ -1,7 +1,8 @@
 /** Promises of docs/guarantees.md that the replica itself keeps: one replica, stepped manually. */
+
 import { type ConfChangeV2, encodeConfChangeV2, toIndex, toNodeId, toTerm } from "@strongroom/raft";
 import { utf8 } from "@strongroom/runtime";
-import { decodeEntryBody, KEYRING_KEY, MemoryTable, SEAL_RECORD_KEY } from "@strongroom/storage";
+import { decodeEntryBody, KEYRING_KEY, MemoryTable, SEAL_RECORD_KEY, SUPPORTED_VERSION } from "@strongroom/storage";
 import { describe, expect, it } from "vitest";
 import { CHECKPOINT_KEY, encodeCheckpoint } from "../state/checkpoint.ts";
 import { REPLICA_STATE_KEY } from "../state/keys.ts";
@@ -46,7 +47,7 @@ describe("the replica's Raft configuration", () => {
       tailLimits: DEFAULT_TAIL_LIMITS,
       flushEveryBytes: 1,
       seeds: [],
-      supportedVersion: 1,
+      supportedVersion: SUPPORTED_VERSION,
     };
     // Extra options that a caller might pass are ignored.
     const more = { ...options, preVote: false, checkQuorum: false, stepDownOnRemoval: false };
@@ -346,7 +347,7 @@ describe("PeerRegistry", () => {
     sealed: false,
     diskLow: false,
     appliedIndex: 1,
-    supportedVersion: 1,
+    supportedVersion: SUPPORTED_VERSION,
     digestIndex: 0,
     digest: new Uint8Array(0),
   } as const;

@@ -17,7 +17,6 @@ export function readLeaseMetrics(metrics: Metrics): (status: ClusterStatus) => v
   );
   let counted = { reads: 0, delayedReads: 0, waitedOut: 0 };
   return ({ nodeId, readLeases }) => {
-    if (readLeases === undefined) return;
     enabled.set(readLeases.enabled ? 1 : 0);
     held.set(readLeases.holders.includes(nodeId) ? 1 : 0);
     reads.add(readLeases.reads - counted.reads);

@@ -18,7 +18,6 @@ import type { ClusterStatus } from "../port/cluster-status.ts";
 import type { WorkerToReplica } from "../port/messages.ts";
 import { packKeys } from "../port/packed.ts";
 import type { ScrubResult } from "../scrub/scrub-pass.ts";
-import { VERSION_OF } from "../state/cluster-version.ts";
 import { type Instant, LogClock } from "../state/log-clock.ts";
 import type { ApplyResult } from "../state/types.ts";
 import { isDriverMessage, type PeerMessage } from "../transport/message.ts";
@@ -71,7 +70,10 @@ export class Replica {
   readonly #inbox: (() => void)[] = [];
   readonly #outbox = new PeerOutbox(
     new ReadWitnesses(() => this.#storage.state.confState),
-    new CommitNotices({ nowMs: () => this.#now.monotonicMs, isWatched: (peer) => this.#isWatched(peer) }),
+    new CommitNotices({
+      nowMs: () => this.#now.monotonicMs,
+      isWatched: (peer) => this.#peers.statusOf(peer)?.watched !== false,
+    }),
   );
   #effects: Effect[] = [];
   #now: Instant;
@@ -353,12 +355,6 @@ export class Replica {
     const text = "an append contains a command that no node of this cluster signed; its sender was disconnected";
     this.#log("error", text, { from, index: believed.index });
     this.#effects.push({ type: "disconnect", peer: from });
-  }
-
-  /** Older members cannot report their watches. */
-  #isWatched(peer: NodeId): boolean {
-    const isReported = this.#storage.state.clusterVersion >= VERSION_OF.lateCommitNotices;
-    return !isReported || this.#peers.statusOf(peer)?.watched !== false;
   }
 
   #tick(): void {

@@ -3,7 +3,7 @@
 import { toNodeId } from "@strongroom/raft";
 import { MetricsRegistry, silentLogger, sleep, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
-import { type Invalidation, KEY_KIND, makeKey, type Table, type TableOp } from "@strongroom/storage";
+import { type Invalidation, KEY_KIND, makeKey, SUPPORTED_VERSION, type Table, type TableOp } from "@strongroom/storage";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { endlessSpace } from "../disk/disk-space.ts";
 import { DEFAULT_DISK } from "../disk/disk-watch.ts";
@@ -78,7 +78,7 @@ async function endOf(parts: { generations: MemoryGenerations; disk: FailingDisk 
       tailLimits: DEFAULT_TAIL_LIMITS,
       flushEveryBytes: DEFAULT_FLUSH_EVERY_BYTES,
       seeds: [],
-      supportedVersion: 1,
+      supportedVersion: SUPPORTED_VERSION,
       scrub: DEFAULT_SCRUB,
       disk: { ...DEFAULT_DISK, intervalMs: 1_000 },
       tickMs: 1,

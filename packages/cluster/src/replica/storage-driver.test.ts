@@ -9,6 +9,7 @@ import {
   toNodeId,
   toTerm,
 } from "@strongroom/raft";
+import { SUPPORTED_VERSION } from "@strongroom/storage";
 import { describe, expect, it } from "vitest";
 import { KEYS } from "../testing/manual-replica.ts";
 import type { AppliedState } from "./applied-state.ts";
@@ -31,7 +32,7 @@ function stateAt(index: number): AppliedState {
     milestone: () => {
       throw new Error("states are not compared here");
     },
-    clusterVersion: 1,
+    clusterVersion: SUPPORTED_VERSION,
     milestones: [],
     floor: () => 0,
     checkpointIndex: toIndex(index),

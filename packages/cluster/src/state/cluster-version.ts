@@ -1,8 +1,8 @@
 /**
- * The formats that all members of a cluster support, as a number in a replicated row. During a rolling upgrade old and
- * new software run side by side: a node reads every format that it knows, and writes none that is newer than the
- * cluster's version. A command raises the number once every member reports that it supports the new one; it never
- * falls. `docs/formats/snapshot.md` has every byte, and what each version changed.
+ * The formats that all members of a cluster support, as a number in a replicated row. During a rolling upgrade this
+ * release and the previous one run side by side: a node reads every format that it knows, and writes none that is newer
+ * than the cluster's version. A command raises the number once every member reports that it supports the new one; it never
+ * falls. `docs/formats/snapshot.md` has every byte.
  */
 import { equalBytes } from "@strongroom/runtime";
 import { CLUSTER_VERSION_KEY, type Command, decodeClusterVersion } from "@strongroom/storage";
@@ -14,9 +14,6 @@ export {
   encodeClusterVersion,
   SUPPORTED_VERSION,
 } from "@strongroom/storage";
-
-/** The cluster version that each feature needs. */
-export const VERSION_OF = { checkpoints: 2, autoSeal: 5, nonVoters: 8, lateCommitNotices: 9, oldNames: 12 } as const;
 
 /** The cluster's version is newer than this software supports. */
 export class NewerClusterError extends ReplicaFatalError {}

@@ -2,6 +2,7 @@
 
 export { endlessSpace } from "../disk/disk-space.ts";
 export { unpackKeys } from "../port/packed.ts";
+export { playMember, statusSupporting } from "../transport/testing/played-member.ts";
 export { withMac } from "./forged-snapshot.ts";
 export { entryOf, ManualReplica, PEER, peerCommand, SELF } from "./manual-replica.ts";
 export type { TestNodeOptions } from "./nodes.ts";

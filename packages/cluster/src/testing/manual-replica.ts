@@ -2,6 +2,7 @@
  * One replica whose disk, network and time the test controls: the real step machine and state machine over a table in
  * memory. Effects are performed at once and recorded, except for the kinds that a test holds back.
  */
+
 import {
   type ConfState,
   type Entry,
@@ -12,7 +13,7 @@ import {
   toNodeId,
   toTerm,
 } from "@strongroom/raft";
-import { type Command, encodeCommand, encodeEntryBody, MemoryTable } from "@strongroom/storage";
+import { type Command, encodeCommand, encodeEntryBody, MemoryTable, SUPPORTED_VERSION } from "@strongroom/storage";
 import { AuthenticatorGate } from "../replica/authenticator-gate.ts";
 import type { Effect } from "../replica/effects.ts";
 import type { LogTailLimits } from "../replica/log-tail.ts";
@@ -76,7 +77,7 @@ export class ManualReplica {
         tailLimits: options.tailLimits ?? DEFAULT_TAIL_LIMITS,
         flushEveryBytes: options.flushEveryBytes ?? Number.POSITIVE_INFINITY,
         seeds: [],
-        supportedVersion: 1,
+        supportedVersion: SUPPORTED_VERSION,
       },
       {
         log: { hardState, confState, base, entries: [] },

@@ -16,11 +16,10 @@ import {
   type Timers,
 } from "@strongroom/runtime";
 import { nodeClock, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
-import { LevelTable, type Table } from "@strongroom/storage";
+import { LevelTable, SEAL_RECORD_KEY, type Table } from "@strongroom/storage";
 import { type DiskSpace, endlessSpace } from "../disk/disk-space.ts";
 import { DEFAULT_DISK } from "../disk/disk-watch.ts";
 import { FileIncarnations, type IncarnationSource, MemoryIncarnations } from "../disk/incarnations.ts";
-import { VersionKeeper } from "../duties/version-keeper.ts";
 import { MembershipManager } from "../membership/manager.ts";
 import { localChannelPair, portChannel } from "../port/channel.ts";
 import { ClusterClient } from "../port/cluster-client.ts";
@@ -35,7 +34,7 @@ import { ReplicaShell } from "../replica/shell.ts";
 import type { ReplicaShellOptions } from "../replica/shell-options.ts";
 import { DEFAULT_SCRUB, type ScrubberOptions } from "../scrub/scrubber.ts";
 import type { Authenticity, CommandAuthenticator, CommandSigner } from "../state/authenticator.ts";
-import { SUPPORTED_VERSION } from "../state/cluster-version.ts";
+import { CLUSTER_VERSION_KEY, encodeClusterVersion, SUPPORTED_VERSION } from "../state/cluster-version.ts";
 import { type GenerationStore, INITIAL_GENERATION } from "../state/generation-store.ts";
 import { Generations } from "../state/generations.ts";
 import { MemoryGenerations } from "../state/memory-generations.ts";
@@ -72,7 +71,7 @@ export interface TestWorld {
 
 export interface TestNodeOptions {
   readonly flushEveryBytes?: number;
-  /** Simulates older or newer software. */
+  /** Simulates another release. A cluster begins at the version of its first node. */
   readonly supportedVersion?: number;
   readonly scrub?: ScrubberOptions;
   readonly diskSpace?: DiskSpace;
@@ -177,9 +176,10 @@ export class TestCluster {
     const machine = await this.#machine(id);
     const identity = { nodeId, clusterId: new Uint8Array(0) };
     let wal = recoverWal(machine.disk);
+    const isFirst = wal.status === "empty" && options.bootstrap === true;
     if (wal.status === "empty") {
       const first = await machine.generations.open(INITIAL_GENERATION);
-      const installed = options.bootstrap === true ? { installed: await bootstrapTable(first, nodeId) } : {};
+      const installed = isFirst ? { installed: await bootstrapTable(first, nodeId) } : {};
       wal = createWal(machine.disk, identity, { ...installed, segmentBytes: 256 * 1024 });
       await first.close();
     }
@@ -216,7 +216,16 @@ export class TestCluster {
     });
     if (options.sealed !== true) await node.client.keysPublished(Number.MAX_SAFE_INTEGER, ALL_PROVEN);
     this.#nodes.set(id, node);
+    if (isFirst) await this.#initialize(node, options.supportedVersion ?? SUPPORTED_VERSION);
     return node;
+  }
+
+  /** Writes the cluster's version, as the init of a server does. */
+  async #initialize({ store }: TestNode, version: number): Promise<void> {
+    const put = { kind: "put", key: CLUSTER_VERSION_KEY, term: 0, value: encodeClusterVersion(version) } as const;
+    const draft = { guards: [{ kind: "absent", key: SEAL_RECORD_KEY }], mutations: [put] } as const;
+    await this.leader();
+    await store.commitUnsigned(draft, this.within(60_000));
   }
 
   /** Another worker of a running node. */
@@ -262,13 +271,6 @@ export class TestCluster {
   /** A node's log as written, for a test to read. */
   async log(id: number): Promise<WalDisk> {
     return (await this.#machine(id)).disk;
-  }
-
-  /** A version keeper on the leader's node; it acts when the test calls it. */
-  async keepVersion(): Promise<VersionKeeper> {
-    const { store, client } = await this.leader();
-    const { timers, logger } = this.world;
-    return new VersionKeeper({ intervalMs: 1e9 }, { store, client, isOpen: () => true, timers, logger });
   }
 
   /** The open state of a node, for a test to damage. */

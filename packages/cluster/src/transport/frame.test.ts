@@ -77,9 +77,14 @@ describe("FrameReader", () => {
 
 describe("hello", () => {
   it("is decoded as it was encoded, whatever a later version adds", () => {
-    const hello = { clusterId: "c", from: 2 ** 52, to: 1, newestVersion: 1 };
+    const hello = { clusterId: "c", from: 2 ** 52, to: 1, newestVersion: 1, supportedVersion: 13 };
     expect(decodeHello(encodeHello(hello))).toEqual(hello);
     expect(decodeHello(Buffer.concat([encodeHello(hello), Buffer.from("more")]))).toEqual(hello);
+  });
+
+  it("may lack the supported version, as that of the previous release does", () => {
+    const hello = { clusterId: "c", from: 2, to: 1, newestVersion: 1 };
+    expect(decodeHello(encodeHello(hello))).toStrictEqual(hello);
   });
 
   it("is refused if it cannot be read", () => {

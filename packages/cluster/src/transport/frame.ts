@@ -4,13 +4,14 @@
  * between them.
  */
 import { ByteReader, ByteWriter, fromUtf8, StrongroomError, slabBytes, utf8 } from "@strongroom/runtime";
+import { SUPPORTED_VERSION } from "@strongroom/storage";
 
 /** Bytes from a peer that are not a frame, or a frame in the wrong place. */
 export class FrameError extends StrongroomError {
   readonly code = "bad_peer_frame";
 }
 
-export const FRAME_VERSION = 1;
+const FRAME_VERSION = 1;
 /** Limit for a whole frame, with its header. */
 export const MAX_FRAME_BYTES = 65_536;
 export const FRAME_HEADER_BYTES = 12;
@@ -140,11 +141,20 @@ export interface Hello {
   readonly to: number;
   /** The newest version of frames and messages that the sender can read. */
   readonly newestVersion: number;
+  /** The newest cluster version that the sender supports. Without it, the sender's first `node-status` says so. */
+  readonly supportedVersion?: number;
+}
+
+/** The greeting that this node sends. */
+export function ownHello(ends: Pick<Hello, "clusterId" | "from" | "to">): Uint8Array {
+  return encodeHello({ ...ends, newestVersion: FRAME_VERSION, supportedVersion: SUPPORTED_VERSION });
 }
 
 export function encodeHello(hello: Hello): Uint8Array {
   const writer = new ByteWriter(64).u8(hello.newestVersion).u64(hello.from).u64(hello.to);
-  return writer.bytes(utf8(hello.clusterId)).finish();
+  writer.bytes(utf8(hello.clusterId));
+  if (hello.supportedVersion !== undefined) writer.u32(hello.supportedVersion);
+  return writer.finish();
 }
 
 /**
@@ -155,7 +165,8 @@ export function decodeHello(payload: Uint8Array): Hello {
   try {
     const reader = new ByteReader(payload);
     const newestVersion = reader.u8();
-    return { newestVersion, from: reader.u64(), to: reader.u64(), clusterId: fromUtf8(reader.bytes()) };
+    const hello = { newestVersion, from: reader.u64(), to: reader.u64(), clusterId: fromUtf8(reader.bytes()) };
+    return reader.remaining === 0 ? hello : { ...hello, supportedVersion: reader.u32() };
   } catch (cause) {
     throw new FrameError("a malformed greeting", { cause });
   }

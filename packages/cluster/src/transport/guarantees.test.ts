@@ -12,7 +12,7 @@ import type { NodeIdentity } from "../identity/identity.ts";
 import { parseHostPort } from "./address.ts";
 import { encodeMessage } from "./codec.ts";
 import { CODE_METADATA } from "./control-server.ts";
-import { encodeFrame, encodeHello } from "./frame.ts";
+import { encodeFrame, ownHello } from "./frame.ts";
 import { heartbeat } from "./testing/messages.ts";
 import { TEST_CLUSTER_ID, type TestNode, TestNodes } from "./testing/tls-nodes.ts";
 import { ALPN, clientTlsOptions, tlsIdentity } from "./tls-identity.ts";
@@ -39,7 +39,7 @@ async function knock(identity: NodeIdentity, from: NodeId, clusterId: string = T
   socket.resume();
   const writer = new ByteWriter(64);
   encodeMessage(writer, heartbeat(from, A, 1), { from, to: A });
-  const hello = encodeHello({ clusterId, from, to: A, newestVersion: 1 });
+  const hello = ownHello({ clusterId, from, to: A });
   socket.once("secureConnect", () => {
     socket.write(Buffer.concat([encodeFrame("hello", 0, hello), encodeFrame("batch", 0, writer.finish())]));
   });

@@ -6,6 +6,7 @@ import { PeerCodecError } from "./codec.ts";
 import { encodeFrame, FrameError, FrameReader } from "./frame.ts";
 import { Inbox } from "./inbox.ts";
 import type { PeerMessage } from "./message.ts";
+import type { OlderMembers } from "./older-members.ts";
 import { STAMP_BYTES } from "./round-trips.ts";
 import type { TlsIdentity } from "./tls-identity.ts";
 
@@ -13,16 +14,18 @@ export interface InboundPeerContext extends RuntimeParts {
   readonly identity: TlsIdentity;
   /** A connection is closed after this long without any data, pings included. */
   readonly silenceMs: number;
+  readonly olderMembers: OlderMembers;
   readonly onMessages: (from: NodeId, senderWallMs: number, messages: readonly PeerMessage[]) => void;
 }
 
 /** Reads `socket`, whose certificate names node `from`, until it ends. */
 export function readInboundPeer(socket: TLSSocket, from: NodeId, context: InboundPeerContext): void {
-  const { identity, clock, timers, logger, silenceMs, onMessages } = context;
+  const { identity, clock, timers, logger, silenceMs, olderMembers, onMessages } = context;
   let silentIntervals = 0;
   const inbox = new Inbox({
     clusterId: identity.clusterId,
     route: { from, to: identity.nodeId },
+    admits: (supportedVersion) => olderMembers.admits({ nodeId: from, supportedVersion }, socket),
     // A chunk may contain more frames after a message that made its receiver close the connection.
     deliver: (senderWallMs, messages) => {
       if (!socket.destroyed) onMessages(from, senderWallMs, messages);
@@ -53,5 +56,8 @@ export function readInboundPeer(socket: TLSSocket, from: NodeId, context: Inboun
   socket.on("error", (error) =>
     logger.debug("a peer's connection broke", { peer: from, reason: asError(error).message }),
   );
-  socket.once("close", cancel);
+  socket.once("close", () => {
+    cancel();
+    olderMembers.closed(from, socket);
+  });
 }

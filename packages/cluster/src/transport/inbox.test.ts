@@ -1,7 +1,7 @@
 import type { NodeId } from "@strongroom/raft";
 import { describe, expect, it } from "vitest";
 import { encodeMessage, messageBytesBound } from "./codec.ts";
-import { encodeFrame, encodeHello, FrameBuilder, FrameReader } from "./frame.ts";
+import { encodeFrame, FrameBuilder, FrameReader, ownHello } from "./frame.ts";
 import { Inbox } from "./inbox.ts";
 import type { PeerMessage } from "./message.ts";
 import { append } from "./testing/messages.ts";
@@ -16,10 +16,11 @@ describe("Inbox payloads", () => {
       clusterId: "c",
       route,
       deliver: (_senderWallMs, messages) => delivered.push(...messages),
+      admits: () => true,
       onPing: () => {},
     });
     const reader = new FrameReader((frame) => inbox.take(frame));
-    reader.push(encodeFrame("hello", 1, encodeHello({ clusterId: "c", ...route, newestVersion: 1 })));
+    reader.push(encodeFrame("hello", 1, ownHello({ clusterId: "c", ...route })));
     const builder = new FrameBuilder("batch", 1, messageBytesBound(sent));
     encodeMessage(builder.writer, sent, route);
     const bytes = builder.seal();

@@ -1,4 +1,7 @@
-/** The input from one peer: a greeting that must agree with its certificate, then messages, whole or in parts. */
+/**
+ * The input from one peer: a greeting that must agree with its certificate, then messages, whole or in parts. Messages are
+ * delivered only once the peer has stated a version that is admitted, in its greeting or in a report on itself.
+ */
 import { ByteReader } from "@strongroom/runtime";
 import { decodeMessages, type Route } from "./codec.ts";
 import { decodeHello, type Frame, FrameError, MAX_MESSAGE_BYTES } from "./frame.ts";
@@ -8,6 +11,8 @@ export interface InboxContext {
   readonly clusterId: string;
   /** According to the certificates. */
   readonly route: Route;
+  /** Decides on the newest cluster version that the peer supports. Called once. */
+  readonly admits: (supportedVersion: number) => boolean;
   /** Gets the messages of one frame and the sender's clock. */
   readonly deliver: (senderWallMs: number, messages: readonly PeerMessage[]) => void;
   /** Gets the ping's payload, whose bytes belong to the socket. */
@@ -16,7 +21,7 @@ export interface InboxContext {
 
 export class Inbox {
   readonly #context: InboxContext;
-  #greeted = false;
+  #sender: "ungreeted" | "of-unknown-version" | "admitted" | "refused" = "ungreeted";
   #large: Uint8Array | undefined;
   #filled = 0;
 
@@ -26,14 +31,14 @@ export class Inbox {
 
   /** Throws `FrameError` or `PeerCodecError`, after which the connection must be closed. */
   take(frame: Frame): void {
-    if (!this.#greeted) {
+    if (this.#sender === "ungreeted") {
       this.#greet(frame);
       return;
     }
     switch (frame.kind) {
       case "batch":
         // One copy for all its messages, since the frame's own bytes belong to the socket.
-        this.#context.deliver(frame.wallMs, decodeMessages(new Uint8Array(frame.payload), this.#context.route));
+        this.#deliver(frame.wallMs, new Uint8Array(frame.payload));
         return;
       case "first-part":
         this.#begin(frame.payload);
@@ -55,11 +60,24 @@ export class Inbox {
 
   #greet(frame: Frame): void {
     if (frame.kind !== "hello") throw new FrameError("a connection that does not begin with a greeting");
-    const { clusterId, from, to } = decodeHello(frame.payload);
+    const { clusterId, from, to, supportedVersion } = decodeHello(frame.payload);
     const { route } = this.#context;
     if (clusterId !== this.#context.clusterId || from !== route.from || to !== route.to)
       throw new FrameError("a greeting that disagrees with the certificates");
-    this.#greeted = true;
+    this.#judge(supportedVersion);
+  }
+
+  #judge(supportedVersion: number | undefined): void {
+    if (supportedVersion === undefined) this.#sender = "of-unknown-version";
+    else this.#sender = this.#context.admits(supportedVersion) ? "admitted" : "refused";
+  }
+
+  /** A peer reports on itself as soon as its first ping is answered. Its messages before that count as lost. */
+  #deliver(senderWallMs: number, bytes: Uint8Array): void {
+    const messages = decodeMessages(bytes, this.#context.route);
+    if (this.#sender === "of-unknown-version")
+      this.#judge(messages.find((message) => message.type === "node-status")?.supportedVersion);
+    if (this.#sender === "admitted") this.#context.deliver(senderWallMs, messages);
   }
 
   #begin(payload: Uint8Array): void {
@@ -83,6 +101,6 @@ export class Inbox {
     if (this.#large === undefined || this.#filled < this.#large.length) return;
     const bytes = this.#large;
     this.#large = undefined;
-    this.#context.deliver(senderWallMs, decodeMessages(bytes, this.#context.route));
+    this.#deliver(senderWallMs, bytes);
   }
 }

@@ -53,7 +53,7 @@ export interface NodeStatusMessage {
   readonly sealed: boolean;
   /** Its disk is nearly full. */
   readonly diskLow: boolean;
-  /** Its clients wait for the writes of other nodes. Always false before cluster version 9. */
+  /** Its clients wait for the writes of other nodes. */
   readonly watched: boolean;
   readonly appliedIndex: number;
   /** The highest cluster version whose formats this node's software can read. */

@@ -2,7 +2,7 @@ import type { NodeId } from "@strongroom/raft";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Route } from "./codec.ts";
-import { encodeFrame, encodeHello, FrameError, FrameReader, MAX_FRAME_BYTES } from "./frame.ts";
+import { encodeFrame, FrameError, FrameReader, MAX_FRAME_BYTES, ownHello } from "./frame.ts";
 import { Inbox } from "./inbox.ts";
 import type { PeerMessage } from "./message.ts";
 import { DEFAULT_OUTBOX_LIMITS, type FrameSink, Outbox, type OutboxLimits } from "./outbox.ts";
@@ -42,9 +42,9 @@ function setUp(highWaterBytes = Number.POSITIVE_INFINITY, limits: OutboxLimits =
 function received(frames: readonly Uint8Array[]): PeerMessage[] {
   const got: PeerMessage[] = [];
   const deliver = (_: number, messages: readonly PeerMessage[]) => void got.push(...messages);
-  const inbox = new Inbox({ clusterId: "c", route, deliver, onPing: () => {} });
+  const inbox = new Inbox({ clusterId: "c", route, deliver, admits: () => true, onPing: () => {} });
   const reader = new FrameReader((frame) => inbox.take(frame));
-  reader.push(encodeFrame("hello", 0, encodeHello({ clusterId: "c", ...route, newestVersion: 1 })));
+  reader.push(encodeFrame("hello", 0, ownHello({ clusterId: "c", ...route })));
   for (const frame of frames) reader.push(frame);
   return got;
 }
@@ -146,10 +146,10 @@ describe("Outbox", () => {
 
 describe("Inbox", () => {
   const inboxWith = () => {
-    const inbox = new Inbox({ clusterId: "c", route, deliver: () => {}, onPing: () => {} });
+    const inbox = new Inbox({ clusterId: "c", route, deliver: () => {}, admits: () => true, onPing: () => {} });
     return (kind: Parameters<typeof encodeFrame>[0], payload: Uint8Array) => inbox.take({ kind, wallMs: 0, payload });
   };
-  const hello = (change: object) => encodeHello({ clusterId: "c", from: 1, to: 2, newestVersion: 1, ...change });
+  const hello = (change: object) => ownHello({ clusterId: "c", from: 1, to: 2, ...change });
 
   it("accepts nothing before a greeting that matches the certificates", () => {
     expect(() => inboxWith()("batch", new Uint8Array(0))).toThrow("does not begin with a greeting");

@@ -8,7 +8,7 @@ import { connect, type TLSSocket } from "node:tls";
 import type { NodeId } from "@strongroom/raft";
 import { asError, backoffMs, type Cancel, type Random, type RuntimeParts } from "@strongroom/runtime";
 import { type HostPort, parseHostPort } from "./address.ts";
-import { encodeHello, FRAME_VERSION, FrameError, FrameReader } from "./frame.ts";
+import { FrameError, FrameReader, ownHello } from "./frame.ts";
 import type { PeerMessage } from "./message.ts";
 import { Outbox, type OutboxLimits } from "./outbox.ts";
 import type { PeerLookup } from "./peer-lookup.ts";
@@ -154,7 +154,7 @@ export class PeerLink {
     });
     socket.on("drain", () => outbox.drained());
     const { clusterId } = identity;
-    outbox.writeControl("hello", encodeHello({ clusterId, ...route, newestVersion: FRAME_VERSION }));
+    outbox.writeControl("hello", ownHello({ clusterId, ...route }));
     outbox.writeControl("ping", stampOf(clock.monotonicMs()));
     this.#cancelTimer = timers.every(timing.pingIntervalMs, () => this.#ping(socket, outbox));
   }

@@ -15,7 +15,7 @@ export class RoundTrips {
     return this.#recentMs.length < PINGS ? undefined : Math.min(...this.#recentMs);
   }
 
-  /** Takes the payload of a pong. That of release 0.4.0 is empty, and is ignored. */
+  /** Takes the payload of a pong. One that is no stamp of this node is ignored. */
   returned(stamp: Uint8Array, nowMs: number): void {
     if (stamp.length !== STAMP_BYTES) return;
     const tookMs = nowMs - new DataView(stamp.buffer, stamp.byteOffset).getFloat64(0);

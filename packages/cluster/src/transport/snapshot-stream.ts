@@ -9,7 +9,7 @@ import type { NodeId } from "@strongroom/raft";
 import { asError, type Cancel } from "@strongroom/runtime";
 import { parseHostPort } from "./address.ts";
 import type { ControlClientContext } from "./control-client.ts";
-import { decodeHello, encodeFrame, encodeHello, FRAME_VERSION, FrameError, FrameReader } from "./frame.ts";
+import { decodeHello, encodeFrame, FrameError, FrameReader, ownHello } from "./frame.ts";
 import { ALPN, clientTlsOptions, peerNodeId, type TlsIdentity } from "./tls-identity.ts";
 import { type Peer, PeerCallError } from "./transport.ts";
 
@@ -94,8 +94,8 @@ function dial(peer: Peer, context: SnapshotStreamContext, opened: () => void): T
       socket.destroy(asError(error));
       return;
     }
-    const hello = { clusterId: identity.clusterId, from: identity.nodeId, to: peer.id, newestVersion: FRAME_VERSION };
-    socket.write(encodeFrame("hello", clock.wallMs(), encodeHello(hello)));
+    const hello = ownHello({ clusterId: identity.clusterId, from: identity.nodeId, to: peer.id });
+    socket.write(encodeFrame("hello", clock.wallMs(), hello));
     socket.resume();
     opened();
   });

@@ -14,6 +14,7 @@ import { encodeFrame } from "./frame.ts";
 import { readInboundPeer } from "./inbound-peer.ts";
 import { type Accepted, ClusterListener, DEFAULT_LISTENER_LIMITS, type ListenerLimits } from "./listener.ts";
 import type { PeerMessage } from "./message.ts";
+import { OlderMembers, type OlderMembersParts } from "./older-members.ts";
 import { DEFAULT_OUTBOX_LIMITS, type OutboxLimits } from "./outbox.ts";
 import { PeerLink, type PeerLinkTiming } from "./peer-link.ts";
 import { PeerLookup } from "./peer-lookup.ts";
@@ -36,7 +37,7 @@ export interface TlsPeerTransportOptions {
   readonly limits?: Partial<ListenerLimits & OutboxLimits>;
 }
 
-export interface TlsPeerTransportDependencies extends RuntimeParts {
+export interface TlsPeerTransportDependencies extends RuntimeParts, Pick<OlderMembersParts, "onOlderMembers"> {
   readonly random: Random;
 }
 
@@ -63,6 +64,7 @@ export class TlsPeerTransport implements PeerTransport {
   readonly #limits: ListenerLimits & OutboxLimits;
   readonly #dependencies: TlsPeerTransportDependencies & { readonly lookup: PeerLookup };
   readonly #controlServer: ControlServer;
+  readonly #olderMembers: OlderMembers;
   readonly #links = new Map<NodeId, PeerLink>();
   #peers: readonly Peer[] = [];
   #removed: readonly NodeId[] = [];
@@ -76,6 +78,7 @@ export class TlsPeerTransport implements PeerTransport {
     this.#limits = { ...DEFAULT_LISTENER_LIMITS, ...DEFAULT_OUTBOX_LIMITS, ...options.limits };
     this.#dependencies = { ...dependencies, lookup: new PeerLookup() };
     this.#controlServer = new ControlServer(dependencies.logger);
+    this.#olderMembers = new OlderMembers(dependencies);
   }
 
   listen(events: PeerTransportEvents): void {
@@ -139,7 +142,7 @@ export class TlsPeerTransport implements PeerTransport {
   }
 
   send(to: NodeId, messages: readonly PeerMessage[]): boolean {
-    return this.#links.get(to)?.send(messages) ?? messages.length === 0;
+    return this.#linkTo(to)?.send(messages) ?? messages.length === 0;
   }
 
   /** The fastest recent round trip to a peer. It is undefined without a connection, and until it is measured. */
@@ -164,20 +167,24 @@ export class TlsPeerTransport implements PeerTransport {
     if (running === undefined) throw new PeerCallError("peer_unavailable", "this node is not part of a cluster yet");
     if (to === running.identity.nodeId)
       return this.#controlServer.run(method, payload, { nodeId: to, remoteAddress: "127.0.0.1" });
+    this.#olderMembers.refuseCall(to);
     const peer = this.#links.get(to)?.peer;
     if (peer === undefined) throw new PeerCallError("peer_unavailable", `node ${to} is not a peer of this node`);
     return running.control.call(peer, method, payload, options);
   }
 
   serve(method: string, handler: ControlHandler): void {
-    this.#controlServer.serve(method, handler);
+    this.#controlServer.serve(method, async (payload, caller) => {
+      this.#olderMembers.refuseCall(caller.nodeId);
+      return handler(payload, caller);
+    });
   }
 
   openSnapshotStream(to: NodeId): Writable {
     const identity = this.#running?.identity;
     assert(identity !== undefined, "a transport that was not started has no peers");
     const { handshakeTimeoutMs } = this.#timing;
-    return openSnapshotStream(this.#links.get(to)?.peer, {
+    return openSnapshotStream(this.#linkTo(to)?.peer, {
       ...this.#dependencies,
       identity,
       handshakeTimeoutMs,
@@ -192,6 +199,11 @@ export class TlsPeerTransport implements PeerTransport {
     this.#links.clear();
     this.#running?.control.close();
     await this.#running?.listener.close();
+  }
+
+  /** Undefined for a node that is no peer, or too old. */
+  #linkTo(id: NodeId): PeerLink | undefined {
+    return this.#olderMembers.has(id) ? undefined : this.#links.get(id);
   }
 
   #dial(identity: TlsIdentity, peer: Peer): PeerLink {
@@ -218,13 +230,15 @@ export class TlsPeerTransport implements PeerTransport {
     const { handshakeTimeoutMs, pingIntervalMs, missedPongs } = this.#timing;
     if (protocol === ALPN.snapshot) {
       acceptSnapshotStream(socket, nodeId, { identity, timers, handshakeTimeoutMs }, (stream) => {
-        if (!this.#closed) this.#events?.onSnapshotStream(nodeId, stream);
+        if (this.#olderMembers.has(nodeId)) stream.destroy();
+        else if (!this.#closed) this.#events?.onSnapshotStream(nodeId, stream);
       });
       return;
     }
     readInboundPeer(socket, nodeId, {
       ...this.#dependencies,
       identity,
+      olderMembers: this.#olderMembers,
       // Twice as long as the sender waits, since the sender is the side that reconnects.
       silenceMs: 2 * pingIntervalMs * missedPongs,
       onMessages: (from, senderWallMs, messages) => {

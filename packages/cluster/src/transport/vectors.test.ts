@@ -7,7 +7,7 @@ import { encodeFrame, encodeHello } from "./frame.ts";
 import type { PeerMessage } from "./message.ts";
 
 /** The examples of docs/formats/peer.md: a change here changes the wire format and needs a new version. */
-const HELLO = "0000001f010101b8dac5b4000100000000000001020000000000000304000000026331";
+const HELLO = "00000023010101b8dac5b40001000000000000010200000000000003040000000263310000000c";
 const BATCH =
   "00000048010201b8dac5b40108000000000007000000000009000000000000000a" +
   "01000000000007000000000006000000000009000000000008000000010000000000070000000003616263";
@@ -21,7 +21,7 @@ const startMs = Date.UTC(2030, 0, 1);
 
 describe("the wire between nodes", () => {
   it("sends the documented greeting", () => {
-    const hello = encodeHello({ clusterId: "c1", ...route, newestVersion: 1 });
+    const hello = encodeHello({ clusterId: "c1", ...route, newestVersion: 1, supportedVersion: 12 });
     expect(toHex(encodeFrame("hello", startMs, hello))).toBe(HELLO);
     expect(toHex(encodeFrame("ping", startMs + 2, new Uint8Array(0)))).toBe(PING);
   });

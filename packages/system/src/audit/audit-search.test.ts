@@ -186,7 +186,7 @@ describe("sys/audit-search", () => {
     await new AuditHeadWriter({ id: 2, name: "node-2" }, node).commit([head], new AbortController().signal);
     const removedMs = Math.floor(node.store.logTimeMs()) + 3_600_000;
     const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
-    await runTransaction(node.store, (tx) => tx.put(removedNodeKey(2), 0, encodeRemoval(removedMs, 11)), wait);
+    await runTransaction(node.store, (tx) => tx.put(removedNodeKey(2), 0, encodeRemoval(removedMs)), wait);
     const since = (ms: number) => search({ path: DB, since: new Date(ms).toISOString() });
     expect(await since(removedMs + 14_999)).toMatchObject({ complete: false, gaps: [{ node: "node-2" }] });
     expect(await since(removedMs + 15_000)).toMatchObject({ complete: true, gaps: [] });
@@ -196,7 +196,7 @@ describe("sys/audit-search", () => {
     const { node, search } = await world();
     const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
     const remove = (id: number, atMs: number) =>
-      runTransaction(node.store, (tx) => tx.put(removedNodeKey(id), 0, encodeRemoval(atMs, 11)), wait);
+      runTransaction(node.store, (tx) => tx.put(removedNodeKey(id), 0, encodeRemoval(atMs)), wait);
     await remove(2, 0);
     expect(await search({ path: DB })).toMatchObject({ complete: true, gaps: [] });
     await remove(3, node.store.logTimeMs());

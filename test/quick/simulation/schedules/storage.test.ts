@@ -8,7 +8,6 @@ import {
   HostedWal,
   MemoryWalDisk,
   recoverWal,
-  SUPPORTED_VERSION,
   type WalBatch,
   type WalContents,
 } from "@strongroom/cluster";
@@ -230,34 +229,5 @@ describe("a leader with a wrong digest", () => {
     expect(second.wait(second.put("row", "still right")).outcome).toBe("applied");
     stage.agree([2, 3]);
     for (const id of [2, 3]) expect(stage.node(id).retired).toBeUndefined();
-  });
-});
-
-describe("two versions of the software in one cluster", () => {
-  it("serve together while it is upgraded node by node, and its version rises after the last", async () => {
-    cluster = new TestCluster();
-    await cluster.startVoters(3, { supportedVersion: 1 });
-    const versions = async () =>
-      Promise.all((cluster as TestCluster).nodes.map(async (node) => (await node.client.status()).clusterVersion));
-    for (const id of [1, 2, 3]) {
-      await (await cluster.keepVersion()).look();
-      expect(await versions()).toEqual([1, 1, 1]);
-      await cluster.stop(id);
-      await put(await cluster.leader(), `while ${id} is away`, 10);
-      await cluster.start(id);
-      await put(await cluster.leader(), `with ${id} upgraded`, 10);
-    }
-    const leader = await cluster.leader();
-    await cluster.until(async () =>
-      (await leader.client.status()).members.every(
-        (member) => member.online && member.supportedVersion === SUPPORTED_VERSION,
-      ),
-    );
-    await (await cluster.keepVersion()).look();
-    await cluster.until(async () => (await versions()).every((version) => version === SUPPORTED_VERSION));
-    for (const node of cluster.nodes) await cluster.until(() => has(node, "with 3 upgraded"));
-    const old = cluster.nodes.find((node) => node !== leader)?.id ?? 0;
-    await cluster.stop(old);
-    await expect(cluster.start(old, { supportedVersion: 1 })).rejects.toThrow(/Start a newer server/);
   });
 });

@@ -8,7 +8,11 @@ import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runt
 import { type ClusterCa, createClusterCa, signNodeCertificate } from "../../identity/certificates.ts";
 import { NodeIdentity } from "../../identity/identity.ts";
 import type { PeerMessage } from "../message.ts";
-import { TlsPeerTransport, type TlsPeerTransportOptions } from "../tls-peer-transport.ts";
+import {
+  TlsPeerTransport,
+  type TlsPeerTransportDependencies,
+  type TlsPeerTransportOptions,
+} from "../tls-peer-transport.ts";
 import type { PeerTransportEvents } from "../transport.ts";
 
 export const TEST_CLUSTER_ID = "5c1a7d52-90a4-4e21-a5f0-2f9c1d1f0e11";
@@ -27,7 +31,13 @@ export class TestNodes {
   readonly ca: ClusterCa = createClusterCa({ clusterId: TEST_CLUSTER_ID, entropy: nodeEntropy });
   readonly #directory: string = mkdtempSync(join(tmpdir(), "strongroom-transport-"));
   readonly #transports: TlsPeerTransport[] = [];
+  readonly #world: TlsPeerTransportDependencies;
   #count = 0;
+
+  /** All transports share `world`. */
+  constructor(world: Partial<TlsPeerTransportDependencies> = {}) {
+    this.#world = { clock: nodeClock, timers: nodeTimers, random: nodeRandom, logger: silentLogger, ...world };
+  }
 
   /** An identity that `ca` certified as node `nodeId`. */
   identity(nodeId: number, ca: ClusterCa = this.ca, clusterId: string = TEST_CLUSTER_ID): NodeIdentity {
@@ -47,8 +57,7 @@ export class TestNodes {
   }
 
   transport(options: Partial<TlsPeerTransportOptions> = {}): TlsPeerTransport {
-    const world = { clock: nodeClock, timers: nodeTimers, random: nodeRandom, logger: silentLogger };
-    const transport = new TlsPeerTransport({ listen: { host: "127.0.0.1", port: 0 }, ...options }, world);
+    const transport = new TlsPeerTransport({ listen: { host: "127.0.0.1", port: 0 }, ...options }, this.#world);
     this.#transports.push(transport);
     return transport;
   }

@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file strongroom/cluster/v1/control.proto.
  */
 export const file_strongroom_cluster_v1_control: GenFile = /*@__PURE__*/
-  fileDesc("CiNzdHJvbmdyb29tL2NsdXN0ZXIvdjEvY29udHJvbC5wcm90bxIVc3Ryb25ncm9vbS5jbHVzdGVyLnYxIi4KC0NhbGxSZXF1ZXN0Eg4KBm1ldGhvZBgBIAEoCRIPCgdwYXlsb2FkGAIgASgMIh8KDENhbGxSZXNwb25zZRIPCgdwYXlsb2FkGAEgASgMIr0BCgtKb2luUmVxdWVzdBIQCgh0b2tlbl9pZBgBIAEoDBIUCgx0b2tlbl9zZWNyZXQYAiABKAwSEgoKcHVibGljX2tleRgDIAEoDBINCgVwcm9vZhgEIAEoDBIMCgRuYW1lGAUgASgJEhcKD2NsdXN0ZXJfYWRkcmVzcxgGIAEoCRITCgthcGlfYWRkcmVzcxgHIAEoCRIUCgxncnBjX2FkZHJlc3MYCCABKAkSEQoJbm9uX3ZvdGVyGAkgASgIIp4BCgxKb2luUmVzcG9uc2USDwoHbm9kZV9pZBgBIAEoBBISCgpjbHVzdGVyX2lkGAIgASgJEhMKC2NlcnRpZmljYXRlGAMgASgMEhYKDmNhX2NlcnRpZmljYXRlGAQgASgMEi4KB21lbWJlcnMYBSADKAsyHS5zdHJvbmdyb29tLmNsdXN0ZXIudjEuTWVtYmVyEgwKBG9wZW4YBiABKAgiawoGTWVtYmVyEg8KB25vZGVfaWQYASABKAQSDAoEbmFtZRgCIAEoCRIXCg9jbHVzdGVyX2FkZHJlc3MYAyABKAkSEwoLYXBpX2FkZHJlc3MYBCABKAkSFAoMZ3JwY19hZGRyZXNzGAUgASgJMrIBCg5Db250cm9sU2VydmljZRJPCgRDYWxsEiIuc3Ryb25ncm9vbS5jbHVzdGVyLnYxLkNhbGxSZXF1ZXN0GiMuc3Ryb25ncm9vbS5jbHVzdGVyLnYxLkNhbGxSZXNwb25zZRJPCgRKb2luEiIuc3Ryb25ncm9vbS5jbHVzdGVyLnYxLkpvaW5SZXF1ZXN0GiMuc3Ryb25ncm9vbS5jbHVzdGVyLnYxLkpvaW5SZXNwb25zZWIGcHJvdG8z");
+  fileDesc("CiNzdHJvbmdyb29tL2NsdXN0ZXIvdjEvY29udHJvbC5wcm90bxIVc3Ryb25ncm9vbS5jbHVzdGVyLnYxIi4KC0NhbGxSZXF1ZXN0Eg4KBm1ldGhvZBgBIAEoCRIPCgdwYXlsb2FkGAIgASgMIh8KDENhbGxSZXNwb25zZRIPCgdwYXlsb2FkGAEgASgMIvMBCgtKb2luUmVxdWVzdBIQCgh0b2tlbl9pZBgBIAEoDBIUCgx0b2tlbl9zZWNyZXQYAiABKAwSEgoKcHVibGljX2tleRgDIAEoDBINCgVwcm9vZhgEIAEoDBIMCgRuYW1lGAUgASgJEhcKD2NsdXN0ZXJfYWRkcmVzcxgGIAEoCRITCgthcGlfYWRkcmVzcxgHIAEoCRIUCgxncnBjX2FkZHJlc3MYCCABKAkSEQoJbm9uX3ZvdGVyGAkgASgIEh4KEXN1cHBvcnRlZF92ZXJzaW9uGAogASgNSACIAQFCFAoSX3N1cHBvcnRlZF92ZXJzaW9uIp4BCgxKb2luUmVzcG9uc2USDwoHbm9kZV9pZBgBIAEoBBISCgpjbHVzdGVyX2lkGAIgASgJEhMKC2NlcnRpZmljYXRlGAMgASgMEhYKDmNhX2NlcnRpZmljYXRlGAQgASgMEi4KB21lbWJlcnMYBSADKAsyHS5zdHJvbmdyb29tLmNsdXN0ZXIudjEuTWVtYmVyEgwKBG9wZW4YBiABKAgiawoGTWVtYmVyEg8KB25vZGVfaWQYASABKAQSDAoEbmFtZRgCIAEoCRIXCg9jbHVzdGVyX2FkZHJlc3MYAyABKAkSEwoLYXBpX2FkZHJlc3MYBCABKAkSFAoMZ3JwY19hZGRyZXNzGAUgASgJMrIBCg5Db250cm9sU2VydmljZRJPCgRDYWxsEiIuc3Ryb25ncm9vbS5jbHVzdGVyLnYxLkNhbGxSZXF1ZXN0GiMuc3Ryb25ncm9vbS5jbHVzdGVyLnYxLkNhbGxSZXNwb25zZRJPCgRKb2luEiIuc3Ryb25ncm9vbS5jbHVzdGVyLnYxLkpvaW5SZXF1ZXN0GiMuc3Ryb25ncm9vbS5jbHVzdGVyLnYxLkpvaW5SZXNwb25zZWIGcHJvdG8z");
 
 /**
  * @generated from message strongroom.cluster.v1.CallRequest
@@ -114,12 +114,18 @@ export type JoinRequest = Message<"strongroom.cluster.v1.JoinRequest"> & {
   grpcAddress: string;
 
   /**
-   * The node never becomes a voter by itself. Its proof then begins with "strongroom join non-voter v1", so that a member
-   * of an earlier release, which would promote it, refuses the request.
+   * The node never becomes a voter by itself. Its proof then begins with "strongroom join non-voter v1".
    *
    * @generated from field: bool non_voter = 9;
    */
   nonVoter: boolean;
+
+  /**
+   * The newest cluster version that the node supports.
+   *
+   * @generated from field: optional uint32 supported_version = 10;
+   */
+  supportedVersion?: number | undefined;
 };
 
 /**
