@@ -1,9 +1,12 @@
 /** Compares the secrets of several folders. The result tells which values are equal, and holds none of them. */
 import { canonicalJson } from "@strongroom/json/exact";
+import type { KeyChange } from "./secret-change.ts";
+
+type Data = Readonly<Record<string, unknown>>;
 
 /** What a folder has under a name. Only the keys of an outline are known. */
 export type Held =
-  | { readonly state: "present" | "outline"; readonly data: Readonly<Record<string, unknown>> }
+  | { readonly state: "present" | "outline"; readonly data: Data }
   | { readonly state: "missing" | "deleted" | "unreadable" };
 
 export type Cell =
@@ -57,6 +60,19 @@ export function offerOf({ cells }: Row, { from, to }: Direction): "Add" | "Repla
   if (source?.state !== "value" || target === undefined) return undefined;
   if (target.state === "missing" || target.state === "deleted") return "Add";
   return target.state === "value" && target.letter !== source.letter ? "Replace" : undefined;
+}
+
+/** Returns the keys that a promotion offers from one secret to another, in order. A missing secret has no keys. */
+export function offeredChanges(source: Data, target: Data): KeyChange[] {
+  const rows = rowsOf("", [
+    { state: "present", data: source },
+    { state: "present", data: target },
+  ]);
+  return rows.flatMap((row) => {
+    const offer = offerOf(row, { from: 0, to: 1 });
+    if (offer === undefined || row.key === undefined) return [];
+    return { key: row.key, before: offer === "Add" ? undefined : target[row.key], after: source[row.key] };
+  });
 }
 
 /** Sorts names such as `dev/`, `staging/` and `production/` in the order in which a change passes them. */

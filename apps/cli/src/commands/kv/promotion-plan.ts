@@ -1,6 +1,6 @@
 /** Reads two secrets or two folders, and finds the keys that a promotion could add or change. */
 import { BATCH_READS, SecretReader, scan } from "@strongroom/client/commands";
-import { type ChangedSecret, changesOf, type KeyChange } from "@strongroom/workflows/promote";
+import { type ChangedSecret, type KeyChange, offeredChanges } from "@strongroom/workflows/promote";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { endpoint, holdsSecrets, type KvPath, kvPath, nameOf } from "../../http/kv-path.ts";
 import type { ServerApi } from "../../http/server-api.ts";
@@ -52,9 +52,7 @@ export async function readPlan(
     const [source, target] = [sources[i], targets[i]];
     if (source === undefined) return [];
     const place = { ...to, name: to.name + relativeName };
-    const changes = changesOf(target?.data ?? {}, source.data)
-      .filter(({ after }) => after !== undefined)
-      .sort((a, b) => (a.key < b.key ? -1 : 1));
+    const changes = offeredChanges(source.data, target?.data ?? {});
     const sourceKeys = Object.keys(source.data);
     return [
       { relativeName, name: nameOf(place), path: endpoint(place, "data"), seen: target?.metadata, changes, sourceKeys },
