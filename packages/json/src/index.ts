@@ -1,4 +1,5 @@
 /** Reads JSON as slices of its own bytes, so that numbers and the order of keys stay as they were written. */
+export { canonicalText, membersOf } from "./canonical-text.ts";
 export { JsonDocument, type JsonKind, type JsonMember, JsonNode } from "./document.ts";
 export { encodedLength, encodeJson } from "./encode.ts";
 export { JsonError } from "./errors.ts";

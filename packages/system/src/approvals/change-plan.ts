@@ -1,6 +1,9 @@
 /** Compares a change with the stored secrets, and turns it into ordinary writes (ADR 114). */
 import { inNamespace } from "@strongroom/core/common";
 import type { BatchWrite } from "@strongroom/core/endpoint";
+import { canonicalText } from "@strongroom/json";
+import { parseExactly } from "@strongroom/json/exact";
+import { patchBetween } from "@strongroom/json/patch";
 import {
   DEFAULT_JSON_LIMITS,
   denied,
@@ -12,10 +15,9 @@ import {
   parseJson,
   RawJson,
 } from "@strongroom/logical";
-import { present, toHex, utf8 } from "@strongroom/runtime";
+import { fromUtf8, present, toHex, utf8 } from "@strongroom/runtime";
 import { LIMITS } from "@strongroom/storage";
 import type { SecretEdit } from "./change-body.ts";
-import { canonical, membersOf } from "./compared-write.ts";
 import type { SeenValues } from "./request-rows.ts";
 import {
   mayReadSecret,
@@ -147,7 +149,9 @@ function digestsOf({ services, tx }: SecretScope, keys: Values, values: Values):
   return [...keys.keys()].map((key) => {
     const value = values.get(key);
     if (value === undefined) return "";
-    return toHex(services.tokens.store.hash(utf8(`value in a change ${canonical(value)}`)).subarray(0, DIGEST_BYTES));
+    return toHex(
+      services.tokens.store.hash(utf8(`value in a change ${canonicalText(value)}`)).subarray(0, DIGEST_BYTES),
+    );
   });
 }
 
@@ -169,22 +173,11 @@ function writeOf(
   return { path, operation: "update", body: bodyOf(valuesOf(new Map([...(values ?? []), ...keys])), version) };
 }
 
-/** Returns the merge patch (RFC 7386) that gives keys these values. Undefined if one has a null, which a patch cannot store. */
+/** Returns the merge patch that gives keys these values. Undefined if it would have to store a null. */
 function patchOf(stored: Values, keys: Values): JsonValue | undefined {
-  const patch = new Map<string, JsonValue>();
-  for (const [key, value] of keys) {
-    if (value?.isNull()) return undefined;
-    const before = membersOf(stored.get(key));
-    const removals = [...before.keys()].map((name) => [name, undefined] as const);
-    const member = value?.isObject()
-      ? patchOf(before, new Map<string, JsonNode | undefined>([...removals, ...membersOf(value)]))
-      : value === undefined
-        ? null
-        : new RawJson(value.bytes());
-    if (member === undefined) return undefined;
-    patch.set(key, member);
-  }
-  return patch;
+  const parsed = (values: Values) => parseExactly(fromUtf8(encodeJson(valuesOf(values)))) as Record<string, unknown>;
+  const found = patchBetween(parsed(new Map([...stored].filter(([key]) => keys.has(key)))), parsed(keys));
+  return found.kind === "patch" ? new RawJson(utf8(JSON.stringify(found.patch))) : undefined;
 }
 
 function valuesOf(values: Values): JsonValue {

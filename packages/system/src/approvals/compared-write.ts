@@ -1,4 +1,5 @@
 /** Compares a write with the stored object, key by key or field by field, as the route's declaration says. */
+import { canonicalText, membersOf } from "@strongroom/json";
 import {
   elementsOf,
   type FieldSchema,
@@ -47,9 +48,9 @@ export function compareWrite(write: Write, stored: JsonNode | undefined): Compar
   const entries = contents ? keyEntries(write, membersOf(inside(stored)), given) : fieldEntries(write, stored, given);
   const isPatch = write.operation === "patch";
   const replaced = entries.map(({ name, before }) =>
-    JSON.stringify([name, canonical(before, isPatch ? given.get(name) : undefined)]),
+    JSON.stringify([name, canonicalText(before, isPatch ? given.get(name) : undefined)]),
   );
-  const others = (dependsOn?.[write.operation] ?? []).map((name) => canonical(memberOf(stored, name)));
+  const others = (dependsOn?.[write.operation] ?? []).map((name) => canonicalText(memberOf(stored, name)));
   return { entries, basis: JSON.stringify([stored !== undefined, replaced.sort(), others]) };
 }
 
@@ -75,7 +76,7 @@ function keyEntries({ operation }: Write, stored: Members, given: Members): Entr
 }
 
 export function keyEntry(name: string, before: JsonNode | undefined, after: JsonNode | undefined): Entry {
-  const isSame = canonical(before) === canonical(after);
+  const isSame = canonicalText(before) === canonicalText(after);
   return { name, before, after, kind: isSame ? "unchanged" : kindOf(before !== undefined, after !== undefined) };
 }
 
@@ -122,7 +123,7 @@ function kindOf(wasSet: boolean, isSet: boolean): Entry["kind"] {
 /** The same text for the spellings of a value that the handler treats alike, such as `60` and `"1m"`. */
 function meaningOf(schema: FieldSchema, value: JsonNode): string {
   const elements = elementsOf(schema, value)?.map(String);
-  if (elements === undefined) return canonical(value);
+  if (elements === undefined) return canonicalText(value);
   const isOrdered = schema.type.endsWith("-slice") && schema.namesPolicies === undefined;
   return JSON.stringify(isOrdered ? elements : elements.sort());
 }
@@ -134,29 +135,11 @@ function isDefault(schema: FieldSchema, value: JsonNode | undefined): boolean {
 }
 
 function isEmpty(value: JsonNode): boolean {
-  return ["null", '""', "[]", "{}"].includes(canonical(value));
+  return ["null", '""', "[]", "{}"].includes(canonicalText(value));
 }
 
 function patched(before: JsonNode | undefined, patch: JsonNode | undefined): JsonNode | undefined {
   return patch === undefined || patch.isNull() ? undefined : nodeOf(mergePatch(before, patch));
-}
-
-/** One text for all notations of a value, with the digits of its numbers. With a `patch`, only the members that it names. */
-export function canonical(node: JsonNode | undefined, patch?: JsonNode): string {
-  if (node === undefined) return "";
-  if (node.kind === "array") {
-    const items = node.elements().map((item) => canonical(item));
-    return `[${items.join()}]`;
-  }
-  if (node.kind !== "object") return node.asNumberText() ?? JSON.stringify(node.asString() ?? node.asBoolean() ?? null);
-  const named = patch?.kind === "object" ? membersOf(patch) : undefined;
-  const members = [...membersOf(node)].filter(([key]) => named?.has(key) ?? true);
-  const texts = members.map(([key, value]) => `${JSON.stringify(key)}:${canonical(value, named?.get(key))}`);
-  return `{${texts.sort().join()}}`;
-}
-
-export function membersOf(node: JsonNode | undefined): Members {
-  return new Map(node?.kind === "object" ? node.members().map(({ key, value }) => [key, value]) : []);
 }
 
 function memberOf(node: JsonNode | undefined, name: string): JsonNode | undefined {

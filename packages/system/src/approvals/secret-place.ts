@@ -9,9 +9,9 @@ import {
 } from "@strongroom/core/common";
 import type { SystemBackend } from "@strongroom/core/endpoint";
 import { type InspectedWrite, mayRead, storedResponse } from "@strongroom/core/pipeline";
+import { membersOf } from "@strongroom/json";
 import type { JsonNode } from "@strongroom/logical";
 import { storePathOf } from "../access/secret-names.ts";
-import { membersOf } from "./compared-write.ts";
 
 /** A client that looks at secrets. Paths begin in the namespace of its `request`. */
 export interface SecretScope extends Omit<InspectedWrite, "target"> {

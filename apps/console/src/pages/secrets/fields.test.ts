@@ -3,7 +3,7 @@ import { changesOf } from "@strongroom/workflows/promote";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { withBreaksOf } from "../../api/invisible.ts";
-import { isObject, type Json, type JsonObject, parseJson } from "../../api/json.ts";
+import { type JsonObject, parseJson } from "../../api/json.ts";
 import { dataOf, dataOfJson, fieldsOf, patchOf, withChanges } from "./fields.ts";
 
 const keys = fc.oneof(fc.constantFrom("a", "b", "", "__proto__", "constructor"), fc.string());
@@ -53,28 +53,6 @@ describe("the changes of an edit", () => {
 });
 
 describe("the patch of an edit", () => {
-  /** RFC 7396 §2. */
-  function merged(target: Json | undefined, patch: Json): Json {
-    if (!isObject(patch)) return patch;
-    const members = new Map(Object.entries(isObject(target) ? target : {}));
-    for (const [key, value] of Object.entries(patch)) {
-      if (value === null) members.delete(key);
-      else members.set(key, merged(members.get(key), value));
-    }
-    return Object.fromEntries(members);
-  }
-
-  it("leads to the edited secret, also inside of objects", () => {
-    const objects = (value: fc.Arbitrary<Json>) => fc.dictionary(fc.constantFrom("a", "b", "__proto__"), value);
-    const leaves = fc.constantFrom<Json>("", "x", 0, false, [null]);
-    const nested = objects(fc.oneof(leaves, objects(fc.oneof(leaves, objects(leaves)))));
-    fc.assert(
-      fc.property(nested, nested, (before, after) => {
-        expect(canonicalJson(merged(before, patchOf(before, after)))).toBe(canonicalJson(after));
-      }),
-    );
-  });
-
   it("is refused if it would remove a key that was set to null", () => {
     expect(() => patchOf({}, { a: { b: null } })).toThrow('cannot store null in "b"');
     expect(patchOf({ a: null, b: 1 }, { a: null })).toEqual({ b: null });

@@ -1,5 +1,6 @@
 /** A secret as a list of editable fields, and the changes between two of its states. */
-import { changesOf, type KeyChange } from "@strongroom/workflows/promote";
+import { patchBetween } from "@strongroom/json/patch";
+import type { KeyChange } from "@strongroom/workflows/promote";
 import { isObject, type Json, type JsonObject, parseJson, textOf } from "../../api/json.ts";
 
 export interface SecretField {
@@ -52,12 +53,9 @@ export function withChanges(data: JsonObject, changes: readonly Change[]): JsonO
 
 /** Returns the merge patch that leads from one state to another (RFC 7396). Throws an `Error` for the user. */
 export function patchOf(before: JsonObject, after: JsonObject): JsonObject {
-  const members = changesOf(before, after).map((change): [string, Json] => {
-    if (change.after === null) throw new Error(`A patch cannot store null in "${change.key}". That needs update.`);
-    if (!isObject(change.after)) return [change.key, change.after ?? null];
-    return [change.key, patchOf(isObject(change.before) ? change.before : {}, change.after)];
-  });
-  return Object.fromEntries(members);
+  const found = patchBetween(before, after);
+  if (found.kind === "needs_null") throw new Error(`A patch cannot store null in "${found.key}". That needs update.`);
+  return found.patch as JsonObject;
 }
 
 /** Returns the changes that a patch makes to a secret whose values are unknown. */
