@@ -119,7 +119,7 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
     [
       "change-undoes-write",
       "a change replaces a value that its author has not seen",
-      "now[index] !== seen[index]",
+      "now[index] !== basis.digests[index]",
       "false",
     ],
     [

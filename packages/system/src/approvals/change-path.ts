@@ -7,7 +7,7 @@ import { LogicalError, type LogicalResponse, refused } from "@strongroom/logical
 import { present } from "@strongroom/runtime";
 import { MAX_WRITES, requireBatchClient } from "../batch/batch-write.ts";
 import { editsOf } from "./change-body.ts";
-import { conflictsOf, type PlannedSecret, planChange } from "./change-plan.ts";
+import { conflictsOf, type PlannedSecret, planChange, seenOf } from "./change-plan.ts";
 import { requireApproved, requireRequest } from "./checks.ts";
 import { ended, type HoldServices, hold } from "./gatekeeper.ts";
 import { type Applier, appliedOf, prepareChange } from "./held-change.ts";
@@ -64,7 +64,7 @@ export function changePath(
               targetOf(applier.systems, services.mounts.table(tx, "read"), request.path),
               "it is served",
             );
-            const change = { secrets: subjectOf(plan), change: { seen: plan.map(({ seen }) => seen), author } };
+            const change = { secrets: subjectOf(plan), change: { seen: seenOf(plan), author } };
             return hold({ ...requester, gate, request: sent, target, asked }, change);
           });
           context.answerWrap(held.result.wrap);

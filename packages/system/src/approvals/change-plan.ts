@@ -15,7 +15,7 @@ import {
   parseJson,
   RawJson,
 } from "@strongroom/logical";
-import { fromUtf8, present, toHex, utf8 } from "@strongroom/runtime";
+import { assert, fromUtf8, present, toHex, utf8 } from "@strongroom/runtime";
 import { LIMITS } from "@strongroom/storage";
 import type { SecretEdit } from "./change-body.ts";
 import type { SeenValues } from "./request-rows.ts";
@@ -33,9 +33,18 @@ export interface PlannedSecret {
   /** Undefined if no KV engine serves the path. */
   readonly place: SecretPlace | undefined;
   readonly write: BatchWrite;
-  readonly seen: SeenValues;
+  readonly basis: Basis;
   readonly conflict: string | undefined;
 }
+
+/** What the author of a change has seen of a secret. */
+type Basis =
+  /** One keyed hash for each key that the change sets or removes. */
+  | { readonly kind: "values"; readonly digests: readonly string[] }
+  /** The author may not read the secret, and creates it. No key is compared. */
+  | { readonly kind: "unread" }
+  /** The version that the author names is no longer there for her to read. */
+  | { readonly kind: "lost" };
 
 type Values = ReadonlyMap<string, JsonNode | undefined>;
 
@@ -44,7 +53,7 @@ const DIGEST_BYTES = 12;
 const MAX_NAMED = 10;
 
 /**
- * Plans the change for its author. `seen` is from the time when it was held, and replaces the versions that it names. A
+ * Plans the change for its author. A held change gives `seen`, which replaces the versions that it names. A
  * conflict must not reach the author before its writes are authorized. Throws `LogicalError` if the writes are too large.
  */
 export async function planChange(
@@ -56,7 +65,7 @@ export async function planChange(
   let bytes = 0;
   for (const [index, edit] of edits.entries()) {
     await scope.tx.pacer.step();
-    const planned = await planSecret(scope, edit, seen?.[index]);
+    const planned = await planSecret(scope, edit, seen && storedBasis(seen, index));
     plan.push(planned);
     bytes += planned.write.body.bytes().length;
     if (bytes > LIMITS.commandBytes) {
@@ -77,8 +86,8 @@ export async function obstacleOfChange(
   for (const [index, edit] of edits.entries()) {
     await scope.tx.pacer.step();
     const place = secretAt(scope, edit.path);
-    if (place !== undefined)
-      compared.push({ conflict: conflictOf(scope, place, edit, await readSecret(place), seen[index]) });
+    if (place === undefined) continue;
+    compared.push({ conflict: conflictOf(scope, place, edit, await readSecret(place), storedBasis(seen, index)) });
   }
   return conflictsOf(compared);
 }
@@ -90,12 +99,23 @@ export function conflictsOf(plan: readonly Pick<PlannedSecret, "conflict">[]): s
   return `others have written since the secrets were read: ${firstOf(conflicts).join("; ")}`;
 }
 
-async function planSecret(scope: SecretScope, edit: SecretEdit, known: SeenValues | undefined): Promise<PlannedSecret> {
+/** Returns what a held change stores of its plan, which has no conflict. */
+export function seenOf(plan: readonly PlannedSecret[]): readonly SeenValues[] {
+  return plan.map(({ basis }) => (basis.kind === "values" ? basis.digests : null));
+}
+
+function storedBasis(seen: readonly SeenValues[], index: number): Basis {
+  const digests = seen[index];
+  assert(digests !== undefined, "a held change has an entry for each secret");
+  return digests === null ? { kind: "unread" } : { kind: "values", digests };
+}
+
+async function planSecret(scope: SecretScope, edit: SecretEdit, held?: Basis): Promise<PlannedSecret> {
   const { path } = edit;
   const place = secretAt(scope, path);
   const refuse = (refusal: LogicalError): PlannedSecret => {
     const write = { path, operation: "update", body: bodyOf(valuesOf(edit.keys), edit.version), refusal } as const;
-    return { edit, place, write, seen: null, conflict: undefined };
+    return { edit, place, write, basis: { kind: "unread" }, conflict: undefined };
   };
   if (!place?.hasVersions) {
     const text = "a change writes only the secrets of KV engines with versions, at paths such as secret/data/app";
@@ -105,23 +125,23 @@ async function planSecret(scope: SecretScope, edit: SecretEdit, known: SeenValue
   // The outcome of a comparison tells of the stored values.
   if ((edit.version > 0 || current.version > 0) && !mayReadSecret(scope, place))
     return refuse(denied("to change a secret, its author must be able to read it without an approval"));
-  const seen = known === undefined ? await seenValues(scope, place, edit, current) : known;
+  const basis = held ?? (await readBasis(scope, place, edit, current));
   const write = writeOf(scope, place, edit, current);
-  return { edit, place, write, seen: seen ?? null, conflict: conflictOf(scope, place, edit, current, seen) };
+  return { edit, place, write, basis, conflict: conflictOf(scope, place, edit, current, basis) };
 }
 
-/** Undefined if the version that the author saw is no longer there for her to read. */
-async function seenValues(
+async function readBasis(
   scope: SecretScope,
   place: SecretPlace,
   { version, createdTime, keys }: SecretEdit,
   current: StoredVersion,
-): Promise<SeenValues | undefined> {
-  if (version === 0) return mayReadSecret(scope, place) ? digestsOf(scope, keys, new Map()) : null;
+): Promise<Basis> {
+  const basisOf = (values: Values): Basis => ({ kind: "values", digests: digestsOf(scope, keys, values) });
+  if (version === 0) return mayReadSecret(scope, place) ? basisOf(new Map()) : { kind: "unread" };
   const isCurrent = version === current.version;
-  if (!isCurrent && !mayReadSecret(scope, place, version)) return undefined;
+  if (!isCurrent && !mayReadSecret(scope, place, version)) return { kind: "lost" };
   const base = isCurrent ? current : await readSecret(place, version);
-  return base.createdTime === createdTime ? base.values && digestsOf(scope, keys, base.values) : undefined;
+  return base.values && base.createdTime === createdTime ? basisOf(base.values) : { kind: "lost" };
 }
 
 function conflictOf(
@@ -129,14 +149,14 @@ function conflictOf(
   { name }: SecretPlace,
   { version, keys }: SecretEdit,
   { values, version: newest }: StoredVersion,
-  seen: SeenValues | undefined,
+  basis: Basis,
 ): string | undefined {
   if (version > 0 && values === undefined) return `${name}: it was deleted`;
-  if (seen === null) return newest > 0 ? `${name}: it was created` : undefined;
-  if (seen === undefined) return `${name}: version ${version} is no longer kept`;
+  if (basis.kind === "unread") return newest > 0 ? `${name}: it was created` : undefined;
+  if (basis.kind === "lost") return `${name}: version ${version} is no longer kept`;
   const now = digestsOf(scope, keys, values ?? new Map());
   const changed = [...keys.keys()]
-    .filter((_key, index) => now[index] !== seen[index])
+    .filter((_key, index) => now[index] !== basis.digests[index])
     .map((key) => JSON.stringify(key));
   if (changed.length === 0) return undefined;
   const names = firstOf(changed).join(", ");
