@@ -41,6 +41,12 @@ export function positionOf(start: NonNullable<ArchiveState["start"]>): LogPositi
   return { ...start, chain: fromHex(start.chain) };
 }
 
+/** The time up to which the row alone shows the log to be safe: by a report of a delay, by a backup, or by the archive's start. */
+export function recordedEndMs({ archive, verified }: Archiving, start: { readonly logTimeMs: number }): number {
+  if (archive?.behind !== undefined) return archive.behind.archivedMs;
+  return verified === undefined ? start.logTimeMs : verified.startMs;
+}
+
 export function hasOpenGap({ gap }: ArchiveState): boolean {
   return gap !== undefined && gap.toMs === undefined;
 }

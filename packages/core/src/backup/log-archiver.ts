@@ -8,7 +8,7 @@ import { asError, type Logger } from "@strongroom/runtime";
 import type { ReplicatedStore, Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { BackupHost } from "../node/backup-host.ts";
-import { type ArchiveState, archiveDueMs, archiveOf, hasOpenGap, positionOf } from "./archive-state.ts";
+import { type ArchiveState, archiveDueMs, archiveOf, hasOpenGap, positionOf, recordedEndMs } from "./archive-state.ts";
 import { type Schedule, type Schedules, storeAt } from "./schedules.ts";
 
 /** Twice the time within which a write is archived. */
@@ -16,6 +16,8 @@ const BEHIND_MS = 10_000;
 /** A node keeps the entries of one to two such periods. */
 const KEEP_MS = 6_000;
 const MAX_ERROR_LENGTH = 1024;
+/** The index above all entries. */
+const KEEP_NONE = Number.POSITIVE_INFINITY;
 
 export interface LogArchiverParts {
   readonly store: ReplicatedStore;
@@ -30,7 +32,11 @@ export class LogArchiver {
   readonly #shipments = new Map<string, Shipment>();
   /** The applied index at the start of the last period, and of this one. */
   #period = { lastIndex: 0, index: 0, endMs: Number.NEGATIVE_INFINITY };
-  #keptAfter = Number.POSITIVE_INFINITY;
+  /** The last request to the node. The next tick repeats one that has failed. */
+  #kept: { readonly kind: "asked"; readonly afterIndex: number } | { readonly kind: "failed" } = {
+    kind: "asked",
+    afterIndex: KEEP_NONE,
+  };
 
   constructor(parts: LogArchiverParts) {
     this.#parts = parts;
@@ -44,13 +50,13 @@ export class LogArchiver {
     }
     const archiving = [...all].filter(([, { logWindowSeconds }]) => logWindowSeconds);
     for (const [name, schedule] of archiving) if (leader !== undefined) this.#ship(name, schedule, leader);
-    this.#keep(archiving.length === 0 ? Number.POSITIVE_INFINITY : this.#neededAfter(tx.appliedIndex));
+    this.#keep(archiving.length === 0 ? KEEP_NONE : this.#neededAfter(tx.appliedIndex));
   }
 
   /** The node is sealed. */
   stop(): void {
     for (const shipment of this.#shipments.values()) shipment.stop();
-    this.#keep(Number.POSITIVE_INFINITY);
+    this.#keep(KEEP_NONE);
   }
 
   #ship(name: string, schedule: Schedule, leader: LeaderStore): void {
@@ -71,10 +77,10 @@ export class LogArchiver {
   }
 
   #keep(index: number): void {
-    if (index === this.#keptAfter) return;
-    this.#keptAfter = index;
+    if (this.#kept.kind === "asked" && this.#kept.afterIndex === index) return;
+    this.#kept = { kind: "asked", afterIndex: index };
     this.#parts.backups.log.keepAfter(index).catch(() => {
-      this.#keptAfter = Number.NaN;
+      this.#kept = { kind: "failed" };
     });
   }
 }
@@ -167,12 +173,12 @@ class Shipment {
     return { archive, dueMs: Math.min(now.dueMs, dueMs) };
   }
 
-  /** A new leader may not have found the archive's end. */
-  #archivedMs({ archive, verified }: Schedule): number {
+  /** Returns the archive's end if this shipper has found it. A new leader may know only what the row says. */
+  #archivedMs(schedule: Schedule): number {
     const { start } = this.#options;
     const { position } = this.#shipper;
-    if (position !== undefined && position.index > start.index) return position.logTimeMs;
-    return archive?.behind?.archivedMs ?? verified?.startMs ?? start.logTimeMs;
+    const hasFoundEnd = position !== undefined && position.index > start.index;
+    return hasFoundEnd ? position.logTimeMs : recordedEndMs(schedule, start);
   }
 
   #hasStart(now: Schedule | undefined): boolean {
