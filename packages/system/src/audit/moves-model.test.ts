@@ -140,8 +140,8 @@ async function check(world: MovingSecrets, model: Model): Promise<void> {
       const places = await history.placesOf(routed(path, "data"), timeMs);
       const pathsWhere = (test: (each: Secret) => boolean): string[] =>
         [...model.secrets].flatMap(([at, each]) => (test(each) ? routed(at, "data") : [])).sort();
-      const own = places.filter(({ partedMs }) => partedMs === Infinity);
-      const related = places.filter(({ partedMs }) => partedMs > 0);
+      const own = places.filter(({ relation }) => relation.kind === "itself");
+      const related = places.filter(({ relation }) => relation.kind !== "replacement");
       expect(own.map((each) => each.path)).toEqual(pathsWhere((each) => each === secret));
       expect(related.map((each) => each.path).sort()).toEqual(pathsWhere((each) => firstOf(each) === firstOf(secret)));
     }

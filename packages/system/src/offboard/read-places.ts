@@ -108,10 +108,16 @@ class Tracer {
   async #withCopies(path: string, read: ReadAt, timeMs: number = read.timeMs): Promise<readonly Lead[]> {
     const all = await this.#history.placesOf(path, timeMs);
     const secrets = await this.#presentEnds(path, timeMs);
-    return all.flatMap(({ path: present, partedMs }) => [
-      ...(partedMs >= timeMs - MOVE_MARGIN_MS ? [{ path: present, read }] : []),
-      ...(partedMs <= timeMs + MOVE_MARGIN_MS ? secrets.map((at) => ({ path: present, read: { ...read, at } })) : []),
-    ]);
+    return all.flatMap(({ path: present, relation }) => {
+      const same = [{ path: present, read }];
+      const compared = secrets.map((at) => ({ path: present, read: { ...read, at } }));
+      if (relation.kind === "itself") return same;
+      if (relation.kind === "replacement") return compared;
+      return [
+        ...(relation.partedMs >= timeMs - MOVE_MARGIN_MS ? same : []),
+        ...(relation.partedMs <= timeMs + MOVE_MARGIN_MS ? compared : []),
+      ];
+    });
   }
 
   /** A reference whose source has moved away stays open, so each secret that has left its path counts too. */
@@ -186,7 +192,7 @@ class Tracer {
 
   /** Returns the place of the secret itself. Around the time of a move there are two. */
   async #presentEnds(path: string, timeMs: number): Promise<readonly FlowEnd[]> {
-    const own = (await this.#history.placesOf(path, timeMs)).filter(({ partedMs }) => partedMs === Infinity);
+    const own = (await this.#history.placesOf(path, timeMs)).filter(({ relation }) => relation.kind === "itself");
     return own.length === 0 ? [GONE] : own.map((each) => this.#endAt(each.path));
   }
 
