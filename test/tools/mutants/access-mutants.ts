@@ -10,8 +10,8 @@ const POLICY = "packages/policy/src";
 
 const TOKENS = `${CORE}/token/tokens.test.ts`;
 const NAMESPACES = `${CORE}/namespaces/namespaces.test.ts`;
-const BATCHES = `${SYSTEM}/batch-read.test.ts`;
-const BATCH_WRITES = `${SYSTEM}/batch-write.test.ts`;
+const BATCHES = `${SYSTEM}/batch/batch-read.test.ts`;
+const BATCH_WRITES = `${SYSTEM}/batch/batch-write.test.ts`;
 const STREAMS = `${SYSTEM}/streams/streams.test.ts`;
 const WRAPPING = `${CORE}/wrapping/wrapping.test.ts`;
 
@@ -204,7 +204,7 @@ const BATCH_AND_STREAM_MUTANTS = [
       "  if (batch !== undefined) requireHarmlessRead(target);\n",
     ],
   ]),
-  ...mutantsOf({ file: `${SYSTEM}/batch-read.ts`, test: BATCHES }, [
+  ...mutantsOf({ file: `${SYSTEM}/batch/batch-read.ts`, test: BATCHES }, [
     ["batch-with-limited-token", "a token with limited uses reads a batch", "if (bearer.useLimited)", "if (false)"],
   ]),
   ...mutantsOf({ file: `${CORE}/pipeline/batch-writes.ts`, test: BATCH_WRITES }, [
@@ -220,7 +220,7 @@ const BATCH_AND_STREAM_MUTANTS = [
       "authorize({ ...attempt, bearer: undefined }, resolved)",
     ],
   ]),
-  ...mutantsOf({ file: `${SYSTEM}/batch-write.ts`, test: BATCH_WRITES }, [
+  ...mutantsOf({ file: `${SYSTEM}/batch/batch-write.ts`, test: BATCH_WRITES }, [
     ["batch-write-with-limited-token", "one use of a token writes a batch", "if (bearer.useLimited)", "if (false)"],
   ]),
   ...mutantsOf({ file: `${SYSTEM}/streams/watch.ts`, test: STREAMS }, [

@@ -6,7 +6,7 @@ const PROXY = "apps/agent/src/proxy";
 const MOVE = "packages/transfer/src/import";
 const IDENTITY = "packages/system/src/identity/import-identity";
 const MOVED_IDENTITY = "packages/system/src/identity/imported-identity.test.ts";
-const HOLD = "packages/system/src/raft/hold-names";
+const HOLD = "packages/system/src/backup/hold-names";
 
 const proxy = (unit: string, tested = unit) => ({ file: `${PROXY}/${unit}.ts`, test: `${PROXY}/${tested}.test.ts` });
 const move = (unit: string) => ({ file: `${MOVE}/${unit}.ts`, test: `${MOVE}/access-check.test.ts` });

@@ -22,7 +22,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
       "false",
     ],
   ]),
-  ...mutantsOf({ file: `${SYSTEM}/batch-copies.ts`, test }, [
+  ...mutantsOf({ file: `${SYSTEM}/batch/batch-copies.ts`, test }, [
     [
       "copy-of-unread-secret",
       "a token declares a copy of a secret that it may not read",

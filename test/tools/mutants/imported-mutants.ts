@@ -7,11 +7,11 @@ const TOKENS = "packages/system/src/import/imported-tokens.test.ts";
 const LEASES = "packages/system/src/import/imported-leases.test.ts";
 
 export const MOVED_MUTANTS: readonly Mutant[] = [
-  ...mutantsOf({ file: `${CORE}/move/ledger.ts`, test: TOKENS }, [
+  ...mutantsOf({ file: `${CORE}/import/ledger.ts`, test: TOKENS }, [
     ["moved-older-snapshot", "an older snapshot is accepted", "snapshotIndex < newest", "false"],
     ["moved-forgotten-end", "a token that was revoked here comes again", "if (!hasEndedHere) "],
   ]),
-  ...mutantsOf({ file: `${CORE}/move/moved-tokens.ts`, test: TOKENS }, [
+  ...mutantsOf({ file: `${CORE}/import/imported-tokens.ts`, test: TOKENS }, [
     ["moved-offboarded", "a later token of an offboarded client comes", "{ ...entry, creationTimeMs: 0 }", "entry"],
   ]),
   ...mutantsOf({ file: `${CORE}/token/token-store.ts`, test: TOKENS }, [
