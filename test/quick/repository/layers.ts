@@ -47,7 +47,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   api: ["runtime", "x509", "network", "proto", "logical", "audit", "core"],
   agent: ["runtime", "json", "variables", "os", "x509", "network", "hcl", "template", "client", "delivery", "cloud"],
-  console: ["runtime", "variables", "catalogue", "policy", "workflows"],
+  console: ["runtime", "json", "variables", "catalogue", "policy", "workflows"],
   manual: [],
   kubernetes: ["runtime", "os", "x509", "network", "proto", "cloud", "template", "delivery"],
   cli: [

@@ -1,4 +1,3 @@
-import { canonicalJson } from "@strongroom/json/exact";
 import { changesOf } from "@strongroom/workflows/promote";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
