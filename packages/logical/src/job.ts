@@ -1,7 +1,7 @@
 /**
  * Work that an engine does without a request, such as rotating a password. A job belongs to a row, and its time follows
  * from that row. The core plans it again in every transaction that writes or deletes the row, so an engine cannot forget
- * to schedule or cancel it. The core also plans the rows of earlier releases.
+ * to schedule or cancel it. A job for rows that had none needs a migration (ADR 24).
  */
 import type { Metrics, Verdict } from "@strongroom/runtime";
 import type { JobMemory } from "./budgets.ts";

@@ -256,7 +256,6 @@ describe("leases", () => {
   });
 
   it("that cannot be revoked are counted and listed, keep their mount enabled, and can be removed by force", async () => {
-    await leader.core.background.run("mount-table-split");
     const rows = await leader.store.rowCount();
     const { id } = await grant();
     const accessor = (bodyOf(await leader.call("read", "sys/mounts/db")) as { accessor: string }).accessor;
