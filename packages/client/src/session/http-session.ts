@@ -33,11 +33,45 @@ export interface HttpIdentity {
 }
 
 interface TokenLife {
-  /** The monotonic time at which the token ends. */
+  /** The monotonic time at which the token ends. A renewal moves it. */
   endMs: number;
+  /** Aborts when the token needs no further renewal. */
   readonly released: AbortController;
 }
 
+/**
+ * What the session knows about its token. A login leads from each state to `active`, but the first one may lead to `unchecked`.
+ * A refused lookup leads from these two to `refused`. In `initial` and `refused`, the keeper tries to log in, and calls wait for it.
+ */
+type TokenState =
+  /** No login has succeeded, so `token` is undefined. `savedToken` is tried first, until the server has judged it. */
+  | { readonly kind: "initial"; readonly savedToken: string | undefined }
+  /** `token` was given, and its lookup is deferred. It counts as endless, and is not renewed. */
+  | ({ readonly kind: "unchecked" } & HeldToken)
+  /** The server has accepted `token`. Its life may be over, and a login may run to replace it. */
+  | ({ readonly kind: "active" } & HeldToken)
+  /** The server has refused `token`. The next login begins no sooner than `LOGIN_INTERVAL_MS` after `loginMs`. */
+  | ({ readonly kind: "refused" } & HeldToken);
+
+type UsableState = Extract<TokenState, { kind: "unchecked" | "active" }>;
+
+interface HeldToken {
+  readonly life: TokenLife;
+  /** The monotonic time at which the login has succeeded. */
+  readonly loginMs: number;
+  /** The life of the token before this one. It is over if there was none, or if the server had refused it. */
+  readonly replaced: Pick<TokenLife, "endMs">;
+}
+
+/** The running or next login. */
+interface Attempt {
+  /** Resolves when it has succeeded or failed, or the session closes. */
+  readonly ended: PromiseWithResolvers<void>;
+  /** The error of the attempt before it, if that has failed. */
+  readonly previousError: Error | undefined;
+}
+
+const ENDED = { endMs: Number.NEGATIVE_INFINITY } as const;
 /** A server that refuses each new token at once must not cause a flood of logins. */
 const LOGIN_INTERVAL_MS = 1000;
 
@@ -46,16 +80,9 @@ export class HttpSession extends TokenSession {
   readonly #identity: HttpIdentity;
   readonly #calls: TokenCalls;
   readonly #keeper: Keeper | undefined;
-  #savedToken: string | undefined;
-  #life = lifeUntil(Number.NEGATIVE_INFINITY);
-  #replacedLife = lifeUntil(Number.POSITIVE_INFINITY);
-  /** True while there is no token, or the server has refused it. */
-  #lost = true;
-  #loginError: Error | undefined;
-  #lastLoginMs = Number.NEGATIVE_INFINITY;
-  /** Resolves when the running or next login has succeeded or failed. */
-  #attempt = Promise.withResolvers<void>();
-  #isLookupDeferred = false;
+  #state: TokenState;
+  #attempt: Attempt = { ended: Promise.withResolvers(), previousError: undefined };
+  /** The running lookup, which simultaneous calls of `verify` share. */
   #verifying: Promise<void> | undefined;
 
   /** Starts to log in. Throws `ClientOptionsError`. */
@@ -66,7 +93,7 @@ export class HttpSession extends TokenSession {
     this.caller = caller;
     this.#identity = identity;
     this.#calls = httpTokenCalls(caller, namespace);
-    this.#savedToken = savedToken;
+    this.#state = { kind: "initial", savedToken };
     if (method === undefined) return;
     this.#keeper = new Keeper(
       this.context,
@@ -79,29 +106,29 @@ export class HttpSession extends TokenSession {
 
   /** True while the session has a token that has not ended. */
   get isAuthenticated(): boolean {
-    return !this.#lost && this.context.clock.monotonicMs() < this.#life.endMs;
+    return isUsable(this.#state) && this.context.clock.monotonicMs() < this.#state.life.endMs;
   }
 
   /** The token before the current one. Its end is a monotonic time, which moves with its renewals. */
   get replacedToken(): { readonly endMs: number } {
-    return this.#replacedLife;
+    return this.#state.kind === "initial" ? ENDED : this.#state.replaced;
   }
 
   /** The failure of the last login, until one succeeds. */
   get loginError(): Error | undefined {
-    return this.#loginError;
+    return this.#attempt.previousError;
   }
 
   /** Resolves once there is a token that the server has not refused. Throws the error of the last login, if it failed. */
   async authenticated(options: CallOptions = {}): Promise<void> {
     if (this.#keeper === undefined) return;
-    if (this.#lost && this.#loginError === undefined) await this.nextLogin(options);
-    if (this.#lost) throw this.#loginError ?? new ClientOptionsError("this client is closed");
+    if (!isUsable(this.#state) && this.loginError === undefined) await this.nextLogin(options);
+    if (!isUsable(this.#state)) throw this.loginError ?? new ClientOptionsError("this client is closed");
   }
 
   /** Resolves when the running or next login has succeeded or failed, or the session closes. */
   nextLogin(options: CallOptions = {}): Promise<void> {
-    return this.context.closed.aborted ? Promise.resolve() : waitFor(this.context, this.#attempt.promise, options);
+    return this.context.closed.aborted ? Promise.resolve() : waitFor(this.context, this.#attempt.ended.promise, options);
   }
 
   /** Logs in again, although the token may still be valid. */
@@ -111,7 +138,7 @@ export class HttpSession extends TokenSession {
 
   /** Begins to renew a token whose lookup was deferred. */
   keepAlive(): void {
-    if (this.#isLookupDeferred) this.logInAgain();
+    if (this.#state.kind === "unchecked") this.logInAgain();
   }
 
   /** Makes a request as `HttpCaller.call` does. The reply names the token that was used. */
@@ -136,7 +163,7 @@ export class HttpSession extends TokenSession {
   /** Asks the server whether the token is still valid, and starts a login if it is not. Throws if it cannot tell. */
   verify(): Promise<void> {
     const { token } = this;
-    if (token === undefined || this.#lost) return Promise.resolve();
+    if (token === undefined || !isUsable(this.#state)) return Promise.resolve();
     this.#verifying ??= this.#verify(token).finally(() => {
       this.#verifying = undefined;
     });
@@ -154,7 +181,7 @@ export class HttpSession extends TokenSession {
   override close(): void {
     super.close();
     this.caller.close();
-    this.#attempt.resolve();
+    this.#attempt.ended.resolve();
   }
 
   /** Returns when the token is replaced: the stream would end with the old one, and the new one may have other policies. */
@@ -176,26 +203,26 @@ export class HttpSession extends TokenSession {
     } catch (error) {
       if (!isInvalidToken(error)) throw error;
       if (token !== this.token) return;
-      this.#lost = true;
+      if (isUsable(this.#state)) this.#state = { ...this.#state, kind: "refused" };
       this.logInAgain();
     }
   }
 
   async #acquire(method: LoginMethod): Promise<Grant> {
     const { clock, timers, closed } = this.context;
-    const pauseMs = this.#lastLoginMs + LOGIN_INTERVAL_MS - clock.monotonicMs();
-    if (this.#lost && pauseMs > 0) await sleep(timers, pauseMs, closed);
+    const pauseMs = this.#state.kind === "refused" ? this.#state.loginMs + LOGIN_INTERVAL_MS - clock.monotonicMs() : 0;
+    if (pauseMs > 0) await sleep(timers, pauseMs, closed);
     const startMs = clock.monotonicMs();
-    const defers = this.#identity.defersLookup && this.token === undefined;
+    const defers = this.#identity.defersLookup && this.#state.kind === "initial";
+    let kind: UsableState["kind"] = "active";
     const skipLookup = async (): Promise<Lifetime> => {
-      this.#isLookupDeferred = true;
+      kind = "unchecked";
       return ENDLESS;
     };
-    this.#isLookupDeferred = false;
     const calls = defers ? { ...this.#calls, lookUp: skipLookup } : this.#calls;
     try {
       const login = (await this.#resume()) ?? (await logIn(calls, method, this.context, this.refusals));
-      return this.#grant(login.created ? login : await this.#renewedAtOnce(login), startMs);
+      return this.#grant(login.created ? login : await this.#renewedAtOnce(login), kind, startMs);
     } catch (error) {
       const failure = asError(error);
       this.#endAttempt(failure);
@@ -211,19 +238,19 @@ export class HttpSession extends TokenSession {
   }
 
   async #resume(): Promise<Login | undefined> {
-    const token = this.#savedToken;
+    const token = this.#state.kind === "initial" ? this.#state.savedToken : undefined;
     if (token === undefined) return undefined;
     const lifetime = await this.#calls.lookUp(token, { signal: this.context.closed }).catch((error: unknown) => {
       if (!isInvalidToken(error)) throw error;
     });
-    this.#savedToken = undefined;
+    this.#state = { kind: "initial", savedToken: undefined };
     return lifetime ? { ...lifetime, token, created: true } : undefined;
   }
 
-  #grant(login: Login, startMs: number): Grant {
+  #grant(login: Login, kind: UsableState["kind"], startMs: number): Grant {
     const { clock } = this.context;
     const grant = this.grantOf(login, this.#calls);
-    const life = lifeUntil(startMs + login.ttlSeconds * 1000);
+    const life: TokenLife = { endMs: startMs + login.ttlSeconds * 1000, released: linkedController() };
     return {
       ...grant,
       ...(login.created && { released: life.released.signal }),
@@ -236,11 +263,7 @@ export class HttpSession extends TokenSession {
       },
       adopt: () => {
         const isNew = login.token !== this.token;
-        if (this.#lost || !isNew) this.#life.released.abort();
-        if (isNew) this.#replacedLife = this.#lost ? lifeUntil(Number.NEGATIVE_INFINITY) : this.#life;
-        this.#life = life;
-        this.#lastLoginMs = clock.monotonicMs();
-        this.#lost = false;
+        this.#state = { kind, life, loginMs: clock.monotonicMs(), replaced: this.#retire({ isReplaced: isNew }) };
         this.#endAttempt(undefined);
         void grant.adopt();
         if (isNew) this.#identity.onLogin(login, () => life.released.abort());
@@ -248,13 +271,21 @@ export class HttpSession extends TokenSession {
     };
   }
 
+  /** Ends the renewals of the present token, unless it is replaced while it works. Returns the life of the last replaced token. */
+  #retire({ isReplaced }: { readonly isReplaced: boolean }): HeldToken["replaced"] {
+    const state = this.#state;
+    if (state.kind === "initial") return ENDED;
+    if (isReplaced && isUsable(state)) return state.life;
+    state.life.released.abort();
+    return isReplaced ? ENDED : state.replaced;
+  }
+
   #endAttempt(error: Error | undefined): void {
-    this.#loginError = error;
-    this.#attempt.resolve();
-    this.#attempt = Promise.withResolvers();
+    this.#attempt.ended.resolve();
+    this.#attempt = { ended: Promise.withResolvers(), previousError: error };
   }
 }
 
-function lifeUntil(endMs: number): TokenLife {
-  return { endMs, released: linkedController() };
+function isUsable(state: TokenState): state is UsableState {
+  return state.kind === "unchecked" || state.kind === "active";
 }
