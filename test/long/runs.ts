@@ -75,7 +75,7 @@ export const RUNS: Readonly<Record<string, Run>> = {
     command: program("long/upgrade/way-back"),
   },
   pods: {
-    summary: "a release on a kubelet; or life, from-git, parts, earlier-chart, failover",
+    summary: "a release on a kubelet; or life, from-git, parts, full-stop, failover",
     needs: "root",
     takes: "90 min",
     command: `${vitest("pods", "code")} --maxWorkers=1 --bail=1 --testTimeout=1200000 --hookTimeout=1200000 --reporter=verbose`,

@@ -16,10 +16,6 @@ global:
 # The name of the server's objects. Default: the release's name, followed by -strongroom unless it contains that.
 fullnameOverride: ""
 
-# Adds the hook that a sync from the chart of 0.5.0 or earlier needs, to keep the CA. Turn it off afterwards. Helm and
-# Flux add the hook by themselves.
-upgradeHook: false
-
 server:
   image:
     # The image of the server and of all parts.
@@ -90,8 +86,7 @@ server:
     # or the names have changed, and a CronJob does so once less than a third is left. The CA lasts twice as long, and at
     # least 20 years. Safari needs 825 days or less. With cert-manager, this is the lifetime of the CA that the chart adds.
     days: 3650
-    # Lets an upgrade change the CA at once. Clients then fail until they have the new one, and pods that release 0.4.0
-    # has injected until they restart.
+    # Lets an upgrade change the CA at once. Clients then fail until they have the new one.
     allowNewCA: false
     certManager:
       # Lets cert-manager issue and renew the certificate.

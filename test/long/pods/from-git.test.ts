@@ -3,11 +3,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { VERSION } from "@strongroom/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { Machine, releaseFolder } from "./machine.ts";
+import { Machine, PREVIOUS_RELEASE, releaseFolder } from "./machine.ts";
 import { type Deployer, Repository } from "./repository.ts";
 import { IMAGE, PREPARED, procedure, SEAL, SERVERS, Shop, soon, UPGRADE } from "./shop.ts";
-
-const RELEASE_0_6_0 = "78b6ae10";
 
 let machine: Machine;
 let shop: Shop;
@@ -78,13 +76,13 @@ function testUpgrade(deployer: Deployer): void {
   deployWith(deployer);
 
   it("is installed", async () => {
-    const old = await releaseFolder(RELEASE_0_6_0);
+    const old = await releaseFolder(PREVIOUS_RELEASE);
     await machine.loadImage(`${IMAGE}:old`, old);
     repository.checkOut(old);
     await install("--set server.image.tag=old");
   });
 
-  it("is upgraded with its values, and has marked claims after the first sync", async () => {
+  it("is upgraded with its values, and has marked claims", async () => {
     repository.checkOut();
     await expectHarmless(async () => {
       await machine.shell(`${UPGRADE} --set server.image.tag=${VERSION}; ${PREPARED}`);
@@ -96,9 +94,9 @@ function testUpgrade(deployer: Deployer): void {
   });
 }
 
-describe("a HelmRelease of 0.6.0", () => testUpgrade("flux"));
+describe("a HelmRelease of the previous release", () => testUpgrade("flux"));
 
-describe("an Application of 0.6.0", () => {
+describe("an Application of the previous release", () => {
   testUpgrade("label");
 
   it("keeps its data and keys through a sync while its StatefulSet is missing", async () => {

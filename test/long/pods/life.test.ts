@@ -12,7 +12,7 @@ import { SeededRandom } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { blocksOf, exampleOf } from "../../services/docs/guide.ts";
-import { Machine, releaseFolder } from "./machine.ts";
+import { Machine, PREVIOUS_RELEASE, releaseFolder } from "./machine.ts";
 import { Repository } from "./repository.ts";
 import {
   firstDay,
@@ -28,7 +28,6 @@ import {
   UPGRADE,
 } from "./shop.ts";
 
-const RELEASE_0_4_0 = "34e7395f";
 /** An upgrade that ignored the other members would have stopped a pod within this time. */
 const TEMPTATION_MS = 30_000;
 const UNATTENDED = "Set up without a person";
@@ -70,10 +69,7 @@ describe.each(["label", "annotation", "plain"] as const)("the %s life of a relea
     const before = await state();
     const bad = `${UPGRADE} --set controller.nodeSelector.machine=none,server.tls.allowNewCA=true`;
     if (isSynced) await machine.shell(`${bad}; sed -i '$d' commits`);
-    else
-      await expect(machine.shell(`${bad} --no-hooks --rollback-on-failure --timeout=15s`)).rejects.toThrow(
-        "rolled back",
-      );
+    else await expect(machine.shell(`${bad} --rollback-on-failure --timeout=15s`)).rejects.toThrow("rolled back");
     await settle();
     expect(await state()).toBe(before);
   }
@@ -113,26 +109,11 @@ describe.each(["label", "annotation", "plain"] as const)("the %s life of a relea
     await shop.deploy();
   });
 
-  it.skipIf(isSynced)("of 0.4.0 injects a pod", async () => {
-    const old = await releaseFolder(RELEASE_0_4_0);
+  it.skipIf(isSynced)("injects a pod with the previous release", async () => {
+    const old = await releaseFolder(PREVIOUS_RELEASE);
     await machine.loadImage(`${IMAGE}:old`, old);
     await shop.install({ chart: `${old}/packaging/helm/strongroom`, flags: "--set server.image.tag=old" });
-    // The steps of that chart's notes, and an administrator.
-    const printed = await machine.shell(`pod() { kubectl -n secrets exec -i strongroom-0 -- strongroom "$@"; }
-      until pod operator init >keys; do sleep 2; done
-      for n in 1 2 3; do sed -n "s/^Unseal Key $n: //p" keys | pod operator unseal; done
-      until sed -n "s/^Initial Root Token: //p" keys | pod login -no-print; do sleep 1; done
-      for n in 1 2; do echo "strongroom-$n=$(pod operator raft join-token -open -field=token)"; done |
-        kubectl -n secrets create secret generic strongroom-join --from-env-file=/dev/stdin
-      kubectl annotate ${SERVERS} refresh=now
-      pod secrets enable -path=secret kv-v2
-      pod auth enable userpass
-      pod write sys/policies/acl/admin policy='path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }'
-      pod write auth/userpass/users/admin password='${PASSWORD}' token_policies=admin
-      kubectl wait --for=condition=Ready --timeout=5m ${SERVERS}
-      kubectl -n secrets delete secret strongroom-join
-      cat keys`);
-    shop.shares = [...printed.matchAll(/^Unseal Key \d: (.*)$/gm)].map(([, share = ""]) => share);
+    await shop.init();
     await shop.logIn();
     await shop.deploy();
     await shop.expectDelivery();
@@ -150,22 +131,15 @@ describe.each(["label", "annotation", "plain"] as const)("the %s life of a relea
     await shop.expectSize(3);
   });
 
-  it.skipIf(isSynced)("changes its CA once the pods that 0.4.0 has injected were restarted", async () => {
+  it.skipIf(isSynced)("changes its CA with a pause, beside a pod that the previous release has injected", async () => {
     const before = await served("ca");
-    await expect(machine.shell(procedure("Renew the certificate"))).rejects.toThrow(/lacks the key.*-new-ca/);
     await shop.whileWriting(async () => {
-      const impatient = machine.shell(procedure("Change the CA").replace("-pause", "-timeout=15s"));
-      await expect(impatient).rejects.toThrow(/Restart them.*\n {2}shop\/web\n.*shop\/web: release 0.4.0/s);
+      await machine.shell(procedure("Change the CA"));
       expect(new X509Certificate(await served("tls")).checkIssued(new X509Certificate(before))).toBe(true);
-      const waiting = machine.shell(procedure("Change the CA"));
-      const restart = `kubectl -n shop replace --force -f web.yaml; kubectl -n shop wait --for=condition=Ready --timeout=5m pod/web`;
-      await Promise.all([waiting, machine.shell(restart)]);
-      await shop.notePod();
       await machine.shell(procedure("Change the CA", 1));
     });
     expect((await served("ca")).match(/BEGIN/g)).toHaveLength(1);
     expect(await served("ca")).not.toBe(before);
-    expect(await machine.shell("helm get manifest strongroom --revision=1 -n secrets")).not.toContain(btoa(before));
   });
 
   describe("in operation", () => {

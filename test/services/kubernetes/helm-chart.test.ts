@@ -287,11 +287,10 @@ describe("the Helm chart", () => {
     });
   });
 
-  it("has no hook unless a value asks for it, and gives each Job a deadline", () => {
+  it("has no hook, and gives each Job a deadline", () => {
     expect(JSON.stringify(render(PARTS))).not.toContain("helm.sh/hook");
-    const jobs = render(`${PARTS}upgradeHook: true`).filter(({ kind }) => kind.endsWith("Job"));
+    const jobs = render(PARTS).filter(({ kind }) => kind.endsWith("Job"));
     expect(jobs.map(({ metadata }) => metadata.name.split("-")[2] ?? "").sort()).toEqual([
-      "keep",
       "prepare",
       "renew",
       "restart",
@@ -299,7 +298,7 @@ describe("the Helm chart", () => {
     for (const job of jobs) expect(JSON.stringify(job)).toMatch(/"activeDeadlineSeconds":[1-9]/);
   });
 
-  it("leaves the pods to a Job for each template, unless the values or an earlier image rule that out", () => {
+  it("leaves the pods to a Job for each template, unless the values rule that out", () => {
     const updateOf = (values: string) => {
       const manifests = render(`server: { ${values} }`);
       return [
@@ -312,8 +311,6 @@ describe("the Helm chart", () => {
     expect(updateOf("ha: { replicas: 5 }")).toEqual([strategy, job]);
     expect(updateOf("workers: 2")).toEqual([strategy, expect.not.stringContaining(String(job))]);
     expect(updateOf("updateStrategyType: OnDelete")).toEqual([strategy, undefined]);
-    for (const tag of ["0.5.0", "0.6.0"])
-      expect(updateOf(`image: { tag: ${tag} }`)).toEqual([{ type: "RollingUpdate" }, undefined]);
     expect(updateOf("image: { tag: 0.7.0 }")).toEqual([strategy, expect.any(String)]);
   });
 
@@ -412,7 +409,8 @@ server:
     ["server: { sael: x }", "sael"],
     ["server: { ha: { raft: { config: x } } }", "raft"],
     ["server: { restore: { file: /a }, ha: { bootstrap: false } }", "needs server.ha.bootstrap"],
-    ["{ server: { image: { tag: 0.4.0 } }, csi: { enabled: true, namespace: a } }", "cannot copy the CA"],
+    ["server: { image: { tag: v0.6.0-1 } }", "needs an image of 0.7.0 or later"],
+    ["upgradeHook: true", "upgradeHook"],
     ["kms: { enabled: true }", "needs global.externalVaultAddr"],
     ["controller: { enabled: true, externalSecrets: { enabled: false } }", "would serve nothing"],
     ["controller: { enabled: true, watchNamespace: a, clusterExternalSecrets: { enabled: true } }", "onlyNamespaces"],

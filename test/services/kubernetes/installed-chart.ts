@@ -1,7 +1,6 @@
 /** The chart as the release `strongroom` of a control plane without a kubelet. `test/long/pods` has the tests on real pods. */
 import { execFile } from "node:child_process";
-import { writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { promisify } from "node:util";
 import { run } from "@strongroom/cli/testing";
 import type { ControlPlane } from "@strongroom/kubernetes/testing";
@@ -25,21 +24,6 @@ export async function runJob(plane: ControlPlane): Promise<void> {
   const KUBECONFIG = await plane.kubeconfigOf({ namespace: NAMESPACE, name: "strongroom-prepare" });
   const { code, err } = await run(JSON.parse(args), { environment: { KUBECONFIG } });
   if (code !== 0) throw new Error(`the Job has failed: ${err}`);
-}
-
-/** Applies a rendered Job with its permissions, and runs its script under the Job's account. Rejects if that fails. */
-export async function runHook(plane: ControlPlane, manifests: string): Promise<void> {
-  const { items } = JSON.parse(await plane.kubectl(["apply", "--server-side", "-o=json", "-f", "-"], manifests));
-  const { metadata, spec } = items.at(-1);
-  const { serviceAccountName: name, containers } = spec.template.spec;
-  writeFileSync(join(plane.folder, "hook-token"), await plane.tokenOf({ namespace: metadata.namespace, name }));
-  writeFileSync(join(plane.folder, "hook-ca.crt"), plane.identity.cert);
-  const [, flag, script, task] = containers[0].command;
-  const { hostname, port } = new URL(plane.url);
-  const env = { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port };
-  const args = [flag, script.replace(/\/var\/run\/[^"]+/, join(plane.folder, "hook-")), task];
-  // The error's own message has the arguments, and so the text of a refusal.
-  await promisify(execFile)(process.execPath, args, { env }).catch(({ stderr }) => Promise.reject(new Error(stderr)));
 }
 
 /** Returns the flags of a part's pods, and a kubeconfig with their permissions. */

@@ -7,7 +7,7 @@ import { Moto } from "@strongroom/secrets/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { blocksOf } from "../docs/guide.ts";
 import { portBlock } from "../port-block.ts";
-import { NAMESPACE, runHook } from "./installed-chart.ts";
+import { NAMESPACE } from "./installed-chart.ts";
 import { runKubeseal } from "./kubernetes-clients.ts";
 import { adoptTests } from "./move/adopt.ts";
 import {
@@ -279,7 +279,7 @@ describe("the chart", () => {
     );
   });
 
-  it("has a hook that admits a new controller, and after which kubectl prunes no Secret of an earlier chart", async () => {
+  it("loses no rendered Secret to kubectl's pruning once the manual's step has marked it", async () => {
     const apply = (...names: readonly string[]) => {
       const items = names.map((name) => ({
         apiVersion: "v1",
@@ -290,8 +290,8 @@ describe("the chart", () => {
       return world.plane.kubectl(args, JSON.stringify({ apiVersion: "v1", kind: "List", items }));
     };
     await apply("strongroom-tls", "strongroom-tls-ca", "dropped");
-    const hook = await world.hookOf("strongroom $CHART -n bank --set controller.enabled=true");
-    await eventually(() => runHook(world.plane, hook));
+    const [, marking = ""] = blocksOf("kubernetes/operate.md", { heading: "Upgrade by a full stop" });
+    await world.shell(marking.replaceAll("-n secrets", "-n bank"));
     expect((await apply("added")).match(/\S+(?= pruned)/g)).toEqual(["secret/dropped"]);
   });
 });

@@ -1,12 +1,11 @@
 /** The chart and `kubernetes check` beside the releases of other tools. `move.test.ts` has the whole move, with controllers. */
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parse, stringify } from "yaml";
 import { blocksOf } from "../docs/guide.ts";
 import { portBlock } from "../port-block.ts";
-import { CHART, runHook } from "./installed-chart.ts";
+import { CHART } from "./installed-chart.ts";
 import { addSynced, installOldTools, type OldCharts, theirDefinitions } from "./move/old-tools.ts";
 import { World } from "./move/world.ts";
 
@@ -88,8 +87,6 @@ describe("the chart", () => {
     await world.shell(`helm install older ${older} ${on}`);
     const upgrades = ["-n bank --reuse-values", on].map((flags) => `helm upgrade older $CHART ${flags}`);
     for (const upgrade of upgrades) await expect(world.shell(upgrade)).rejects.toThrow("Set controller.aggregateRoles");
-    const hook = await world.hookOf(`older $CHART ${on}`);
-    await eventually(() => expect(runHook(world.plane, hook)).rejects.toThrow("Set controller.aggregateRoles"));
     const upgraded = await world.shell(
       upgrades
         .map((upgrade) => `${upgrade} --set controller.aggregateRoles=false; helm get manifest older -n bank`)
@@ -100,7 +97,5 @@ describe("the chart", () => {
       /aggregate-to|passwords|-(?:push-secrets|cluster-external-secrets|password-generator|openbao-provider)/,
     );
     expect(await world.shell(`helm install fresh $CHART ${on} --dry-run=server`)).toContain("aggregate-to-edit");
-    await world.shell("kubectl create clusterrole bank-older-strongroom-controller-view --verb=get --resource=pods");
-    await runHook(world.plane, hook);
   });
 });

@@ -1,5 +1,7 @@
 /** The chart's Job and the change of its volumes, with Helm and the real controllers. No pod runs. The tests build on each other. */
 import { execFile, spawnSync } from "node:child_process";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { run } from "@strongroom/cli/testing";
 import { findAccess, parseVolumeValues, Release, swapStatefulSet } from "@strongroom/kubernetes/release";
@@ -8,7 +10,8 @@ import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { eventually } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { CHART, installChart, NAMESPACE, runHook, runJob } from "./installed-chart.ts";
+import { blocksOf } from "../docs/guide.ts";
+import { CHART, installChart, NAMESPACE, runJob } from "./installed-chart.ts";
 import { tool } from "./kubernetes-clients.ts";
 
 const LARGER = "server.dataStorage.size=20Gi";
@@ -23,6 +26,13 @@ async function helm(verb: string, ...flags: readonly string[]): Promise<string> 
   const args = [verb, "strongroom", CHART, "-n", NAMESPACE, ...flags];
   const env = { ...CHILD_ENVIRONMENT, HOME: plane.folder, KUBECONFIG: plane.kubeconfig };
   return (await promisify(execFile)(await tool("helm"), args, { env })).stdout;
+}
+
+/** Runs commands with Helm and kubectl, and rejects at the first that fails. */
+async function shell(commands: string): Promise<void> {
+  const folders = (await Promise.all(["helm", "kubectl"].map(tool))).map(dirname);
+  const env = { ...CHILD_ENVIRONMENT, HOME: plane.folder, KUBECONFIG: plane.kubeconfig };
+  await promisify(execFile)("bash", ["-ec", `PATH='${folders.join(":")}':$PATH\n${commands}`], { env });
 }
 
 const upgrade = (...values: readonly string[]) => helm("upgrade", "--reuse-values", `--set=${values.join(",")}`);
@@ -74,14 +84,32 @@ describe("a release on the real controllers", () => {
     expect([{}, ...notes].map(statusWith)).toEqual([0, 0, 7, 7]);
   });
 
-  it("gets its claims marked also with an earlier image, by a Job that fails until all of them exist", async () => {
-    const jobOf = (values = "") =>
-      helm("template", "--show-only=templates/server/mark.yaml", `--set=server.image.tag=0.5.0${values}`);
-    const early = await jobOf(",server.ha.replicas=5");
-    await eventually(() => expect(runHook(plane, early)).rejects.toThrow("data-strongroom-3 does not exist yet"));
-    await unmark();
-    await runHook(plane, await jobOf());
-    await expectMarked();
+  it("is upgraded from a release before 0.7.0 only by the manual's full stop, which keeps its claims and its CA", async () => {
+    const kept = () => field("pvc/data-strongroom-2 secret/strongroom-tls-ca", ".items[*].metadata.uid");
+    const before = await kept();
+    const chart = join(plane.folder, "before");
+    cpSync(CHART, chart, { recursive: true });
+    const description = join(chart, "Chart.yaml");
+    writeFileSync(description, readFileSync(description, "utf8").replace(/^appVersion: .*/m, "appVersion: 0.6.0"));
+    await shell(`helm upgrade strongroom ${chart} -n ${NAMESPACE} --reuse-values`);
+    await expect(upgrade("server.workers=2")).rejects.toThrow(/release 0\.6\.0.*Upgrade by a full stop/);
+    const [, , steps = ""] = blocksOf("kubernetes/operate.md", { heading: "Upgrade by a full stop" });
+    const pods = await field("pods", ".items[*].metadata.uid");
+    await shell(steps.replaceAll("packaging/helm/strongroom", CHART).replace(/^strongroom .*/m, ""));
+    await eventually(async () => expect((await field("pods", ".items[*].metadata.uid")).split(" ")).toHaveLength(3));
+    const started = await field("pods", ".items[*].metadata.uid");
+    expect(pods.split(" ").filter((uid) => started.includes(uid))).toEqual([]);
+    expect(await kept()).toBe(before);
+  });
+
+  it("is not upgraded while Helm would delete a certificate that it has rendered", async () => {
+    const label = (...labels: readonly string[]) =>
+      plane.kubectl(["label", "-n", NAMESPACE, "secret/strongroom-tls", ...labels]);
+    await label("helm.sh/chart=strongroom-0.4.0", "strongroom.io/release-");
+    await expect(upgrade("upgradeHook=false")).rejects.toThrow("has rendered the secret strongroom-tls");
+    await shell(blocksOf("kubernetes/operate.md", { heading: "Upgrade by a full stop" })[1] ?? "");
+    // This default of 0.7.0 comes along with `--reuse-values`.
+    await upgrade("upgradeHook=false");
   });
 
   it("keeps its pods through a change of the volumes, which Helm then accepts", async () => {

@@ -1,6 +1,4 @@
 import { mkdirSync, writeFileSync } from "node:fs";
-import { Release } from "@strongroom/kubernetes/release";
-import { objectOf } from "@strongroom/kubernetes/testing";
 import { describe, expect, it } from "vitest";
 import { EMPTY, SEALED, scriptedRelease, serving } from "../testing/scripted-release.ts";
 import { Recovery, type RecoveryOptions } from "./recovery.ts";
@@ -112,44 +110,6 @@ describe("a recovery beside a sync", () => {
     for (const pod of release.podNames(3)) server(pod).routes = serving(release.podNames(4));
     await expect(steps.at(-1)?.run()).rejects.toThrow("The voters are s-0, s-1, s-2, s-3, but");
     expect(await release.note("only-pod")).toBeUndefined();
-  });
-});
-
-describe("a recovery of a release of the chart of 0.5.0", () => {
-  const options = { lost: [] as readonly string[] } as RecoveryOptions;
-  const earlier = () =>
-    scriptedRelease([SEALED, EMPTY, EMPTY], { containers: [{ name: "strongroom", image: "a" }], initContainers: [] });
-
-  it("holds the pods back before it gives them an init container, and stops if that is removed", async () => {
-    const { api, cluster, release } = await earlier();
-    const { steps, notice } = await Recovery.plan(cluster, options);
-    expect([notice, api.changes]).toEqual([expect.stringContaining("gets an init container"), []]);
-    await steps[0]?.run();
-    expect(api.changes.slice(0, 3).map(({ object }) => object.kind)).toEqual(["Secret", "StatefulSet", "Pod"]);
-    expect((await release.pod("s-2"))?.spec.initContainers).toMatchObject([{ name: "gate", image: "a" }]);
-    expect((await Release.find({ namespace: "n" }, release.parts, api)).hasEarlierChart).toBe(true);
-    Object.assign((await release.statefulSet()).spec.template.spec, { initContainers: [] });
-    await expect(steps[1]?.run()).rejects.toThrow("has removed the pods' init container");
-  });
-
-  it.each([
-    ["resumes", { replicas: 0 }, {}, "none"],
-    ["resumes", { replicas: 1, ordinals: { start: 2 } }, { first: "s-2", isPrepared: true }, "s-2"],
-    ["aborts", { replicas: 0 }, {}, undefined],
-  ])("%s a run that the command of 0.5.0 has left at %j", async (verb, stopped, progress, only) => {
-    const { api, cluster, release, deleted } = await earlier();
-    const before = await release.statefulSet();
-    const running = { ...before.spec, template: expect.anything() };
-    const note = JSON.stringify({ replicas: 3, empty: [], lost: [], ...progress });
-    Object.assign(before.metadata, { annotations: { "strongroom.io/recovery": note } });
-    Object.assign(before.spec, stopped);
-    api.objects.push(objectOf("Pod", { namespace: "n", name: "s-1-offline" }));
-    const { steps } = await (verb === "aborts" ? Recovery.planAbort(cluster) : Recovery.plan(cluster, options));
-    await steps[0]?.run();
-    const { metadata, spec } = await release.statefulSet();
-    expect([metadata.annotations, spec]).toEqual([{}, running]);
-    expect(deleted("Pod")).toContain("s-1-offline");
-    expect(await release.note("only-pod")).toBe(only);
   });
 });
 

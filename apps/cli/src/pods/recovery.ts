@@ -9,10 +9,7 @@ import { text } from "node:stream/consumers";
 import {
   DATA_DIRECTORY,
   discardClaim,
-  endEarlierStop,
   endPod,
-  ensureGate,
-  hasGate,
   isReady,
   OfflinePod,
   requirePermissions,
@@ -70,8 +67,6 @@ interface Progress {
   readonly isJoining?: boolean;
 }
 
-const EARLIER_CHART =
-  "The StatefulSet gets an init container, in which the pods wait. It stays until an upgrade of the chart takes it over.";
 const FOLLOWERS =
   "The controller and the agents will replace Secrets and files with the backup's values. Agents drop the secrets that it lacks at once, and the controller after the hold. They may have the only copies of later values: save those first.";
 const UNCHECKED =
@@ -132,7 +127,6 @@ export class Recovery {
       notice,
       options.snapshot !== undefined && FOLLOWERS,
       !canCheck && UNCHECKED,
-      release.hasEarlierChart && !recovery.#progress.isJoining && EARLIER_CHART,
       views.length === 0 &&
         `This starts the pods. Set server.ha.replicas=${progress.replicas} in the values, and pause their sync until then.`,
       loss.notice,
@@ -149,7 +143,6 @@ export class Recovery {
       throw new LocalError(`The recovery has changed the volumes already. Finish it: ${release.command("recover")}`);
     const run = async (): Promise<void> => {
       await release.setNotes({ "only-pod": null });
-      await endEarlierStop(release, progress.replicas);
       for (const pod of await release.wantedPods()) await new OfflinePod(release, pod).resume();
       await release.setNotes({ recovery: null });
     };
@@ -191,15 +184,8 @@ export class Recovery {
   /** The first step holds the pods back, and starts those of a release that was stopped. Further pods only wait. */
   async #checkPods(isFirstStep: boolean): Promise<void> {
     const { release } = this.#cluster;
-    const { isJoining, lost } = this.#progress;
-    if (isFirstStep) {
-      await this.#note({});
-      if (!isJoining) await ensureGate(release, lost);
-      await endEarlierStop(release, this.#progress.replicas);
-    }
-    const { replicas, template } = (await release.statefulSet()).spec;
-    if (!isJoining && !hasGate(template.spec))
-      throw new LocalError("A rollback or a sync has removed the pods' init container. Run the command again at once.");
+    if (isFirstStep) await this.#note({});
+    const { replicas } = (await release.statefulSet()).spec;
     if (isFirstStep && replicas === 0) await release.resize(this.#progress.replicas);
     if (replicas < this.#progress.replicas) await requireSize(release, this.#progress.replicas);
   }
@@ -257,10 +243,6 @@ export class Recovery {
       throw new LocalError(`${asError(cause).message} ${this.#abortHint()}`, { cause });
     });
     const first = present(files.get(best), "the best survivor is one of them");
-    if (!(await text(first.strongroom("operator", "raft", "recover", "-help"))).includes("-in-place"))
-      throw new LocalError(
-        `The pods' image is too old to recover in place. With ${best} as FILE, run: ${restore} -accept-unsigned`,
-      );
     await this.#note({ first: first.server });
   }
 

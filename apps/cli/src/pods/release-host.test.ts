@@ -42,7 +42,7 @@ describe("after an init that was interrupted before the hand-over", () => {
   });
 });
 
-describe("on the claims of an earlier release", () => {
+describe("on the claims of an earlier installation", () => {
   it("takes empty volumes for lost data, by the claims' marks alone", async () => {
     const { host, release } = await interrupted([EMPTY, EMPTY, EMPTY]);
     await release.setNotes({ setup: null });

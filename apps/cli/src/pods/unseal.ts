@@ -46,11 +46,9 @@ export class Unsealer {
       let sealed: PodView | undefined;
       await release.until(async () => {
         const set = await release.statefulSet();
-        const { metadata, spec, status } = set;
+        const { metadata, status } = set;
         const isRolling =
-          (await this.#continueUpdate(set)) ||
-          (status.observedGeneration ?? 0) < (metadata.generation ?? 0) ||
-          (spec.updateStrategy.type === "RollingUpdate" && (status.updatedReplicas ?? 0) < spec.replicas);
+          (await this.#continueUpdate(set)) || (status.observedGeneration ?? 0) < (metadata.generation ?? 0);
         views = await this.#cluster.lookAtAll();
         sealed = views.find(({ state }) => state === "sealed");
         if (sealed !== undefined) return undefined;

@@ -36,6 +36,7 @@ export function serving(voters: readonly string[] = PODS): Routes {
     "GET /v1/sys/health": [200, { sealed: false, ha_connection_healthy: true, cluster_id: "c" }],
     "GET /v1/sys/storage/raft/configuration": [200, { data: { config: { servers } } }],
     "POST /v1/sys/storage/raft/join-token": [200, { data: { token: "t" } }],
+    "POST /v1/sys/plan": [200, {}],
   };
 }
 
@@ -44,7 +45,7 @@ export async function scriptedRelease(routes: readonly Routes[], template: objec
   const servers = await Promise.all(routes.map((own) => startHarness(own)));
   onTestFinished(async () => void (await Promise.all(servers.map((server) => server.close()))));
   const server = (pod: string): Harness => present(servers[PODS.indexOf(pod)], "each pod has routes");
-  const labels = { "app.kubernetes.io/name": "strongroom", "app.kubernetes.io/instance": "s" };
+  const labels = { "strongroom.io/release": "s" };
   const spec = {
     containers: [],
     initContainers: [{ name: "gate" }],
@@ -58,7 +59,7 @@ export async function scriptedRelease(routes: readonly Routes[], template: objec
     objectOf(
       "StatefulSet",
       { namespace: "n", name: "s", labels },
-      { spec: { replicas: 3, updateStrategy: { type: "OnDelete" }, template: { spec }, volumeClaimTemplates } },
+      { spec: { replicas: 3, template: { spec }, volumeClaimTemplates } },
     ),
     objectOf("ConfigMap", { namespace: "n", name: "s-config" }, { data }),
   ]);

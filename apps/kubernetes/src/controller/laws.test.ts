@@ -98,7 +98,7 @@ const ACCIDENTS = {
     restart(scene, async () => {
       const { annotations = {} } = (await scene.shop.get("Secret", "web"))?.metadata ?? {};
       const receipts = Object.entries(annotations).filter(([name]) => name.startsWith("strongroom.io/receipt-"));
-      // Release 0.3.0 wrote four fields.
+      // The first format has four fields.
       await editSecret({
         annotations: Object.fromEntries(receipts.map(([name, text]) => [name, text.split(",", 4).join()])),
       })(scene);

@@ -7,7 +7,7 @@ import type { KubeObject, KubeSecret, TextMap } from "../cluster/objects.ts";
 export const FINALIZER = "externalsecrets.external-secrets.io/externalsecret-cleanup";
 const HASH_ANNOTATION = "reconcile.external-secrets.io/data-hash";
 
-/** Older releases set only the annotation. */
+/** Older releases of external-secrets set only the annotation. */
 export function isLeftBehind({ metadata: { labels, annotations } }: KubeSecret): boolean {
   return labels?.["reconcile.external-secrets.io/managed"] === "true" || annotations?.[HASH_ANNOTATION] !== undefined;
 }

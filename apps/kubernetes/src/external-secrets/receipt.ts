@@ -38,7 +38,7 @@ export interface Receipt {
 
 export type Digests = Pick<SavedState, "digest">;
 
-/** Release 0.3.0 writes and reads the first four. */
+/** A receipt of the first format has only the first four. */
 const FIELDS = [
   "inputs",
   "output",

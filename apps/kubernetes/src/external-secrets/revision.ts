@@ -75,7 +75,7 @@ export class Revision {
     const generated = this.#fixed.size === 0 ? "" : await state.digest(sorted(this.#fixed));
     const credentials = await credentialsDigest(state, fetched);
 
-    // A receipt of 0.3.0 has only `inputs` to go by.
+    // A receipt of the first format has only `inputs` to go by.
     const hasOldInputs = old?.key === "" && old.inputs === inputs;
     const isKnown = generated === "" || old?.generated === generated || hasOldInputs;
     const inheritsCredentials = credentials !== "" && old?.credentials === "" && holdsGenerated;

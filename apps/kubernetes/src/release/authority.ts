@@ -64,16 +64,12 @@ export function obstacleOf(
 ): string | undefined {
   const ca = authority && new X509Certificate(authority.cert);
   const way = `Change the CA: ${release.command("renew-certificate", "-new-ca", `-days=${days}`)}`;
-  if (ca === undefined || !holds(trust, ca))
-    return `This release lacks the key of its CA, which the chart of 0.4.0 did not keep. ${way}`;
+  if (ca === undefined || !holds(trust, ca)) return `This release lacks the key of its CA. ${way}`;
   const endsEarly = ca.validToDate.getTime() < validityOf(release, days).notAfterMs;
   return endsEarly ? `The CA would end before a certificate of ${days} days. ${way}` : undefined;
 }
 
-/**
- * Changes a Secret as it was read, or creates the one of this name. Of two writers, one fails with status 409. A new Secret has
- * the marks by which the chart of 0.5.0 adopts it.
- */
+/** Changes a Secret as it was read, or creates the one of this name. Of two writers, one fails with status 409. */
 export async function store(release: Release, secret: KubeSecret | string, texts: TextMap): Promise<void> {
   // Argo CD would prune a Secret with the label of the instance.
   const [data, labels] = [encoded(texts), { [RELEASE_LABEL]: release.instance }];
@@ -82,12 +78,7 @@ export async function store(release: Release, secret: KubeSecret | string, texts
     const annotations = { [CERT_MANAGER_MARK]: null, "cert-manager.io/issuer-name": null };
     return release.change(SECRETS, release.named(name), { metadata: { resourceVersion, labels, annotations }, data });
   }
-  const annotations = {
-    "meta.helm.sh/release-name": release.instance,
-    "meta.helm.sh/release-namespace": release.namespace,
-    "helm.sh/resource-policy": "keep",
-  };
-  const metadata = { name: secret, labels: { ...labels, "app.kubernetes.io/managed-by": "Helm" }, annotations };
+  const metadata = { name: secret, labels };
   const type = secret === authorityOf(release) ? "Opaque" : "kubernetes.io/tls";
   await release.api.create(SECRETS, { namespace: release.namespace }, { metadata, type, data });
 }

@@ -2,8 +2,6 @@ import { X509Certificate } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gunzipSync, gzipSync } from "node:zlib";
-import { KubernetesError } from "@strongroom/cloud/kubernetes";
 import { certificatesOf } from "@strongroom/network/listener-tls";
 import { serve } from "@strongroom/network/testing";
 import { nodeEntropy } from "@strongroom/runtime/node";
@@ -105,7 +103,7 @@ describe("a renewal", () => {
     [400, 400],
   ])("with -days %s serves the same names for %i days under the same CA", async (days, lifetime) => {
     const { files, plan, renew, stored } = await start();
-    expect(await plan({ days })).toMatchObject({ steps: [{}], fixedPods: [], changesTrust: false });
+    expect(await plan({ days })).toMatchObject({ steps: [{}], changesTrust: false });
     await renew({ days });
     const served = new X509Certificate(files.identity.cert);
     expect([served.validFromDate.getTime(), served.validToDate.getTime()]).toEqual([
@@ -229,59 +227,13 @@ describe("a change of the CA", () => {
     expect(stored("vault-tls", "ca.crt")).toBe(stored("vault-tls-ca", "tls.crt"));
   });
 
-  it("creates the CA's Secret for Helm to adopt, and lets only one of two runs store its CA", async () => {
+  it("creates the CA's Secret without a label by which a sync prunes, and lets only one of two runs store its CA", async () => {
     const { api, release, plan } = await start();
     await api.delete(SECRETS, release.named("vault-tls-ca"));
     const [first, second] = [await plan(NEW_CA), await plan(NEW_CA)];
     await first.steps[0]?.run();
-    expect((await release.secret("vault-tls-ca"))?.metadata).toMatchObject({
-      labels: { "app.kubernetes.io/managed-by": "Helm" },
-      annotations: { "meta.helm.sh/release-name": "vault", "meta.helm.sh/release-namespace": "secrets" },
-    });
+    expect((await release.secret("vault-tls-ca"))?.metadata.labels).toEqual({ "strongroom.io/release": "vault" });
     await expect(second.steps[0]?.run()).rejects.toThrow("Another change of the CA has just begun");
-  });
-
-  it("first takes the CA out of Helm's revisions that have rendered it, or says that it could not look", async () => {
-    const { api, release, plan, renew, patch, stored } = await start();
-    await patch("vault-tls", { metadata: { labels: { "helm.sh/chart": "strongroom-0.4.0" } } });
-    const head = (name: string) => `kind: Secret\nmetadata:\n  name: vault-${name}\n  labels: {}`;
-    const manifests = [OTHER, CA].map(({ cert }) =>
-      ["tls", "tls-ca", "csi-ca"]
-        .map((name) => `${head(name)}\ndata:\n  ca.crt: ${btoa(cert)}\n---\n`)
-        .join("")
-        .concat("kind: Service"),
-    );
-    for (const [at, manifest] of [...manifests, undefined].entries()) {
-      const texts = { release: gzipSync(JSON.stringify({ version: at, manifest })).toString("base64") };
-      const revision = secret(`helm.v${at}`, texts, { labels: { name: "vault" } });
-      api.objects.push(Object.assign(revision, { type: "helm.sh/release.v1" }));
-    }
-    const revision = (at: number) =>
-      JSON.parse(gunzipSync(Buffer.from(stored(`helm.v${at}`, "release"), "base64")).toString());
-    const manifest = `${head("csi-ca")}\n---\nkind: Service`;
-    await renew();
-    expect([revision(0), revision(1).manifest]).toEqual([{ version: 0, manifest }, manifests[1]]);
-    expect((await release.secret("vault-tls"))?.metadata).toMatchObject({
-      labels: { "strongroom.io/release": "vault" },
-      annotations: { "helm.sh/resource-policy": "keep" },
-    });
-    await (await plan(NEW_CA)).steps[0]?.run();
-    expect(revision(1)).toEqual({ version: 1, manifest });
-    api.list = () => Promise.reject(new KubernetesError(403, "forbidden"));
-    expect((await plan(NEW_CA)).warning).toContain("list Secrets");
-  });
-
-  it("says if it has seen no revision of Helm, and can look in another namespace", async () => {
-    const { api, plan, renew } = await start();
-    const manifest = `kind: Secret\nmetadata:\n  name: vault-tls\ndata:\n  ca.crt: ${btoa(CA.cert)}\n---\nkind: Service`;
-    const texts = { release: gzipSync(JSON.stringify({ manifest })).toString("base64") };
-    const revision = secret("helm.v1", texts, { namespace: "flux", labels: { name: "vault" } });
-    api.objects.push(Object.assign(revision, { type: "helm.sh/release.v1" }));
-    expect((await plan()).warning).toBeUndefined();
-    expect((await plan(NEW_CA)).warning).toMatch(/secrets has no revision of Helm.*-helm-namespace/);
-    expect((await plan({ ...NEW_CA, helmNamespace: "flux" })).warning).toBeUndefined();
-    await renew({ ...NEW_CA, helmNamespace: "flux" });
-    expect(api.changes[0]?.object.metadata).toMatchObject({ namespace: "flux", name: "helm.v1" });
   });
 
   it("overlaps under cert-manager without a change of its Secret, until the servers present the new certificate", async () => {
@@ -305,7 +257,7 @@ describe("a change of the CA", () => {
   });
 
   it("names each pod that does not trust a given CA, with its reason, until that is skipped", async () => {
-    const { api, files, plan, renew, patch, titles } = await start();
+    const { api, files, renew, patch, titles } = await start();
     await patch("vault-tls", { metadata: { labels: null } });
     const both = CA.cert + OTHER.cert;
     const injected = (pem: string) =>
@@ -315,9 +267,7 @@ describe("a change of the CA", () => {
       { annotations: { "vault.hashicorp.com/ca-cert": "/own" } },
     ] as const;
     api.objects.push(
-      agent("fixed", { STRONGROOM_CACERT_BYTES: CA.cert }),
-      agent("fixed-both", { STRONGROOM_CACERT_BYTES: both }),
-      agent("ending", { STRONGROOM_CACERT_BYTES: CA.cert }, { deletionTimestamp: "now" }),
+      agent("ending", injected(CA.cert)[0], { ...injected(CA.cert)[1], deletionTimestamp: "now" }),
       agent("late", ...injected(CA.cert)),
       agent("current", ...injected(both)),
       agent("own", ...own),
@@ -325,16 +275,14 @@ describe("a change of the CA", () => {
       part("secrets", "broken", "vault-tls"),
     );
     const options = { trust: OTHER.cert };
-    expect((await plan(options)).fixedPods).toContain("shop/fixed");
     const message = await renew(options).catch((error: Error) => error.message.split("\n").slice(1, -1));
     expect(message).toEqual([
       "  secrets/broken: /etc/strongroom-tls/ca.crt cannot be read: In the pod broken: no such file",
-      "  shop/fixed: release 0.4.0 has injected it with a fixed CA: restart it",
       "  shop/late: the injector has not yet given it the CA",
       "  shop/own: add the CA to its own /own",
       "  shop/stopped: its own CA cannot be read: Pending",
     ]);
-    await renew({ ...options, skipped: ["secrets/broken", "shop/fixed", "shop/late", "shop/own", "shop/stopped"] });
+    await renew({ ...options, skipped: ["secrets/broken", "shop/late", "shop/own", "shop/stopped"] });
     expect([titles(files.cas), files.identity]).toEqual([["CA", "Other"], SERVER]);
   });
 });

@@ -20,7 +20,6 @@ import {
   store,
   termsOf,
 } from "./authority.ts";
-import { planCleaning } from "./helm-history.ts";
 import { encoded, type Release } from "./release.ts";
 import { INSTANCE_LABEL, RELEASE_LABEL } from "./stateful-sets.ts";
 import { findClients, holds, trustSecretOf, untilTrusted, updateCopies } from "./trust.ts";
@@ -37,14 +36,10 @@ export interface RenewalOptions {
   readonly pauses: boolean;
   /** The pods not to wait for, as NAMESPACE/POD. */
   readonly skipped: readonly string[];
-  /** The namespace of Helm's revisions. Default: that of the release. */
-  readonly helmNamespace?: string | undefined;
 }
 
 export interface Renewal {
   readonly steps: readonly { readonly title: string; run(): Promise<void> }[];
-  /** The pods that must restart before the CA can change, as NAMESPACE/POD. */
-  readonly fixedPods: readonly string[];
   /** True if the steps change the CAs that clients must trust. */
   readonly changesTrust: boolean;
   readonly warning?: string;
@@ -68,8 +63,7 @@ export async function planRenewal(release: Release, options: RenewalOptions): Pr
   if (certificate === undefined) {
     const mayRescue = options.newCa && metadata === undefined && secret === `${release.name}-tls`;
     const pod = mayRescue ? await holderOf(release) : undefined;
-    if (pod !== undefined)
-      return withHistory({ release, options }, await rescue({ release, options, secret }, pod), "");
+    if (pod !== undefined) return rescue({ release, options, secret }, pod);
     throw new SetupError(
       `The secret ${secret} has no certificate. If it is the chart's, delete the release's Job, and upgrade or sync the release. If the CA's secret is gone too, -new-ca takes the certificate from a server that still runs.`,
     );
@@ -79,16 +73,14 @@ export async function planRenewal(release: Release, options: RenewalOptions): Pr
   const isManaged = metadata?.annotations?.[CERT_MANAGER_MARK] !== undefined;
   if (wanted !== undefined) return overlap(served, wanted, isManaged);
   const isLabelled = [INSTANCE_LABEL, RELEASE_LABEL].some((label) => metadata?.labels?.[label] === release.instance);
-  if (isManaged || !isLabelled || secret !== `${release.name}-tls`)
-    return withHistory(served, await endOverlap(served, isManaged), trust);
+  if (isManaged || !isLabelled || secret !== `${release.name}-tls`) return endOverlap(served, isManaged);
   const authority = (await release.secret(authorityOf(release)))?.texts;
   const [present, next] = [identityIn(authority, "tls"), identityIn(authority, "next")];
-  if (options.newCa || next !== undefined) return withHistory(served, await changeOfCa(served, next), "");
+  if (options.newCa || next !== undefined) return changeOfCa(served, next);
   const obstacle = obstacleOf(release, present, { trust, days: daysOf(served) });
   if (present === undefined || obstacle !== undefined) throw new SetupError(obstacle ?? "");
   const title = `Serve a new certificate of ${daysOf(served)} days, under the same CA`;
-  const steps = [{ title, run: () => serve(served, present) }];
-  return withHistory(served, { steps, fixedPods: [], changesTrust: false }, trust);
+  return { steps: [{ title, run: () => serve(served, present) }], changesTrust: false };
 }
 
 /** Changes the CA after its Secrets were deleted, as by pruning. No pod has the CA's key, but an overlap does not need it. */
@@ -97,30 +89,15 @@ async function rescue(lost: Pick<Served, "release" | "options" | "secret">, pod:
   const read = (file: string) => readPrivately(release, { pod, folder: "/etc/strongroom-tls", file });
   const texts = { "ca.crt": await read("ca.crt"), "tls.crt": await read("tls.crt"), "tls.key": await read("tls.key") };
   const served = { ...lost, certificate: new X509Certificate(texts["tls.crt"]), cas: certificatesOf(texts["ca.crt"]) };
-  const change = await changeOfCa(served, identityIn((await release.secret(authorityOf(release)))?.texts, "next"));
+  const change = changeOfCa(served, identityIn((await release.secret(authorityOf(release)))?.texts, "next"));
   const title = `Restore the secret ${secret} from the files of ${pod}`;
   return { ...change, steps: [{ title, run: () => store(release, secret, texts) }, ...change.steps] };
 }
 
-/** `trust` has the CAs that may come back. */
-async function withHistory(
-  { release, options }: Pick<Served, "release" | "options">,
-  renewal: Renewal,
-  trust: string,
-): Promise<Renewal> {
-  const cleaning = await planCleaning(release, { trust, namespace: options.helmNamespace ?? release.namespace });
-  return { ...renewal, ...cleaning, steps: [...cleaning.steps, ...renewal.steps] };
-}
-
 /** The parts prefer a Secret of trusted CAs to the servers' ca.crt, which cert-manager or a sync may replace at any time. */
-async function overlap(served: Served, wanted: readonly X509Certificate[], isManaged: boolean): Promise<Renewal> {
+function overlap(served: Served, wanted: readonly X509Certificate[], isManaged: boolean): Renewal {
   const { release, options } = served;
   const title = "Let all pods trust the given CA too";
-  if (release.hasEarlierChart) {
-    if (isManaged)
-      throw new SetupError("Under cert-manager, -trust needs a chart after 0.5.0. Upgrade the release first.");
-    return changing(served, [{ title, run: () => trustToo(served, wanted) }]);
-  }
   const run = async (): Promise<void> => {
     const earlier = certificatesOf((await release.secret(trustSecretOf(release)))?.texts["ca.crt"] ?? "");
     const cas = distinct([...earlier, ...served.cas, ...wanted]);
@@ -130,7 +107,7 @@ async function overlap(served: Served, wanted: readonly X509Certificate[], isMan
     await untilTrusted(release, { cas, wanted, skipped: [...options.skipped, ...servers] });
   };
   const warning = `Once the servers have their new certificate, drop the old CA: ${release.command("renew-certificate")}`;
-  return { ...(await changing(served, [{ title, run }])), warning };
+  return { steps: [{ title, run }], changesTrust: true, warning };
 }
 
 /** Of a certificate from another source, only the overlap is the command's. */
@@ -151,7 +128,7 @@ async function endOverlap(served: Served, isManaged: boolean): Promise<Renewal> 
     },
     { title: `Trust only the CAs in ca.crt of ${secret}`, run: drop },
   ];
-  return { steps, fixedPods: [], changesTrust: false };
+  return { steps, changesTrust: false };
 }
 
 /** Clients that trust only a server's certificate would be cut off by the next one of its issuer. */
@@ -162,7 +139,7 @@ function authoritiesIn(pem: string): readonly X509Certificate[] {
   return cas;
 }
 
-function changeOfCa(served: Served, begun: Identity | undefined): Promise<Renewal> {
+function changeOfCa(served: Served, begun: Identity | undefined): Renewal {
   const { release, options } = served;
   const next = begun ?? newAuthority(release, daysOf(served));
   const ca = new X509Certificate(next.cert);
@@ -181,14 +158,7 @@ function changeOfCa(served: Served, begun: Identity | undefined): Promise<Renewa
     { title: `Serve a certificate of ${daysOf(served)} days from the new CA`, run: () => serve(served, next) },
     { title: "Drop the old CA", run: dropOld },
   ];
-  return changing(served, options.pauses ? steps.slice(0, 1) : steps, begun && ca);
-}
-
-async function changing({ release, cas }: Served, steps: Renewal["steps"], next?: X509Certificate): Promise<Renewal> {
-  const fixed = (await findClients(release, cas)).filter(
-    ({ source }) => source.kind === "variable" && !(next && holds(source.pem, next)),
-  );
-  return { steps, fixedPods: fixed.map(({ pod }) => keyOf(pod.metadata)), changesTrust: true };
+  return { steps: options.pauses ? steps.slice(0, 1) : steps, changesTrust: true };
 }
 
 /** If two runs race, only one of them stores its CA. */

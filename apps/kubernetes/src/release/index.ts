@@ -5,7 +5,6 @@ export { ensureCertificate, renewIfDue } from "./authority.ts";
 export { planRenewal } from "./certificates.ts";
 export { growClaim, isSmaller } from "./claim-growth.ts";
 export { deletePod, discardClaim, endPod } from "./claims.ts";
-export { endEarlierStop, ensureGate, hasGate } from "./gate.ts";
 export { DATA_DIRECTORY, OfflinePod } from "./offline-pod.ts";
 export { requirePermissions } from "./permissions.ts";
 export type { Tunnel } from "./pod-streams.ts";

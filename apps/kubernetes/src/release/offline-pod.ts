@@ -42,7 +42,7 @@ export class OfflinePod {
     const release = this.#release;
     await release.until(async () => {
       const pod = await release.pod(this.server);
-      // Its kubelet has not yet seen the note, or an earlier chart has made it.
+      // Its kubelet has not yet seen the note.
       if (pod !== undefined && hasPassed(pod)) await deletePod(release, pod, { mayForce: false });
       const reason = whyNotRunning(pod, GATE);
       return (

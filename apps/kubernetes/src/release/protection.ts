@@ -8,7 +8,7 @@ import { pruneGuard } from "../cluster/prune-guard.ts";
 import type { Release } from "./release.ts";
 import { CLAIMS } from "./workloads.ts";
 
-/** Marks all claims of the release, and frees its notes from the owners that release 0.6.0 gave them. */
+/** Marks all claims of the release, and frees its notes from any owner, with which they would be deleted. */
 export async function protectData(release: Release): Promise<void> {
   for (const claim of await release.api.list(CLAIMS, { namespace: release.namespace, metadataOnly: true })) {
     const [, pod = ""] = /^(?:data|audit)-(.*)/.exec(claim.metadata.name) ?? [];

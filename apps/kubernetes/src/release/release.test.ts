@@ -17,7 +17,7 @@ const NAME = { namespace: "secrets", name: "vault" };
 describe("Release", () => {
   it("is found only if the namespace and the name leave one", async () => {
     const { api, release } = await start();
-    const labels = { ...RELEASE_LABELS, [INSTANCE_LABEL]: "other" };
+    const labels = { ...RELEASE_LABELS, [RELEASE_LABEL]: "other" };
     api.objects.push(objectOf("StatefulSet", { ...NAME, name: "second", labels }, { spec: { template: {} } }));
     const find = (wanted: object) => Release.find(wanted, release.parts, api);
     expect((await find({ instance: "other" })).name).toBe("second");
@@ -40,7 +40,7 @@ describe("Release", () => {
       expect((await find(wanted)).name).toBe("shop-b");
   });
 
-  it("marks its own claims against pruning, and frees the notes of 0.6.0 from their owners", async () => {
+  it("marks its own claims against pruning, and frees its notes from their owners", async () => {
     const { api, release } = await start();
     const OPTIONS = "argocd.argoproj.io/sync-options";
     const annotations = { [OPTIONS]: "Validate=false, Prune=confirm" };
@@ -67,7 +67,7 @@ describe("Release", () => {
     expect([await release.wantedPods(), (await release.statefulSet()).metadata.annotations]).toEqual([["vault-0"], {}]);
   });
 
-  it("reads the notes of 0.5.0, and keeps its own in a Secret that outlives the claims", async () => {
+  it("reads the notes in annotations, and keeps its own in a Secret that outlives the claims", async () => {
     const { api, release } = await start();
     const before = await api.patch(STATEFUL_SETS, NAME, {
       metadata: { annotations: { "strongroom.io/setup": "begun" } },

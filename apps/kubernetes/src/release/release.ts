@@ -35,8 +35,6 @@ type Texts = Readonly<Record<string, string | null>>;
 
 /** The init container in which a server's pod waits during a recovery. */
 export const GATE = "gate";
-/** The last word in the command of a gate that `recover` has added. */
-export const ADDED_GATE = "added-by-recover";
 export const CLAIM_MARKS = { wasReady: "strongroom.io/was-ready", leaves: "strongroom.io/leaves" } as const;
 export const API_PORT = 8200;
 export const BUDGETS: Resource = resourceOf("policy/v1", "PodDisruptionBudget");
@@ -126,15 +124,11 @@ export class Release {
     );
   }
 
-  /** True for the charts up to 0.5.0, whose pods neither wait for a recovery nor mount the Secret of trusted CAs. */
-  get hasEarlierChart(): boolean {
-    return !this.template.initContainers?.some(({ name, command }) => name === GATE && command?.at(-1) !== ADDED_GATE);
-  }
-
-  /** Returns a note of the commands. Release 0.5.0 kept them in annotations of the StatefulSet. */
+  /** Returns a note of the commands. In their first format, the notes of the set-up are annotations of the StatefulSet. */
   async note(name: Note): Promise<string | undefined> {
     const noted = (await this.secret(`${this.name}-state`))?.texts[name];
-    return noted ?? (await this.statefulSet()).metadata.annotations?.[`strongroom.io/${name}`];
+    if (noted !== undefined || (name !== "setup" && name !== "was-ready")) return noted;
+    return (await this.statefulSet()).metadata.annotations?.[`strongroom.io/${name}`];
   }
 
   /** Changes notes in one step; null removes one. Their Secret has no owner, so it outlives the StatefulSet and the claims. */

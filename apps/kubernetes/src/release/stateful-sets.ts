@@ -1,4 +1,4 @@
-/** Finds the StatefulSet of a release. Tools rewrite the common labels, so only earlier charts are found by them. */
+/** Finds the StatefulSet of a release by a label of its own, because tools rewrite the common ones. */
 import { asError } from "@strongroom/runtime";
 import { ignoring, SetupError, statusOf } from "../cluster/errors.ts";
 import type { KubeApi } from "../cluster/kube-api.ts";
@@ -30,7 +30,7 @@ export async function findStatefulSet(api: KubeApi, namespace: string, wanted: W
     asError(error).message += ADVICE[statusOf(error) ?? 0] ?? "";
     throw error;
   });
-  const ours = all.filter(isOurs);
+  const ours = all.filter(({ metadata }) => metadata.labels?.[RELEASE_LABEL] !== undefined);
   const live = fitting(wanted.name === undefined ? ours : all, wanted);
   const [found, other] = live.length > 0 ? live : fitting(await savedIn(api, namespace), wanted);
   if (found !== undefined && other === undefined) return found;
@@ -41,22 +41,18 @@ export async function findStatefulSet(api: KubeApi, namespace: string, wanted: W
   const names = new Set(instances).size < instances.length ? choices.map(({ metadata }) => metadata.name) : instances;
   throw new SetupError(
     names.length === 0
-      ? `The namespace ${namespace} has no release of Strongroom with a server. Name its namespace with -namespace.`
+      ? `The namespace ${namespace} has no release of Strongroom with a server, and with a chart of 0.7.0 or later. Name its namespace with -namespace.`
       : `Give -release with a release of the namespace ${namespace}: ${names.join(", ")}.`,
   );
 }
 
-/** Returns the name that Helm knows. Argo CD may have put that of its application into the label, but not into the selector. */
-export function instanceOf({ metadata: { labels }, spec }: StatefulSet): string {
-  return labels?.[RELEASE_LABEL] ?? spec.selector?.matchLabels[INSTANCE_LABEL] ?? labels?.[INSTANCE_LABEL] ?? "";
+/** Returns the name that Helm knows. */
+export function instanceOf({ metadata }: StatefulSet): string {
+  return metadata.labels?.[RELEASE_LABEL] ?? "";
 }
 
 export function savedStatefulSetIn({ data }: KubeSecret): StatefulSet {
   return JSON.parse(Buffer.from(data?.[SAVED_KEY] ?? "", "base64").toString()) as StatefulSet;
-}
-
-function isOurs({ metadata: { labels } }: StatefulSet): boolean {
-  return labels?.[RELEASE_LABEL] !== undefined || labels?.["app.kubernetes.io/name"] === "strongroom";
 }
 
 function fitting(all: readonly StatefulSet[], { instance, name }: WantedRelease): readonly StatefulSet[] {

@@ -54,15 +54,6 @@ describe("clientIn", () => {
     expect(["https://vault.secrets:8200", "https://vault.secrets"].map(kindAt)).toEqual(["own", "own"]);
   });
 
-  it("finds an agent of 0.4.0 by the CA in its variable", () => {
-    const old = (value: string) => ({
-      metadata: {},
-      spec: { initContainers: [{ name: "vault-agent", env: [{ name: "STRONGROOM_CACERT_BYTES", value }] }] },
-    });
-    expect(sourceOf(old(OURS))?.kind).toBe("variable");
-    expect(sourceOf(old(OTHER))).toBeUndefined();
-  });
-
   it("finds a part whose volume joins two Secrets", () => {
     const { metadata, spec } = part("secrets", ADDRESS);
     const volumes = [{ name: "ca", projected: { sources: [{ secret: { name: "vault-tls" } }] } }];

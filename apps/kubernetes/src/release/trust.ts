@@ -17,11 +17,10 @@ import { type LivePod, whyNotRunning } from "./workloads.ts";
 export interface Client {
   readonly pod: LivePod;
   readonly container: string;
-  /** Its CAs come from a Secret of the release, from the injector, from a file of its own, or from a variable. */
+  /** Its CAs come from a Secret of the release, from the injector, or from a file of its own. */
   readonly source:
     | { readonly kind: "secret"; readonly file: string; readonly secret: ObjectName }
-    | { readonly kind: "injector" | "own"; readonly file: string }
-    | { readonly kind: "variable"; readonly pem: string };
+    | { readonly kind: "injector" | "own"; readonly file: string };
 }
 
 type ReleaseNames = Pick<Release, "name" | "namespace" | "instance" | "host">;
@@ -55,13 +54,11 @@ export function clientIn(pod: LivePod, release: ReleaseNames, cas: readonly X509
   if (agent === undefined) return partIn(pod, release);
   const variable = (name: string): string | undefined => agent.env?.find((one) => one.name === name)?.value;
   const annotation = (name: string): string | undefined => metadata.annotations?.[ANNOTATION_PREFIX + name];
-  const [pem, file] = [variable("STRONGROOM_CACERT_BYTES"), variable("STRONGROOM_CACERT")];
+  const file = variable("STRONGROOM_CACERT");
   const client = { pod, container: agent.name };
-  const given = pem ?? metadata.annotations?.[CA_ANNOTATION] ?? "";
-  if (cas.some((ca) => holds(given, ca))) {
-    if (pem !== undefined) return { ...client, source: { kind: "variable", pem } };
-    if (file !== undefined) return { ...client, source: { kind: "injector", file } };
-  }
+  const given = metadata.annotations?.[CA_ANNOTATION] ?? "";
+  if (file !== undefined && cas.some((ca) => holds(given, ca)))
+    return { ...client, source: { kind: "injector", file } };
   const own = annotation("ca-cert") || annotation("ca-key");
   const config = Buffer.from(variable("STRONGROOM_AGENT_CONFIG") ?? "", "base64").toString();
   const [, ...rests] = `${variable("VAULT_ADDR")} ${config}`.split(`//${release.name}.${release.namespace}`);
@@ -98,7 +95,7 @@ export async function updateCopies(release: Release, clients: readonly Client[],
     await release.change(SECRETS, copy, { data: { "ca.crt": Buffer.from(bundle).toString("base64") } });
 }
 
-/** Waits until the file or the variable of each client has all of `wanted`. `skipped` has names as NAMESPACE/POD. */
+/** Waits until the file of each client has all of `wanted`. `skipped` has names as NAMESPACE/POD. */
 export async function untilTrusted(
   release: Release,
   { cas, wanted, skipped }: Record<"cas" | "wanted", readonly X509Certificate[]> & { skipped: readonly string[] },
@@ -147,8 +144,6 @@ async function doubtAbout(
   const holdsAll = (pem: string): boolean => wanted.every((ca) => holds(pem, ca));
   const { namespace, name, annotations, deletionTimestamp } = pod.metadata;
   if (deletionTimestamp !== undefined) return undefined;
-  if (source.kind === "variable")
-    return holdsAll(source.pem) ? undefined : "release 0.4.0 has injected it with a fixed CA: restart it";
   if (source.kind === "injector" && !holdsAll(annotations?.[CA_ANNOTATION] ?? ""))
     return "the injector has not yet given it the CA";
   const reason = whyNotRunning(pod, container);

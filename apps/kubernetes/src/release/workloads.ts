@@ -69,15 +69,12 @@ export interface ClaimTemplate extends Omit<KubeObject, "metadata"> {
 export interface StatefulSet extends KubeObject {
   readonly spec: {
     readonly replicas: number;
-    readonly selector?: { readonly matchLabels: TextMap };
-    readonly updateStrategy: { readonly type: string };
     readonly template: { readonly spec: PodSpec };
     readonly volumeClaimTemplates?: readonly ClaimTemplate[];
   };
   readonly status: {
     readonly observedGeneration?: number;
     readonly updateRevision?: string;
-    readonly updatedReplicas?: number;
     readonly readyReplicas?: number;
   };
 }

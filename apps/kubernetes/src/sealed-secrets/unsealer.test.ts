@@ -99,7 +99,7 @@ describe("Unsealer", () => {
     expect([unsealer.attempts, transit.created]).toEqual([1, [0, 0, HOUR_MS]]);
   });
 
-  it("does not take the refusal of an older member for a wrong key", async () => {
+  it("does not take another refusal for a wrong key", async () => {
     const transit = new Transit();
     const unsealer = new Unsealer(transit.keys);
     const data = { a: sealFor(2) };

@@ -92,7 +92,7 @@ export class Unsealer {
           this.#likely = fingerprint;
           return result.plaintext;
         }
-        // Another refusal, such as that of a member of release 0.2, says nothing about the key.
+        // Another refusal says nothing about the key.
         if (result.error !== WRONG_KEY) throw new ResponseError(`${key.path}: ${result.error}`);
         knowledge.failed.add(fingerprint);
       }

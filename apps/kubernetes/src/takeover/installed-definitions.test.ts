@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { MemoryApi, objectOf } from "../testing/memory-api.ts";
 import { allowsCreateOrMerge, installableDefinitions } from "./installed-definitions.ts";
 
-/** The descriptions that release 0.3.0 has installed. They identify its definitions, so they must not change. */
+/** These descriptions identify the definitions that Strongroom has installed, so they must not change. */
 const RELEASED = {
   "externalsecrets.external-secrets.io": "Keeps a Secret equal to secrets in Strongroom.",
   "secretstores.external-secrets.io": "A server and a login, for the ExternalSecrets of one namespace.",
@@ -20,7 +20,7 @@ const definition = (name: string, openAPIV3Schema: object) =>
   );
 
 describe("the installed definitions", () => {
-  it("of the last release can be updated", async () => {
+  it("that are installed can be updated", async () => {
     const installed = Object.entries(RELEASED).map(([name, description]) => definition(name, { description }));
     expect((await installableDefinitions(new MemoryApi(installed))).foreign).toEqual([]);
   });

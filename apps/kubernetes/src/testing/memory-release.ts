@@ -3,12 +3,12 @@ import { nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import type { Access } from "../cluster/access.ts";
 import { Release } from "../release/release.ts";
-import { INSTANCE_LABEL } from "../release/stateful-sets.ts";
+import { INSTANCE_LABEL, RELEASE_LABEL } from "../release/stateful-sets.ts";
 import type { PodSpec } from "../release/workloads.ts";
 import { MemoryApi, objectOf } from "./memory-api.ts";
 
 export const RELEASE_LABELS: Readonly<Record<string, string>> = {
-  "app.kubernetes.io/name": "strongroom",
+  [RELEASE_LABEL]: "vault",
   [INSTANCE_LABEL]: "vault",
 };
 

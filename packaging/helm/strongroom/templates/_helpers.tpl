@@ -140,14 +140,9 @@ httpGet:
 {{ .Values.server.image.repository }}:{{ .Values.server.image.tag | default (replace "+" "_" .Chart.AppVersion) }}
 {{- end -}}
 
-{{/* Not empty for the tag of a release up to 0.6, which lacks "kubernetes restart" and the newer flags of "kubernetes prepare". */}}
-{{- define "strongroom.hasEarlierImage" -}}
-{{- if regexMatch `^v?0\.[0-6]\.` (toString .Values.server.image.tag) }}yes{{ end -}}
-{{- end -}}
-
 {{/* The checksum of the pods' template, if a Job replaces the pods. */}}
 {{- define "strongroom.restartChecksum" -}}
-{{- if and (eq .Values.server.updateStrategyType "RollingUpdate") (not (include "strongroom.hasEarlierImage" .)) }}
+{{- if eq .Values.server.updateStrategyType "RollingUpdate" }}
 {{- include "strongroom.server.pods" . | sha256sum | trunc 16 }}
 {{- end }}
 {{- end -}}

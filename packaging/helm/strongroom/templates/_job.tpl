@@ -34,20 +34,3 @@ spec:
       {{- toYaml .program | nindent 6 }}
       resources: { requests: { cpu: 25m, memory: 96Mi }, limits: { cpu: "1", memory: 256Mi } }
 {{- end -}}
-
-{{/* A program that the image of an earlier release can run. It patches "objects" with "marks". It fails with "refusal" if
-"account" exists and "role" does not. */}}
-{{- define "strongroom.job.script" -}}
-const { objects = [], marks, mustExist, account, role, refusal } = JSON.parse(process.argv[1]);
-const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
-const [token, ca] = ["token", "ca.crt"].map((name) => fs.readFileSync("/var/run/secrets/kubernetes.io/serviceaccount/" + name));
-const headers = { authorization: "Bearer " + token, "content-type": "application/merge-patch+json" };
-const send = (method, path, body) => new Promise((exists) => https.request({ method, host, port, path, headers, ca }, (response) => {
-  assert([200, 404].includes(response.resume().statusCode), `${method} ${path} has failed: status ${response.statusCode}`);
-  exists(response.statusCode === 200);
-}).end(body));
-Promise.all(objects.map((path) => send("PATCH", path, JSON.stringify(marks)))).then(async (found) => {
-  if (mustExist) found.forEach((exists, index) => assert(exists, `${objects[index]} does not exist yet`));
-  if (role && await send("GET", account)) assert(await send("GET", role), refusal);
-});
-{{- end -}}

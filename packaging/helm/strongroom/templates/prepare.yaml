@@ -7,7 +7,7 @@
 {{- $claims := "" }}
 {{- if not .Values.global.externalVaultAddr }}
 {{- $claims = printf "%d pods, audit volume %t" (int .Values.server.ha.replicas) (not (empty .Values.server.auditStorage.enabled)) }}
-{{- if and (include "strongroom.setsItselfUp" .) (not (include "strongroom.hasEarlierImage" .)) }}{{ $args = append $args "-await-setup" }}{{ end }}
+{{- if include "strongroom.setsItselfUp" . }}{{ $args = append $args "-await-setup" }}{{ end }}
 {{- $args = append $args (print "-release=" .Release.Name) }}
 {{- $own := list (print $name "-state") }}
 {{- if include "strongroom.issuesCertificate" . }}
@@ -24,10 +24,6 @@
 - { apiGroups: [apps], resources: [statefulsets], verbs: [get, list] }` }}
 {{- end }}
 {{- with include "strongroom.caCopy" . }}
-{{- $tag := toString $.Values.server.image.tag }}
-{{- if regexMatch `^v?0\.[0-5]\.` $tag }}
-{{- fail (printf "The image %s cannot copy the CA to csi.namespace. Set server.image.tag=%s" $tag $.Chart.AppVersion) }}
-{{- end }}
 {{- $source := include "strongroom.caSecret" $ }}
 {{- $args = concat $args (list (print "-copy-from=" $source) (print "-copy-to=" $.Values.csi.namespace)) }}
 {{- $rules = print $rules (printf $secrets (list $source (print $name "-trust") | toJson) "get") }}

@@ -77,15 +77,9 @@ export class World {
   /** Runs commands in a shell. Unlike `set -e`, this also fails for a chain with `&&` that breaks off. */
   async shell(commands: string, variables: Readonly<Record<string, string>> = {}): Promise<string> {
     const folders = (await Promise.all(["helm", "kubectl"].map(tool))).map(dirname).join(":");
-    // Without a kubelet, the Job of a hook would never end.
-    const typed = commands.replaceAll("helm upgrade strongroom", "$& --no-hooks").replaceAll(SERVICE, this.address);
+    const typed = commands.replaceAll(SERVICE, this.address);
     const script = `PATH='${folders}':$PATH\n${typed}\nexit $?`;
     return runScript(script, { environment: { ...this.environment, CHART, ...variables }, folder: this.plane.folder });
-  }
-
-  /** Renders the Job of `upgradeHook` for a release and its flags. */
-  hookOf(release: string): Promise<string> {
-    return this.shell(`helm template ${release} --set upgradeHook=true -s templates/server/upgrade-hook.yaml`);
   }
 
   /** Replaces the process of a part by one with the present flags of its Deployment, and under its account. */

@@ -11,7 +11,7 @@ export const kubernetesRenewCertificate: Command = defineCommand({
   strongroom kubernetes renew-certificate -n secrets
   strongroom kubernetes renew-certificate -n secrets -new-ca -pause
 
-With -new-ca it changes the CA in three steps: all pods trust both, the servers present the new one, and the old one is dropped. It looks into each pod of the release and each agent before the second step. Pods that release 0.4.0 has injected cannot follow, so it lists them and waits for their restart. Clients outside Kubernetes need the new ca.crt between the first two steps: use -pause, and then run the command again.
+With -new-ca it changes the CA in three steps: all pods trust both, the servers present the new one, and the old one is dropped. It looks into each pod of the release and each agent before the second step. Clients outside Kubernetes need the new ca.crt between the first two steps: use -pause, and then run the command again.
 
 For a certificate from another source, -trust begins such a change, and a run without flags ends it.
 
@@ -27,12 +27,6 @@ It needs no token of Strongroom, prints its plan first, and can be repeated.`,
       value: "FILE",
       help: "Only let all pods trust the CA in FILE too, before a certificate from another source.",
     },
-    "helm-namespace": {
-      kind: "string",
-      value: "NAME",
-      help: "The namespace of Helm's revisions, which may have an old CA.",
-      default: "that of the release",
-    },
     skip: { kind: "list", value: "NAMESPACE/POD", help: "Do not wait for this pod. May be given more than once." },
   },
   async run(context, { flags }) {
@@ -43,18 +37,16 @@ It needs no token of Strongroom, prints its plan first, and can be repeated.`,
     if (pauses && !newCa) throw new LocalError("-pause needs -new-ca.");
     const trust = flags.trust === undefined ? undefined : readPem(flags.trust, "the CA certificate");
     const release = await openRelease(context, flags);
-    const { steps, fixedPods, changesTrust, warning } = await planRenewal(release, {
+    const { steps, changesTrust, warning } = await planRenewal(release, {
       newCa,
       days,
       trust,
       pauses,
       skipped: flags.skip,
-      helmNamespace: flags["helm-namespace"] || undefined,
     });
-    const restarts = `These pods have a fixed CA from release 0.4.0. Restart them while the first step waits:\n${fixedPods.map((pod) => `  ${pod}\n`).join("")}\n`;
-    const secret = trust !== undefined && !release.hasEarlierChart ? trustSecretOf(release) : release.secretOf("tls");
+    const secret = trust !== undefined ? trustSecretOf(release) : release.secretOf("tls");
     const outside = `Clients outside Kubernetes need the new ca.crt of the secret ${secret}.`;
-    const notice = `${fixedPods.length > 0 ? restarts : ""}${changesTrust ? outside : ""}\n${warning ?? ""}`.trim();
+    const notice = `${changesTrust ? outside : ""}\n${warning ?? ""}`.trim();
     if (!(await carryOut(context.terminal, { steps, notice }, flags))) return EXIT.ok;
     if (pauses) context.terminal.out(`\n${outside} Then run: ${release.command("renew-certificate")}\n`);
     if (days !== undefined) context.terminal.out(`\nSet server.tls.days=${days} in the values of the release.\n`);

@@ -4,10 +4,34 @@
 {{ lookup "apps/v1" "StatefulSet" .Release.Namespace (include "strongroom.fullname" .) | toJson }}
 {{- end -}}
 
-{{/* Not empty if the chart of 0.5.0 or earlier has rendered the running StatefulSet. Its upgrade needs the hook. */}}
-{{- define "strongroom.runsEarlierChart" -}}
-{{- $labels := dig "metadata" "labels" dict (include "strongroom.running" . | fromJson) }}
-{{- if and (regexMatch `-0\.[0-5]\.` (get $labels "helm.sh/chart")) (not (get $labels "strongroom.io/release")) }}yes{{ end -}}
+{{/* The oldest release whose pods work beside those of this one. */}}
+{{- define "strongroom.previousRelease" -}}
+0.7.0
+{{- end -}}
+
+{{/* Not empty if a version or an image's tag names a release before that one. */}}
+{{- define "strongroom.isTooOld" -}}
+{{- with regexFind `^v?\d+\.\d+\.\d+` (toString .) }}
+{{- if semverCompare (print "<" (include "strongroom.previousRelease" .)) . }}yes{{ end }}
+{{- end }}
+{{- end -}}
+
+{{/* The Jobs run the servers' image, and the Job that restarts the pods needs them to serve together. */}}
+{{- define "strongroom.guardRelease" -}}
+{{- $oldest := include "strongroom.previousRelease" . }}
+{{- if include "strongroom.isTooOld" .Values.server.image.tag }}
+{{- fail (printf "This chart needs an image of %s or later. Set server.image.tag=%s" $oldest .Chart.AppVersion) }}
+{{- end }}
+{{- $running := include "strongroom.running" . | fromJson }}
+{{- $versions := list (dig "metadata" "labels" "app.kubernetes.io/version" "" $running) }}
+{{- range dig "spec" "template" "spec" "containers" list $running }}
+{{- if eq .name "strongroom" }}{{ $versions = append $versions (splitList "@" .image | first | splitList ":" | last) }}{{ end }}
+{{- end }}
+{{- range and (dig "spec" "replicas" 0 $running) (int $.Values.server.ha.replicas) $versions | default list }}
+{{- if include "strongroom.isTooOld" . }}
+{{- fail (printf "The pods are of release %s, and only those of %s or later upgrade while they serve. Stop them with server.ha.replicas=0: see \"Upgrade by a full stop\" in docs/guides/kubernetes/operate.md" . $oldest) }}
+{{- end }}
+{{- end }}
 {{- end -}}
 
 {{/* The name of the secret behind "volume" of the StatefulSet "of". */}}
@@ -24,7 +48,7 @@
 {{- end }}
 {{- $running := include "strongroom.running" . | fromJson }}
 {{- if dig "metadata" "annotations" "strongroom.io/recovery" "" $running }}
-{{- fail (printf "A recovery of release 0.5.0 has stopped the pods. Finish it: %s" (include "strongroom.command" (dict "root" . "name" "recover"))) }}
+{{- fail "A recovery has stopped the pods. Finish it with the command that began it" }}
 {{- end }}
 {{- $join := include "strongroom.joinSecret" . }}
 {{- range and (ne $join (print $name "-join")) (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items | default list }}
@@ -90,15 +114,8 @@
 {{- $notes := dig "metadata" "annotations" dict $old }}
 {{- $renew := include "strongroom.command" (dict "root" . "name" "renew-certificate") }}
 {{- $labels := dig "metadata" "labels" dict $old }}
-{{- $wasRendered := and (hasPrefix "strongroom-" (get $labels "helm.sh/chart")) (not (get $labels "strongroom.io/release")) }}
-{{- range and $wasRendered (not (get $notes "cert-manager.io/issuer-name")) (include "strongroom.trusted" $old | fromJsonArray) | default list }}
-{{- /* Only the command gives a CA this name. */}}
-{{- if splitList "-" . | last | b64dec | contains "Strongroom CA" }}
-{{- fail (printf "This release has changed its CA, and a rollback could bring the old one back. Run first, with the command of this release: %s" $renew) }}
-{{- end }}
-{{- end }}
-{{- if and $wasRendered (not (get $notes "helm.sh/resource-policy")) (not (include "strongroom.issuesCertificate" .)) }}
-{{- fail (printf "Helm would delete the certificate that an earlier chart has made. Run first: kubectl -n %s annotate secret %s helm.sh/resource-policy=keep" .Release.Namespace $served) }}
+{{- if and (hasPrefix "strongroom-" (get $labels "helm.sh/chart")) (not (get $notes "helm.sh/resource-policy")) (not (get $labels "strongroom.io/release")) }}
+{{- fail (printf "Helm has rendered the secret %s, and would delete it now. Mark it first: see \"Upgrade by a full stop\" in docs/guides/kubernetes/operate.md" $served) }}
 {{- end }}
 {{- $trust := lookup "v1" "Secret" .Release.Namespace (print $fullname "-trust") }}
 {{- $trusted := include "strongroom.trusted" ($trust | default $old) | fromJsonArray }}
@@ -114,7 +131,7 @@
 {{- else if and $tls.certManager.enabled (not $tls.certManager.keepCA) }}
 {{- if or $hasKey (ne $issuer (print $fullname "-ca")) }}{{ $way = "Set server.tls.certManager.keepCA=true" }}{{ end }}
 {{- else if or $tls.certManager.enabled (and $issuer (not $tls.secretName)) }}
-{{- if not $hasKey }}{{ $way = printf "The release lacks the key of its CA. One from 0.4.0 gets it with: %s -new-ca" $renew }}{{ end }}
+{{- if not $hasKey }}{{ $way = printf "The release lacks the key of its CA. It gets a new one with: %s -new-ca" $renew }}{{ end }}
 {{- else if ne $name $served }}
 {{- $new := include "strongroom.trusted" (lookup "v1" "Secret" .Release.Namespace $name) | fromJsonArray }}
 {{- $after := and $trust $new (concat $trusted $new | uniq) | default $new }}

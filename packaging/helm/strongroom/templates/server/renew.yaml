@@ -1,5 +1,5 @@
 {{- /* Repeats what time or a new claim makes necessary: it renews the chart's certificate, marks the claims, and notes the set-up. */ -}}
-{{- if not (or .Values.global.externalVaultAddr (include "strongroom.hasEarlierImage" .)) }}
+{{- if not .Values.global.externalVaultAddr }}
 {{- $part := dict "root" . "part" "prepare" }}
 {{- $name := include "strongroom.fullname" . }}
 {{- $args := list "kubernetes" "prepare" (print "-name=" $name) (print "-release=" .Release.Name) }}

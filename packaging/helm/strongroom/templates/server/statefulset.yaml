@@ -1,5 +1,6 @@
 {{- if not .Values.global.externalVaultAddr }}
 {{- $server := .Values.server }}
+{{- include "strongroom.guardRelease" . }}
 {{- include "strongroom.guardMembers" . }}
 {{- include "strongroom.guardVolumes" . }}
 {{- include "strongroom.guardTrust" . }}
@@ -20,7 +21,7 @@ spec:
   podManagementPolicy: Parallel
   # Kubernetes' rolling update would stop a sound pod while another is down. The Job in restart.yaml does that work.
   updateStrategy:
-    type: {{ include "strongroom.hasEarlierImage" . | empty | ternary "OnDelete" $server.updateStrategyType }}
+    type: OnDelete
   selector:
     matchLabels: {{ include "strongroom.selector" . | nindent 6 }}
   template: {{ include "strongroom.server.pods" . | nindent 4 }}
