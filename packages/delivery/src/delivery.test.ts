@@ -396,26 +396,6 @@ describe("the package", () => {
   }, 60_000);
 });
 
-describe("a secret whose change the watch of an older cluster has skipped", () => {
-  it("arrives by a poll, or at the next login", async () => {
-    const cluster = Object.assign(new ModelCluster(), { isOld: true });
-    const { delivery, follow } = start({ pollMs: 20_000 }, cluster);
-    const { values } = follow(kv("a"));
-    const putUnseen = (value: number): void => {
-      cluster.denied = ["kv/data/a"];
-      cluster.put("a", value);
-      cluster.denied = [];
-    };
-    await cluster.pass(1);
-    putUnseen(1);
-    await cluster.pass(21);
-    putUnseen(2);
-    delivery.logInAgain();
-    await cluster.pass(2);
-    expect(values).toEqual([undefined, 1, 2]);
-  });
-});
-
 describe("a delivery that is put off", () => {
   it("keeps the credential of a target that does not take the next, and says when it has ended", async () => {
     const cluster = Object.assign(new ModelCluster(), { leaseLimits: [60, 60] });

@@ -1,4 +1,4 @@
-/** Keeps a stream open. A refused stream is tried again later, since a policy may change or the server be upgraded. */
+/** Keeps a stream open. A refused stream is tried again later, since a policy may change. */
 import { type ApiRequest, isRetryable, type JsonObject, linkedController } from "@strongroom/client/http";
 import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import type { Surroundings } from "./surroundings.ts";

@@ -13,8 +13,6 @@ export class MountWatch {
   readonly #stop: AbortController;
   #after: string | undefined;
   #connected = false;
-  /** The token of the last message. */
-  #token: string | undefined;
 
   /** `onGone` is called if the server ends a running watch for good, as it does when the mount is disabled. */
   constructor(around: Surroundings, mount: string, onGone: () => void) {
@@ -29,7 +27,7 @@ export class MountWatch {
         query: this.#after === undefined ? {} : { after: this.#after },
       }),
       onMessage: (message) => {
-        this.#receive(message, around.session.token);
+        this.#receive(message);
         ready.resolve();
       },
       onDisconnect: () => {
@@ -45,16 +43,9 @@ export class MountWatch {
     }).then(ready.resolve);
   }
 
+  /** True while no change can go unreported. The server sends a resync if the token's rights change. */
   get isConnected(): boolean {
     return this.#connected;
-  }
-
-  /**
-   * True while no change can go unreported. A cluster before 0.4.0, whose revisions do not name the token's rights, stays
-   * silent when it skips a change that the token may not read for a while.
-   */
-  get missesNothing(): boolean {
-    return this.#connected && this.#namesRights;
   }
 
   get isIdle(): boolean {
@@ -74,14 +65,8 @@ export class MountWatch {
     this.#stop.abort();
   }
 
-  get #namesRights(): boolean {
-    return this.#after?.split("-").length === 3;
-  }
-
-  #receive({ type, revision, path }: JsonObject, token: string | undefined): void {
-    const mayHaveOtherRights = token !== this.#token && !this.#namesRights;
-    const hasGap = this.#after === undefined || type === "resync" || mayHaveOtherRights;
-    this.#token = token;
+  #receive({ type, revision, path }: JsonObject): void {
+    const hasGap = this.#after === undefined || type === "resync";
     this.#after = String(revision);
     this.#connected = true;
     if (hasGap) this.#notifyAll();

@@ -237,11 +237,10 @@ export class Source {
       after(backoffMs(context, { failures: this.#failures, maxMs: BACKOFF_MS_MAX }), load);
       return;
     }
-    const isCovered = (): boolean => watch?.missesNothing === true && wanted.watched?.complete === true;
+    const isCovered = (): boolean => watch?.isConnected === true && wanted.watched?.complete === true;
     let pollMs = around.pollMs;
     for (const dependent of this.dependents) pollMs = Math.min(pollMs, dependent.pollMs ?? pollMs);
-    const isReported = watch?.isConnected === true && wanted.watched?.complete === true;
-    const rotationMs = isReported ? undefined : untilRotationMs(version.secret);
+    const rotationMs = isCovered() ? undefined : untilRotationMs(version.secret);
     const changeMs = untilDeletionMs(version.secret, context.clock.wallMs()) ?? rotationMs ?? pollMs;
     const dueMs = untilNextCodeMs(version.secret) ?? changeMs + SCHEDULE_SLACK_MS;
     if (dueMs <= pollMs) after(dueMs, load);

@@ -5,7 +5,7 @@ import { isClosedNamespace } from "./failures.ts";
 /** The number of writes that commands put into one request. */
 export const BATCH_WRITES = 100;
 
-/** Vault, OpenBao and releases before 0.4.0 respond with one of the first three. A rate limit may never admit a batch. */
+/** Vault and OpenBao respond with one of the first three. A rate limit may never admit a batch. */
 const ENDS_BATCHES: ReadonlySet<number> = new Set([403, 404, 405, 429]);
 
 export interface Written {

@@ -37,7 +37,7 @@ export interface Version {
   readonly created_time: string;
   readonly deletion_time: string;
   readonly destroyed: boolean;
-  /** The `actor`, `entity_id` and `operation` of its author, or null if the source knows none. Older exports lack both. */
+  /** The `actor`, `entity_id` and `operation` of its author, or null if the source knows none. Exports of the first format lack both. */
   readonly created_by?: Body | null;
   readonly deleted_by?: Body | null;
   /** Absent if it was deleted or destroyed. */

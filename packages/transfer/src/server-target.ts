@@ -102,9 +102,9 @@ export class ServerTarget implements Target {
     const numbers = Array.from({ length: Math.max(0, lastVersion(secret) - current) }, (_, i) => current + 1 + i);
     const versions = Object.fromEntries(numbers.map((number) => [number, restorable(secret.versions[number])]));
     const body = { continues: true, versions, updated_time: secret.updated_time };
-    // Releases before 0.4.0 respond with 400, and a token without sudo gets 403.
+    // A token without sudo gets 403.
     const warnings =
-      numbers.length === 0 ? [] : await this.#restore(kvPath(mount, "restore", secret.name), body, [400, 403]);
+      numbers.length === 0 ? [] : await this.#restore(kvPath(mount, "restore", secret.name), body, [403]);
     if (warnings === undefined) await this.#writeVersions(mount, secret, current);
     await this.#endVersions(mount, secret);
     return warnings ?? [];

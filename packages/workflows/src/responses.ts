@@ -10,7 +10,7 @@ export interface HeldRequest<Value = unknown> {
   readonly request_data: Readonly<Record<string, Value>> | null;
   /** `keys` are those that a write gives, unless it has other parameters too. */
   readonly secret?: { readonly name: string; readonly title: string; readonly keys: readonly string[] | null };
-  /** For every request about secrets. A server before release 0.7.0 does not send it. */
+  /** For every request about secrets. */
   readonly effect?: SecretsEffect<Value>;
   /** The last approval applies this change, so its requester does not run it. */
   readonly apply_on_approval?: boolean;
@@ -113,7 +113,7 @@ export interface NamedHolder {
   readonly created_by?: string;
   /** The logins that have made the secret IDs of a role, or that of a token's login. */
   readonly credential_owners?: readonly string[];
-  /** The present IDs of those makers' entities. Missing in the response of release 0.6.0, like the next two. */
+  /** The present IDs of those makers' entities. */
   readonly credential_owner_ids?: readonly string[];
   /** The entities of a token, a role, a link or a webhook, and those of the tokens that have created it. */
   readonly entity_ids?: readonly string[];
@@ -192,7 +192,7 @@ export interface OffboardingReport {
   }>;
   readonly leases: Items<{ id: string; error: string }>;
   readonly standing: Items<{ kind: string; path: string; destination: string; has_owner: boolean }>;
-  readonly grants?: Items<{ kind: string; name: string; detail: string }>;
+  readonly grants: Items<{ kind: string; name: string; detail: string }>;
   readonly secrets: Items<{
     path: string;
     name?: string;
@@ -202,18 +202,17 @@ export interface OffboardingReport {
     detail: string;
     via?: string[];
   }>;
-  /** What the operator must judge. Missing in the response of release 0.6.0, like the next two. */
-  readonly review?: readonly Readonly<Record<"kind" | "name" | "detail", string>>[];
+  /** What the operator must judge. */
+  readonly review: readonly Readonly<Record<"kind" | "name" | "detail", string>>[];
   /** The number of secrets besides the listed ones that the client could read. */
-  readonly readable?: { readonly count: number; readonly complete: boolean };
-  readonly not_searched?: readonly string[];
+  readonly readable: { readonly count: number; readonly complete: boolean };
+  readonly not_searched: readonly string[];
   readonly needs_self?: boolean;
   /** Says what the verdict does not cover. */
-  readonly unchecked?: string;
+  readonly unchecked: string;
   /** The reasons of the verdict, and the doubts beside a "no". */
   readonly problems: readonly string[];
-  /** Missing in the response of release 0.4.0. */
-  readonly verdict?: Verdict;
+  readonly verdict: Verdict;
 }
 
 export interface Ceremony {
@@ -236,7 +235,6 @@ export interface Ceremony {
     readonly backup?: boolean;
     readonly pgp_fingerprints?: readonly string[];
   };
-  /** Absent on servers of earlier releases, like `members`. */
   readonly cluster_name?: string;
   /** The members at the end of an unseal. */
   readonly members?: readonly Readonly<Record<string, unknown>>[];

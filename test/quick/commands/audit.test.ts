@@ -157,8 +157,7 @@ describe("audit tail", () => {
       // A member yields to other requests during a long search, through a timer.
       const turns = setInterval(() => site.time.advance(0), 5);
       onTestFinished(() => clearInterval(turns));
-      const tail = async () =>
-        (await site.session(`audit tail -lines=3 -path=${words}`)).match(/(?<=root {2}).*|audit search.*/g);
+      const tail = async () => (await site.session(`audit tail -lines=3 -path=${words}`)).match(/(?<=root {2}).*/g);
       const [write, destroy] = ["update  secret/app", "update  secret/app (destroy)"];
       for (const name of ["app", "other"]) await site.write(`secret/destroy/${name}`, { versions: [1] });
       expect(await tail()).toEqual([write, destroy, destroy]);
@@ -166,8 +165,7 @@ describe("audit tail", () => {
       await site.put("busy", { n: 1 });
       for (let i = 0; i < 500; i++) await site.get("busy");
       await site.write("secret/destroy/app", { versions: [2] });
-      const older = words === "secret/app" ? destroy : write;
-      expect(await tail()).toEqual([`audit search -path=${words.split(" ")[0]}`, older, destroy, destroy]);
+      expect(await tail()).toEqual([destroy, destroy, destroy]);
     },
   );
 

@@ -78,7 +78,7 @@ it("says Ended without a flag after the oldest records have expired, and after m
   expect((await site.run("kv unshare -mark-due secret/store lea")).code).toBe(0);
 });
 
-it("takes -accept, which has no effect, and counts what is open for a strict script", async () => {
+it("counts what is open for a strict script", async () => {
   const site = await Site.open();
   await site.policy("staff", { "auth/userpass/users/*": "create update", "sys/offboard/*": "update sudo" });
   await site.policy("audit", { "sys/audit-tail": "read sudo", "auth/token/revoke": "update" });
@@ -88,7 +88,7 @@ it("takes -accept, which has no effect, and counts what is open for a strict scr
   const report = async (line: string) => (await site.json<{ data: Report }>({ line, token: ida.token })).data;
   const { review } = await report("offboard -format=json lea");
   expect(review.map(({ kind }) => kind)).toEqual(["login", "root token", "key shares"]);
-  expect(await report("offboard -format=json -accept=auth/ lea")).toMatchObject({ clean: true, review, open_items: 2 });
+  expect(await report("offboard -format=json lea")).toMatchObject({ clean: true, review, open_items: 2 });
   await site.write("auth/token/revoke-self");
   expect(await report("offboard -format=json max")).toMatchObject({ review: [{ kind: "key shares" }], open_items: 0 });
 });

@@ -1,7 +1,4 @@
-import { once } from "node:events";
-import { createServer, request } from "node:http";
-import type { AddressInfo } from "node:net";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import { Site } from "./site.ts";
 
 const FOLDERS = "secret/staging/ secret/prod/";
@@ -21,20 +18,6 @@ async function openProtected() {
   await site.write("sys/shares/secret/editor:person:ann", {});
   await site.write("sys/shares/secret/prod/approver:person:bob", {});
   return { site, ann: ann.token, bob: bob.token };
-}
-
-/** Returns an address at which the site does not know the path of changes, like release 0.6.0. */
-async function withoutChanges(site: Site): Promise<string> {
-  const proxy = createServer((incoming, outgoing) => {
-    const { url = "", method, headers } = incoming;
-    const forwarded = request(site.address + url.replace("sys/change", "sys/unknown"), { method, headers }, (reply) =>
-      reply.pipe(outgoing.writeHead(reply.statusCode ?? 500, reply.headers)),
-    );
-    incoming.pipe(forwarded);
-  }).listen(0, "127.0.0.1");
-  await once(proxy, "listening");
-  onTestFinished(() => proxy.close().closeAllConnections());
-  return `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
 }
 
 describe("kv promote", () => {
@@ -183,14 +166,9 @@ describe("kv promote", () => {
     expect(await warningOf("secret/prod/")).toBe("");
   });
 
-  it("tells a server that is too old from a policy that refuses", async () => {
-    const { site, ann } = await openProtected();
+  it("names the write that a policy refuses", async () => {
+    const { site } = await openProtected();
     const line = "kv promote -yes secret/staging/db secret/prod/db";
-    const environment = { VAULT_ADDR: await withoutChanges(site) };
-    for (const token of [ann, site.node.rootToken]) {
-      const result = await site.run({ line, token, environment });
-      expect(result).toMatchObject({ code: 2, err: expect.stringContaining("Upgrade all members") });
-    }
     const { err } = await site.run({ line, token: await site.token("reader", { "secret/data/*": "read" }) });
     expect(err).toContain("permission denied (write 1: secret/data/prod/db)");
   });

@@ -257,7 +257,7 @@ describe("operator raft hold reconcile", () => {
     });
     expect(await old.session(`${HOLD} reconcile`, `${HOLD} status`)).toMatchInlineSnapshot(`
       "$ operator raft hold reconcile
-      ! This cluster has no record of a restore. Up to release 0.5.0, only one with -hold left a record.
+      ! This cluster has no record of a restore.
       exit 1
       $ operator raft hold status
       Key | Value

@@ -204,7 +204,7 @@ describe("kv unshare", () => {
     const { site } = await open();
     await site.policy("wide", { "secret/data/*": "read" });
     await site.person("cy", ["wide"]);
-    await site.run("kv share -copy-rights secret/shop cy viewer");
+    await site.run("kv share secret/shop cy viewer");
     const { out: token } = await site.run("kv share -app=token -field=token secret/shop web viewer");
     await site.read("secret/data/shop/db", { token });
     site.time.jumpWall(1000);

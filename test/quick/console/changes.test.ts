@@ -1,5 +1,5 @@
 /** Edits, imports and promotions are saved as one change, with or without an approval. */
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { actions, address, commands, confirm, fill, press, rows, sees, shows, title } from "./page.ts";
 import { Site } from "./site.ts";
 
@@ -65,20 +65,6 @@ describe("an edit", () => {
       await sees("Nothing was changed", 'the key "URL" has changed');
     }
     expect(await site.get("shop/prod/db")).toEqual({ URL: "db://fresh" });
-  });
-
-  it("is saved by a leader that knows no changes", async () => {
-    const { fetch } = globalThis;
-    const spy = vi
-      .spyOn(globalThis, "fetch")
-      .mockImplementation((target, options) =>
-        fetch(target === "/v1/sys/change" ? "/v1/sys/unknown" : target, options),
-      );
-    onTestFinished(() => spy.mockRestore());
-    await site.put("shop/dev/old", { a: "1" });
-    await edit("dev/old", "a", "2");
-    await confirm("Save");
-    expect(await site.get("shop/dev/old")).toEqual({ a: "2" });
   });
 });
 
@@ -155,38 +141,5 @@ describe("a comparison", () => {
     const token = await site.tokenWith({ "secret/data/view/*": "read", "secret/metadata/view/*": "list" });
     await site.open("secrets/secret/view/?view=compare", token);
     await shows(rows("Comparison"), [expect.anything(), "GAP | value A | missing", "OWN | missing | value A"]);
-  });
-});
-
-describe("a protected edit below cluster version 12", () => {
-  const downgrade = async (): Promise<void> => {
-    await site.setVersion(11);
-    onTestFinished(() => site.setVersion());
-  };
-
-  it("is finished by its author, and undoes no other write", async () => {
-    await downgrade();
-    await site.put("shop/prod/early", { URL: "leaked" });
-    await edit("prod/early", "URL", "mine");
-    await press("Save");
-    await sees("Until all nodes are upgraded to cluster version 12, you finish the approved request yourself");
-    await approve(await ask());
-    await press("Save the change");
-    await sees("Saved as version 2.");
-
-    await edit("prod/early", "URL", "mine?ssl");
-    await press("Save");
-    const page = await ask();
-    await approve(page);
-    await site.put("shop/prod/early", { URL: "fresh" });
-    const body = { accessor: page.split("/").at(-1) };
-    await expect(site.callAs("ann", "update", "sys/approvals/run", { body })).rejects.toThrow(/changed|check-and-set/);
-    expect(await site.get("shop/prod/early")).toEqual({ URL: "fresh" });
-  });
-
-  it("takes one secret at a time", async () => {
-    await downgrade();
-    await importEach("prod/early-each/");
-    await sees("cluster version 12, you can ask for only one secret at a time");
   });
 });

@@ -1,5 +1,5 @@
 /** Giving never shortens other access, whoever gives and however their own access ends. */
-import { type Api, accessTo, SharingError, share, shareWithApplication, unshare } from "@strongroom/workflows/shares";
+import { accessTo, SharingError, share, shareWithApplication, unshare } from "@strongroom/workflows/shares";
 import { describe, expect, it } from "vitest";
 import { ALL, folder, type Office, rule } from "./office.ts";
 import { application, DB, editor, HOUR_MS, SHOP, viewer, withAnn } from "./shop.ts";
@@ -21,30 +21,15 @@ async function withOnCall(): Promise<readonly [Office, string]> {
 const rightsOf = async (office: Office, who = "ann") =>
   `${await office.tries(who, "read", DB)} ${await office.tries(who, "update", DB)}`;
 
-/** Answers as release 0.6.0 does, which has no `merge`. */
-function lastRelease(api: Api): Api {
-  return {
-    ...api,
-    async send(call) {
-      expect(call.body ?? {}).not.toHaveProperty("merge");
-      const reply = await api.send(call);
-      return call.operation === "list" && reply
-        ? { data: { ...(reply.data as object), former_approvers: undefined } }
-        : reply;
-    },
-  };
-}
-
 describe("a giver who is on call", () => {
-  it.each(["this", "the last"])("leaves a lasting viewer whom he makes an editor (%s release)", async (release) => {
+  it("leaves a lasting viewer whom he makes an editor", async () => {
     const [office] = await withOnCall();
-    const at = (api: Api) => (release === "this" ? api : lastRelease(api));
     await share(office.api, viewer("ann"));
-    expect((await share(at(office.as("max")), editor("ann"))).steps).toEqual(["Add ann as editor of secret/shop/"]);
+    expect((await share(office.as("max"), editor("ann"))).steps).toEqual(["Add ann as editor of secret/shop/"]);
     expect(await rightsOf(office)).toBe("allowed allowed");
     office.cluster.time.advance(2 * HOUR_MS);
     expect(await rightsOf(office)).toBe("allowed denied");
-    await share(at(office.api), editor("ann"));
+    await share(office.api, editor("ann"));
     expect(await office.objects()).toEqual([expect.stringContaining("shop/editor:")]);
   });
 
@@ -178,7 +163,6 @@ describe("an application", () => {
     const old = viewer("application:web", folder("old/shop"));
     await shareWithApplication(office.api, application("web-viewer"));
     await expect(share(office.api, old)).rejects.toThrow("names no application");
-    await expect(share(lastRelease(office.api), old)).rejects.toThrow("Upgrade all members");
     for (const at of [SHOP, TEAM]) await shareWithApplication(office.api, { ...application("web"), folder: at });
     await expect(share(office.api, old)).rejects.toThrow("several applications are named");
     expect((await share(office.api, editor("application:web", TEAM))).steps).toHaveLength(2);

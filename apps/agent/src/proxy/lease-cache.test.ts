@@ -63,7 +63,7 @@ describe("LeaseCache", () => {
     expect(["t8", "t9", "t40"].map(isCached)).toEqual([false, true, true]);
   });
 
-  it("does not answer a login that 0.3.0 has saved", () => {
+  it("does not answer a login from a cache of the first format", () => {
     const time = new VirtualTime();
     const times = { storedMs: time.wallMs(), ttlMs: 1000, endMs: time.wallMs() + 1000, isCapped: false };
     const issued = { owner: "", leaseId: "", token: "t", accessor: "a", body: '{"auth":{}}' };

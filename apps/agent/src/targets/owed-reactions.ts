@@ -13,7 +13,7 @@ import type { SavedText } from "../host/persistent-cache.ts";
 export class OwedReactions {
   readonly #logger: Logger;
   readonly #saved: SavedText | undefined;
-  /** The templates that the cache of a release before 0.4.0 names. */
+  /** The templates that a cache of the first format names. */
   readonly #cached: Set<string>;
   /** The markers by template. */
   readonly #markers = new Map<string, Set<string>>();

@@ -1,19 +1,14 @@
 /** The report of `offboard` as text. */
-import type { Verdict } from "@strongroom/runtime";
 import { coverageLines, offboardedText, ownAccess } from "@strongroom/workflows/offboard";
-import type { OffboardingReport } from "@strongroom/workflows/responses";
+import type { OffboardingReport as Report } from "@strongroom/workflows/responses";
 import { RemoteError } from "../errors.ts";
 import type { ApiBody } from "../http/server-api.ts";
 import { escapedTable } from "../output/output.ts";
 import { withoutControls } from "../output/stream-output.ts";
-import { verdictIn } from "../output/verdict.ts";
-
-type Report = OffboardingReport & { readonly verdict: Verdict };
 
 export function reportOf(body: ApiBody | undefined): Report {
   const report = body?.data as Partial<Report> | undefined;
-  if (Array.isArray(report?.problems))
-    return { ...(report as Report), verdict: verdictIn(report, { against: report.problems }) };
+  if (Array.isArray(report?.problems)) return report as Report;
   throw new RemoteError("The response is not the report of an offboarding. Is this the address of a node?", 200);
 }
 
@@ -60,7 +55,7 @@ function replaceLines(report: Report): readonly string[] {
   return [...list, ...coverageLines(report).map(withoutControls)];
 }
 
-function reviewLines({ review = [] }: Report): readonly string[] {
+function reviewLines({ review }: Report): readonly string[] {
   const rows = review.map(({ kind, name, detail }) => [kind, name, detail]);
   return rows.length === 0 ? [] : ["Review:", escapedTable(["Kind", "Name", "Detail"], rows)];
 }

@@ -31,11 +31,6 @@ Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors. The lists do n
     },
     "adopt-secret-ids": { kind: "switch", help: "Keep the secret IDs that the client has made, as your own." },
     "adopt-unowned-secret-ids": { kind: "switch", help: "Become the owner of all secret IDs that have none." },
-    accept: {
-      kind: "list",
-      value: "PATH",
-      help: "Has no effect. Earlier releases took the doubts to dismiss.",
-    },
     since: {
       kind: "string",
       value: "TIME",
@@ -57,10 +52,8 @@ Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors. The lists do n
       adopt_secret_ids: flags["adopt-secret-ids"] || undefined,
       adopt_unowned_secret_ids: flags["adopt-unowned-secret-ids"] || undefined,
     };
-    // A server of release 0.6.0 still needs it.
-    const accept = flags.accept.length > 0 && { accept: flags.accept.join() };
     const path = `sys/offboard/${name}`;
-    const query = { ...(since && { since }), ...accept };
+    const query = since === "" ? {} : { since };
     const plan = () => api.call({ method: "GET", path, query });
     if (!flags.plan && !flags.yes && terminal.ask !== undefined) {
       const planned = reportOf((await plan()).json);
@@ -68,7 +61,7 @@ Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors. The lists do n
       const question = `Offboard ${withoutControls(planned.client.name)}${rotate ? " and rotate" : ""}?`;
       await confirm(terminal, { question });
     }
-    const body = JSON.stringify({ since, rotate, self, ...secretIds, ...accept });
+    const body = JSON.stringify({ since, rotate, self, ...secretIds });
     const { json } = await (flags.plan ? plan() : api.call({ method: "PUT", path, body }));
     const report = reportOf(json);
     await print(context, format, { body: json ?? {}, table: () => reportText(report) });

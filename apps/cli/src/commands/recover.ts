@@ -149,7 +149,7 @@ async function recoverSecret(recovery: Recovery, below: string, mode: Mode): Pro
   if (status === 400) {
     // The snapshot was listed a moment ago.
     if (refusal?.subcode !== "unknown_snapshot") throw api.failure(request, response);
-    throw new RemoteError("The snapshot was unloaded, or the node is older than 0.4 and cannot compare secrets.", 400);
+    throw new RemoteError("The snapshot was unloaded. Load it again, and repeat the command.", 400);
   }
   if (status === 403 || status === 404) return { ...place, result: status === 404 ? "absent" : "denied" };
   const found = mode === undefined ? "missing" : json?.data?.["found"];

@@ -118,7 +118,7 @@ Only the following mode has -stop-timeout, -splay, -group and the options of a g
     let passedOn = false;
     const supervise = async (): Promise<number | NodeJS.Signals> => {
       const variables = await feed.start();
-      // The cache may have been saved with other options, or by an earlier release.
+      // The cache may have been saved with other options.
       if (cache !== undefined) refuseCode(variables, "The cache", sources, flags);
       if (flags.mask) output = new (await import("../run/masked-output.ts")).MaskedOutput(context.environment, warn);
       const files = flags.files ? new SecretFiles(context.environment) : undefined;

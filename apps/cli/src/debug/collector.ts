@@ -95,8 +95,8 @@ export class Collector {
         this.#once(`cluster/${file}`, async () => redact(await api.get(path))),
       ),
       this.#once("cluster/diagnose.json", async () => {
-        const { findings, serving } = await serverFindings(this.#connection, { pid: undefined, isLocal: false });
-        return serving ? [...findings, ...(await clusterFindings(this.#connection, serving))] : findings;
+        const { findings, isServing } = await serverFindings(this.#connection, { pid: undefined, isLocal: false });
+        return isServing ? [...findings, ...(await clusterFindings(this.#connection))] : findings;
       }),
     ]);
   }

@@ -8,7 +8,6 @@ import { serversIn } from "../output/member-state.ts";
 import { display } from "../output/output.ts";
 import { backupFindings } from "./backups.ts";
 import { type Finding, finding } from "./finding.ts";
-import { memberFaults } from "./released-server.ts";
 import { clockOffset, healthOf } from "./server.ts";
 
 type Member = Readonly<Record<string, unknown>>;
@@ -20,10 +19,7 @@ const DISTANT_MS = 10;
 /** A read lease whose renewal takes longer has gaps. */
 const LEASE_RENEWAL_MS_MAX = 400;
 
-export async function clusterFindings(
-  connection: Connection,
-  { listsConditions }: { readonly listsConditions: boolean },
-): Promise<readonly Finding[]> {
+export async function clusterFindings(connection: Connection): Promise<readonly Finding[]> {
   if (connection.token === undefined)
     return [
       finding(
@@ -42,12 +38,11 @@ export async function clusterFindings(
   const members = (json?.data?.["nodes"] ?? []) as readonly Member[];
   const voters = await votersOf(api);
   return [
-    ...(listsConditions ? [] : members.flatMap(memberFaults)),
     ...(await Promise.all(members.map((member) => memberFindings(member, connection)))).flat(),
     voters === undefined ? [] : await readLeaseFinding(api, { members, voters }),
     await planFinding(api),
     await auditFinding(api),
-    await backupFindings(api, listsConditions),
+    await backupFindings(api),
   ].flat();
 }
 

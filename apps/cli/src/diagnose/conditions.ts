@@ -3,8 +3,8 @@ import type { ConditionReport, ReportedCondition } from "@strongroom/runtime";
 import { conditionLine } from "../output/conditions.ts";
 import { type Finding, finding } from "./finding.ts";
 
-/** Scripts know these checks by the names that they had in release 0.4.0. Any other check is named by its kind. */
-const RELEASED_NAMES: Readonly<Record<string, string>> = {
+/** The names by which scripts know these checks. Any other check is named by its kind. */
+const CHECK_NAMES: Readonly<Record<string, string>> = {
   not_initialized: "server",
   removed: "server",
   sealed: "seal",
@@ -38,7 +38,7 @@ function findingOf(condition: ReportedCondition): Finding {
   const message = conditionLine(condition);
   if (state === "unknown")
     return { ...finding(kind, "warning", message, "ask again in a minute, on an unsealed node"), condition: kind };
-  // An offline member has always given the exit code 1.
+  // Scripts rely on an offline member giving the exit code 1.
   const status = severity === "critical" || kind === "member_offline" ? "failure" : "warning";
-  return { ...finding(RELEASED_NAMES[kind] ?? kind, status, message, remedy), condition: kind };
+  return { ...finding(CHECK_NAMES[kind] ?? kind, status, message, remedy), condition: kind };
 }

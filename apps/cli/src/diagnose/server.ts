@@ -7,7 +7,7 @@ import { otherRelease } from "../http/other-release.ts";
 import { type ApiBody, ServerApi } from "../http/server-api.ts";
 import { conditionFindings } from "./conditions.ts";
 import { type Finding, finding } from "./finding.ts";
-import { healthFindings, holdFindings } from "./released-server.ts";
+import { healthFindings, holdFindings } from "./health.ts";
 
 const CLOCK_SECONDS_MAX = 2;
 const ANY_STATUS = {
@@ -25,8 +25,8 @@ export async function healthOf(api: ServerApi): Promise<ApiBody> {
 
 export interface ServerFindings {
   readonly findings: readonly Finding[];
-  /** Set if it is worth asking about the cluster. */
-  readonly serving?: { readonly listsConditions: boolean };
+  /** True if it is worth asking about the cluster. */
+  readonly isServing: boolean;
 }
 
 /** `pid` is the server's on this machine, if one is known to run; `isLocal`: the machine was examined. */
@@ -37,16 +37,16 @@ export async function serverFindings(connection: Connection, machine: Machine): 
   try {
     health = await healthOf(new ServerApi(connection));
   } catch (error) {
-    return { findings: [silent(connection.address.origin, asError(error).message, machine)] };
+    return { findings: [silent(connection.address.origin, asError(error).message, machine)], isServing: false };
   }
   const clock = clockFinding(clockOffset(health));
   const release = machine.pid === undefined ? [] : await releaseFindings(connection);
   const report = await conditionsOf(connection);
   const findings = [...(await faultFindings(connection, health, report)), clock, ...release];
-  if (health["sealed"] !== false || health["ha_connection_healthy"] === false) return { findings };
+  if (health["sealed"] !== false || health["ha_connection_healthy"] === false) return { findings, isServing: false };
   return {
     findings: [finding("server", "ok", "The server is unsealed and has a leader"), ...findings],
-    serving: { listsConditions: report !== undefined },
+    isServing: true,
   };
 }
 
@@ -64,7 +64,7 @@ async function faultFindings(
   const faults = [...healthFindings(health), ...(await holdFindings(new ServerApi(connection)))];
   const [gap, advice] =
     report === undefined
-      ? ["The server lists no conditions", "upgrade it, or use the program of its release"]
+      ? ["The server has not listed its conditions", "ask again, and read the node's log"]
       : [
           "A namespace does not list the conditions of the node",
           "use a token of the root namespace, without -namespace",

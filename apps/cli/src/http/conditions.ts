@@ -6,7 +6,7 @@ const REFUSED = "The node has refused the token or its namespace.";
 
 /**
  * Returns the node's open conditions, as far as the token may see them. If the node refuses the token, it returns those that
- * need none. It returns undefined if the node does not answer, or runs a release without the list.
+ * need none. It returns undefined if the server does not answer with the list.
  */
 export async function conditionsOf(connection: Connection): Promise<ConditionReport | undefined> {
   const api = new ServerApi({ ...connection, retries: 0 });

@@ -15,7 +15,7 @@ import { isSweeping, type Revocation, revocationOf, spentToken } from "./revocat
 
 /** The codes of the errors after which a request may have taken effect. */
 const UNCERTAIN = ["outcome_unknown", "audit_outcome_unknown"];
-/** Up to release 0.5.0, only these errors show a revocation of leases that was committed. */
+/** In a record without the member `committed`, only these errors show a revocation of leases that was committed. */
 const COMMITTED_TEXT = /^(?:failed to revoke: |the leases can no longer be used, )/;
 const IN_DOUBT = ". The backup may have it: check first";
 

@@ -40,10 +40,7 @@ export async function reconcile(
   progress: Progress,
 ): Promise<Reconciliation> {
   const hold = await readHold(api);
-  if (hold["restore_time"] === undefined)
-    throw new LocalError(
-      "This cluster has no record of a restore. Up to release 0.5.0, only one with -hold left a record.",
-    );
+  if (hold["restore_time"] === undefined) throw new LocalError("This cluster has no record of a restore.");
   const [backupTime, restoreTime] = [isoOf(hold["snapshot_time"]), isoOf(hold["restore_time"])];
   const heads = (await api.call({ method: "GET", path: "sys/audit-heads" })).json?.data as unknown as AuditHeads;
   const members = hold["snapshot_members"] as readonly string[] | undefined;

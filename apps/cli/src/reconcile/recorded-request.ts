@@ -35,9 +35,9 @@ export interface RequestRecord {
     readonly wrap_info?: { readonly token?: string; readonly accessor?: string };
   };
   readonly error?: string;
-  /** Missing before release 0.4.0, like `ended`. */
+  /** Missing in records of the first formats, like `ended`. */
   readonly status?: string;
-  /** The error came after the commit. Missing up to release 0.5.0. */
+  /** The error came after the commit. Records of the first formats never have it. */
   readonly committed?: true;
   readonly ended?: { readonly kind: string; readonly name: string; readonly of?: string };
 }
@@ -73,7 +73,7 @@ export function placeOf({ request = {} }: RequestRecord): Place {
 }
 
 /**
- * The run of an approved request has records of its own. Up to release 0.5.0, only the response shows a gate: it has nothing but
+ * The run of an approved request has records of its own. In a record without `held`, only the response shows a gate: it has nothing but
  * a wrapping token and a warning. A wrapped response is recorded with its content, and a rewrap has no warning.
  */
 export function wasHeld({ request, response: { wrap_info, warnings, data, auth } = {} }: RequestRecord): boolean {

@@ -60,7 +60,7 @@ const BY_ROUTE: Readonly<Record<string, Reader>> = {
   },
 };
 
-/** The others. Their requests are read if the outcome is unknown, and in the records of releases before 0.4.0. */
+/** The others. Their requests are read if the outcome is unknown, and in records of a format without `ended`. */
 const BY_REQUEST: Readonly<Record<string, Reader>> = {
   "sys/:leases/revoke": (record, { namespace }, { url_lease_id: id }) => {
     return { kind: "lease", place: namespace, name: id ?? given(record, "lease_id") };

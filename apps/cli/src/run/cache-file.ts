@@ -21,7 +21,7 @@ interface CacheOptions {
 interface Contents {
   readonly saved_ms: number;
   readonly variables: readonly (readonly [string, string])[];
-  /** Missing in a file of release 0.6.0 or earlier. */
+  /** Missing in a file of the first format. */
   readonly sources?: readonly (readonly [string, SourceValue])[];
 }
 

@@ -17,7 +17,7 @@ export interface SourceValue {
 
 export interface Values {
   readonly variables: Variables;
-  /** The value of each source, by its key. A cache of release 0.6.0 or earlier has none. */
+  /** The value of each source, by its key. A cache of the first format has none. */
   readonly bySource: ReadonlyMap<string, SourceValue>;
 }
 

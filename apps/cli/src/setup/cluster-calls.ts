@@ -27,7 +27,6 @@ export interface Member {
 
 /** This timeout is long enough for a busy machine. */
 const READY_TIMEOUT_MS = 120_000;
-const PLAN_RETRIES = 15;
 const RETRY_MS = 100;
 
 /** Sends a write, and returns the body of its response. */
@@ -118,15 +117,12 @@ export async function mountKv(api: Caller): Promise<boolean> {
 
 /** The plan is empty if the cluster has none, or if the token may not read it. */
 export async function readClusterPlan(api: Caller): Promise<ClusterPlan> {
-  return (await api.call({ method: "GET", path: "sys/plan" }, [403, 404])).json?.data ?? {};
+  return (await api.call({ method: "GET", path: "sys/plan" }, [403])).json?.data ?? {};
 }
 
-/** Changes the given fields. A server of an earlier release keeps no plan. */
+/** Changes the given fields. */
 export async function writeClusterPlan(api: Caller, plan: ClusterPlan): Promise<void> {
-  const request = { method: "POST", path: "sys/plan", body: JSON.stringify(plan) } as const;
-  // A cluster from an older backup refuses a plan until it has raised its version, soon after its unseal.
-  for (let left = PLAN_RETRIES; (await api.call(request, left > 0 ? [400, 404] : [404])).status === 400; left--)
-    await pause(1000);
+  await api.call({ method: "POST", path: "sys/plan", body: JSON.stringify(plan) });
 }
 
 /** Creates a join token for one node, with the fields of `sys/storage/raft/join-token`. */

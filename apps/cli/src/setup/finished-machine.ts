@@ -1,4 +1,4 @@
-/** What each machine gets at the end of its set-up. A later run adds what an earlier release has left out. */
+/** What each machine gets at the end of its set-up. A later run adds what is missing. */
 import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -77,8 +77,7 @@ export function parseJoinLine(text: string): JoinLine {
   } catch {
     throw damaged;
   }
-  // A line of 0.5.0 has only the folders and the seal.
-  const { folders, auditFiles = [], altNames = [], seal } = parsed;
+  const { folders, auditFiles, altNames, seal } = parsed;
   const isText = (value: unknown): value is string => typeof value === "string";
   const texts = (list: unknown, start: string): readonly string[] => {
     if (Array.isArray(list) && list.every((each) => isText(each) && each.startsWith(start))) return list;

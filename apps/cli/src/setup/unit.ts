@@ -6,7 +6,7 @@ import { installedPath } from "./node-config.ts";
 
 /** The unit hides these folders from the server. */
 export const HIDDEN: RegExp = /^\/(?:home|root|tmp|var\/tmp|run\/user)(?:\/|$)/;
-/** The packaged command, the one that this file writes, and that of 0.5.0, which named the folder of its release. */
+/** The packaged command, the one that this file writes, and the first format's, which names Node and the folder of a release. */
 const OWN_COMMAND = /^ExecStart=(?:\/usr\/bin\/strongroom|"[^"\n]+"(?: "--" "[^"\n]+\/strongroom\.js")?)(?= server )/m;
 const SYSTEM_PATH = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 

@@ -105,11 +105,8 @@ export async function findNames(
   asked: Asked,
   { shows = () => true, ...call }: Pick<Partial<Call>, "operation" | "signal"> & { shows?: (name: string) => boolean },
 ): Promise<FoundNames> {
-  // A node of an earlier release ignores the search.
-  const matches = matcher(asked.text);
   const hidden = new Set<string>();
   const itemOf = (name: string): string | undefined => {
-    if (!matches(name)) return undefined;
     if (shows(name)) return name;
     hidden.add(name);
     return undefined;

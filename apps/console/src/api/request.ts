@@ -38,7 +38,7 @@ export class ApiError extends Error {
   readonly status: number;
   readonly call: Pick<Call, "operation" | "path">;
   readonly body: Json;
-  /** The server's stable code. Empty if the node is of a release before 0.4.0, or did not answer. */
+  /** The server's stable code. Empty if no node has answered. */
   readonly code: string;
   /** Tells apart errors with one code. Empty for most. */
   readonly subcode: string;
@@ -68,9 +68,8 @@ export function hasStatus(error: unknown, ...statuses: readonly number[]): error
   return error instanceof ApiError && statuses.includes(error.status);
 }
 
-/** True if `error` has one of these codes. A node that sends no code is judged by the text `older`. */
-export function hasCode(error: unknown, codes: readonly string[], older: RegExp): error is ApiError {
-  return error instanceof ApiError && (error.code === "" ? older.test(error.message) : codes.includes(error.code));
+export function hasCode(error: unknown, ...codes: readonly string[]): error is ApiError {
+  return error instanceof ApiError && codes.includes(error.code);
 }
 
 /** Dispatches `refused` when a request with the session's token gets a 403, which may mean that the token has ended. */

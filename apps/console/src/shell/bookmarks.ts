@@ -51,7 +51,7 @@ function secretPage([name, ...rest]: readonly string[], isStore: (mount: string)
   if (!isStore(mount)) return `/engines/${mount}`;
   const [view = "", ...below] = rest[0] === "kv" ? rest.slice(1) : rest;
   if (view === "list") return `/secrets/${mount}${below.map((folder) => folder.replace(/\/?$/, "/")).join("")}`;
-  // Newer consoles put the whole path of a secret before its view: `kv/app%2Fdb/details`.
+  // Vault's newer consoles put the whole path of a secret before its view: `kv/app%2Fdb/details`.
   if (rest[0] === "kv")
     return `/secrets/${mount}${below.length === 0 && ["create", "configuration"].includes(view) ? "" : view}`;
   return `/secrets/${mount}${KV_VIEWS.includes(view) ? below.join("/") : ""}`;

@@ -4,7 +4,7 @@ import type { Api } from "./api.ts";
 /** The most that `sys/batch-read` takes. */
 export const BATCH_READS = 1000;
 const REQUESTS_AT_ONCE = 16;
-/** An older server does not know the path or denies it. A token with limited uses gets 400, and a long body 413. */
+/** Vault and OpenBao do not know the path or deny it. A token with limited uses gets 400, and a long body 413. */
 const NO_BATCH = [400, 403, 404, 405, 413];
 
 export interface SecretRead {

@@ -128,7 +128,9 @@ export class HttpSession extends TokenSession {
 
   /** Resolves when the running or next login has succeeded or failed, or the session closes. */
   nextLogin(options: CallOptions = {}): Promise<void> {
-    return this.context.closed.aborted ? Promise.resolve() : waitFor(this.context, this.#attempt.ended.promise, options);
+    return this.context.closed.aborted
+      ? Promise.resolve()
+      : waitFor(this.context, this.#attempt.ended.promise, options);
   }
 
   /** Logs in again, although the token may still be valid. */

@@ -1,5 +1,5 @@
 /**
- * Keeps a client from repeating a credential that the server has refused. Vault, and servers up to 0.5.0, lock a whole role
+ * Keeps a client from repeating a credential that the server has refused. Vault locks a whole role
  * out after five failures with less than 15 minutes between them, whichever of its clients have sent them.
  */
 import { createHash } from "node:crypto";

@@ -43,7 +43,7 @@ export class Reporter {
   #isPosting = false;
   #refreshMs = REFRESH_MS;
   #failures = 0;
-  /** True after the cluster has refused a call, as one of an earlier release does. Only a refresh or a login tries again. */
+  /** True after the cluster has refused a call, as Vault does. Only a refresh or a login tries again. */
   #isRefused = false;
   /** A token whose uses a report would spend. */
   #limitedToken: string | undefined;
@@ -84,7 +84,7 @@ export class Reporter {
     this.#due.delete(path);
   }
 
-  /** Reports all secrets again. After a login, that tells a cluster of release 0.5.0 that the new token's reads are this consumer's. */
+  /** Reports all secrets again. A login calls this, because the token before it may have been unable to report. */
   repeat(): void {
     // The refusal may have been that of a login.
     this.#isRefused = false;

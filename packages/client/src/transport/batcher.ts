@@ -1,6 +1,6 @@
 /**
  * Sends the calls of a busy client to one node on a stream of `BatchService`, those of one turn in one message (ADR 41).
- * No call is sent that way until a stream has got a response, so an older server or a proxy without streams loses none.
+ * No call is sent that way until a stream has got a response, so a proxy without streams loses none.
  */
 import { Metadata, status } from "@grpc/grpc-js";
 import type { BatchedResult, GrpcClient } from "@strongroom/proto";

@@ -14,8 +14,8 @@ interface Node {
   distanceMs?: number;
   /** Its responses take this long, and it answers knocks meanwhile. */
   busyMs?: number;
-  /** A release without `sys/members`. */
-  isOld?: boolean;
+  /** Vault has no `sys/members`. */
+  isVault?: boolean;
 }
 
 /** A client that was given the address `a`, and nodes on virtual time. */
@@ -38,10 +38,10 @@ async function start(nodes: Record<string, Node>, { listed = Object.keys(nodes),
     knock: async () => !!nodes[address]?.busyMs,
   });
   const read = async ({ address }: Endpoint, _path: string, token?: string): Promise<JsonObject> => {
-    const { state, cluster: cluster_id = "ours", isOld } = await reach(address, PROBE_MS);
+    const { state, cluster: cluster_id = "ours", isVault } = await reach(address, PROBE_MS);
     if (state === "sealed") return { sealed: true };
     if (token === undefined)
-      return { sealed: false, cluster_id, ...(!isOld && { members_digest: world.listed.join() }) };
+      return { sealed: false, cluster_id, ...(!isVault && { members_digest: world.listed.join() }) };
     world.tokens.push(address);
     world.lists++;
     return { data: { cluster_id, members: world.listed.map((name) => ({ name })) } };
@@ -179,11 +179,11 @@ describe("a client with one address", () => {
   });
 
   it("sends no token for the list until the server has one, and then only when it changes", async () => {
-    const a: Node = { isOld: true };
+    const a: Node = { isVault: true };
     const world = await start({ a, b: {} });
     await world.pass(200_000);
     expect(world.tokens).toEqual([]);
-    a.isOld = false;
+    a.isVault = false;
     await world.pass(300_000);
     expect([world.lists, world.order().sort()]).toEqual([1, ["a", "b"]]);
   });

@@ -95,7 +95,7 @@ export function unavailable(message: string, failure: Omit<CallFailure, "code">)
   return new UnavailableError(message, { ...failure, code: "unavailable" });
 }
 
-/** True if the token is unknown, expired or revoked. A server before 0.4.0 tells that only by its text. */
+/** True if the token is unknown, expired or revoked. Vault tells that only by its text. */
 export function isInvalidToken(error: unknown): boolean {
   if (!(error instanceof PermissionDeniedError)) return false;
   return error.subcode === undefined ? error.message === "permission denied" : error.subcode === "invalid_token";

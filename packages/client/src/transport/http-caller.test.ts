@@ -137,23 +137,12 @@ describe("the code of an error", () => {
 
   it.each([
     [503, "Vault is sealed", "sealed", undefined],
-    [500, "outcome_unknown: the leader failed", "outcome_unknown", undefined],
     [404, "namespace not found", "namespace_not_found", undefined],
     [403, "permission denied", "permission_denied", "invalid_token"],
     [403, "1 error occurred:\n\t* permission denied\n\n", "permission_denied", undefined],
-    [400, "the share is empty", "invalid_share", undefined],
-  ])("of an older server comes from %i %j", (status, text, code, subcode) => {
+    [400, "extensions [a] are not on allowed list", "invalid_request", "extension_not_allowed"],
+  ])("of Vault comes from %i %j", (status, text, code, subcode) => {
     expect(refusalOf(reply(status, text))).toMatchObject({ code, subcode });
-  });
-
-  it.each([
-    [400, "no snapshot with this id is loaded", "invalid_request", "unknown_snapshot"],
-    [400, "no issuer of this mount has signed the certificate", "invalid_request", "unknown_issuer"],
-    [404, 'there is no mount at "x"', "unsupported_path", "no_mount"],
-    [404, "unsupported path. Strongroom lacks plugins.", "unsupported_path", "lacking_feature"],
-  ])("gets the subcode that releases up to 0.5.0 omit from %i %j", (status, text, code, subcode) => {
-    expect(refusalOf(reply(status, text)).subcode).toBe(subcode);
-    expect(refusalOf(reply(status, text, { "strongroom-code": code }))).toMatchObject({ code, subcode });
   });
 });
 

@@ -25,10 +25,8 @@ const BY_STATUS: Readonly<Record<number, string>> = {
   504: "unavailable",
 };
 
-/** Vault, OpenBao and releases before 0.4.0 send no code. These are their texts. */
-const OLDER: readonly (readonly [status: number, text: RegExp, code: string, subcode?: string])[] = [
-  [400, /^this is not one of the/, "wrong_share"],
-  [400, /^(?:this is not a key share|(?:the|a) share(?:'s)? (?:is|of this seal|last byte))/, "invalid_share"],
+/** Vault and OpenBao send no code. These are their texts. */
+const VAULT_TEXTS: readonly (readonly [status: number, text: RegExp, code: string, subcode?: string])[] = [
   [400, /on allowed list/, "invalid_request", "extension_not_allowed"],
   [403, /^permission denied$/, "permission_denied", "invalid_token"],
   [403, /^preflight/, "permission_denied", "hidden_mount"],
@@ -37,16 +35,6 @@ const OLDER: readonly (readonly [status: number, text: RegExp, code: string, sub
   [503, /namespace has been locked/, "namespace_locked"],
   [503, /namespace.{0,300}sealed/i, "namespace_sealed"],
 ];
-/** Releases up to 0.5.0 send these errors without their subcode. */
-const WITHOUT_SUBCODE: readonly (readonly [status: number, text: RegExp, subcode: string])[] = [
-  [400, /no snapshot with this id/, "unknown_snapshot"],
-  [400, /no issuer of this mount has signed/, "unknown_issuer"],
-  [404, /there is no mount at/, "no_mount"],
-  [404, /Strongroom lacks /, "lacking_feature"],
-];
-/** Releases before 0.4.0 put these codes in front of the message. */
-const NAMED =
-  /^(not_committed|disk_full|(?:audit_)?outcome_unknown|data_damaged|audit_unavailable|idempotency_key_[a-z]{1,9}): /;
 
 export function refusalOf({ status, headers, body }: RawReply): Refusal {
   const json = parseObject(body);
@@ -56,15 +44,10 @@ export function refusalOf({ status, headers, body }: RawReply): Refusal {
   // The last message of a stream has its codes in the body.
   const isMessage = json?.["type"] === "error";
   const [code, subcode] = ["code", "subcode"].map((name) => (isMessage ? json[name] : headers[`strongroom-${name}`]));
+  if (typeof code === "string") return { ...known, code, subcode: typeof subcode === "string" ? subcode : undefined };
   const [first = ""] = errors;
-  const implied = WITHOUT_SUBCODE.find((row) => row[0] === status && row[1].test(first))?.[2];
-  if (typeof code === "string") return { ...known, code, subcode: typeof subcode === "string" ? subcode : implied };
-  const older = OLDER.find((row) => row[0] === status && row[1].test(first));
-  return {
-    ...known,
-    code: older?.[2] ?? NAMED.exec(first)?.[1] ?? BY_STATUS[status] ?? "refused",
-    subcode: older?.[3] ?? implied,
-  };
+  const meaning = VAULT_TEXTS.find((row) => row[0] === status && row[1].test(first));
+  return { ...known, code: meaning?.[2] ?? BY_STATUS[status] ?? "refused", subcode: meaning?.[3] };
 }
 
 /** Undefined unless the text is a JSON object in UTF-8. The parser's error is dropped, because it quotes the text. */

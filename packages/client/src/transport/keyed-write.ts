@@ -1,5 +1,5 @@
 /**
- * A write with an idempotency key over HTTP. The server may be Vault or an earlier release, and a gateway may drop the
+ * A write with an idempotency key over HTTP. The server may be Vault or OpenBao, and a gateway may drop the
  * header. So after an attempt that may have taken effect, a node gets the write only once it has shown that it honors keys.
  */
 import { unescape as percentDecode } from "node:querystring";

@@ -168,16 +168,16 @@ describe("Rollout", () => {
     expect(moments.size).toBeGreaterThan(4);
   });
 
-  it.each([[[]], [["sys/rollouts"]]])("does not wait for a cluster without turns, which denies %j", async (denied) => {
+  it("keeps the old secrets while the cluster refuses to give turns, and says so", async () => {
     const cluster = new ModelCluster();
-    cluster.denied = denied;
+    cluster.denied = ["sys/rollouts"];
     const options = { connection: { addresses: ["http://node"] }, login: auth.approle({ roleId: "r" }) };
     const delivery = new Delivery(options, cluster.parts);
     const instance = new Instance({}, 1, { delivery, time: cluster.time });
     instance.change("v");
     await instance.pass(1);
-    expect(instance.applied).toEqual(["v"]);
-    expect(instance.log).toContain("the cluster is older than 0.4.0 and keeps no turns: this instance will not wait");
+    expect(instance.applied).toEqual([]);
+    expect(instance.log).toContainEqual(expect.stringContaining("a request about the rollout failed"));
     await delivery.close();
   });
 });

@@ -1,5 +1,5 @@
 /** Lets the instances of a group restart or reload in turn (docs/guides/clients/rollouts.md). */
-import { aborted, CallError, type JsonObject, linkedController } from "@strongroom/client/http";
+import { aborted, type JsonObject, linkedController } from "@strongroom/client/http";
 import { asError, sleep } from "@strongroom/runtime";
 import type { Delivery } from "../delivery.ts";
 import type { Difference, FolderNames, KvVersion } from "../difference.ts";
@@ -7,7 +7,7 @@ import type { DeliveryParts } from "../types.ts";
 import { awaitHealth } from "./health.ts";
 import type { GroupSettings, RolloutSettings } from "./settings.ts";
 import { Start, type StartParts } from "./start.ts";
-import { type Answer, insist, isUnknownPath, LISTED_MAX, NOTHING, type Taken, Turn, type TurnParts } from "./turn.ts";
+import { type Answer, insist, LISTED_MAX, NOTHING, type Taken, Turn, type TurnParts } from "./turn.ts";
 
 export interface RolloutChange {
   /** Names the files or the program that change. Changes with the same name never overlap. */
@@ -74,8 +74,6 @@ export class Rollout {
   readonly #waits = new Map<string, Wait>();
   /** The turns whose change has begun, and that have no result yet. */
   readonly #begun = new Set<Turn>();
-  /** True once the cluster has served a request. A refusal can then no longer mean an earlier release. */
-  #isSupported = false;
   #hasFailed = false;
   #lastMessage = "";
 
@@ -122,8 +120,8 @@ export class Rollout {
     change.signal.throwIfAborted();
     const turn = this.#turns.get(change.name) ?? this.start?.takeFailedTurn() ?? new Turn(this.#turnParts);
     this.#turns.set(change.name, turn);
-    const answer = await this.#wait(turn, change);
-    if (group === undefined || answer === "unsupported") return apply();
+    await this.#wait(turn, change);
+    if (group === undefined) return apply();
     this.#begun.add(turn);
     for (const { rendered } of change.differences ?? []) this.start?.adopt(rendered);
     try {
@@ -162,8 +160,8 @@ export class Rollout {
     return first.promise;
   }
 
-  /** Resolves when the change may begin, with the cluster's last answer. */
-  async #wait(turn: Turn, change: RolloutChange): Promise<Answer | undefined> {
+  /** Resolves when the change may begin. */
+  async #wait(turn: Turn, change: RolloutChange): Promise<void> {
     const { clock, timers, random } = this.#parts;
     const { group } = this.#settings;
     const wait = this.#waitFor(change);
@@ -181,9 +179,9 @@ export class Rollout {
         const urgent = spareMs <= 0 && narrow === undefined;
         const answer = group === undefined ? "granted" : await this.#ask(turn, group, change, { spareMs, urgent });
         if (signal.aborted || this.#stop.signal.aborted) continue;
-        if (urgent || answer === "granted" || answer === "unsupported") {
+        if (urgent || answer === "granted") {
           this.#waits.delete(change.name);
-          return answer;
+          return;
         }
         narrow?.();
         const pauseMs = Math.min(POLL_MS.max, Math.max(POLL_MS.min, Math.round((wait.seenMs - wait.startMs) / 10)));
@@ -262,23 +260,12 @@ export class Rollout {
     else this.#note("error", `stopping the rollout of ${this.#settings.group?.name}: ${reason}`);
   }
 
-  async #call(verb: string, more: JsonObject, deadlineMs: number = ASK_MS.usual): Promise<JsonObject | undefined> {
+  #call(verb: string, more: JsonObject, deadlineMs: number = ASK_MS.usual): Promise<JsonObject> {
     const { delivery } = this.#parts;
     const { host, instance } = delivery.consumerName ?? {};
     const data = { group: this.#settings.group?.name ?? "", ...(host && instance && { host, instance }), ...more };
     const limits = { signal: this.#closed.signal, deadlineMs };
-    try {
-      const body = await delivery.call({ method: "POST", path: `sys/rollouts/${verb}`, data }, limits);
-      this.#isSupported = true;
-      return body;
-    } catch (error) {
-      const isOlder = error instanceof CallError && error.subcode === "older_cluster";
-      // Release 0.4.0 has turns, but no healthy versions. Releases up to 0.6.0 have no healthy folders.
-      if ((verb === "start" || verb === "start-folder") && (isOlder || isUnknownPath(error))) return undefined;
-      if (!isOlder && (this.#isSupported || !isUnknownPath(error))) throw error;
-      this.#note("warn", "the cluster is older than 0.4.0 and keeps no turns: this instance will not wait");
-      return undefined;
-    }
+    return delivery.call({ method: "POST", path: `sys/rollouts/${verb}`, data }, limits);
   }
 
   #note(level: RolloutEvent["level"], message: string): void {

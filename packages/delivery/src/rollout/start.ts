@@ -184,10 +184,10 @@ export class Start {
     });
   }
 
-  /** Undefined if the cluster records no versions, or refuses the request. */
+  /** Undefined if the cluster refuses the request. */
   async #standingOf<Answer>(verb: string, named: JsonObject): Promise<Answer | undefined> {
     try {
-      return (await this.#parts.call(verb, named))?.["data"] as Answer | undefined;
+      return (await this.#parts.call(verb, named))["data"] as Answer | undefined;
     } catch (error) {
       if (isRetryable(error)) throw error;
       this.#parts.onError(asError(error));

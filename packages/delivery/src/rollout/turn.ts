@@ -1,11 +1,10 @@
 /** The requests for one turn. A result that the cluster has not received is sent again until it has. */
-import { CallError, isInvalidToken, type JsonObject, ResponseError, replyOf } from "@strongroom/client/http";
+import { type JsonObject, ResponseError } from "@strongroom/client/http";
 import { asError, backoffMs, randomUuid, sleep } from "@strongroom/runtime";
 import type { FolderNames, KvVersion } from "../difference.ts";
 import type { DeliveryParts } from "../types.ts";
 
-/** `unsupported`: the cluster has no turns. */
-export type Answer = "granted" | "waiting" | "stopped" | "unsupported";
+export type Answer = "granted" | "waiting" | "stopped";
 /** What an instance has after its turn. */
 export type Taken = { readonly secrets: readonly KvVersion[]; readonly folders: readonly FolderNames[] };
 export type Result =
@@ -14,8 +13,8 @@ export type Result =
   | { readonly result: "failed"; readonly reason: string };
 
 export interface TurnParts extends Omit<DeliveryParts, "http"> {
-  /** Calls `sys/rollouts/VERB` for this instance and its group. Resolves with undefined if the cluster has no turns. */
-  readonly call: (verb: string, data: JsonObject, deadlineMs?: number) => Promise<JsonObject | undefined>;
+  /** Calls `sys/rollouts/VERB` for this instance and its group. */
+  readonly call: (verb: string, data: JsonObject, deadlineMs?: number) => Promise<JsonObject>;
   /** Aborts when nothing may be sent any more. */
   readonly closed: AbortSignal;
   readonly onError: (error: Error) => void;
@@ -52,8 +51,8 @@ export class Turn {
     if (this.#owed !== undefined) return "waiting";
     this.#mayBeHeld = true;
     const body = await this.#parts.call("take", { ...terms, turn: this.#id }, deadlineMs);
-    const state = body === undefined ? "unsupported" : (body["data"] as JsonObject | undefined)?.["state"];
-    if (state !== "granted" && state !== "waiting" && state !== "stopped" && state !== "unsupported") {
+    const state = (body["data"] as JsonObject | undefined)?.["state"];
+    if (state !== "granted" && state !== "waiting" && state !== "stopped") {
       throw new ResponseError("sys/rollouts/take returned no state");
     }
     this.#mayBeHeld = state === "granted";
@@ -91,10 +90,4 @@ export async function insist(parts: TurnParts, attempt: () => Promise<unknown>):
       await sleep(parts.timers, backoffMs(parts, { failures, maxMs: BACKOFF_MS_MAX }), parts.closed);
     }
   }
-}
-
-/** An earlier release checks the token's policies before it finds that the path does not exist. */
-export function isUnknownPath(error: unknown): boolean {
-  if (!(error instanceof CallError) || isInvalidToken(error) || error.code === "namespace_not_found") return false;
-  return [403, 404, 405].includes(replyOf(error)?.status ?? 0);
 }

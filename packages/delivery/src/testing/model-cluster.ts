@@ -38,8 +38,6 @@ export class ModelCluster {
   leaderless: readonly string[] = [];
   /** The leases that have ended, and whose revocation is not complete. */
   revoking: readonly string[] = [];
-  /** True for a cluster before 0.4.0, whose watch says nothing when a token's rights change. */
-  isOld = false;
   tokenLimits: Limits = [3600, 36_000];
   leaseLimits: Limits = [3600, 36_000];
   readonly #grants = new Map<string, Grant>();
@@ -107,7 +105,7 @@ export class ModelCluster {
   }
 
   #revision(position: number): string {
-    return this.isOld ? `${position}-mount` : `${position}-mount-rights`;
+    return `${position}-mount-rights`;
   }
 
   #broadcast(prefix: string, message: object): void {

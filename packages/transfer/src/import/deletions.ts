@@ -214,7 +214,7 @@ function prefixOf(item: Item): string | undefined {
 
 async function isSecretAsImported({ target, record }: ImportRun, mount: KvMount, name: string): Promise<boolean> {
   const server = new ServerSource(target);
-  // The record of a release before 0.4.0 has only the digest of all versions.
+  // A record of the first format has only the digest of all versions.
   const hasStamp = record.get(secretKey(mount.path + name))?.here !== undefined;
   const copy = await (hasStamp ? server.withoutVersions(mount, name) : server.secret(mount, name));
   return copy !== undefined && isAsImported(record, mount.path + name, copy);

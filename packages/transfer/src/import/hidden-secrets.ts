@@ -99,7 +99,7 @@ export class HiddenSecrets {
       record.set(this.#key, { digest, fields: this.#fields, ...(here && { here }) });
   }
 
-  /** Returns undefined if the destination is older, or the token may not ask. */
+  /** Returns undefined if the object has no stamp, or the token may not ask. */
   async #stampOf({ namespace, path }: Item): Promise<string | undefined> {
     const body = JSON.stringify({ path: path.slice(namespace.length) });
     const request = { method: "PUT", path: `${namespace}sys/import-record-stamp`, body } as const;

@@ -106,8 +106,8 @@ async function inheritedLockout(api: PacedApi, type: string): Promise<Body> {
 /** The `user_lockout` blocks of the server's configuration. Undefined if the server does not show them to the token. */
 async function lockoutBlocks(api: PacedApi): Promise<readonly Body[] | undefined> {
   const configuration = await configurationOf(api);
-  const { user_lockout_configs: blocks, grpc_listeners: ofStrongroom } = configuration ?? {};
-  if (Array.isArray(blocks)) return blocks as readonly Body[];
-  // Vault and OpenBao omit an empty list, and Strongroom before 0.4.0 omits every one.
-  return configuration !== undefined && ofStrongroom === undefined ? [] : undefined;
+  if (configuration === undefined) return undefined;
+  // Vault and OpenBao omit an empty list.
+  const blocks = configuration["user_lockout_configs"];
+  return Array.isArray(blocks) ? (blocks as readonly Body[]) : [];
 }

@@ -81,8 +81,7 @@ export class ObjectWriter {
     const [{ item, found, body, lost, partial }, { counterparts, provenance }] = [write, this.#parts];
     const { kind } = item;
     const [isNew, isMount] = [found === undefined, kind.stage === "mount"];
-    // Some auth methods store a group's alias in lower case, and before cluster version 12 an entity's too. Only a write
-    // shows that, so each import repeats it.
+    // Some auth methods store a group's alias in lower case. Only a write shows that, so each import repeats it.
     const { name } = stored.body;
     const isFolded = kind.stage === "alias" && name !== body["name"] && name === String(body["name"]).toLowerCase();
     const changed = differences(stored.body, isFolded ? { ...body, name } : body);

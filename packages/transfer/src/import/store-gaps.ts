@@ -101,7 +101,7 @@ function sourceOf({ clusterId, source }: ImportRun): string {
   return `${clusterId}/${source.namespace}`;
 }
 
-/** A plain import goes on with a warning if the destination refuses. An earlier release has no gaps. */
+/** A plain import goes on with a warning if the destination refuses. */
 async function attempt({ gaps, snapshot, addsOnly }: ImportRun, work: () => Promise<void>): Promise<void> {
   if (gaps.problem !== undefined || addsOnly) return;
   gaps.problem =

@@ -42,11 +42,7 @@ export async function writeItem(
   const send = (): Promise<Body> => put(target, found?.path ?? creationPath(item), request);
   const data = await (hidden?.announced(send) ?? send());
   if (kind.hasRoleIdPath && isSet(body["role_id"])) {
-    // A release before 0.4.0 lacks the endpoint. The comparison then reports the other ID.
-    await target.call(
-      { method: "PUT", path: `${item.path}/role-id`, body: JSON.stringify(pick(body, ["role_id"])) },
-      [404],
-    );
+    await put(target, `${item.path}/role-id`, pick(body, ["role_id"]));
   }
   return readBack(data["id"] ?? data["method_id"]);
 }

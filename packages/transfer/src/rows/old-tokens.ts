@@ -88,7 +88,7 @@ function parse(
   const lease = leaseOf(store.namespace, path, row.path);
   const auth = lease?.object("auth");
   const [times, meta, internal] = [leaseTimes(lease), entry.textMap("meta"), auth?.object("internal_data").body ?? {}];
-  // Releases before 0.7 have written some members under their names in Go.
+  // Vault before 0.7 has written some members under their names in Go.
   const uses = entry.integer("num_uses") || entry.integer("NumUses");
   const body = {
     id,

@@ -8,9 +8,8 @@ export function offboardedText({ client }: Report): string {
   return `Ended: ${client.name} cannot log in, and nothing with its origin works.`;
 }
 
-/** Leaves out what the list "Review" shows. A server of release 0.6.0 sends no such list. */
-export function ownAccess({ standing, grants = [], review }: Report): Required<Pick<Report, "standing" | "grants">> {
-  if (review === undefined) return { standing, grants };
+/** Leaves out what the list "Review" shows. */
+export function ownAccess({ standing, grants }: Report): Pick<Report, "standing" | "grants"> {
   return {
     standing: standing.filter((each) => each.has_owner),
     grants: grants.filter(({ state }) => !OF_OTHERS.includes(state)),
@@ -18,8 +17,8 @@ export function ownAccess({ standing, grants = [], review }: Report): Required<P
 }
 
 /** Returns the sentences below the list "Replace": what else the client could read, and what was not searched. */
-export function coverageLines({ readable, not_searched: gaps = [] }: Report): readonly string[] {
-  const { count = 0, complete = true } = readable ?? {};
+export function coverageLines({ readable, not_searched: gaps }: Report): readonly string[] {
+  const { count, complete } = readable;
   const further = `${complete ? "" : "at least "}${count} further ${count === 1 ? "secret" : "secrets"}`;
   return [
     ...(count > 0 || !complete ? [`The client could read ${further}.`] : []),

@@ -8,7 +8,6 @@ import { loginMounts } from "./recipients.ts";
 import {
   listShareable,
   listShares,
-  merges,
   NAME_PREFIX,
   type Outcome,
   run,
@@ -122,7 +121,7 @@ export async function shareWithApplication(api: Api, wish: ApplicationWish): Pro
   const isEnabled = settings === undefined || (await hasMount(api, method, mount));
   const role = settings && (await chooseRole(api, { mount, name, policy, settings }));
   const rolePath = `${mount}role/${role?.name}`;
-  const given = writing(api, share, merges(listing) ? { merge: true } : {});
+  const given = writing(api, share, { merge: true });
   const stored = await run([await policyWrite(api, wish, policy, role), given], wish);
   const steps = [
     ...stored.steps,

@@ -40,15 +40,8 @@ export async function planMove(api: Api, move: Move): Promise<MovePlan> {
   const look = (at: Folder, query = {}) => listShares(api, parent(at), query).catch(orDenied);
   const isFolder = from.path.endsWith("/");
   const name = from.path.slice(parent(from).length);
-  const source = await look(from, { destination: to.path, name }).catch((error: unknown) => {
-    if (error instanceof SharingError) return "too old" as const;
-    throw error;
-  });
+  const source = await look(from, { destination: to.path, name });
   if (source === undefined) return { carried: [], obstacles: [], notes: [], isUnknown: true };
-  if (source === "too old") {
-    const note = `If ${from.path} is shared or needs approval, that does not move along until all members are upgraded.`;
-    return { carried: [], obstacles: [], notes: isFolder ? [note] : [] };
-  }
   const target = await look(to);
   const moving = sharesWithin(source.shares, from);
   const obstacles = [...(source.obstacles ?? [])];

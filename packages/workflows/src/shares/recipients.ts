@@ -2,7 +2,7 @@
 import { backendOf, CATALOGUE } from "@strongroom/catalogue";
 import { type Api, hasStatus, list, orDenied, read, SharingError, write } from "../api.ts";
 import { loginName } from "./directory.ts";
-import { type HolderBody, listShares, merges, type RunOptions } from "./share.ts";
+import { type HolderBody, listShares, type RunOptions } from "./share.ts";
 
 export interface LoginMount {
   /** Such as `auth/userpass/`. */
@@ -29,13 +29,8 @@ export async function requireHolder(
   if (holder !== undefined && holder.state !== "deleted") return holder;
   if (given.startsWith("policy:"))
     throw new SharingError(`${JSON.stringify(given)} names no policy of this namespace. Write the policy first.`);
-  if (given.startsWith("application:")) {
-    throw new SharingError(
-      merges(await listShares(api, folder))
-        ? `${JSON.stringify(given)} names no application with a share. Create one with -app=METHOD.`
-        : "The server is too old to find an application by its name. Upgrade all members of the cluster first.",
-    );
-  }
+  if (given.startsWith("application:"))
+    throw new SharingError(`${JSON.stringify(given)} names no application with a share. Create one with -app=METHOD.`);
   const application = /^[a-z0-9-]+$/.test(given) && (await find(`application:${given}`));
   throw new SharingError(
     `No person or group of this namespace is named ${JSON.stringify(given)}. ` +

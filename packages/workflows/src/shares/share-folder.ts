@@ -8,9 +8,7 @@ import { folderNotes } from "./folder-check.ts";
 import { requireHolder } from "./recipients.ts";
 import {
   givesAccess,
-  listShareable,
   listShares,
-  merges,
   named,
   type Outcome,
   type Recipient,
@@ -46,8 +44,7 @@ export interface Unshared extends Outcome {
 /** A share without an end replaces the recipient's other role. Throws `SharingError` if the share may not be made. */
 export async function share(api: Api, wish: Wish): Promise<Outcome & { readonly to: Recipient }> {
   const { folder, role, ttlSeconds = 0 } = wish;
-  const listing = await listShareable(api, folder.path);
-  const { shares } = listing;
+  const shares = await sharesAround(api, folder.path);
   const folderWarnings = await folderNotes(api, folder);
   const holder = await requireHolder(api, folder.path, wish.name, wish);
   const to = recipientOf(holder);
@@ -62,13 +59,9 @@ export async function share(api: Api, wish: Wish): Promise<Outcome & { readonly 
   const replaced = own.filter(
     (each) => ttlSeconds === 0 && each.role !== role && (role === "editor" || each.expiration === ""),
   );
-  const given = writing(
-    api,
-    { folder: folder.path, role, to },
-    { ttl: ttlSeconds, ...(merges(listing) && { merge: true }) },
-  );
+  const given = writing(api, { folder: folder.path, role, to }, { ttl: ttlSeconds, merge: true });
   const outcome = await run(lasts && replaced.length === 0 ? [] : [given], wish);
-  const removed = wish.plans || replaced.length === 0 ? replaced : await finishReplacing(api, wish, to, replaced);
+  const removed = wish.plans || replaced.length === 0 ? replaced : await endedAmong(api, folder, to, replaced);
   const wider =
     role === "viewer" ? shares.filter((each) => !removed.includes(each) && folder.path.startsWith(each.folder)) : [];
   return {
@@ -78,21 +71,17 @@ export async function share(api: Api, wish: Wish): Promise<Outcome & { readonly 
   };
 }
 
-/** Returns those of `replaced` that are gone. A server of release 0.6.0 leaves them, so they go here if the new share lasts. */
-async function finishReplacing(
+/** Returns those of `replaced` that the server has ended. It keeps them if the giver's own access limits the new share. */
+async function endedAmong(
   api: Api,
-  { folder, role }: Wish,
+  folder: Folder,
   to: Recipient,
   replaced: readonly StoredShare[],
 ): Promise<readonly StoredShare[]> {
   const own = (await sharesAround(api, folder.path)).filter(
     (each) => each.folder === folder.path && each.to.id === to.id,
   );
-  const left = replaced.filter((each) => own.some((stored) => stored.role === each.role));
-  if (!own.some((each) => each.role === role && each.expiration === ""))
-    return replaced.filter((each) => !left.includes(each));
-  await run(left.map((each) => removal(api, each)));
-  return replaced;
+  return replaced.filter((each) => !own.some(({ role }) => role === each.role));
 }
 
 /** Also takes the name of an application. Without a share it changes nothing, and still looks for other ways. */

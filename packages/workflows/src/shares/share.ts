@@ -90,10 +90,7 @@ export async function listShares(
 ): Promise<Listing> {
   const { data } = (await api.send({ operation: "list", path: `sys/shares/${folder}`, query })) ?? {};
   if (data === undefined) {
-    throw new SharingError(
-      "Shares need cluster version 11: upgrade all members first. Earlier shares keep working until then. " +
-        "To end one now, find it with `strongroom policy list`, and run `strongroom policy delete share/NAME`.",
-    );
+    throw new SharingError("The server keeps no shares. Is this the address of a Strongroom node?");
   }
   const {
     key_info: below = {},
@@ -122,11 +119,6 @@ export async function listShareable(api: Api, folder: string): Promise<Listing> 
 /** Returns the shares of `listShareable`. */
 export async function sharesAround(api: Api, folder: string): Promise<readonly StoredShare[]> {
   return (await listShareable(api, folder)).shares;
-}
-
-/** True if the server knows the field `merge` of a share, and `application:NAME`. Release 0.6.0 knows neither. */
-export function merges({ former_approvers: former }: Listing): boolean {
-  return former !== undefined;
 }
 
 export function recipientOf({ kind, id, name, label }: Omit<HolderBody, "state">): Recipient {

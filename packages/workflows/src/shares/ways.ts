@@ -77,14 +77,11 @@ async function membersWithLogins(api: Api, recipient: Recipient, doubts: string[
 function memberTest({ people, groups, logins }: Members): (holder: Found) => boolean {
   const names = new Set([...logins.values()].flat());
   return (holder) => {
-    const { kind, id, entity_ids: ids, credential_owner_ids: owners = [] } = holder;
+    const { kind, id, entity_ids: ids = [], credential_owner_ids: owners = [] } = holder;
     if (kind === "group" || kind === "entity") return groups.has(id) || people.has(id);
     const [, mount, user = ""] = (kind === "role" && USER.exec(id)) || [];
     if (mount !== undefined && names.has(loginName(mount, user))) return true;
-    if (ids !== undefined) return [...ids, ...owners].some((each) => people.has(each));
-    // A server of release 0.6.0 names the makers only by the logins that they had then.
-    const { logins: own = [], credential_owners: makers = [], created_by: creator, owner } = holder;
-    return [...own, ...makers, creator, owner?.name, owner?.login].some((each) => names.has(each?.toLowerCase() ?? ""));
+    return [...ids, ...owners].some((each) => people.has(each));
   };
 }
 

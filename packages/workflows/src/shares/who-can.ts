@@ -24,13 +24,10 @@ interface Reply {
   readonly holders: readonly Found[];
   readonly verdict: Verdict;
   readonly warnings: readonly string[];
-  /** The number of questions that it answers. */
-  readonly questions: number;
 }
 
 interface ReplyBody extends Pick<Reply, "verdict"> {
   readonly holders: readonly (Omit<Found, "writes"> & { readonly question?: number })[];
-  readonly questions?: number;
 }
 
 /** Returns one reply, or one for each question. Returns undefined if the token may not ask. */
@@ -40,8 +37,8 @@ export async function whoCan(
   options: object,
 ): Promise<readonly Reply[] | undefined> {
   const together = await ask(api, questions, options);
-  if (together?.questions === questions.length) return [together];
-  // Release 0.6.0 ignores further questions, and a policy with `allowed_parameters` may refuse them.
+  if (together !== undefined) return [together];
+  // A policy with `allowed_parameters` may refuse further questions.
   const replies: Reply[] = [];
   for (const question of questions) {
     const reply = await ask(api, [question], options);
@@ -57,11 +54,10 @@ async function ask(api: Api, questions: readonly Question[], options: object): P
   const body = { ...first, ...further, ...options };
   const reply = await write<ReplyBody>(api, "sys/policies/who-can", body).catch(orDenied);
   if (reply?.data === undefined) return undefined;
-  const { holders, verdict, questions: answered = 1 } = reply.data;
+  const { holders, verdict } = reply.data;
   return {
     holders: holders.map(({ question = 0, ...holder }) => ({ ...holder, writes: questions[question]?.[1] !== "read" })),
     verdict,
     warnings: reply.warnings ?? [],
-    questions: answered,
   };
 }

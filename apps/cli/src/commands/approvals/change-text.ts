@@ -16,7 +16,7 @@ export function requestText({ change, effect, request_operation: operation = "" 
   return `${change.outdated ? `\n${OUTDATED}` : ""}${effectText(effect)}\nChange ID: ${change.id}\n`;
 }
 
-/** Describes a write by its fields. A server of release 0.6.0 describes the keys of a secret in this way too. */
+/** Describes a write by its fields. */
 export function changeText(change: Change, operation: string): string {
   const { id, outdated, entries, has_values: hasValues, policy } = change;
   const showsValues = entries?.some((entry) => "before" in entry || "after" in entry) === true;

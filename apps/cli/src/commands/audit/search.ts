@@ -30,8 +30,6 @@ type Source = (
   limit: number,
 ) => Promise<SearchPage & Pick<SearchEnd, "related"> & { readonly isUnknown: boolean }>;
 
-/** A server of an earlier release leaves these out. */
-const UNNAMED = { token: "", parent: "", role: "", person: "", person_id: "", created: "" };
 const SERVER_PAGE = 10_000;
 /** Larger, because each page reads all files again. */
 const FILES_PAGE = 200_000;
@@ -187,7 +185,6 @@ function serverSource(
     const requests = await Promise.all(
       page.requests.map(async (found: FoundRequest) => ({
         ...found,
-        ...(found.token === undefined && UNNAMED),
         ...(isTable && { via: await names.of(found.via) }),
         ...(isTable && found.recorded_path && { recorded_path: await names.of(found.recorded_path) }),
       })),

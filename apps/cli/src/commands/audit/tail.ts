@@ -3,7 +3,7 @@ import type { AuditRecord as StoredRecord } from "@strongroom/audit/auditor";
 import { trimAround } from "@strongroom/runtime";
 import { EXIT } from "../../errors.ts";
 import { parseMessage, reconnectingLines, streamLines } from "../../http/live-stream.ts";
-import { SECTIONS, SecretNames } from "../../http/secret-names.ts";
+import { SecretNames } from "../../http/secret-names.ts";
 import { type ApiRequest, ServerApi } from "../../http/server-api.ts";
 import { printsJson, STREAM_FORMAT_FLAG, StreamOutput } from "../../output/stream-output.ts";
 import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
@@ -24,7 +24,6 @@ type Message =
 
 /** The record is printed in its own bytes, which the hash chain covers. */
 const BEFORE_RECORD = ',"record":';
-const LINES_MAX = 1000;
 
 export const auditTail: Command = defineApiCommand({
   description: `Prints the newest audit records of one node, or with -cluster of all nodes. With -follow it prints new ones as they are written, and continues where it stopped when the node restarts. The token needs read and sudo on sys/audit-tail. With -cluster the exit code is 3 if records are missing.
@@ -58,13 +57,12 @@ export const auditTail: Command = defineApiCommand({
     const json = printsJson(context, flags.format);
     const connection = readConnection();
     const output = new StreamOutput(context.terminal);
-    const { follow, cluster, path = "", client, errors, lines: count = 10 } = flags;
+    const { follow, cluster, client, errors } = flags;
     const names = new SecretNames(connection);
-    // As in a search, reads mean those of the values.
-    const secret = path === "" || flags.operation.join() === "read" ? undefined : await secretAt(names, path, json);
-    const earlier = secret && flags.after.length === 0 && count > 0 && count <= LINES_MAX ? count : 0;
+    // For scripts, a path of the API is only a prefix.
+    const path = json ? flags.path : await secretNameOf(names, flags.path);
     const position = new Position(cluster === true);
-    const request = (other?: Parameters<typeof queryOf>[0]): ApiRequest => {
+    const request = (): ApiRequest => {
       const selection = { path, types: flags.type, operations: flags.operation, client, errors };
       const query = queryOf({
         after: position.cursor ?? flags.after,
@@ -72,20 +70,12 @@ export const auditTail: Command = defineApiCommand({
         follow,
         cluster,
         ...selection,
-        ...other,
       });
       return { method: "GET", path: "sys/audit-tail", query };
     };
-    const api = new ServerApi(connection);
-    const widened = () => request(secret && { path: secret.mount, last: earlier > 0 ? LINES_MAX : count });
-    const all = follow ? reconnectingLines(connection, widened, output.progress) : streamLines(api, widened());
-    const ofValues = () => {
-      context.terminal.error(
-        `WARNING! Older destroys and changes of metadata may be missing. See all with: strongroom audit search -path=${path}\n`,
-      );
-      return streamLines(api, request({ follow: false }));
-    };
-    const lines = secret ? narrowed(all, secret.prefixes, earlier, ofValues) : all;
+    const lines = follow
+      ? reconnectingLines(connection, request, output.progress)
+      : streamLines(new ServerApi(connection), request());
     const textOf = async (record: AuditRecord, node: string | undefined): Promise<string> => {
       const { path: recorded = "", namespace } = record.request ?? {};
       const isHere = trimAround(namespace?.path ?? "", "/") === trimAround(connection.namespace ?? "", "/");
@@ -111,57 +101,12 @@ export const auditTail: Command = defineApiCommand({
   },
 });
 
-/** Returns the mount and all routes of the secrets that `path` names. For scripts, a path of the API is only a prefix. */
-async function secretAt(names: SecretNames, path: string, isJson: boolean) {
-  const { mount = "", section, name = "" } = (await names.split(path)) ?? {};
-  const isName = name !== "" && (section === "" || (section === "data/" && !isJson));
-  return isName ? { mount, prefixes: [path, ...SECTIONS.map((each) => mount + each + name)] } : undefined;
-}
-
-/**
- * An older node selects by one prefix, so this picks a secret's records from those of its mount. Of those before the first
- * bookmark it keeps `count`. `ofValues` supplies older ones, if other secrets have crowded them out.
- */
-async function* narrowed(
-  ofMount: AsyncIterable<string>,
-  prefixes: readonly string[],
-  count: number,
-  ofValues: () => AsyncIterable<string>,
-): AsyncGenerator<string, void> {
-  const isWanted = ({ request }: AuditRecord): boolean => prefixes.some((each) => request?.path?.startsWith(each));
-  const earlier = new Map<string, AuditRecord>();
-  let [isEarlier, isCut] = [count > 0, false];
-  async function* newest(): AsyncGenerator<string, void> {
-    const kept = [...earlier].flatMap(([line, record]) => (isWanted(record) ? line : []));
-    const older =
-      kept.length < count && (isCut || earlier.size >= LINES_MAX) ? yield* olderThan(earlier, ofValues()) : [];
-    yield* [...older, ...kept].slice(-count);
-  }
-  for await (const line of ofMount) {
-    const message = parseMessage<Message>(line);
-    if (isEarlier && message.type === "bookmark") {
-      isEarlier = false;
-      yield* newest();
-    }
-    if (isEarlier && message.type === "record") earlier.set(line, message.record);
-    else if (isEarlier && message.type === "resync") isCut = true;
-    else if (message.type !== "record" || isWanted(message.record)) yield line;
-  }
-}
-
-/** Returns the records before the known ones, and yields the notices of missing records. */
-async function* olderThan(
-  known: ReadonlyMap<string, AuditRecord>,
-  lines: AsyncIterable<string>,
-): AsyncGenerator<string, string[]> {
-  const startMs = Math.min(...[...known.values()].map(({ time }) => Date.parse(time)));
-  const older: string[] = [];
-  for await (const line of lines) {
-    const message = parseMessage<Message>(line);
-    if (message.type === "resync" || message.type === "unavailable") yield line;
-    if (message.type === "record" && !known.has(line) && Date.parse(message.record.time) <= startMs) older.push(line);
-  }
-  return older;
+/** Replaces the path of a secret's values by the secret's name, for which the server selects all its routes. */
+async function secretNameOf(names: SecretNames, path = ""): Promise<string> {
+  const { mount = "", section, name = "" } = (path && (await names.split(path))) || {};
+  if (section !== "data/" || name === "") return path;
+  // The name of a secret may itself begin like a route.
+  return (await names.split(mount + name))?.section === "" ? mount + name : path;
 }
 
 /** The place from which the command continues after it has lost its connection. */

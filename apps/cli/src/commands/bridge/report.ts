@@ -46,8 +46,8 @@ export async function currentReport(api: Api, places: readonly string[]): Promis
 
 export async function storedReport(api: Api, places: readonly string[]): Promise<BridgeReport> {
   const { json } = await api.call({ method: "GET", path: "sys/bridge" });
-  const data = (json?.data ?? {}) as Omit<BridgeReport, "gaps"> & Partial<BridgeReport>;
-  const { mounts, totp_missing: totp, sealed, gaps = gapsOfRelease4(mounts) } = data;
+  const data = (json?.data ?? {}) as BridgeReport;
+  const { mounts, totp_missing: totp, sealed, gaps } = data;
   const prefixes = places.map((place) => `${apiPath(place)}/`.replace(/^\/$/, ""));
   const isSelected = (path: string): boolean => places.length === 0 || prefixes.some((each) => path.startsWith(each));
   const overlaps = (path: string): boolean => isSelected(path) || prefixes.some((each) => each.startsWith(path));
@@ -63,13 +63,6 @@ export async function storedReport(api: Api, places: readonly string[]): Promise
     totp_missing: people,
     sealed: sealed.filter(overlaps),
   };
-}
-
-/** A server of release 0.4.0 stores no gaps. */
-function gapsOfRelease4(mounts: readonly MountReport[]): readonly Gap[] {
-  return mounts.flatMap(({ path, state, waiting }) =>
-    Object.entries(waiting).map(([name, reason]) => ({ path: path + name, reason, bridged: state === "open" })),
-  );
 }
 
 export function waitingLines(mounts: readonly MountReport[]): readonly string[] {

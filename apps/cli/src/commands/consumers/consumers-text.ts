@@ -2,7 +2,6 @@
 import type { Verdict } from "@strongroom/runtime";
 import { escapedTable } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
-import { verdictIn } from "../../output/verdict.ts";
 
 type State = "outdated" | "silent" | "current" | "stopped";
 
@@ -19,10 +18,11 @@ export interface Listing {
   >[];
   readonly counts: Readonly<Record<State, number>>;
   readonly complete: boolean;
-  /** The number of consumers of followers that the token may not list. A server of release 0.4.0 lacks this and the next. */
-  readonly hidden?: number;
+  /** The number of consumers of followers that the token may not list. */
+  readonly hidden: number;
   /** Null without a search. */
-  readonly readers?: ReaderCounts | null;
+  readonly readers: ReaderCounts | null;
+  readonly verdict: Verdict;
 }
 
 interface ReaderCounts {
@@ -49,18 +49,6 @@ export interface Readers {
 
 /** More current consumers than this would push the others off the screen. */
 export const CURRENT_SHOWN = 50;
-
-export function verdictAbout(listing: Listing, { acceptsReaders }: { readonly acceptsReaders: boolean }): Verdict {
-  const { current, outdated, silent } = listing.counts;
-  return verdictIn(listing, {
-    against: outdated + silent === 0 ? [] : ["some consumers have an old version"],
-    doubts: [
-      ...(listing.complete ? [] : ["the token may not see all consumers"]),
-      ...(current > 0 ? [] : ["no consumer reports the secret"]),
-      ...(acceptsReaders ? [] : ["the server is of release 0.4.0, which looks only at reports"]),
-    ],
-  });
-}
 
 export interface Advice {
   /** True if a consumer has an old version. */

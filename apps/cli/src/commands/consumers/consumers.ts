@@ -19,7 +19,6 @@ import {
   readerCountsText,
   readersText,
   reasonsText,
-  verdictAbout,
   verdictText,
 } from "./consumers-text.ts";
 
@@ -86,7 +85,7 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
     const timeoutMs = limitMs || Number.POSITIVE_INFINITY;
     const body = await (flags.wait ? waitForAll(context, ask, { timeoutMs, acceptsReaders }) : ask({ searches: true }));
     const listing = body.data as unknown as Listing;
-    const verdict = verdictAbout(listing, { acceptsReaders });
+    const { verdict } = listing;
     const unreported = since === "0" ? undefined : await readersOf(api, listing, { path, since });
     const countedSince = acceptsReaders ? undefined : listing.readers?.since;
     const text = (): string => {
@@ -99,15 +98,15 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
       ].join("\n");
     };
     await print(context, format, {
-      body: { ...body, data: { ...body.data, verdict, unreported: unreported ?? null } },
+      body: { ...body, data: { ...body.data, unreported: unreported ?? null } },
       table: text,
     });
     return flags.wait ? exitCodeOf(verdict) : EXIT.ok;
   },
 });
 
-function adviceAbout({ consumers: listed, counts, readers, hidden = 0 }: Listing, acceptsReaders: boolean): Advice {
-  const isOpen = readers == null || readers.old + readers.gaps.length > 0;
+function adviceAbout({ consumers: listed, counts, readers, hidden }: Listing, acceptsReaders: boolean): Advice {
+  const isOpen = readers === null || readers.old + readers.gaps.length > 0;
   const { old = 0, current = 0 } = readers ?? {};
   const hasConsumer = counts.current + counts.outdated + counts.silent + hidden > 0;
   return {
@@ -135,11 +134,9 @@ async function consumedPath(api: ServerApi, given: string): Promise<string> {
 }
 
 async function list(api: ServerApi, path: string, query: Readonly<Record<string, string>>) {
-  const request = { method: "GET", path: `sys/consumers/${path}`, query } as const;
-  const response = await api.call(request, [404]);
-  if (response.json?.data?.["counts"] !== undefined) return response.json;
-  if (response.refusal?.subcode === "no_mount") throw api.failure(request, response);
-  throw new RemoteError("The server keeps no reports of consumers. They need release 0.4.0 or later.", response.status);
+  const { json, status } = await api.call({ method: "GET", path: `sys/consumers/${path}`, query });
+  if (json?.data?.["counts"] !== undefined) return json;
+  throw new RemoteError("The response is not a list of consumers. Is this the address of a node?", status);
 }
 
 type Ask = (options: { readonly searches: boolean }) => ReturnType<typeof list>;
@@ -159,7 +156,7 @@ async function waitForAll(
       const body = await ask({ searches });
       const listing = body.data as unknown as Listing;
       const { current, outdated, silent } = listing.counts;
-      const verdict = verdictAbout(listing, { acceptsReaders });
+      const { verdict } = listing;
       const { answer } = verdict;
       const nowMs = nodeClock.monotonicMs();
       const mayClose = answer === "unknown" && mayPass(listing, acceptsReaders);

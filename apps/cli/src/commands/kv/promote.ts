@@ -76,7 +76,7 @@ The exit code is 0 if the change was applied or nothing was to do, and 3 if it w
       const text = `Success! Promoted ${chosen.length} ${chosen.length === 1 ? "key" : "keys"}.`;
       return await report({ state: "applied", secrets }, `${text}\n\n${escapedTable(["Secret", "Version"], versions)}`);
     } catch (error) {
-      if (!(error instanceof HeldError)) throw await explained(error, reader);
+      if (!(error instanceof HeldError)) throw explained(error);
       const { id, needs } = error.held;
       return report({ state: "held", request_id: id, needs }, `${error.message}\n`);
     }
@@ -145,28 +145,8 @@ async function send(
   }
 }
 
-/** Adds the next step to a conflict, and replaces the refusal of a server that has no changes. */
-async function explained(error: unknown, api: ServerApi): Promise<unknown> {
-  if (!(error instanceof RemoteError)) return error;
-  const { message, status, refusal } = error;
-  if (refusal?.subcode === "change_conflict")
-    return new RemoteError(`${message}\n\nRepeat the command to compare again.`, status, { cause: error });
-  if (!mayBeUnknownPath(error) || (await knowsChanges(api))) return error;
-  const text =
-    "Nothing was changed, because the server is too old for kv promote. Upgrade all members of the cluster first. " +
-    "Until then, use kv patch.";
-  return new RemoteError(text, status, { cause: error });
-}
-
-/** A server denies a path that it does not know, unless a policy allows that path. */
-function mayBeUnknownPath({ status, refusal }: RemoteError): boolean {
-  return status === 404 || (status === 403 && (refusal?.subcode ?? "denied") === "denied");
-}
-
-/** Any valid token may send a change, so a leader that knows the path refuses an empty one as malformed. */
-function knowsChanges(api: ServerApi): Promise<boolean> {
-  return api.post("sys/change", changeBody([])).then(
-    () => true,
-    (error: unknown) => !(error instanceof RemoteError && mayBeUnknownPath(error)),
-  );
+/** Adds the next step to a conflict. */
+function explained(error: unknown): unknown {
+  if (!(error instanceof RemoteError) || error.refusal?.subcode !== "change_conflict") return error;
+  return new RemoteError(`${error.message}\n\nRepeat the command to compare again.`, error.status, { cause: error });
 }

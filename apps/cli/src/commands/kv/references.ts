@@ -1,6 +1,6 @@
 /** `kv references`, and `kv reference set` and `delete`. */
 import type { ReferenceStatus } from "@strongroom/workflows/responses";
-import { LocalError, RemoteError } from "../../errors.ts";
+import { LocalError } from "../../errors.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import type { ApiBody, ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
@@ -71,12 +71,13 @@ export const kvReferenceDelete: Command = defineApiCommand({
   },
 });
 
-/** Returns undefined if the secret has no references. A server that does not know the path explains its 404. */
+/** Returns undefined if the secret has no references. Any other 404 has a reason. */
 async function send(api: ServerApi, request: Parameters<ServerApi["call"]>[0]): Promise<ApiBody | undefined> {
-  const { status, json } = await api.call(request, [404]);
+  const response = await api.call(request, [404]);
+  const { status, json } = response;
   if (status !== 404) return json;
   if (request.method === "GET" && (json?.warnings ?? json?.errors ?? []).length === 0) return undefined;
-  throw new RemoteError("The server has no references. They need release 0.4.0 or later.", status);
+  throw api.failure(request, response);
 }
 
 function statusText({ data }: ApiBody): string {

@@ -63,10 +63,6 @@ Sharing never shortens other access. Without -for, it replaces the other role. I
       help: "Path of the application's auth method.",
       default: "the value of -app",
     },
-    "copy-rights": {
-      kind: "switch",
-      help: "Has no effect, because a share takes no right away.",
-    },
   },
   positional: { min: 1, max: 3 },
   async run(context, { readConnection, flags, format, positional: [path = "", name, role] }) {

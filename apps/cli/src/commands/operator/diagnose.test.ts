@@ -32,7 +32,7 @@ async function diagnose(environment = {}): Promise<{ readonly code: number; read
 }
 
 describe("operator diagnose", () => {
-  it("names what is wrong with a server of release 0.4.0, with exit codes for scripts", async () => {
+  it("names what is wrong with a server that does not list its conditions, with exit codes for scripts", async () => {
     health({});
     expect(await diagnose()).toEqual({ code: 0, wrong: [] });
     health({ server_time_utc: 1 });
@@ -82,8 +82,8 @@ describe("operator diagnose", () => {
       "GET /v1/sys/audit": [200, { data: {} }],
     };
     expect(await diagnose({ VAULT_TOKEN: "t" })).toEqual({
-      code: 1,
-      wrong: ["member-sealed warning", "member-offline failure", "member-behind warning", "audit-devices warning"],
+      code: 2,
+      wrong: ["member-behind warning", "audit-devices warning"],
     });
   });
 
@@ -118,25 +118,14 @@ describe("operator diagnose", () => {
     expect(await diagnose(environment)).toEqual({ code: 1, wrong: ["seal failure"] });
   });
 
-  it("finds the hold and the failing backups of a server of release 0.4.0", async () => {
+  it("finds the hold in a namespace too", async () => {
     health({});
-    const auto = "/v1/sys/storage/raft/snapshot-auto";
-    const listing = [200, { data: { keys: ["failing", "old"] } }] as const;
     harness.routes = {
       ...harness.routes,
+      "GET /v1/sys/conditions": [200, { data: { conditions: [], unseen: [] } }],
       "GET /v1/sys/seal-status": [200, { restore_hold: true }],
-      "GET /v1/sys/ha-status": [200, { data: { nodes: [] } }],
-      [`LIST ${auto}/config`]: listing,
-      [`GET ${auto}/config`]: listing,
-      [`GET ${auto}/config/failing`]: [200, { data: { interval: 60 } }],
-      [`GET ${auto}/status/failing`]: [200, { data: { age_seconds: 720, consecutive_errors: 1 } }],
-      [`GET ${auto}/config/old`]: [200, { data: { interval: 60 } }],
-      [`GET ${auto}/status/old`]: [200, { data: { age_seconds: 721, consecutive_errors: 0 } }],
     };
-    expect(await diagnose({ VAULT_TOKEN: "t" })).toEqual({
-      code: 1,
-      wrong: ["hold warning", "backup-failing warning", "backup-age failure"],
-    });
+    expect(await diagnose({ VAULT_TOKEN: "t", VAULT_NAMESPACE: "team" })).toEqual({ code: 2, wrong: ["hold warning"] });
   });
 
   it("does not try the cluster port of a development server", async () => {

@@ -39,16 +39,16 @@ Exit codes: 0 without problems, 1 if something failed, 2 if there are only warni
     if (isLocal) requireLinux("The examination of a node with -config", "Give the node's -address.");
     const machine: NodeExamination = isLocal
       ? await whileWaiting(context.terminal, "Examining", examine(flags.config, context.environment))
-      : { findings: [] };
+      : { findings: [], isServing: false };
     // The variable may name another node than the configuration does.
     const variable = machine.node === undefined ? fromEnvironment(context.environment, "ADDR") : undefined;
     const isAddressGiven = (flags.address ?? variable) !== undefined;
     const connection = isAddressGiven ? await oneNode(given, context.terminal) : toNode(given, machine.node);
     const server: ServerFindings =
       isLocal && machine.node === undefined && !isAddressGiven
-        ? { findings: [] }
+        ? { findings: [], isServing: false }
         : await serverFindings(connection, { pid: machine.node?.pid, isLocal });
-    const cluster = server.serving ? await clusterFindings(connection, server.serving) : [];
+    const cluster = server.isServing ? await clusterFindings(connection) : [];
     const findings = [...machine.findings, ...server.findings, ...cluster];
     const status = worst(findings);
     await print(context, format, { body: { status, findings }, table: () => text(findings) });

@@ -5,7 +5,7 @@ import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
-import { exitCodeOf, verdictIn } from "../../output/verdict.ts";
+import { exitCodeOf } from "../../output/verdict.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { CLIENT_FLAG, HOLDER_HEADER, holderCells, inOrder } from "./holders.ts";
 
@@ -41,7 +41,7 @@ Exit codes: 0 if the list is complete, 3 if it is not or may not be, 1 and 2 for
     const api = new ServerApi(connection);
     const body = await api.post("sys/policies/who-can", { operation, path, client: flags.client });
     const holders = (body.data?.["holders"] ?? []) as readonly Holder[];
-    const verdict = verdictIn(body.data, {});
+    const verdict = body.data?.["verdict"] as Verdict;
     const named = format === "table" ? await withNames(holders, new SecretNames(connection)) : [];
     await print(context, format, { body, table: () => text(named, verdict) });
     return exitCodeOf(verdict);

@@ -1,5 +1,5 @@
 /** Reads `sys/rollouts` for the commands of `rollout`. */
-import { LocalError, RemoteError } from "../../errors.ts";
+import { LocalError } from "../../errors.ts";
 import type { ApiBody, ServerApi } from "../../http/server-api.ts";
 
 export interface Group {
@@ -9,12 +9,12 @@ export interface Group {
   readonly state: string;
   readonly last_turn: { readonly consumer: string; readonly finished: string } | null;
   readonly turns: readonly Readonly<Record<"consumer" | "state" | "started" | "reason", string>>[];
-  /** The secrets with a version that has not proved healthy. A server of release 0.4.0 sends none. */
-  readonly changes?: readonly (Readonly<Record<"path" | "obstacle", string>> &
+  /** The secrets with a version that has not proved healthy. */
+  readonly changes: readonly (Readonly<Record<"path" | "obstacle", string>> &
     Readonly<Record<"healthy_version" | "tried_version", number>>)[];
-  /** The secrets that a folder has gained, and lost, since it was last healthy. A server before cluster version 12 knows none. */
-  readonly added?: readonly string[];
-  readonly removed?: readonly string[];
+  /** The secrets that a folder has gained, and lost, since it was last healthy. */
+  readonly added: readonly string[];
+  readonly removed: readonly string[];
 }
 
 export const IDENTITY_FLAG = {
@@ -24,12 +24,7 @@ export const IDENTITY_FLAG = {
 /** Throws `LocalError` if `name` is given and no identity has such a group. */
 export async function readGroups(api: ServerApi, name?: string): Promise<{ body: ApiBody; groups: readonly Group[] }> {
   const query = name === undefined ? {} : { group: name };
-  const request = { method: "GET", path: "sys/rollouts", query } as const;
-  const response = await api.call(request, [404]);
-  const body = response.json ?? {};
-  if (response.status === 404) {
-    throw new RemoteError("The server keeps no rollouts. They need release 0.4.0 or later.", response.status);
-  }
+  const { json: body = {} } = await api.call({ method: "GET", path: "sys/rollouts", query });
   const { groups = [] } = (body.data ?? {}) as { readonly groups?: readonly Group[] };
   if (name !== undefined && groups.length === 0) {
     throw new LocalError(`No instance has joined a group ${JSON.stringify(name)} in this namespace.`);

@@ -25,12 +25,12 @@ function textOf(groups: readonly Group[]): string {
   const turns = groups.flatMap(({ group, turns: each }) =>
     each.map(({ consumer, state, started, reason }) => shown([group, consumer, state, seconds(started), reason])),
   );
-  const changes = groups.flatMap(({ group, state, changes: each = [] }) =>
+  const changes = groups.flatMap(({ group, state, changes: each }) =>
     (state === "idle" ? [] : each).map(({ path, healthy_version: healthy, tried_version: tried, obstacle }) =>
       shown([group, path, String(tried), obstacle === "" ? String(healthy) : `${healthy}, which ${obstacle}`]),
     ),
   );
-  const members = groups.flatMap(({ group, state, added = [], removed = [] }) => {
+  const members = groups.flatMap(({ group, state, added, removed }) => {
     const rows = [...added.map((path) => [group, path, "added"]), ...removed.map((path) => [group, path, "deleted"])];
     return state === "idle" ? [] : rows.map(shown);
   });

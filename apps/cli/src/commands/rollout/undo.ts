@@ -16,13 +16,7 @@ Nothing is changed if one of the versions is deleted or destroyed, or has a valu
   flags: { ...FORMAT_FLAG, ...IDENTITY_FLAG },
   async run(context, { connect, flags, format, positional: [name = ""] }) {
     const api = connect();
-    const {
-      state,
-      changes = [],
-      added = [],
-      removed = [],
-      identity_id: id,
-    } = await onlyGroup(api, name, flags.identity);
+    const { state, changes, added, removed, identity_id: id } = await onlyGroup(api, name, flags.identity);
     const instead = `Write a good value, and then run: strongroom rollout resume ${name}`;
     if (state === "idle") throw new LocalError(`The group ${name} has no rollout that is stopped or running.`);
     if (removed.length > 0) {

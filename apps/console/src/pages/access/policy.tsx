@@ -194,10 +194,9 @@ async function replace(path: string, current: StoredPolicy | null, text: string)
   try {
     await write(path, { ...body, cas });
   } catch (error) {
-    // A rule with `allowed_parameters` may allow only the text, and a cluster before version 9 knows no `cas`.
+    // A rule with `allowed_parameters` may allow only the text.
     const isNarrow = hasStatus(error, 403) && !(error instanceof GatedError);
-    const isOlder = hasStatus(error, 400) && error.subcode === "older_cluster";
-    if (cas === undefined || !(isNarrow || isOlder)) throw error;
+    if (cas === undefined || !isNarrow) throw error;
     await write(path, body);
   }
 }

@@ -15,7 +15,7 @@ import type { AuditedRequest } from "./trail.ts";
 interface AuditRecord {
   readonly time: string;
   readonly error?: string;
-  /** The code of the error. Releases before 0.4.0 record none. */
+  /** The code of the error. Records of the first formats have none. */
   readonly status?: string;
   readonly auth?: { readonly display_name?: string; readonly entity_id?: string };
   readonly request?: {

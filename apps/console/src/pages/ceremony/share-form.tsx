@@ -30,7 +30,7 @@ export function ShareForm(props: ShareFormProps): ReactNode {
     await give(share);
   });
   const { error } = action;
-  const isWrong = hasCode(error, ["wrong_share", "invalid_share"], /this is not (?:one of|a key share)/);
+  const isWrong = hasCode(error, "wrong_share", "invalid_share");
   return (
     <Form className="stack share-form" onSubmit={() => text.trim() !== "" && action.mutate()}>
       {!isSecureContext && (

@@ -17,8 +17,7 @@ export interface Reader {
 export function readersOf(reads: readonly AuditedRequest[]): Reader[] {
   const readers = new Map<string, Reader>();
   const newestFirst = reads.toSorted((a, b) => (a.time < b.time ? 1 : -Number(a.time > b.time)));
-  // A node of an earlier release also lists the reads that failed.
-  for (const read of newestFirst.filter(({ error, result }) => error === "" && result !== "not found")) {
+  for (const read of newestFirst) {
     const client = clientOf(read);
     const key = client || ` ${read.client}`;
     const reader = readers.get(key) ?? {

@@ -78,7 +78,7 @@ export function ReportTables({ report }: { readonly report: Report }): ReactNode
       <Card flush title="Review: what only you can judge">
         <SearchTable
           label="Review"
-          rows={report.review ?? []}
+          rows={report.review}
           empty="There is nothing to review."
           keyOf={({ kind, name }) => `${kind} ${name}`}
           textOf={(row) => Object.values(row).join(" ")}

@@ -26,8 +26,7 @@ type Consumer = Readonly<
 interface Reports {
   readonly consumers: readonly Consumer[];
   readonly counts: Readonly<Record<string, number>>;
-  /** A node of release 0.4.0 sends none. */
-  readonly verdict?: Verdict;
+  readonly verdict: Verdict;
   readonly readers?: { readonly old: number };
 }
 
@@ -92,7 +91,7 @@ export function Consumers({ entry }: { readonly entry: Entry }): ReactNode {
       {({ data: { consumers, counts, verdict, readers }, warnings }) => (
         <>
           <Warnings warnings={warnings} />
-          {verdict !== undefined && verdict.answer !== "yes" && (consumers.length > 0 || verdict.answer === "no") && (
+          {verdict.answer !== "yes" && (consumers.length > 0 || verdict.answer === "no") && (
             <Notice tone="warn">
               {verdict.answer === "no" ? "The old value may still be in use" : "It is not known who has which value"}:{" "}
               {verdict.reasons.join("; ")}.

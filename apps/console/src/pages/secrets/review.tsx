@@ -50,7 +50,7 @@ export function Review({ entry, base: known, data, isPatch, onRebase, onSaved, o
         const warnings = await save([edit], rules);
         return warnings === undefined ? { newer: await readSecret(entry, rules) } : { warnings };
       } catch (error) {
-        if (hasCode(error, ["check_and_set_required"], /parameter required/)) setTypedVersion("");
+        if (hasCode(error, "check_and_set_required")) setTypedVersion("");
         throw error;
       }
     },

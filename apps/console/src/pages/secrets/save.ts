@@ -1,6 +1,6 @@
 /** Saves edits of secrets as one change, which the node compares with what the user saw. */
 import { type ChangedSecret, changeBody, changesOf } from "@strongroom/workflows/promote";
-import { ApiError, type Envelope, GatedError, hasStatus, request, write } from "../../api/request.ts";
+import { ApiError, type Envelope, GatedError, request, write } from "../../api/request.ts";
 import type { Rules } from "../../api/rules.ts";
 import { type PlannedWrite, writeAll } from "./batch.ts";
 import { patchOf } from "./fields.ts";
@@ -15,8 +15,6 @@ interface Applied {
   readonly secrets: readonly { readonly name: string; readonly warnings?: readonly string[] }[];
 }
 
-const UNTIL_UPGRADED = "Until all nodes are upgraded to cluster version 12";
-
 /**
  * Saves all edits and returns the warnings. Saves none, and returns undefined, if that would undo another client's write.
  * Throws `GatedError` if the user can ask for an approval.
@@ -24,11 +22,7 @@ const UNTIL_UPGRADED = "Until all nodes are upgraded to cluster version 12";
 export async function save(edits: readonly Edit[], rules: Rules): Promise<readonly string[] | undefined> {
   try {
     const secrets = edits.flatMap((edit) => changedSecret(edit) ?? []);
-    if (secrets.length < edits.length) return await writePlainly(edits, rules);
-    return await sendChange(secrets).catch(async (error: unknown) => {
-      if (!mayLackChanges(error)) throw error;
-      return writePlainly(edits, rules).catch(explainUpgrade);
-    });
+    return await (secrets.length < edits.length ? writePlainly(edits, rules) : sendChange(secrets));
   } catch (error) {
     if (isConflict(error)) return undefined;
     if (!isGatedBatch(error)) throw error;
@@ -56,12 +50,6 @@ async function sendChange(secrets: readonly ChangedSecret[]): Promise<readonly s
   );
 }
 
-/** A leader of an earlier release denies the unknown path. If a policy was the cause, it denies the plain write too. */
-function mayLackChanges(error: unknown): boolean {
-  if (!(error instanceof ApiError) || error instanceof GatedError) return false;
-  return hasStatus(error, 403, 404) || (error as ApiError).subcode === "older_cluster";
-}
-
 /** Writes whole secrets with check-and-set. Without versions, a write between the comparison and the call is lost. */
 async function writePlainly(edits: readonly Edit[], rules: Rules): Promise<readonly string[] | undefined> {
   const [edit] = edits;
@@ -72,15 +60,6 @@ async function writePlainly(edits: readonly Edit[], rules: Rules): Promise<reado
   const body = bodyFor(entry, snapshot, patches && !isPatch ? patchOf(dataIn(snapshot), data) : data);
   const call = { operation: patches ? "patch" : "update", path: apiPath(entry, "data"), body } as const;
   return (await request<Envelope<unknown> | null>(call))?.warnings ?? [];
-}
-
-function explainUpgrade(error: unknown): never {
-  if (isGatedBatch(error)) {
-    throw new Error(`This needs approval. ${UNTIL_UPGRADED}, you can ask for only one secret at a time.`);
-  }
-  if (!(error instanceof GatedError)) throw error;
-  const limits = "you finish the approved request yourself, and it fails if the secret is written meanwhile";
-  throw new GatedError(`${error.message}. ${UNTIL_UPGRADED}, ${limits}`, error.gated);
 }
 
 function isGatedBatch(error: unknown): boolean {

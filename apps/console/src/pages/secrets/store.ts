@@ -134,7 +134,7 @@ export async function readSecret(entry: Entry, rules: Rules, version?: number): 
   }
 }
 
-/** Deletes the secret if it is still as in `base`. A node before 0.4.0 ignores the version, so it is also compared here. */
+/** Deletes the secret if it is still as in `base`. The node compares only the number of a version, so the rest is compared here. */
 export async function deleteIfUnchanged(entry: Entry, rules: Rules, base: Snapshot): Promise<Outcome> {
   const newer = await readSecret(entry, rules);
   if (!isSame(newer, base)) return { newer };
@@ -158,7 +158,7 @@ export function isSame(first: Snapshot, second: Snapshot): boolean {
 }
 
 export function isConflict(error: unknown): boolean {
-  return hasCode(error, ["check_and_set_mismatch"], /did not match/);
+  return hasCode(error, "check_and_set_mismatch");
 }
 
 /** Reads what other endpoints tell of a secret whose values the token may not read. */

@@ -11,10 +11,9 @@ import { Ago } from "../../components/time.tsx";
 
 interface Reader extends Readonly<Record<"path" | "client" | "role" | "token" | "address" | "last_read", string>> {
   readonly old: boolean;
-  /** A node of release 0.5.0 sends none of these. */
-  readonly consumer?: string;
-  readonly tokens?: number;
-  readonly token_ended?: boolean;
+  readonly consumer: string;
+  readonly tokens: number;
+  readonly token_ended: boolean;
 }
 
 /** The list is loaded again when `count` changes. */
@@ -49,7 +48,7 @@ export function OldReaders({ path, count }: { readonly path: string; readonly co
             columns={{
               Client: ({ consumer, client }) => consumer || client,
               Role: ({ role }) => role,
-              Token: ({ token, tokens = 1, token_ended: hasEnded }) =>
+              Token: ({ token, tokens, token_ended: hasEnded }) =>
                 `${token}${tokens > 1 ? ` and ${tokens - 1} more` : ""}${hasEnded ? ", ended" : ""}`,
               Address: ({ address }) => address,
               "Last read": (each) => <Ago time={each.last_read} />,
@@ -62,6 +61,6 @@ export function OldReaders({ path, count }: { readonly path: string; readonly co
   );
 }
 
-function narrowestName({ consumer, tokens = 1, role, token, client }: Reader): string {
+function narrowestName({ consumer, tokens, role, token, client }: Reader): string {
   return consumer || (tokens > 1 && role) || token || client;
 }

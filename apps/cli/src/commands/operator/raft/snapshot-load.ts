@@ -1,5 +1,5 @@
 import { createReadStream } from "node:fs";
-import { LocalError, RemoteError } from "../../../errors.ts";
+import { LocalError } from "../../../errors.ts";
 import type { ApiRequest } from "../../../http/server-api.ts";
 import type { Context } from "../../../input/context.ts";
 import { rereadable } from "../../../input/piped-file.ts";
@@ -32,13 +32,6 @@ export const operatorRaftSnapshotLoad: Command = defineApiCommand({
     // The response comes when the whole snapshot is verified.
     const api = connect({ timeoutMs: 0 });
     const { json = {} } = await api.call(request);
-    if (flags.until !== undefined && json.data?.["until"] === undefined) {
-      await api.call({
-        method: "DELETE",
-        path: `sys/storage/raft/snapshot-load/${String(json.data?.["snapshot_id"])}`,
-      });
-      throw new RemoteError("This server cannot load an earlier moment. Upgrade it, or name a backup with -url.", 200);
-    }
     return printSecret(context, format, json, flags.field);
   },
 });

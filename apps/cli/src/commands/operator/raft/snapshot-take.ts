@@ -53,11 +53,7 @@ async function scheduleNames(api: ServerApi): Promise<readonly string[]> {
 async function take(api: ServerApi, schedule: string): Promise<Outcome> {
   const timeOf = (text: unknown): number => Date.parse(String(text));
   const request = async (): Promise<number> => {
-    const { status, json } = await api.call({ method: "PUT", path: `${ROOT}/take/${schedule}` }, [404]);
-    if (status === 404)
-      throw new LocalError(
-        'The server cannot take a backup on request: upgrade it, or use "operator raft snapshot save".',
-      );
+    const { json } = await api.call({ method: "PUT", path: `${ROOT}/take/${schedule}` });
     return timeOf(json?.data?.["next_snapshot_start"]);
   };
   const requestedMs = await request();
