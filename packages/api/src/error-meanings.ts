@@ -226,7 +226,7 @@ export const ERROR_MEANINGS: Readonly<Record<string, readonly [meaning: string, 
     "Examine the node with `strongroom operator diagnose`, and unseal another one.",
   ],
   unserved: [
-    "The worker or member that handles this request is starting, or runs an older release.",
+    "The worker or member that handles this request is starting, or runs the previous release.",
     "Repeat the request after a moment, or finish the upgrade.",
   ],
   unsupported_backend: [

@@ -49,7 +49,7 @@ interface Rule {
   readonly recovery?: Recovery;
   /** Replaces the error's message. */
   readonly text?: string;
-  /** Puts the code in front of the message, because HTTP clients up to 0.3.0 have only the text to distinguish these errors. */
+  /** Puts the code in front of the message, because Vault's clients show only the text, and these errors decide a retry. */
   readonly named?: true;
 }
 

@@ -9,8 +9,6 @@ import {
   type PublicPart,
   publicAddress,
   publicPem,
-  type RequestContext,
-  requireClusterVersion,
   type SettingsOf,
 } from "@strongroom/logical";
 import { type ClientTls, clientIdentity } from "@strongroom/network/tls";
@@ -100,7 +98,7 @@ export interface Server {
 }
 
 /** Returns the warnings about a connection. Throws `LogicalError` for settings that are refused. Contacts no server. */
-export function checkConnection(settings: ConnectionSettings, write?: RequestContext): readonly string[] {
+export function checkConnection(settings: ConnectionSettings): readonly string[] {
   const { certificate, client_tls_cert: cert, client_tls_key: key } = settings;
   for (const name of ["dereference_aliases", "tls_min_version", "tls_max_version"] as const)
     checkChoice(settings, name, CONNECTION_FIELDS[name].choices);
@@ -117,8 +115,6 @@ export function checkConnection(settings: ConnectionSettings, write?: RequestCon
   if (cert !== "" && !orUndefined(() => createSecureContext(clientIdentity(cert, key)))) {
     throw invalidField("client_tls_cert and client_tls_key must be a certificate and its key in PEM");
   }
-  // A member of release 0.5.0 would send only the lower 32 bits, and a page size of 0 finds no groups.
-  if (write && settings.max_page_size >= 2 ** 31) requireClusterVersion(write, 11, "such a large max_page_size");
   return addressWarnings(settings.url, () => serversOf(settings));
 }
 

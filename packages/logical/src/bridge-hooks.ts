@@ -34,7 +34,6 @@ export interface OldServerReply {
 export interface BridgeSync extends Pick<EngineTransactions, "entropy" | "mount" | "nowMs" | "read" | "write"> {
   /** Only objects that were imported from this source are compared. */
   readonly source: string;
-  readonly clusterVersion: number;
   /** Reads a path below the old mount. */
   get(path: string): Promise<OldServerReply>;
   /** Lists a folder of the old mount. A 400 whose error matches `absent` counts as empty. Throws for any other error. */

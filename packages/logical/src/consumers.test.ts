@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type ConsumerReport, REPORTS_JOB, ReportPlace, reportsAbout, stateOfReport } from "./consumers.ts";
+import { type ConsumerReport, REPORT_ROW, REPORTS_JOB, ReportPlace, reportsAbout, stateOfReport } from "./consumers.ts";
 import type { JobContext } from "./job.ts";
 import { MemoryLogicalStorage } from "./testing/memory-logical-storage.ts";
 import { runDueJobs } from "./testing/run-due-jobs.ts";
@@ -24,6 +24,14 @@ function workOn(storage: MemoryLogicalStorage, nowMs: number): JobContext {
   const use: JobContext["read"] = async (body) => body(storage);
   return { nowMs: () => nowMs, read: use, write: use } as JobContext;
 }
+
+it.each([1, 2])("a report is read from format %i, and written in format 3", (format) => {
+  const members =
+    '"host":"web","instance":"1","identity":"app","held":{"version":1},"reportedMs":5,"token":"","address":"","entityId":""';
+  const report = REPORT_ROW.decode(Buffer.from(`{"format":${format},${members}}`));
+  expect(report).toEqual(reportOf("web", 5));
+  expect(Buffer.from(REPORT_ROW.encode(report)).toString()).toBe(`{"format":3,${members}}`);
+});
 
 describe("the reports of a mount", () => {
   it("keep each report until a day after it has stopped, and leave no row behind after the last one", async () => {

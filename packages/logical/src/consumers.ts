@@ -70,10 +70,6 @@ const REPORTS_OF_A_COUNTER_MAX = 256;
 export const REPORT_ROW: JsonRow<ConsumerReport> = new JsonRow("a consumer's report", {
   format: 3,
   older: { 1: (stored) => stored as ConsumerReport, 2: (stored) => stored as ConsumerReport },
-  versionOf({ process, namesReads, forgotten, passedOn }) {
-    if (namesReads || forgotten || passedOn) return 3;
-    return process === undefined ? 1 : 2;
-  },
 });
 const COUNTERS = new NamedRows<{ readonly count: number }>({ folder: "consumer-counts/", noun: "count", format: 1 });
 /** One row for each secret that has reports. No report is more than an hour newer than its `touchedMs`. */

@@ -14,9 +14,9 @@ export interface Delegation {
   readonly policies: readonly string[];
   /** The token's own policies and identity. They apply too, so that leaving out a policy with a deny gains nothing. */
   readonly grantor: { readonly namespaceId?: string; readonly policies: readonly string[]; readonly entityId: string };
-  /** Absent before cluster version 9. */
+  /** Unknown for a link whose row has format 1. */
   readonly origin?: Origin & DelegatingLogin;
-  /** The reason why an operator has stopped the work. Absent before cluster version 9. */
+  /** The reason why an operator has stopped the work. */
   readonly stopped?: string;
 }
 
@@ -62,7 +62,7 @@ export interface StandingOwner extends Pick<Origin, "creator" | "credential" | "
   readonly roles: readonly string[];
   /** The paths that created the token and its ancestors. */
   readonly paths: readonly string[];
-  /** Undefined for a link from before cluster version 9, of which only the entity is known. */
+  /** Undefined for a link without an origin, of which only the entity is known. */
   readonly sinceMs: number | undefined;
 }
 
@@ -70,7 +70,7 @@ export interface StandingOwner extends Pick<Origin, "creator" | "credential" | "
 export interface Mandate {
   /** The reason why the delegation no longer holds; undefined while it does. */
   readonly stopped: string | undefined;
-  /** Undefined if an earlier release has recorded neither a token nor an entity. */
+  /** Undefined if the stored row names neither a token nor an entity. */
   owner(): StandingOwner | undefined;
   /** Whether it has a capability on a path, which includes the mount's. */
   permission(path: string, capability: Operation | "sudo"): Permission;
@@ -78,7 +78,7 @@ export interface Mandate {
   lists(folder: string, entry: string): boolean;
 }
 
-/** The mandate of a webhook from before cluster version 9, which has no delegation and keeps running. */
+/** The mandate of a webhook in a row of format 1, which has no delegation and keeps running. */
 export const UNBOUND_MANDATE: Mandate = {
   stopped: undefined,
   owner: () => undefined,

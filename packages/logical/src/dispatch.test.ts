@@ -207,3 +207,42 @@ describe("resolveOperation", () => {
     expect(resolve("update", "nowhere")).toBe("update");
   });
 });
+
+describe("a field that declares a cluster version", () => {
+  const backend = defineBackend({
+    type: "new",
+    help: "h",
+    paths: [
+      definePath({
+        pattern: "config",
+        effect: "setting",
+        fields: {
+          mode: { type: "string", clusterVersion: 101, description: "m", default: "plain" },
+          names: { type: "comma-string-slice", clusterVersion: 102, description: "n" },
+        },
+        operations: { update: { summary: "s", handler: () => ({ kind: "empty" }) } },
+        synopsis: "s",
+        description: "d",
+      }),
+    ],
+  });
+  const write = async (version: number, body: object) =>
+    dispatch(
+      backend,
+      testContext({ clusterVersion: () => version }),
+      testRequest({ operation: "update", path: "config", body: JSON.stringify(body) }),
+    );
+
+  it("is refused below that version, with the name of the field that waits longest", async () => {
+    const body = { mode: "strict", names: "a" };
+    await expect(write(100, body)).rejects.toMatchObject({
+      message: expect.stringContaining("names needs cluster version 102"),
+      subcode: "older_cluster",
+    });
+    expect(await write(102, body)).toMatchObject({ kind: "empty" });
+  });
+
+  it("may be empty or its default at any version", async () => {
+    expect(await write(100, { mode: "plain", names: [] })).toMatchObject({ kind: "empty" });
+  });
+});

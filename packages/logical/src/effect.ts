@@ -26,8 +26,6 @@ export interface EngineTransactions {
   nowMs(): LogTimeMs;
   /** The present, for dates that others write or read. */
   presentMs(): PresentMs;
-  /** The version that all members support. It never falls. */
-  clusterVersion(): Promise<number>;
   /** Logs a warning with the path of the mount. The text must not contain a secret. */
   warn(text: string): void;
   /** A new password by the policy of `sys/policies/password` with this name. Throws `LogicalError` if there is none. */

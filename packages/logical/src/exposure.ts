@@ -46,7 +46,7 @@ export interface Exposure {
   readonly rotateFields?: Readonly<Record<string, string>> | undefined;
 }
 
-type Context = Pick<RequestContext, "storage" | "mount" | "nowMs" | "clusterVersion"> & {
+type Context = Pick<RequestContext, "storage" | "mount" | "nowMs"> & {
   readonly mountWith?: MountWith;
 };
 
@@ -54,7 +54,7 @@ type Context = Pick<RequestContext, "storage" | "mount" | "nowMs" | "clusterVers
 export interface ExposureHooks {
   /** Returns undefined if the reads have returned no value that is still current. */
   assess(context: Context, path: string, reads: readonly PastRead[]): Promise<Exposure | undefined>;
-  /** Makes the secret due until the values of these reads are replaced. Requires cluster version 9. */
+  /** Makes the secret due until the values of these reads are replaced. */
   markDue(context: Context, path: string, reads: readonly PastRead[]): Promise<void>;
   /** Yields the paths that read the secrets of the mount. */
   paths(storage: AgeSurvey["storage"]): AsyncIterable<string>;

@@ -61,7 +61,7 @@ export interface FieldSchema {
   readonly shownBy?: string | false;
   /** True if the value only takes access away, and false if it has no effect on access. By default it may do both. */
   readonly restricts?: boolean;
-  /** Members of an earlier release would ignore the field, so before this cluster version it must be empty or its default. */
+  /** For a new field that the previous release would ignore: below this cluster version it must be empty or its default. */
   readonly clusterVersion?: number;
   /** For a check-and-set: true if the object, as its read returns it, has left the given state. A held write then ends. */
   readonly isOvertaken?: (given: JsonNode, stored: JsonNode, operation: string) => boolean;

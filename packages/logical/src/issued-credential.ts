@@ -7,7 +7,7 @@ export interface IssuedCredential {
   readonly rolePath: string;
   /** The logins that it admits name it as `TokenGrant.credential`. */
   readonly accessor: string;
-  /** Undefined if it was made before cluster version 10, or by another server. */
+  /** Undefined if another server has made it, or if its row has none. */
   readonly origin: Origin | undefined;
   /** The log time at which it ends by itself, if it does. */
   readonly expiresMs?: number | undefined;

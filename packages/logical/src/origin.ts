@@ -3,7 +3,7 @@
  * (ADR 67). An origin grants nothing, and is no parent. It is stored with its object, so it outlasts the creators.
  */
 
-/** Rows from before cluster version 10 have at most `role` and `creator`. */
+/** A stored row may have recorded only `role` and `creator`. The other facts are then unknown. */
 export interface Origin {
   /** For a token: the role or user of its login, or its token role, as a path from the root namespace. Empty if it has none. */
   readonly role?: string | undefined;

@@ -6,19 +6,15 @@
 import { isDeepStrictEqual } from "node:util";
 import { RawJson } from "@strongroom/json";
 import type { PathDefinition } from "./backend.ts";
-import { hasClusterVersion } from "./cluster-version.ts";
 import type { FieldSchemas, Fields } from "./field.ts";
 import { defaultSettings, updatedSettings } from "./field-settings.ts";
 import type { Internal } from "./grant.ts";
-import { nameList } from "./ignored-input.ts";
 import type { LogicalRequest, RequestContext } from "./request.ts";
-import { type LogicalResponse, withWarnings } from "./response.ts";
+import type { LogicalResponse } from "./response.ts";
 import { JsonRow } from "./rows/json-row.ts";
 
 const FOLDER = "unused-settings/";
 const ROW = new JsonRow<{ readonly values: Internal }>("a row of unused settings", { version: 1 });
-/** A member of an earlier release would delete an object and leave this row. */
-const SUPPORTED_FROM = 10;
 
 const readBackByTable = new WeakMap<FieldSchemas, FieldSchemas | undefined>();
 
@@ -57,11 +53,7 @@ export function withReadBack(call: ReadBackCall, context: RequestContext, respon
   const values = valuesAfter(call, schemas, stored);
   if (isDeepStrictEqual(values, stored)) return shown(response, schemas, values);
   if (Object.keys(values).length === 0) context.storage.delete(path);
-  else if (hasClusterVersion(context, SUPPORTED_FROM)) ROW.write(context.storage, path, { values });
-  else {
-    const warning = `These parameters are not stored until all members are upgraded: ${nameList(Object.keys(values))}`;
-    return withWarnings(shown(response, schemas, stored), [warning]);
-  }
+  else ROW.write(context.storage, path, { values });
   return shown(response, schemas, values);
 }
 

@@ -119,7 +119,7 @@ export interface RequestContext extends Mounted, Times {
    * Undefined if a template is unknown, or if its value is missing or could be mistaken for a part of a path or a pattern.
    */
   readonly renderIdentity?: (text: string) => string | undefined;
-  /** Returns the version that all members of the cluster support, for rows that older ones do not know. */
+  /** Returns the version that all members of the cluster support, for a new row that the previous release cannot read. */
   readonly clusterVersion?: () => number;
   /** Returns the state of a complete move, or undefined if it was abandoned. The default is the move of the mount's namespace. */
   readonly moveState?: (id?: string) => MoveState | undefined;
@@ -129,7 +129,7 @@ export interface RequestContext extends Mounted, Times {
   readonly others?: OtherPaths;
   /** Names the credential in the audit record of the response, so that its end can be repeated after a restore. */
   readonly recordEnd?: ((ended: Ended) => void) | undefined;
-  /** Returns the origin to store with a credential that the request makes. Undefined before cluster version 10. */
+  /** Returns the origin to store with a credential that the request makes. */
   readonly origin?: () => Origin | undefined;
   /**
    * Delegates these policies of the request's token, or all of its permissions. Call it after the handler's questions to

@@ -2,12 +2,11 @@
  * Calls `rotate-root` on a schedule. The schedule's fields belong to the route of the mount's settings, but are stored in a
  * row of their own, `root-schedules/NAME`. So a backend only says how its credential is replaced, and calls `rootRotated` in
  * the transaction that stores the new one. The row also protects a rotated credential from a write of the first one, so
- * `rotate-root` creates it for a mount without a schedule.
+ * a rotation creates it for a mount without a schedule.
  */
 import { hash } from "node:crypto";
 import { type JsonValue, RawJson } from "@strongroom/json";
 import type { OperationDefinition, PathDefinition } from "./backend.ts";
-import { hasClusterVersion, requireClusterVersion } from "./cluster-version.ts";
 import type { EngineTransactions } from "./effect.ts";
 import { refused, warningsOf } from "./errors.ts";
 import type { Fields } from "./field.ts";
@@ -84,7 +83,6 @@ const COMPUTED = ["last_vault_rotation", "next_vault_rotation"];
 type Given = Fields<typeof FIELDS>;
 
 const SCHEDULES = new NamedRows<ScheduleRow>({ folder: "root-schedules/", noun: "schedule", format: 1 });
-const SCHEDULES_VERSION = 10;
 /** The name of the credential in a mount that has only one. */
 const ONLY = "config";
 const NONE: ScheduleRow = {
@@ -98,14 +96,10 @@ const NONE: ScheduleRow = {
 /** A schedule that has missed a rotation stays this close to the start of the job index, where `sys/expiring` finds it. */
 const MISSED_CHECK_MS = 86_400_000;
 
-/**
- * Returns the routes of the settings and of `rotate-root` with a schedule, and the job that follows it.
- * `clusterVersion` is the one that `rotate-root` itself needs.
- */
+/** Returns the routes of the settings and of `rotate-root` with a schedule, and the job that follows it. */
 export function scheduledRoot(
   settings: PathDefinition,
   credential: RootCredential,
-  { clusterVersion = 0 }: { readonly clusterVersion?: number } = {},
 ): { readonly paths: readonly PathDefinition[]; readonly job: JobKind } {
   const write: Step = (response, context, fields) => withWarnings(response, save(context, fields, credential));
   const config = withSteps(settings, {
@@ -121,12 +115,8 @@ export function scheduledRoot(
     },
   });
   const rotateRoot = withSteps(credential.path, {
-    update: (response, context, fields) => {
-      requireClusterVersion(context, clusterVersion, "rotate-root");
-      const row = SCHEDULES.read(context.storage, nameOf(fields));
-      if (row === undefined && hasClusterVersion(context, SCHEDULES_VERSION))
-        SCHEDULES.write(context.storage, nameOf(fields), NONE);
-      if (row?.isPaused !== true) return response;
+    update: (response, { storage }, fields) => {
+      if (!read(storage, nameOf(fields)).isPaused) return response;
       throw refused("the rotation is paused: end the pause with paused=false, or with `strongroom cut-over`");
     },
   });
@@ -146,23 +136,16 @@ interface RotatedRoot {
   readonly nowMs: number;
   readonly oldSecret: string;
   readonly name?: string;
-  /** The credential whose rotation has changed this one too, because they share an account. */
-  readonly rotatedWith?: string;
 }
 
 /** Begins the next period of a credential. The transaction that stores the new credential must call it. */
-export function rootRotated(
-  storage: LogicalStorage,
-  { nowMs, oldSecret, name = ONLY, rotatedWith = name }: RotatedRoot,
-): void {
-  // The rotated credential has a row if the cluster version allows one.
-  const row = SCHEDULES.read(storage, name) ?? (SCHEDULES.read(storage, rotatedWith) && NONE);
-  if (row === undefined) return;
+export function rootRotated(storage: LogicalStorage, { nowMs, oldSecret, name = ONLY }: RotatedRoot): void {
+  const row = read(storage, name);
   const replacedDigest = row.replacedDigest ?? digestOf(oldSecret);
   SCHEDULES.write(storage, name, { ...row, sinceMs: nowMs, rotatedMs: nowMs, replacedDigest });
 }
 
-/** Returns the time of the last rotation in a mount with one credential. It is stored from cluster version 10 on. */
+/** Returns the time of the last rotation in a mount with one credential. */
 export function rootRotatedMs(storage: RowReader): number | undefined {
   return read(storage, ONLY).rotatedMs;
 }
@@ -203,8 +186,6 @@ function save(context: RequestContext, fields: Fields, credential: RootCredentia
   const name = nameOf(fields);
   const before = read(storage, name);
   const row = withSecret(merged(before, fields), fields, credential);
-  if (hasTimes(row)) requireClusterVersion(context, SCHEDULES_VERSION, "a scheduled rotation");
-  else if (!hasClusterVersion(context, SCHEDULES_VERSION)) return [];
   // A client that writes its settings again and again must not put the rotation off.
   const continues = isRunning(before) && before.schedule === row.schedule;
   store(storage, name, continues ? row : { ...row, sinceMs: nowMs });
@@ -314,7 +295,7 @@ function read(storage: RowReader, name: string): ScheduleRow {
   return SCHEDULES.read(storage, name) ?? NONE;
 }
 
-/** Settings that have only the defaults need no row. An existing one stays, since a rotation may be under way. */
+/** Settings that have only the defaults need no row. An existing one stays, since it records the last rotation. */
 function store(storage: LogicalStorage, name: string, row: ScheduleRow): void {
   if (hasTimes(row) || row.isDisabled || SCHEDULES.read(storage, name) !== undefined)
     SCHEDULES.write(storage, name, row);

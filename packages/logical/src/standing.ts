@@ -26,12 +26,7 @@ export interface AuditedStep {
   readonly isDenied?: boolean;
 }
 
-type DelegatedBody<T> = (
-  storage: LogicalStorage,
-  mandate: Mandate,
-  mountWith: MountWith,
-  clusterVersion?: () => number,
-) => Promise<T> | T;
+type DelegatedBody<T> = (storage: LogicalStorage, mandate: Mandate, mountWith: MountWith) => Promise<T> | T;
 
 /** The steps of work that has no token. Each throws while the namespace, or one above it, is locked. */
 export interface DelegatedWork {
@@ -62,7 +57,7 @@ export interface StandingAccess {
   /** The other end, without credentials. */
   readonly destination: string;
   readonly uses: readonly StandingUse[];
-  /** Undefined for a webhook from before cluster version 9. */
+  /** Undefined for a webhook in a row of format 1. */
   readonly delegation: Delegation | undefined;
   /** Returns the reason why it cannot run with these permissions at all, or undefined. */
   obstacle?(mandate: Mandate): string | undefined;

@@ -14,8 +14,8 @@ import { PolicyParseError } from "./errors.ts";
 type RefusalClass = new (problem: string, at: Position) => Error;
 
 /**
- * Parses a policy as it is stored. A write stores each line end as LF or CRLF, so a bare CR comes from Vault or from an
- * earlier release. It stays a blank, or else an upgrade would turn the rest of a comment into rules.
+ * Parses a policy as it is stored. A write stores each line end as LF or CRLF, so a bare CR is only in a text that was
+ * stored unchanged, as Vault does. It stays a blank, or else the rest of a comment would turn into rules.
  */
 export function parseStored(text: string, Refusal: RefusalClass): HclObject {
   return readHcl(() => parseHcl(bareCrAsBlank(text)), Refusal);

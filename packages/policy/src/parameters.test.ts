@@ -63,7 +63,7 @@ describe("denied parameters", () => {
     expect(others.filter((value) => reason(value) !== "granted")).toEqual([]);
   });
 
-  it("still stop whatever they stop when values are compared as written, as in release 0.3.0", () => {
+  it("still stop whatever they stop when values are compared as written", () => {
     const text = fc.constantFrom(..."a|A| a|a,b|b, a||*|a*|*b|*,*|1|t|60|1m|a=1|a=1,b=2|YQ==|{}".split("|"));
     const scalar = fc.oneof(text, fc.boolean(), fc.constantFrom(0, 1, 60, 1.5));
     const map = fc.dictionary(fc.constantFrom("a", "b", "ttl"), scalar);

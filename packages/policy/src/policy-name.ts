@@ -4,10 +4,9 @@
  */
 import { canonicalPolicyName, LogicalError, MAX_POLICY_NAME_LENGTH, policyNameOf } from "@strongroom/logical";
 
-/** Names that every cluster version supports. */
 const PLAIN = /^[a-z0-9_][a-z0-9_.@:~+=-]*(?:\/[a-z0-9_][a-z0-9_.@:~+=-]*)*$/;
 
-/** True if the name consists of ASCII letters, digits and a few signs, so that clusters of any version support it. */
+/** True if the name consists of ASCII letters, digits and a few signs. */
 export function isPlainPolicyName(name: string): boolean {
   return name.length <= MAX_POLICY_NAME_LENGTH && PLAIN.test(name);
 }

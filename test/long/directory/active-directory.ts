@@ -5,7 +5,6 @@ import { connect } from "node:net";
 import { resolve } from "node:path";
 import { startService } from "@strongroom/network/testing";
 import type { MemoryCluster } from "@strongroom/system/testing";
-import { setClusterVersion } from "@strongroom/system/testing";
 import { directoryLogin, directoryScene } from "../../services/directory/directory-scene.ts";
 import { isSandboxed, raiseLoopback, run, runSandboxed } from "../chaos/sandbox.ts";
 
@@ -68,7 +67,6 @@ async function checkDomain(world: MemoryCluster): Promise<void> {
     await assert.rejects(login("manager"), /failed to bind/);
   });
   await check("a rotation of the search account", async () => {
-    await setClusterVersion(world.node);
     await world.write("auth/ldap/config", { schema: "ad", binddn: `CN=Administrator,${USERS}`, bindpass: PASSWORD });
     await world.write("auth/ldap/config/rotate-root");
     await assert.rejects(login("administrator"), /failed to bind/);

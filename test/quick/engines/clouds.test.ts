@@ -3,7 +3,7 @@ import { AzureGraph, GoogleIam, googleFailure } from "@strongroom/cloud/testing"
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { BACKENDS } from "@strongroom/server/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { bodyOf, setClusterVersion, TestNode } from "@strongroom/system/testing";
+import { bodyOf, TestNode } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 
 let time: VirtualTime;
@@ -37,14 +37,7 @@ beforeEach(async () => {
 
 afterEach(() => Promise.all([node.core.close(), google.close(), azure.close()]));
 
-it.each(["azure", "gcp"])("%s waits for cluster version 9", async (type) => {
-  await setClusterVersion(node, 8);
-  await expect(write("sys/mounts/cloud", { type })).rejects.toThrow("version");
-});
-
 describe("the engines of Google Cloud and Azure", () => {
-  beforeEach(() => setClusterVersion(node, 9));
-
   it("revoke their leases when their mounts are disabled", async () => {
     await Promise.all([mount("gcp", "gcp"), mount("azure", "azure")]);
     const before = [...google.objects(), ...azure.objects()];

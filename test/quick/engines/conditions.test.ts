@@ -12,7 +12,6 @@ import {
   type CallOptions,
   leaseEngine,
   OutsideWorld,
-  setClusterVersion,
   TestNode,
   wireCode,
 } from "@strongroom/system/testing";
@@ -76,7 +75,6 @@ beforeEach(async () => {
   node = new TestNode([...BACKENDS, leaseEngine(outside)], { store: new MemoryStore({ clock: time, timers: time }) });
   expect(await list(ANYONE)).toEqual(["not_initialized 1"]);
   await node.initialize();
-  await setClusterVersion(node, 9);
 });
 
 describe("the conditions of a node", () => {

@@ -5,7 +5,7 @@ import { VirtualTime } from "@strongroom/runtime/testing";
 import { Receiver } from "@strongroom/secrets/testing";
 import { BACKENDS } from "@strongroom/server/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { authOf, bodyOf, type CallOptions, setClusterVersion, TestNode } from "@strongroom/system/testing";
+import { authOf, bodyOf, type CallOptions, TestNode } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 type Body = Record<string, unknown>;
@@ -48,7 +48,6 @@ beforeEach(async () => {
   node = new TestNode(BACKENDS, { store: new MemoryStore({ clock: time, timers: time }) });
   receiver = new Receiver();
   await node.initialize();
-  await setClusterVersion(node, 9);
   await write("sys/mounts/secret", { type: "kv-v2" });
 });
 
@@ -74,8 +73,6 @@ describe("sys/expiring", () => {
     expect(await list("101m", reader)).toEqual(["old_secret secret/data/renewed"]);
     for (const mount of ["secret", "old"]) await write(`${mount}/config`, { max_age: 0 });
     expect(await list("101m")).toEqual([]);
-    await setClusterVersion(node, 8);
-    await expect(write("secret/config", { max_age: "1h" })).rejects.toThrow("cluster version 9");
   });
 
   it("lists a secret from when its due date is near until it has a new version, or is deleted", async () => {
@@ -185,11 +182,6 @@ describe("sys/expiring", () => {
       expect(text).toContain(`strongroom_expiring{kind="due_secret",within="${within}"} ${count}\n`);
     }
   });
-});
-
-it("a secret gets no rotation before cluster version 8", async () => {
-  await setClusterVersion(node, 7);
-  await expect(secret("secret", "app", { period: "1h" })).rejects.toThrow("cluster version 8");
 });
 
 it.each([

@@ -29,7 +29,6 @@ function engineOn(type: string, cloud: AzureGraph | GoogleIam, category = "secre
   const factory = BACKENDS.find((each) => each.category === category && each.type === type) as BackendFactory;
   const [mount, proxy] = [new EffectMount(factory), proxied(cloud)];
   const trials = new EngineTrials({ mount, objects: () => cloud.objects() });
-  mount.clusterVersion = 10;
   beforeAll(() => trials.must("POST config", { resource: "api", ...cloud.fields() }));
   afterAll(() => mount.close());
   return { mount, proxy, trials };
@@ -134,7 +133,7 @@ describe("a webhook", () => {
   });
   afterAll(() => receiver.close());
   const rotation = async () => {
-    const world = await linkScene(9, { background: false });
+    const world = await linkScene({ background: false });
     await world.put("app", { password: "first" });
     await world.write("secret/rotation/app", { period: "2000h", key: "password", webhook_url: proxy.url });
     receiver.calls.length = 0;

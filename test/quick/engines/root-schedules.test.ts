@@ -3,7 +3,6 @@ import { CATALOGUE } from "@strongroom/catalogue";
 import { AzureGraph, GoogleIam, googleFailure } from "@strongroom/cloud/testing";
 import { encodeHold, HOLD_KEY, runTransaction } from "@strongroom/storage";
 import type { MemoryCluster } from "@strongroom/system/testing";
-import { setClusterVersion } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { SAMPLE_BODIES } from "../routes/samples.ts";
 import { type Body, clientWith, jobRecords, linkScene, rule, runLink } from "./links/link-scene.ts";
@@ -25,7 +24,7 @@ let azure: AzureGraph;
 
 beforeEach(async () => {
   [google, azure] = [new GoogleIam(), new AzureGraph()];
-  [world] = await Promise.all([linkScene(10), google.listen(), azure.listen()]);
+  [world] = await Promise.all([linkScene(), google.listen(), azure.listen()]);
 });
 
 afterEach(() => Promise.all([world.node.core.close(), google.close(), azure.close()]));
@@ -127,21 +126,9 @@ describe("the settings of a root credential", () => {
     expect(await read("gcp/config")).toMatchObject({ rotation_window: 3600 });
   });
 
-  it("wait for cluster version 10, as do the new routes", async () => {
-    await world.node.core.close();
-    world = await linkScene(9);
-    await schedule(DEFAULTS);
-    for (const path of ["aws", "auth/gcp", "auth/ldap"]) await enable(path);
+  it("are not needed for rotate-root of a login", async () => {
+    await enable("auth/gcp");
     await world.write("auth/gcp/config", google.fields());
-    await world.write("auth/ldap/config", SAMPLE_BODIES["auth/ldap/config"]);
-    for (const [path, body] of [
-      ["gcp/config", { rotation_period: "1h" }],
-      ["auth/gcp/config/rotate-root", {}],
-      ["auth/ldap/config/rotate-root", {}],
-      ["aws/static-roles/app", { username: "app", rotation_period: "1h", paused: true }],
-    ] as const)
-      await expect(world.write(path, body), path).rejects.toThrow("needs cluster version 10");
-    await setClusterVersion(world.node, 10);
     expect(await world.write("auth/gcp/config/rotate-root")).toEqual({
       private_key_id: (await read("auth/gcp/config"))?.["private_key_id"],
     });

@@ -1,6 +1,5 @@
 import { auth } from "@strongroom/client";
 import { AzureTenant, azureFailure } from "@strongroom/cloud/testing";
-import { setClusterVersion } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { listening, openMount } from "./login-mount.ts";
@@ -41,8 +40,7 @@ describe("an azure role", () => {
   });
 
   it("names a tenant_id that cannot work", async () => {
-    const { world, write, logIn } = await open({});
-    await setClusterVersion(world.leader, 11);
+    const { write, logIn } = await open({});
     await write("config", { tenant_id: "a b" });
     await expect(logIn()).rejects.toThrow("tenant_id");
   });

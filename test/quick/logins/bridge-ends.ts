@@ -15,7 +15,7 @@ const CLUSTER_ID = "old-cluster";
 /** The old server is behind a reverse proxy, which serves it below this path. */
 const PREFIX = "/vault/";
 const MOUNTS = ["auth/userpass/", "auth/approle/", "transit/"];
-const END = { backends: [transitFactory, pkiFactory], clusterVersion: 9 };
+const END = { backends: [transitFactory, pkiFactory] };
 
 export class BridgeEnds {
   readonly old: MemoryCluster = new MemoryCluster({ ...END, seed: 1 });

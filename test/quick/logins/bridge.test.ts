@@ -1,6 +1,6 @@
 /** The bridge's decisions about access, between two in-memory clusters. `test/services/transfer/bridge.test.ts` has OpenBao. */
 import { createHmac } from "node:crypto";
-import { authOf, bodyOf, setClusterVersion, wireCode } from "@strongroom/system/testing";
+import { authOf, bodyOf, wireCode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { BridgeEnds } from "./bridge-ends.ts";
@@ -62,12 +62,10 @@ describe("a password", () => {
     expect(await world.user("pw")).toBe(WRONG);
   });
 
-  it("is not waited for while the old server lacks its user, from cluster version 11 on", async () => {
+  it("is not waited for while the old server lacks its user", async () => {
     const waiting = async () => JSON.stringify([await sync(), await read("sys/bridge")]);
-    await setClusterVersion(world.ours.node, 10);
-    await world.old.call("delete", "auth/userpass/users/ada");
     expect(await waiting()).toContain("users/ada");
-    await setClusterVersion(world.ours.node, 11);
+    await world.old.call("delete", "auth/userpass/users/ada");
     expect(await waiting()).not.toContain("users/ada");
     await world.old.write("auth/userpass/users/ada", { password: "second" });
     expect(await waiting()).toContain("users/ada");
@@ -170,7 +168,6 @@ describe("a secret ID", () => {
 
   it("gets no further uses from the old server after a complete move has brought them", async () => {
     const { ours } = world;
-    await setClusterVersion(ours.node);
     const nowMs = Math.floor(ours.store.logTimeMs());
     const accessor = (await oldId("once", { num_uses: 1 }))["secret_id_accessor"];
     const stored = { accessor, hmac_key: "key", hmac: createHmac("sha256", "key").update("once").digest("hex") };
@@ -232,7 +229,6 @@ describe("a transit key", () => {
   });
 
   it("does not become exportable when the backup of another key is restored below its own version", async () => {
-    await setClusterVersion(world.ours.node, 10);
     await world.ours.write("transit/keys/open", { exportable: true, allow_plaintext_backup: true });
     await world.ours.write("transit/restore/cards", { ...(await read("transit/backup/open")), force: true });
     const flags = { exportable: false, allow_plaintext_backup: false };
@@ -336,8 +332,6 @@ describe("the bridge", () => {
     );
     await world.ours.write("sys/namespaces/team");
     await expect(world.openBridge({}, { namespace: "team" })).rejects.toThrow("only available in root namespace");
-    await setClusterVersion(world.ours.node, 8);
-    await expect(world.openBridge()).rejects.toThrow("cluster version 9");
   });
 
   it("refuses settings that cannot work", async () => {

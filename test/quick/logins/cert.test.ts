@@ -1,5 +1,4 @@
 import { buffer } from "node:stream/consumers";
-import { setClusterVersion } from "@strongroom/system/testing";
 import { CA, type Issued, newCertificate, newCrl, newOcspResponse } from "@strongroom/x509/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it, vi } from "vitest";
@@ -71,7 +70,6 @@ describe("a certificate login", () => {
     ["allowed_organizational_units", "shop", "web"],
     ["required_extensions", "2.999.1:b*,hex:2.5.29.14:04020A0B", "2.999.1:blue,2.999.2:*"],
   ])("checks %s", async (field, matching, other) => {
-    await setClusterVersion(mount.world.leader, 10);
     await mount.write("certs/shop", { [field]: matching });
     await login(web);
     await mount.write("certs/shop", { [field]: other });
@@ -79,7 +77,6 @@ describe("a certificate login", () => {
   });
 
   it("refuses all logins of a role with a malformed required extension, and serves other roles", async () => {
-    await setClusterVersion(mount.world.leader, 11);
     await mount.write("certs/shop", { required_extensions: "x" });
     await expect(login(web)).rejects.toThrow("required_extensions");
     const { certificate } = (await mount.read("certs/shop")) as { certificate: string };

@@ -1,6 +1,6 @@
 import { auth, type LoginMethod } from "@strongroom/client";
 import { GoogleCloud } from "@strongroom/cloud/testing";
-import { bodyOf, setClusterVersion } from "@strongroom/system/testing";
+import { bodyOf } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 import { type Data, listening, openMount } from "./login-mount.ts";
 
@@ -33,7 +33,7 @@ async function open(role: object, config: object = {}) {
 
 describe("a gcp role of type iam", () => {
   it("admits its service account, with one entity for the role by default", async () => {
-    const { asAccount, account, write, world } = await open(IAM);
+    const { asAccount, account, write } = await open(IAM);
     const first = await asAccount();
     expect(first.policies).toEqual(["app", "default"]);
     const facts = { project_id: "shop", role: "web", service_account_email: WEB, service_account_id: account.uniqueId };
@@ -41,7 +41,6 @@ describe("a gcp role of type iam", () => {
     expect((await asAccount({ sub: account.uniqueId })).entityId).toBe(first.entityId);
     await write("config", { iam_alias: "unique_id" });
     expect((await asAccount()).entityId).not.toBe(first.entityId);
-    await setClusterVersion(world.leader, 11);
     await write("config", { iam_alias: "x" });
     await expect(asAccount()).rejects.toThrow("iam_alias");
   });

@@ -1,6 +1,5 @@
 import { generateKeyPairSync, sign } from "node:crypto";
-import { CLUSTER_VERSION_KEY, encodeClusterVersion } from "@strongroom/storage";
-import { bodyOf, setClusterVersion } from "@strongroom/system/testing";
+import { bodyOf } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type Data, type LoginMount, openMount, serve } from "./login-mount.ts";
@@ -67,7 +66,6 @@ describe("the name of a person", () => {
     ["other characters", "auth/it/role/ci"],
     ["too long", "a".repeat(129)],
   ])("stays generated, with the warning '%s'", async (warning, email) => {
-    await mount.world.setVersion();
     await mount.write("role/ci", { name_claim: "email" });
     await nameOf({ email: "ada@example.com" });
     const claims = { sub: "eve", email };
@@ -187,7 +185,6 @@ describe.each(["batch", "service"])("a login for a %s token", (type) => {
   const otherPem = second.publicKey.export({ type: "spki", format: "pem" });
 
   beforeEach(async () => {
-    await mount.world.setVersion();
     await mount.write("role/ci", { token_type: type });
     await login();
     await login();
@@ -327,13 +324,6 @@ describe("keys from a provider", () => {
 });
 
 describe("invalid settings", () => {
-  it("include the provider kubernetes until all members know it", async () => {
-    const config = { provider_config: { provider: "kubernetes" }, jwt_validation_pubkeys: pem };
-    await mount.write("config", config);
-    mount.world.store.install([{ key: CLUSTER_VERSION_KEY, term: 0, value: encodeClusterVersion(6) }]);
-    await expect(mount.write("config", config)).rejects.toThrow("upgrade all members first");
-  });
-
   it.each([
     ["config", {}, "one source of signing keys and has 0"],
     ["config", { jwks_url: "keys" }, "http or https"],
@@ -376,7 +366,6 @@ describe("a CEL role", () => {
 
   it("stops the webhooks of its logins when it is deleted", async () => {
     const { world } = mount;
-    await setClusterVersion(world.node);
     await world.write("sys/mounts/kv", { type: "kv-v2" });
     await world.write("kv/data/db", { data: { password: "first" } });
     await world.policy("app", 'path "kv/*" { capabilities = ["create", "read", "update", "patch", "sudo"] }');

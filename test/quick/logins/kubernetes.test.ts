@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { LOCALHOST_CERTIFICATE, LOCALHOST_KEY } from "@strongroom/api/testing";
-import { bodyOf, setClusterVersion, wireCode } from "@strongroom/system/testing";
+import { bodyOf, wireCode } from "@strongroom/system/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { openMount, serve } from "./login-mount.ts";
 
@@ -152,7 +152,6 @@ describe("a placeholder as kubernetes_ca_cert", () => {
 describe("use_annotations_as_alias_metadata", () => {
   it("copies the account's annotations to the alias at each login, and refuses a login without them", async () => {
     const { world, server, logIn } = await open();
-    await setClusterVersion(world.leader, 10);
     await world.call("patch", "auth/it/config", {
       body: { use_annotations_as_alias_metadata: true },
       contentType: "application/merge-patch+json",

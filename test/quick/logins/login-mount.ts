@@ -45,7 +45,6 @@ export async function openMount(type: string) {
     renew: async (options: CallOptions) => authOf(await world.call("update", "auth/token/renew-self", options)),
     /** Brings the token that Vault would have given for such a login, and returns it. */
     async moved(this: void, { policies, metadata }: Pick<ReturnType<typeof authOf>, "metadata" | "policies">) {
-      await world.setVersion();
       await world.call("update", "sys/move", { body: { source: "old/", addresses: ["http://127.0.0.1:1"] } });
       const nowMs = Math.floor(world.store.logTimeMs());
       const token = { name: "a", id: oldId("a"), accessor: "a", path: "auth/it/login", policies, meta: metadata };

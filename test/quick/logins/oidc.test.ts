@@ -1,5 +1,5 @@
 import { fromUtf8 } from "@strongroom/runtime";
-import { authOf, setClusterVersion } from "@strongroom/system/testing";
+import { authOf } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { type Data, type LoginMount, openMount } from "./login-mount.ts";
 import { browse, hiddenFields, LOOPBACK_CALLBACK, startProvider } from "./oidc-provider.ts";
@@ -108,7 +108,6 @@ describe("an OIDC login", () => {
   });
 
   it("in the mode direct tells only the waiting client of a refusal, and can still succeed after it", async () => {
-    await setClusterVersion(mount.world.leader, 12);
     await mount.write("role/staff", { callback_mode: "direct", oidc_disable_confirmation: true });
     const [denied, miscoded, other] = [await start(), await start(), await start()];
     const refusal = { state: denied["state"] ?? "", error: "access_denied", error_description: "not assigned" };

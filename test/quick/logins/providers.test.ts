@@ -1,8 +1,6 @@
 /** The behaviour that the gcp, azure, github and okta methods share when their provider fails. */
 import { AzureTenant, GithubServer, GoogleCloud, OktaServer, type ProviderServer } from "@strongroom/cloud/testing";
 import { faultContract, HttpProxy, loginTrials } from "@strongroom/secrets/testing";
-import { BACKENDS } from "@strongroom/server/testing";
-import { setClusterVersion, TestNode } from "@strongroom/system/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { listening, openMount } from "./login-mount.ts";
 
@@ -83,17 +81,6 @@ describe.each(Object.entries(SETUPS))("the %s method", (type, setUp) => {
       message: expect.stringContaining(hanging.server.url),
     });
   });
-
-  it("can be enabled only from cluster version 9", async () => {
-    const node = new TestNode(BACKENDS, { background: false });
-    onTestFinished(() => node.core.close());
-    await node.initialize();
-    const enable = () => node.call("update", `sys/auth/${type}`, { body: { type } });
-    await setClusterVersion(node, 8);
-    await expect(enable()).rejects.toThrow("version");
-    await setClusterVersion(node, 9);
-    await enable();
-  });
 });
 
 describe.each(Object.entries(SETUPS))("the %s method behind a proxy", (type, setUp) => {
@@ -122,7 +109,6 @@ describe.each([
     for (const [name, value] of Object.entries({ ...google.environment(), ...azure.environment() }))
       vi.stubEnv(name, value);
     onTestFinished(() => void vi.unstubAllEnvs());
-    await world.setVersion(9);
     await world.call("update", "sys/namespaces/team", { body: {} });
     await world.call("update", "team/sys/auth/it", { body: { type } });
     for (const [row, fields] of Object.entries(rows))

@@ -1,13 +1,5 @@
 import type { PasswordHasher } from "@strongroom/logical";
-import {
-  authOf,
-  bodyOf,
-  openCluster,
-  ROLES,
-  setClusterVersion,
-  type TestNode,
-  wireCode,
-} from "@strongroom/system/testing";
+import { authOf, bodyOf, openCluster, ROLES, type TestNode, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
 /** Replaces the slow hash. */
@@ -36,7 +28,6 @@ describe.each(ROLES)("on the %s", (asked) => {
 
   describe("alias_metadata", () => {
     it("reaches the alias of a user too, after the user's other settings have changed", async () => {
-      await setClusterVersion(node, 10);
       await write(USER, { password: "first", alias_metadata: ["team=pay"] });
       await write(`${USER}/password`, { password: "second" });
       await write(`${USER}/policies`, { token_policies: "app" });
@@ -49,10 +40,7 @@ describe.each(ROLES)("on the %s", (asked) => {
 
     it("is the custom metadata of a new alias, which policies can deny by", async () => {
       const settings = { role_id: "web", token_policies: "app", alias_metadata: { barred: "prod" } };
-      await setClusterVersion(node, 9);
-      expect(await write(ROLE, settings)).toContain("alias_metadata needs cluster version 10");
       expect(await write(ROLE, { alias_metadata: {} })).toBe("ok");
-      await setClusterVersion(node, 10);
       expect(await write(ROLE, { alias_metadata: { a: "x".repeat(513) } })).toContain("values of at most 512");
       await write(ROLE, settings);
       await write(ROLE, { token_ttl: 60 });
@@ -220,7 +208,6 @@ describe.each(ROLES)("on the %s", (asked) => {
     it.each(["hunter2", "00000000-0000-0000-0000-000000000001", "123e4567-e89b-42d3-a456-426614174001"])(
       "stops guesses at the custom secret ID %s, and never a generated one",
       async (custom) => {
-        await setClusterVersion(node);
         await write(ROLE, { role_id: "web" });
         await write(`${ROLE}/custom-secret-id`, { secret_id: custom });
         await write(ROLE, { token_ttl: "1h" });

@@ -1,6 +1,5 @@
 /** Tries each field and operation of Vault's that a backend declares as lacking. */
 import { type FieldSchema, type FieldType, OPERATIONS } from "@strongroom/logical";
-import { setClusterVersion } from "@strongroom/system/testing";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { cutOffNetwork } from "./no-network.ts";
 import { MOUNT_PATHS, pathOf, type Route, RouteTable } from "./route-table.ts";
@@ -107,15 +106,6 @@ describe("the value of a field without an effect", () => {
       await table.call(operation, "auth/jwt/config", body);
       expect(await dataOf(table, "auth/jwt/config")).toHaveProperty(name, expected);
     }
-  });
-
-  it("is not stored while a member runs an earlier release", async () => {
-    const table = await opened("auth/cert/");
-    await setClusterVersion(table.node, 9);
-    expect(await warningsOf(table, "update", "auth/cert/config", { role_cache_size: 5 })).toContain(
-      "These parameters are not stored until all members are upgraded: [role_cache_size]",
-    );
-    expect(await dataOf(table, "auth/cert/config")).toMatchObject({ role_cache_size: 0 });
   });
 
   it("reads back from a mount's settings, and from those of a connection", async () => {

@@ -1,5 +1,3 @@
-/** A value that only makes a later call fail is stored with a warning, and that call's error names the setting. */
-import { setClusterVersion } from "@strongroom/system/testing";
 import { beforeAll, expect, it, onTestFinished } from "vitest";
 import { cutOffNetwork } from "./no-network.ts";
 import { RouteTable } from "./route-table.ts";
@@ -185,13 +183,10 @@ it.each([
   ["azure/config", "tenant_id", "a b", {}],
   ["auth/ldap/config", "max_page_size", 2 ** 32, {}],
   ["ldap/config", "max_page_size", 2 ** 31, { binddn: "a", bindpass: "p" }],
-])("%s takes a %s that release 0.5.0 would misread only after the upgrade", async (path, field, value, others) => {
+])("%s stores a %s that only makes a later call fail", async (path, field, value, others) => {
   const table = await emptyMountOf(path);
-  await setClusterVersion(table.node, 10);
   await table.call("update", path, others);
-  expect((await table.send("update", path, { [field]: value })).error).toContain(field);
-  await setClusterVersion(table.node, 11);
-  await table.call("update", path, { [field]: value });
+  expect((await table.send("update", path, { [field]: value })).status).toBeLessThan(300);
 });
 
 it("an SSH role takes a number as the value of an extension", async () => {

@@ -56,7 +56,7 @@ async function dieAtEachStep(operation: () => Promise<unknown>, check: () => unk
 
 describe("the login behind a proxy", () => {
   const proxy = laggingProxy(slapd);
-  const login = Object.assign(new EffectMount(ldapAuthFactory), { clusterVersion: 10 });
+  const login = new EffectMount(ldapAuthFactory);
   const trials = new EngineTrials({ mount: login, objects: () => [] });
   const account = { binddn: dnOf("finder"), bindpass: PASSWORD };
   const run = async () =>
@@ -73,7 +73,7 @@ describe("the login behind a proxy", () => {
 
 describe("the engine behind a proxy", () => {
   const proxy = laggingProxy(slapd);
-  const own = Object.assign(new EffectMount(ldapFactory), { caller: mount.caller, clusterVersion: 11 });
+  const own = Object.assign(new EffectMount(ldapFactory), { caller: mount.caller });
   const objects = () => [...slapd.values("(uid=v_*)", "uid"), ...slapd.values("(cn=Admins)", "member")];
   const trials = new EngineTrials({ mount: own, objects });
   const works = ({ username = "pooled", password = "" }) => slapd.accepts(dnOf(username), password);
@@ -144,7 +144,6 @@ describe("a node that dies between any two steps at a directory", () => {
   });
 
   it("rotates the password of the bind account once for each period", async () => {
-    mount.clusterVersion = 10;
     await mount.ask("POST config", { rotation_period: "1h" });
     const rotatedMs = async () =>
       Date.parse(
@@ -168,7 +167,7 @@ describe("a node that dies between any two steps at a directory", () => {
 
   it("lets users log in at any step of a rotation of the search account", async () => {
     const login = new EffectMount(ldapAuthFactory);
-    [login.beforeCommit, login.clusterVersion] = [node.step, 10];
+    login.beforeCommit = node.step;
     const account = { binddn: dnOf("searcher"), bindpass: PASSWORD };
     await login.ask("POST config", { ...slapd.loginConfig, ...account, rotation_url: url, rotation_period: "1h" });
     const logIn = () => login.respond("POST login/ada", { password: PASSWORD });

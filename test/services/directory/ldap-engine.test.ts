@@ -1,6 +1,6 @@
 import { eventually } from "@strongroom/runtime/testing";
 import type { MemoryCluster } from "@strongroom/system/testing";
-import { authOf, bodyOf, setClusterVersion } from "@strongroom/system/testing";
+import { authOf, bodyOf } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { directoryScene } from "./directory-scene.ts";
 import { DYNAMIC_ROLE, dnOf, GROUPS, group, PASSWORD, person, Slapd, SUFFIX } from "./slapd.ts";
@@ -149,7 +149,6 @@ describe("a static LDAP role", () => {
 });
 
 it("tries the login of a leased user whose role first creates a group", async () => {
-  await setClusterVersion(world.node);
   await world.write("ldap/role/grouped", {
     creation_ldif: `${group("{{.Username}}", dnOf("ada"))}\n\n${DYNAMIC_ROLE.creation_ldif}`,
     deletion_ldif: `${DYNAMIC_ROLE.deletion_ldif}\n\ndn: cn={{.Username}},${GROUPS}\nchangetype: delete`,

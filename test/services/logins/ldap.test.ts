@@ -1,5 +1,5 @@
 import type { MemoryCluster } from "@strongroom/system/testing";
-import { setClusterVersion, wireCode } from "@strongroom/system/testing";
+import { wireCode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import {
@@ -211,7 +211,6 @@ describe("the settings of the ldap method", () => {
 
 describe("config/rotate-root", () => {
   const rotate = () => world.write("auth/ldap/config/rotate-root");
-  beforeEach(() => setClusterVersion(world.node, 10));
 
   it("sets a password by the policy, while logins and renewals go on", async () => {
     const policy = 'length = 20\nrule "charset" { charset = "0123456789" }';

@@ -24,8 +24,8 @@ export const REFERENCE_MUTANTS: readonly Mutant[] = [
     [
       "reference-without-sudo",
       "a token without sudo makes a reference",
-      "  requireSudo(context, name);\n  if (!hasClusterVersion",
-      "  if (!hasClusterVersion",
+      "  requireSudo(context, name);\n  const before = referenceOf",
+      "  const before = referenceOf",
     ],
     ["reference-revived-by-edit", "an edit starts a stopped reference", "if (stopped && !adopts)", "if (false)"],
   ]),

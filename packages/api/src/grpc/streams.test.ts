@@ -92,7 +92,6 @@ describe("WatchService", () => {
   const { method } = WatchService;
 
   it("streams changes after a revision, and ends with the reason", async () => {
-    node.cluster.summary = { ...node.cluster.summary, clusterVersion: 6 };
     await call("sys/mounts/secret", { type: "kv-v2" });
     const from = (after: string) =>
       open(method.watch, { mount: "secret", after, values: true }, node.rootToken).iterator();

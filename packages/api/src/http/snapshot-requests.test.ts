@@ -1,5 +1,4 @@
 import { kvFactory } from "@strongroom/secrets";
-import { setClusterVersion } from "@strongroom/system/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestServer, type TestServer } from "./testing/test-server.ts";
 
@@ -7,7 +6,6 @@ let server: TestServer;
 
 beforeAll(async () => {
   server = await startTestServer(kvFactory, { headersTimeoutMs: 200, requestTimeoutMs: 200, maxRequestBytes: 1024 });
-  await setClusterVersion(server.node, 8);
 });
 afterAll(() => server.close());
 

@@ -12,7 +12,6 @@ const PATIENT = { timeout: 20_000 };
 let server: TestServer;
 beforeEach(async () => {
   server = await startTestServer(kvFactory);
-  server.node.cluster.summary = { ...server.node.cluster.summary, clusterVersion: 6 };
 });
 afterEach(() => server.close());
 

@@ -25,7 +25,7 @@ export interface DeviceStatus {
   readonly delivered: number;
   /** True if the error is that the device leaves the rest of the node's disk free. */
   readonly isPaused?: boolean;
-  /** The file of a file device. Release 0.6.0 does not store it. */
+  /** The file of a file device. A stored state may lack it. */
   readonly file?: string | undefined;
   /** The device's file, if it is on the disk of the node's data or streams. */
   readonly sharedFile?: string | undefined;

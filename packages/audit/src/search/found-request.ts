@@ -25,7 +25,7 @@ interface RecordedAuth {
 export interface SearchedRecord extends RecordSummary {
   readonly stream: string;
   readonly auth?: RecordedAuth;
-  /** Missing before release 0.4.0, for a step of a job, and for a read within another request. */
+  /** Missing for a step of a job, and for a read within another request. Any stored record may lack it. */
   readonly status?: string;
   readonly kv_version?: number;
   readonly log_time_ahead_ms?: number;

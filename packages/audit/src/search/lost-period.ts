@@ -45,7 +45,7 @@ interface ControlRecord {
   readonly time: string;
   readonly stream: string;
   readonly node?: string;
-  /** Missing up to release 0.6.0. */
+  /** A stored record may lack it. */
   readonly node_id?: string;
   readonly key?: string;
   readonly after?: readonly { readonly stream: string }[];

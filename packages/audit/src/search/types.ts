@@ -5,13 +5,13 @@ import type { ClientNames } from "./client-names.ts";
 export interface SearchQuery {
   /** An exact path, a folder with a trailing slash, or a pattern with `*`. It is relative to `tenant`. */
   readonly path: string;
-  /** Further paths that count like `path`. A member of release 0.5.0 ignores them. */
+  /** Further paths that count like `path`. */
   readonly alsoAt?: readonly string[] | undefined;
-  /** Further paths or patterns, of which only the reads are selected. A member of release 0.4.0 ignores them. */
+  /** Further paths or patterns, of which only the reads are selected. */
   readonly alsoRead?: readonly string[] | undefined;
-  /** The paths that the selected secrets have had, and those of their copies. From cluster version 12 on. */
+  /** The paths that the selected secrets have had, and those of their copies. */
   readonly otherNames?: readonly OtherNames[] | undefined;
-  /** A name of the client as records have it. A member of release 0.3.0 takes only a display name or an entity id. */
+  /** A name of the client as records have it. */
   readonly client: string;
   /** Replaces `client` with all of its names. */
   readonly names?: ClientNames | undefined;
@@ -89,7 +89,7 @@ export interface FoundRequest {
   readonly present_paths?: readonly string[];
   /** The name of the secret at `path`, if that differs. Only the endpoint knows it. */
   readonly name?: string;
-  /** For `only: "reads"`, from 0.6.0 on: the accessor of the recorded mount, or empty. A read of another mount has none. */
+  /** For `only: "reads"`: the accessor of the recorded mount, or empty. A read of another mount has none. */
   readonly mount?: string;
   /** The path of the request that this read was a part of, such as a copy. */
   readonly via: string;
@@ -129,9 +129,8 @@ export interface SearchPage {
   /** True if later requests match too. */
   readonly more: boolean;
   readonly gaps: readonly SearchGap[];
-  /** Missing in the page of a member of release 0.3.0, which ignores `names` and `only`, and names no tokens. */
+  /** A member of release 0.7.0 that asks takes a page without these three marks for incomplete, and drops its tokens. */
   readonly namesTokens?: true;
-  /** Set if the query has `alsoRead`, and the member knows it. */
   readonly hasAlsoRead?: true;
   readonly hasAlsoAt?: true;
 }

@@ -17,7 +17,7 @@ const MAX_DEVICES = 64;
  * cannot replace what the cluster knows.
  */
 export function updatedHeads(known: StreamHeads, { head, end, device }: HeadUpdate): StreamHeads {
-  // Earlier releases left no marker when they deleted the start of a stream.
+  // A stream from before the signing of records has no marker for its deleted start.
   const unseen = end !== undefined && known.head === undefined && known.end === undefined;
   return {
     ...known,

@@ -5,7 +5,7 @@ import { fromUtf8, orUndefined } from "@strongroom/runtime";
 export interface RecordFilter {
   /** The beginning of the request's path. */
   readonly path: string;
-  /** Other beginnings that pass too. A member of release 0.5.0 ignores them. */
+  /** Other beginnings that pass too. */
   readonly alsoAt?: readonly string[];
   readonly types: readonly string[];
   readonly operations: readonly string[];

@@ -84,7 +84,7 @@ export const pathRoleId: PathDefinition = definePath({
 function write(context: RequestContext, fields: RoleFields, source?: string): LogicalResponse {
   const name = roleName(fields);
   const before = ROLES.read(context.storage, name);
-  const role = changedRole(before ?? { ...newRole(context), ...importedFrom(context, source) }, fields);
+  const role = changedRole(before ?? { ...newRole(context), ...importedFrom(source) }, fields);
   store(context, name, role, before);
   return { kind: "empty" };
 }

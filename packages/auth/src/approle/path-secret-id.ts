@@ -4,7 +4,6 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  hasClusterVersion,
   invalid,
   invalidField,
   type LogicalResponse,
@@ -51,7 +50,6 @@ const CUSTOM_FIELDS = {
 
 const MAX_METADATA = 64;
 const MAX_SECRET_ID = 4096;
-const MARKS_CHOSEN_FROM = 11;
 
 export const pathSecretId: PathDefinition = definePath({
   pattern: "role/:role_name/secret-id",
@@ -115,7 +113,7 @@ function create(
   const ttlSeconds = within(fields.get("ttl"), role.secretIdTtlSeconds, "ttl");
   const numUses = within(fields.get("num_uses"), role.secretIdNumUses, "num_uses");
   const creationMs = Math.floor(nowMs);
-  const isChosenUuid = source === "chosen" && looksGenerated(secretId) && hasClusterVersion(context, MARKS_CHOSEN_FROM);
+  const isChosenUuid = source === "chosen" && looksGenerated(secretId);
   const row: SecretIdRow = {
     accessor: randomUuid(entropy),
     creationMs,

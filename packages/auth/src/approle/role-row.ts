@@ -15,7 +15,7 @@ export interface RoleRow {
   readonly secretIdNumUses: number;
   /** 0: no expiry. */
   readonly secretIdTtlSeconds: number;
-  /** The setting `local_secret_ids`, which is only returned to clients. Older rows lack it. */
+  /** The setting `local_secret_ids`, which is only returned to clients. A stored row may lack it. */
   readonly localSecretIds?: boolean;
   readonly token: TokenSettings;
   /** The key under which another server has stored the secret IDs that a complete move has brought. */

@@ -15,9 +15,9 @@ import type { RoleRow } from "./role-row.ts";
 
 /** The expiry is in log time, and `numUses` counts the remaining uses. */
 export interface SecretIdRow extends Omit<VaultSecretId, "role" | "key" | "hmac"> {
-  /** Names its owner, and ends nothing. Undefined if it was made before cluster version 10, or by another server. */
+  /** Names its owner, and ends nothing. Undefined if another server has made it, or if its row has none. */
   readonly origin: Origin | undefined;
-  /** Present if a client chose it in the form of a generated one, from cluster version 11 on. */
+  /** Present if a client chose it in the form of a generated one. */
   readonly isChosenUuid?: true;
   /** The ID of the complete move that has brought it. */
   readonly move?: string;

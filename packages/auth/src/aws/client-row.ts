@@ -5,7 +5,7 @@ import { NamedRows, SingleRow } from "@strongroom/logical";
 /** `config/client`. */
 export interface ClientRow {
   readonly connection: AwsConnection;
-  /** The address of EC2, which is only returned to clients. Older rows lack it. */
+  /** The address of EC2, which is only returned to clients. A stored row may lack it. */
   readonly ec2Endpoint?: string;
   /** The value that clients must sign in the server ID header; "" if none is required. */
   readonly serverId: string;

@@ -3,7 +3,6 @@ import { FEDERATION_FIELDS, ROOT_PASSWORD_SECONDS } from "@strongroom/cloud/engi
 import { AZURE_FIELDS, changedAzureAccess, tenantOf } from "@strongroom/cloud/providers";
 import {
   definePath,
-  hasClusterVersion,
   type OperationDefinition,
   type PathDefinition,
   refusedField,
@@ -16,8 +15,7 @@ const FIELDS = { ...AZURE_FIELDS, ...LOGIN_FIELDS, ...FEDERATION_FIELDS };
 
 const write: OperationDefinition<typeof FIELDS> = {
   summary: "Configure the method; omitted settings are kept.",
-  handler: (context, _request, fields) => {
-    const { storage } = context;
+  handler: ({ storage }, _request, fields) => {
     const before = CONFIG.read(storage);
     const config = {
       ...before,
@@ -27,8 +25,6 @@ const write: OperationDefinition<typeof FIELDS> = {
     if (config.tenant_id === "" || config.resource === "") throw refusedField("tenant_id and resource are required");
     if (Math.max(config.retry_delay, config.max_retry_delay) > 86_400)
       throw refusedField("retry_delay and max_retry_delay are written in seconds, up to a day");
-    // A member of release 0.5.0 would put the tenant into a URL without a check.
-    if (!hasClusterVersion(context, 11)) tenantOf(config);
     CONFIG.write(storage, config);
     return { kind: "empty", warnings: warningsOf("Logins", () => tenantOf(config)) };
   },

@@ -1,7 +1,6 @@
 /** `certs/:name`: creates, shows and deletes roles. */
 import {
   definePath,
-  hasClusterVersion,
   noEffect,
   type PathDefinition,
   readBack,
@@ -63,8 +62,7 @@ export const pathCerts: PathDefinition = definePath({
     delete: ROLES.deleteOperation(DELETE_ROLE_SUMMARY, roleName),
     update: {
       summary: "Create or change a role; omitted settings are kept.",
-      handler: (context, _request, fields) => {
-        const { storage } = context;
+      handler: ({ storage }, _request, fields) => {
         const name = roleName(fields);
         const before = ROLES.read(storage, name);
         const token = before?.token ?? DEFAULT_TOKEN_SETTINGS;
@@ -83,8 +81,6 @@ export const pathCerts: PathDefinition = definePath({
         if (certificatesOf(role).length === 0) throw refused("failed to parse certificate");
         // A role may fail open, and an address may have a password.
         if (role.ocsp_enabled || role.ocsp_servers_override.join().includes("@")) checkOcsp(role);
-        // A member of release 0.5.0 would look for an extension with an empty OID.
-        if (!hasClusterVersion(context, 11)) checkExtensions(role);
         const warnings = warningsOf("Logins", () => checkExtensions(role));
         ROLES.write(storage, name, role);
         return { kind: "empty", warnings: warnings.concat(warningsOf("Enabling OCSP", () => checkOcsp(role))) };
@@ -102,7 +98,7 @@ function pemInBase64(text: string): string | undefined {
   return bytes[0] === 0x30 ? toPem("CERTIFICATE", bytes) : undefined;
 }
 
-/** A read returns the text as it was written, unless a member of an earlier release would miss some of its certificates. */
+/** A read returns the text as it was written, unless `storedCertificates` would miss some of its certificates. */
 function storedForm(field: string, pem: string): string {
   if (pem.includes("PRIVATE KEY")) throw refused(`'${field}' contains a private key: remove it`);
   const blocks = readPemField(`failed to parse ${field}`, pem, ["certificate"]);

@@ -25,7 +25,6 @@ const FIELDS = {
   },
   serials: {
     type: "comma-string-slice",
-    clusterVersion: 10,
     description: "In place of crl: decimal serial numbers, which are refused whoever has issued them.",
   },
 } as const;

@@ -3,7 +3,7 @@ import { certificateNamed } from "../testing/certificates.ts";
 import { storedCertificates } from "./role-row.ts";
 
 describe("storedCertificates", () => {
-  it("trusts what an earlier release trusted in a text that a write would now refuse or convert", () => {
+  it("trusts only the plain certificates in a stored text that a write would refuse or convert", () => {
     const pem =
       certificateNamed("root") +
       certificateNamed("other").replaceAll("CERTIFICATE", "TRUSTED CERTIFICATE") +

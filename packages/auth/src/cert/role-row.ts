@@ -34,7 +34,6 @@ export const ROLE_FIELDS = {
   allowed_uri_sans: { type: "comma-string-slice", description: "Globs, one of which a URI must match." },
   allowed_organizations: {
     type: "comma-string-slice",
-    clusterVersion: 10,
     description: "Globs, one of which an O must match.",
   },
   allowed_organizational_units: { type: "comma-string-slice", description: "Globs, one of which an OU must match." },

@@ -101,7 +101,6 @@ export const TOKEN_FIELDS = {
   },
   alias_metadata: {
     type: "kv-pairs",
-    clusterVersion: 10,
     description: "The custom_metadata of an alias that a login creates, which templates in policies can use.",
   },
   policies: { type: "comma-string-slice", namesPolicies: true, description: "Older name of token_policies." },
@@ -114,16 +113,9 @@ export const TOKEN_FIELDS = {
 
 type TokenFields = Fields<typeof TOKEN_FIELDS>;
 
-/**
- * The format of a row whose settings may have `strictlyBindIp`. Only such a row gets version 2, which a node of an earlier
- * release refuses where it would otherwise ignore the restriction.
- */
+/** The format of a row whose settings may have `strictlyBindIp`. Those of format 1 lack it. */
 export function strictIpFormat<T extends { readonly token: TokenSettings }>(): RowFormat<T> {
-  return {
-    version: 2,
-    older: { 1: (stored) => stored as T },
-    versionOf: ({ token }) => (token.strictlyBindIp === true ? 2 : 1),
-  };
+  return { version: 2, older: { 1: (stored) => stored as T } };
 }
 
 export const DELETE_ROLE_SUMMARY = "Delete a role. Its tokens stay valid until they expire, and cannot be renewed.";

@@ -24,7 +24,7 @@ function create(): Backend {
     movedSubject,
   });
   const rotation = googleRootRotation(CONFIG);
-  const root = scheduledRoot(pathConfig, rotation, { clusterVersion: 10 });
+  const root = scheduledRoot(pathConfig, rotation);
   return defineBackend({
     type: "gcp",
     title: "Google Cloud",

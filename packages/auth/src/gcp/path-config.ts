@@ -4,7 +4,6 @@ import { changedGoogleAccess, GOOGLE_FIELDS, googleWarnings, keyFileOf } from "@
 import {
   checkChoice,
   definePath,
-  hasClusterVersion,
   invalidField,
   noEffect,
   type PathDefinition,
@@ -28,17 +27,15 @@ export const pathConfig: PathDefinition = definePath({
     read: CONFIG.readOperation("Show the settings, without the private key.", bodyOf),
     update: {
       summary: "Configure the method; omitted settings are kept.",
-      handler: (context, _request, fields) => {
-        const before = configOf(context.storage);
-        const access = changedGoogleAccess(context, before, fields);
+      handler: ({ storage }, _request, fields) => {
+        const before = configOf(storage);
+        const access = changedGoogleAccess(before, fields);
         const identity = { ...updatedSettings(IDENTITY_FIELDS, before, fields) };
         const warnings = (["iam_alias", "gce_alias"] as const).flatMap((name) => {
           identity[name] ||= "role_id";
-          // A member of release 0.5.0 would take an unknown choice for the client's own ID.
-          if (!hasClusterVersion(context, 11)) checkChoice(identity, name, IDENTITY_FIELDS[name].choices);
           return warningsOf("Some logins", () => checkChoice(identity, name, IDENTITY_FIELDS[name].choices));
         });
-        CONFIG.write(context.storage, {
+        CONFIG.write(storage, {
           ...before,
           ...access,
           ...identity,

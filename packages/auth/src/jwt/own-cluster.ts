@@ -1,7 +1,7 @@
 /** The provider `kubernetes`: the cluster that this node runs in, whose API server refuses strangers. */
 import { isIPv6 } from "node:net";
 import { apiServerOf } from "@strongroom/cloud/engines";
-import { hasClusterVersion, type MountInfo, type RequestContext, refused } from "@strongroom/logical";
+import { type MountInfo, refused } from "@strongroom/logical";
 import type { Claims } from "../common/signed-jwt.ts";
 import type { JwtConfig } from "./config-row.ts";
 import type { ProviderClient } from "./provider-client.ts";
@@ -14,12 +14,6 @@ export interface Pod {
 
 export function isOwnCluster(config: JwtConfig): boolean {
   return config.provider_config["provider"] === "kubernetes";
-}
-
-/** Throws `LogicalError` while a member could not find the keys of `config`. */
-export function checkMembers(context: RequestContext, config: JwtConfig): void {
-  if (!isOwnCluster(config) || hasClusterVersion(context, 7)) return;
-  throw refused("a member runs an older version without the provider kubernetes: upgrade all members first");
 }
 
 /** Returns the URL of the API server, which the kubelet gives to each container. Throws `LogicalError`. */

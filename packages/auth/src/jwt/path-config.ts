@@ -23,7 +23,7 @@ import { arePublicKeys } from "../common/public-keys.ts";
 import { JWT_ALGORITHMS } from "../common/signed-jwt.ts";
 import { ALIAS_CASE_FIELD, aliasCaseOf, saveAliasCase } from "./alias-case.ts";
 import { CONFIG, CONFIG_FIELDS, GROUP_SEPARATORS, type JwtConfig, keySetAddresses } from "./config-row.ts";
-import { checkMembers, isOwnCluster } from "./own-cluster.ts";
+import { isOwnCluster } from "./own-cluster.ts";
 import { Provider, type ProviderCache } from "./provider.ts";
 
 const FIELDS = {
@@ -105,9 +105,8 @@ function writeOperation(
       const { storage } = context;
       const { config, problems } = context.prepared as { config: JwtConfig; problems: readonly string[] };
       if (JSON.stringify(configOf(storage, fields)) !== JSON.stringify(config)) return NEEDS_PREPARE;
-      checkMembers(context, config);
       CONFIG.write(storage, config);
-      saveAliasCase(context, fields.get("aliases_ignore_case"));
+      saveAliasCase(storage, fields.get("aliases_ignore_case"));
       return withWarnings({ kind: "empty" }, problems);
     },
   };

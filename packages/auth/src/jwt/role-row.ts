@@ -16,7 +16,6 @@ export const ROLE_FIELDS = {
   user_claim_json_pointer: { type: "bool", description: "user_claim is a JSON pointer." },
   name_claim: {
     type: "string",
-    clusterVersion: 12,
     description:
       "Name or JSON pointer of the claim, such as email, after which a login names an entity that has no name yet.",
   },

@@ -37,10 +37,5 @@ describe("the replay cache", () => {
       expect(() => useOnce(corrected(before), token)).toThrow("may have been used");
       expect(() => useOnce(corrected(before), tokenOf("cd", 68_000))).not.toThrow();
     });
-
-    it("refuses all while a member may delete rows without a record", () => {
-      const context = { ...corrected(), clusterVersion: () => 11 };
-      expect(() => useOnce(context, tokenOf("ab", 60_000))).toThrow("too old");
-    });
   });
 });

@@ -4,7 +4,6 @@
  */
 import {
   aheadMs,
-  hasClusterVersion,
   type JobKind,
   JsonRow,
   type LogicalStorage,
@@ -17,7 +16,7 @@ import type { VerifiedToken } from "./verify-token.ts";
 interface Used {
   /** The end of the authenticator in log time. */
   readonly expiresMs: number;
-  /** Its end by the client's clock. Absent before cluster version 12. */
+  /** Its end by the client's clock. A stored row may lack it. */
   readonly endMs?: number;
 }
 
@@ -26,8 +25,6 @@ type Span = readonly [fromMs: number, toMs: number];
 
 const FOLDER = "replay/";
 const FORGOTTEN_PATH = "replay-forgotten";
-/** The cluster version from which on the leader records what it deletes. */
-const RECORDS_FORGOTTEN = 12;
 /** Covers a login that has checked the time and not committed yet. Spans that are closer than this are joined. */
 const MARGIN_MS = 5 * 60_000;
 const SPANS_KEPT = 32;
@@ -44,14 +41,13 @@ export function useOnce(
 ): void {
   const { storage, nowMs, presentMs } = context;
   const path = `${FOLDER}${id.slice(0, 2)}/${id.slice(2)}`;
-  const isRecorded = hasClusterVersion(context, RECORDS_FORGOTTEN);
-  if ((isRecorded ? presentMs() : nowMs) >= endMs) throw refusal("the token is too old");
+  if (presentMs() >= endMs) throw refusal("the token is too old");
   // No row is deleted before the log time has passed its end.
   if (nowMs >= endMs && spansOf(storage).some(([fromMs, toMs]) => fromMs <= endMs && endMs <= toMs)) {
     throw refusal("the token may have been used before the cluster's clocks were set back: try again later");
   }
   if (storage.get(path) !== undefined) throw refusal("the token was already used");
-  ROW.write(storage, path, { expiresMs: endMs + aheadMs(context), ...(isRecorded && { endMs }) });
+  ROW.write(storage, path, { expiresMs: endMs + aheadMs(context), endMs });
 }
 
 export const REPLAY_EXPIRY: JobKind = {

@@ -51,7 +51,6 @@ const FIELDS = {
   },
   use_annotations_as_alias_metadata: {
     type: "bool",
-    clusterVersion: 10,
     description: "Copy the account's annotations vault.hashicorp.com/alias-metadata-KEY to the metadata of its alias.",
     default: false,
   },

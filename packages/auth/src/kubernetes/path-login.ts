@@ -33,7 +33,7 @@ import { reviewToken } from "./token-review.ts";
 type Login = {
   readonly roleName: string;
   readonly account: ServiceAccount;
-  /** The account's token and the server that reviewed it. Absent once it has expired, and in logins before 0.4.0. */
+  /** The account's token and the server that reviewed it. Absent once it has expired. A stored login may also lack it. */
   readonly reviewed?: { readonly jwt: string; readonly host: string };
   /** A complete move has brought it. Vault's renewals ask the API server nothing, so the mount may lack the right to. */
   readonly isMoved?: true;

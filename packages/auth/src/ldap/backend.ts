@@ -6,7 +6,7 @@ import { login, pathLogin } from "./path-login.ts";
 import { ROTATION_RECOVERY, ROTATION_SETTINGS, SEARCH_ACCOUNT } from "./root-rotation.ts";
 import { CONFIG, GROUPS, USERS } from "./rows.ts";
 
-const root = scheduledRoot(pathLdapConfig(CONFIG, ROTATION_SETTINGS), SEARCH_ACCOUNT, { clusterVersion: 10 });
+const root = scheduledRoot(pathLdapConfig(CONFIG, ROTATION_SETTINGS), SEARCH_ACCOUNT);
 
 const ldap: Backend = defineBackend({
   type: "ldap",

@@ -68,9 +68,7 @@ export function pathLdapConfig(row: SingleRow<LdapConfig>, extension?: ConfigExt
           const given = withoutBlanks(updatedSettings(LDAP_FIELDS, before.settings, fields));
           // Directories ignore the case of an attribute's name, and Terraform expects it back in lower case.
           const settings = { ...given, userattr: given.userattr.toLowerCase() };
-          const warnings = checkConnection(settings, context).concat(
-            await checkLdapSettings(settings, before.settings),
-          );
+          const warnings = checkConnection(settings).concat(await checkLdapSettings(settings, before.settings));
           const after = { settings, token: changedSettings(before.token, fields) };
           row.write(storage, extension?.changed({ before, after, nowMs }, fields) ?? after);
           return { kind: "empty", warnings };

@@ -26,7 +26,6 @@ const FIELDS = {
   },
   production: {
     type: "bool",
-    clusterVersion: 10,
     description: "False makes oktapreview.com the default of base_url.",
     default: true,
   },

@@ -2,7 +2,6 @@
 import {
   definePath,
   type Fields,
-  hasClusterVersion,
   type LogicalRequest,
   type LogicalResponse,
   type PathDefinition,
@@ -43,14 +42,12 @@ export const pathConfig: PathDefinition = definePath({
   description: "The server must know the address of every node as a client.",
 });
 
-function write(context: RequestContext, _request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
-  const before = CONFIG.read(context.storage);
+function write({ storage }: RequestContext, _request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
+  const before = CONFIG.read(storage);
   const settings = updatedSettings(RADIUS_FIELDS, before?.settings, fields);
   for (const name of ["host", "secret"] as const)
     if (settings[name] === "") throw refusedField(`config parameter \`${name}\` cannot be empty`);
-  // A member of release 0.5.0 would send the end of a long nas_identifier as further attributes.
-  if (!hasClusterVersion(context, 11)) checkServer(settings);
-  CONFIG.write(context.storage, {
+  CONFIG.write(storage, {
     settings,
     unregisteredPolicies: fields.get("unregistered_user_policies") ?? before?.unregisteredPolicies ?? [],
     token: changedSettings(before?.token, fields),

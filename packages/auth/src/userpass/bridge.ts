@@ -15,7 +15,6 @@ import {
 import { fromUtf8, Networks } from "@strongroom/runtime";
 import { USERS, type UserRow } from "./user-row.ts";
 
-const MARKS_GONE_FROM = 11;
 const NOT_LEARNED = "this password is not known here yet, and the old server could not check it";
 const REFUSED = "it refuses the login: the user may be locked out or disabled there, or bound to other addresses";
 
@@ -81,8 +80,8 @@ export const USERPASS_BRIDGE: BridgeHooks = {
     const there = await sync.list("users");
     for (const [name, { imported: before }] of users) {
       if (before?.from !== sync.source) continue;
-      const gone = !there.has(name) && sync.clusterVersion >= MARKS_GONE_FROM;
-      const endsPassword = !there.has(name) && before.checkedMs !== undefined;
+      const gone = !there.has(name);
+      const endsPassword = gone && before.checkedMs !== undefined;
       if (!endsPassword && gone === (before.gone ?? false)) continue;
       await sync.write((storage) => {
         const user = USERS.read(storage, name);

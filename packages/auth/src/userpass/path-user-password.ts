@@ -24,7 +24,6 @@ const PASSWORD_FIELDS = {
   password_hash: PASSWORD_HASH_FIELD,
   imported_from: {
     ...IMPORTED_FROM,
-    clusterVersion: 10,
     description:
       "The source of the user, set by `strongroom import -complete`. A password that was set here then stays.",
   },

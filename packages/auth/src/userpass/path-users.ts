@@ -72,7 +72,7 @@ function write(context: RequestContext, fields: Fields<typeof FIELDS>, creating:
   USERS.write(context.storage, name, {
     // A password that is set here ends the questions to the old server.
     ...(hash === undefined ? { passwordHash: "", ...before } : { passwordHash: hash }),
-    ...(before === undefined && importedFrom(context, fields.get("imported_from"))),
+    ...(before === undefined && importedFrom(fields.get("imported_from"))),
     token: changedSettings(before?.token, fields),
   });
   return { kind: "empty" };

@@ -14,7 +14,7 @@ export interface UserRow {
     readonly from: string;
     /** The log time at which the old server was last asked about the learned password. Absent: none was learned. */
     readonly checkedMs?: number;
-    /** The old server lacked the user at the last comparison, from cluster version 11 on. Only reports depend on it. */
+    /** The old server lacked the user at the last comparison. Only reports depend on it. */
     readonly gone?: true;
   };
   /** Takes the place of `imported` once that source has given the hash, until a password is set here. */

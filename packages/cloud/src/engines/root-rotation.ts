@@ -39,8 +39,6 @@ interface Rotation {
   readonly surplus: string;
   /** After the switch, the digest of the old credential. An operator may configure that one again. */
   readonly oldDigest?: string;
-  /** The job of a release up to 0.5.0 has taken over from the request. */
-  readonly isAbandoned?: true;
   /** The reason why the request has left the surplus credential to the job. */
   readonly error?: string;
 }
@@ -233,7 +231,7 @@ export class RootRotation<Config extends RotationState> implements RootCredentia
     return context.write((storage) => {
       const stored = this.#row.read(storage);
       if (stored?.rotation?.busyUntilMs !== held.busyUntilMs) return false;
-      const changed = stored.rotation.isAbandoned === held.isAbandoned ? change(stored, stored.rotation) : undefined;
+      const changed = change(stored, stored.rotation);
       if (changed === undefined) return false;
       this.#row.write(storage, changed);
       if (this.#digestOf(changed) !== this.#digestOf(stored))

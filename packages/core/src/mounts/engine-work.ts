@@ -9,7 +9,7 @@ import {
   refused,
 } from "@strongroom/logical";
 import type { Entropy, Logger, Timers } from "@strongroom/runtime";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { PasswordPolicyStore } from "../policies/password-policy-store.ts";
 import type { Mount } from "./mount-table.ts";
@@ -50,10 +50,6 @@ export class EngineWork implements EngineTransactions {
     return this.#parts.store.presentMs();
   }
 
-  clusterVersion(): Promise<number> {
-    return this.#parts.commands.read(clusterVersionOf);
-  }
-
   warn(text: string): void {
     this.#parts.logger.warn(text, { mount: this.mount.path });
   }
@@ -82,7 +78,6 @@ export class EngineWork implements EngineTransactions {
       lease,
       nowMs: () => this.nowMs(),
       presentMs: () => this.presentMs(),
-      clusterVersion: () => this.clusterVersion(),
       warn: (text) => this.warn(text),
       generatePassword: (policy) => this.generatePassword(policy),
       read: (body) => this.read(body),

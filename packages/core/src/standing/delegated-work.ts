@@ -1,6 +1,6 @@
 /** Gives a job or an effect the transactions and audit records of work without a token. */
 import type { DelegatedWork } from "@strongroom/logical";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import { auditStep, type JobAuditParts } from "../audit/job-audit.ts";
 import { type Namespace, ownedBy } from "../common/namespace.ts";
 import type { EngineWork, EngineWorkParts } from "../mounts/engine-work.ts";
@@ -26,7 +26,7 @@ export function delegatedWork(
       commands[mode]((tx) => {
         requireUnlockedNow(parts.namespaces, tx, namespace);
         const mandate = mandateOf(parts, tx, delegation, mode);
-        return body(work.storage(tx), mandate, parts.mounts.finder(tx), () => clusterVersionOf(tx));
+        return body(work.storage(tx), mandate, parts.mounts.finder(tx));
       });
   return {
     async audited(step, perform) {

@@ -1,8 +1,4 @@
 /** The mark of an imported user, role or key. The bridge asks the old server only about objects that have it. */
-import { refused } from "../errors.ts";
-import type { RequestContext } from "../request.ts";
-
-const BRIDGE_VERSION = 9;
 
 /** The key in the metadata of an entity that tells an offboarding from any other disabling (ADR 43). */
 export const OFFBOARDED = "strongroom_offboarded";
@@ -22,16 +18,7 @@ export const IMPORTED_FROM = {
   description: "The source of a new object, set by `strongroom import`: a cluster ID, a slash and the mount there.",
 } as const;
 
-/** Returns the mark for a new object. There is none while a member is too old to keep it in its writes. */
-export function importedFrom(
-  { clusterVersion }: Pick<RequestContext, "clusterVersion">,
-  given: string | undefined,
-): { readonly imported: { readonly from: string } } | undefined {
-  return given && (clusterVersion?.() ?? BRIDGE_VERSION) >= BRIDGE_VERSION ? { imported: { from: given } } : undefined;
-}
-
-/** Throws `LogicalError` while a member does not know the bridge's rows. */
-export function requireBridgeVersion(clusterVersion: number = BRIDGE_VERSION): void {
-  if (clusterVersion >= BRIDGE_VERSION) return;
-  throw refused(`the bridge needs cluster version ${BRIDGE_VERSION}: upgrade all members`);
+/** Returns the mark for a new object, if the request names a source. */
+export function importedFrom(given: string | undefined): { readonly imported: { readonly from: string } } | undefined {
+  return given ? { imported: { from: given } } : undefined;
 }

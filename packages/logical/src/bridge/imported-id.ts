@@ -8,7 +8,6 @@ export const IMPORTED_ID = {
   type: "string",
   // An ID is no credential.
   secret: false,
-  clusterVersion: 10,
   description:
     "The ID of a new object at its source, set by `strongroom import -complete`. It is kept unless it is in use.",
 } as const;

@@ -9,7 +9,6 @@ export {
   importedFrom,
   isOffboarded,
   OFFBOARDED,
-  requireBridgeVersion,
 } from "./imported-from.ts";
 export { IMPORTED_ID, importedId, isImportableId } from "./imported-id.ts";
 export {

@@ -63,7 +63,6 @@ async function compare(work: EngineTransactions, bridge: Bridge, hooks: BridgeHo
   if (renewal.status === 403) throw unexpected(renewal);
   const sync: BridgeSync = {
     source: bridge.source,
-    clusterVersion: await work.clusterVersion(),
     mount: work.mount,
     entropy: work.entropy,
     nowMs: () => work.nowMs(),

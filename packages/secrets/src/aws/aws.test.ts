@@ -20,7 +20,6 @@ const node = new MortalNode(moto, /^POST /);
 const mount = new EffectMount(awsFactory);
 mount.beforeCommit = node.step;
 mount.nowMs = Date.now();
-mount.clusterVersion = 10;
 /** A dead node repeats no call. */
 const TIMERS: typeof mount.timers = {
   after(delayMs, callback) {
@@ -202,7 +201,7 @@ describe("the engine's access key", () => {
   }, 300_000);
 
   it.each(["before", "after"])(
-    "is the only one if release 0.5.0 has stopped a rotation %s the switch",
+    "is the only one if a stored rotation without a mark has stopped %s the switch",
     async (when) => {
       const old = stored();
       const created = keysOf((await moto.iam((iam) => iam.createAccessKey({ UserName: "engine" }))).AccessKey);
@@ -216,7 +215,7 @@ describe("the engine's access key", () => {
     },
   );
 
-  it("stays valid for a margin on both sides of the switch, in rows that release 0.5.0 can finish", async () => {
+  it("stays valid for a margin on both sides of the switch", async () => {
     const old = stored().accessKey;
     const seen: unknown[] = [];
     const look = async () => seen.push([stored().accessKey, stored().rotation, await keyIds()]);
@@ -414,7 +413,7 @@ describe("settings", () => {
 
 describe("the engine behind a proxy", () => {
   const proxy = new HttpProxy({ url: () => `http://127.0.0.1:${moto.port}`, hasStaleReads: true });
-  const own = Object.assign(new EffectMount(awsFactory), { nowMs: Date.now(), clusterVersion: 10 });
+  const own = Object.assign(new EffectMount(awsFactory), { nowMs: Date.now() });
   const objects = () =>
     moto.iam(async (iam) => {
       const names = (await iam.listUsers()).Users?.map(({ UserName = "" }) => UserName) ?? [];

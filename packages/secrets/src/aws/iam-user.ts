@@ -25,7 +25,7 @@ export function userEffect(request: RequestContext, user: NewUser): EffectRespon
   const { connection, role, username } = user;
   return {
     kind: "effect",
-    lease: configuredGrant(request, { internal: { username, ...RETIRED.markOf(request, connection) } }),
+    lease: configuredGrant(request, { internal: { username, ...RETIRED.markOf(connection) } }),
     run: async (context) => {
       const { signal } = boundedWait(context.signal);
       const settings = {

@@ -25,7 +25,6 @@ describe("a new key of the engine", () => {
     const { url } = await serve((request, response) => void relay(request, response));
     const own = Object.assign(new EffectMount(awsFactory), {
       nowMs: Date.now(),
-      clusterVersion: 10,
       timers: WITHOUT_PAUSES,
     });
     await own.ask("POST config/root", { ...moto.fields(first, Number(new URL(url).port)), max_retries: 0 });

@@ -46,8 +46,8 @@ export const pathRoot: PathDefinition = definePath({
         const warnings = connectionWarnings(row.connection).concat(
           warningsOf("creds/", () => fields.has("username_template") && makeName("IAM", usernameTemplate, sample)),
         );
-        const response = RETIRED.replace(context, () => ROOT.write(storage, row));
-        return withWarnings(response, warnings);
+        RETIRED.replace(context, () => ROOT.write(storage, row));
+        return withWarnings({ kind: "empty" }, warnings);
       },
     },
     read: ROOT.readOperation("Show the configuration, without the secret key.", (row) => ({

@@ -3,10 +3,8 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  hasClusterVersion,
   type JsonNode,
   type PathDefinition,
-  refused,
   refusedField,
   updatedSettings,
 } from "@strongroom/logical";
@@ -69,15 +67,9 @@ export const pathRoles: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Create or change the role; omitted settings are kept.",
-      handler: (context, _request, fields) => {
-        const { storage } = context;
+      handler: ({ storage }, _request, fields) => {
         const name = addressNameOf(fields);
         const role = roleOfOldField(fields) ?? changedRole(ROLES.read(storage, name), fields);
-        if (role.credential_type === USER_OR_FEDERATION && !hasClusterVersion(context, 10))
-          throw refused(
-            "a role with policy needs cluster version 10: use credential_type and policy_document",
-            "older_cluster",
-          );
         ROLES.write(storage, name, checked(role));
         const ignoresTags = isSet(role.iam_tags) && role.credential_type !== "iam_user";
         return { kind: "empty", warnings: ignoresTags ? ["iam_tags apply only to the credential_type iam_user"] : [] };

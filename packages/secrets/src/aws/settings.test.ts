@@ -23,8 +23,6 @@ describe("the old fields of a role", () => {
     expect(await written({ arn: "read" })).toContain("the ARN of an IAM role or policy");
     for (const other of [{ credential_type: "iam_user" }, { arn: POLICY }, { iam_groups: "staff" }])
       expect(await written({ policy: "{}", ...other })).toContain("cannot be combined");
-    expect(await written({ policy: '{"a": 1}' })).toContain("needs cluster version 10");
-    mount.clusterVersion = 10;
     const role = await written({ policy: '{"a": 1}' });
     expect(role).toMatchObject({
       credential_type: "iam_user,federation_token",
@@ -45,7 +43,6 @@ describe("the addresses of STS", () => {
       });
     const [down, up] = [(await server(503)).url, (await server(200)).url];
     const mount = new EffectMount(awsFactory);
-    mount.clusterVersion = 10;
     const root = { ...KEYS, iam_endpoint: down, sts_endpoint: down, region: "default", sts_region: "garage" };
     const fallback = { sts_fallback_endpoints: [down, up, down], sts_fallback_regions: ["one", "two", "three"] };
     expect((await mount.ask("POST config/root", { ...root, ...fallback })).error).toBeUndefined();

@@ -15,7 +15,6 @@ const works = ({ client_id = "", client_secret = "" }: Readonly<Record<string, s
 describe("a role", () => {
   it("takes over the application of another server, and deletes it with its assignments after the pause", async () => {
     const before = world.cloud.objects();
-    world.mount.clusterVersion = 11;
     await world.must("POST roles/old", { azure_roles: roles("Reader"), persist_app: true });
     const { clientId, principalId } = ROLES.require(world.mount.storage, "old").persisted ?? {};
     const ids = {
@@ -181,7 +180,7 @@ describe("a new application", () => {
     expect(world.mount.logged).toEqual([expect.stringMatching(/no ID of the application vault-.*by hand/)]);
   });
 
-  describe("of a lease of release 0.4.0", () => {
+  describe("of a stored lease without IDs", () => {
     async function leased(role: object) {
       await world.must("POST roles/app", role);
       world.mount.amendsLeases = false;

@@ -4,7 +4,6 @@ import { AZURE_FIELDS, changedAzureAccess, tenantOf } from "@strongroom/cloud/pr
 import {
   definePath,
   encodeJson,
-  hasClusterVersion,
   type OperationDefinition,
   type PathDefinition,
   RawJson,
@@ -33,11 +32,9 @@ const write: OperationDefinition<typeof FIELDS> = {
       subscription_id: fields.get("subscription_id") ?? before?.subscription_id ?? "",
       root_password_ttl: (fields.get("root_password_ttl") ?? before?.root_password_ttl) || ROOT_PASSWORD_SECONDS,
     };
-    // A member of release 0.5.0 would use the tenant without a check.
-    if (!hasClusterVersion(context, 11)) tenantOf(row);
-    const response = RETIRED.replace(context, () => CONFIG.write(context.storage, row));
+    RETIRED.replace(context, () => CONFIG.write(context.storage, row));
     const warnings = warningsOf("Calls to Azure", () => tenantOf(row));
-    return withWarnings(response, warnings);
+    return withWarnings({ kind: "empty" }, warnings);
   },
 };
 
@@ -67,7 +64,10 @@ export const pathConfig: PathDefinition = definePath({
     },
     delete: {
       summary: "Delete the configuration. It is kept out of sight while leases need it.",
-      handler: (context) => RETIRED.replace(context, () => context.storage.delete(CONFIG.path)),
+      handler: (context) => {
+        RETIRED.replace(context, () => context.storage.delete(CONFIG.path));
+        return { kind: "empty" };
+      },
     },
   },
   synopsis: "Configures the connection to Azure.",

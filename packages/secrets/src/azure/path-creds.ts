@@ -30,7 +30,7 @@ type Leased = {
   readonly lifetimeSeconds: number;
   /** Azure has confirmed the creation of each object. */
   readonly isWhole?: true;
-  /** A client has got the credential only if its ID is stored. That does not hold for the leases of release 0.4.0. */
+  /** A client has got the credential only if its ID is stored. A lease without this mark has no IDs. */
   readonly storesIds?: true;
 };
 
@@ -147,7 +147,7 @@ function create(context: RequestContext, name: string, connect: Connect): Effect
   const owned = { ...role, azure_groups: [] };
   const objects = password ? [password] : objectsOf(owned, { mark });
   const lifetimeSeconds = Math.min(role.explicit_max_ttl || Infinity, TEN_YEARS_SECONDS);
-  const server = RETIRED.markOf(context, config);
+  const server = RETIRED.markOf(config);
   const persisted = role.persisted?.mark ?? "";
   const leased = { role: name, objects, persisted, lifetimeSeconds, storesIds: true, ...server } as const;
   return {

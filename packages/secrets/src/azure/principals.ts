@@ -5,7 +5,7 @@ import { CloudObjects } from "../common/cloud-objects.ts";
 import { type Azure, CONFIG, type Connect } from "./config-row.ts";
 import { type Principal, ROLES, type RoleRow, type RoleSettings } from "./role-row.ts";
 
-/** The IDs that Azure has chosen. They are absent until it has answered, and from the leases of release 0.4.0. */
+/** The IDs that Azure has chosen. They are absent until it has answered, and from a lease without `storesIds`. */
 type ChosenIds = { readonly objectId?: string; readonly principalId?: string };
 
 export type AzureObject = { readonly id: string; readonly mark: string } & (

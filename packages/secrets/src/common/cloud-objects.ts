@@ -19,7 +19,6 @@ import {
   type RevokeContext,
   type RowReader,
   refused,
-  requireClusterVersion,
 } from "@strongroom/logical";
 import { asError, randomUuid } from "@strongroom/runtime";
 
@@ -77,8 +76,6 @@ interface Claim {
   readonly id: string;
 }
 
-/** An earlier release would delete the objects of a paused row. */
-const PAUSED_ROWS = 11;
 const MAX_LISTED = 1000;
 const GIVE_UP_MS = 7 * 86_400_000;
 
@@ -158,7 +155,6 @@ export class CloudObjects<Row extends Pausable, Item extends CloudObject> {
 
   /** Stores a paused row whose objects another server has created. Without `row`, it ends the pause. Throws `LogicalError`. */
   adopt(context: RequestContext, name: string, row: Row | undefined): LogicalResponse {
-    requireClusterVersion(context, PAUSED_ROWS, "importing objects in a cloud");
     const [{ storage }, { rows }] = [context, this.#kind];
     const before = rows.read(storage, name);
     if (row !== undefined && ((before !== undefined && !before.paused) || this.#changes.read(storage, name)))

@@ -41,7 +41,7 @@ function databaseRole(settings: Partial<StaticRoleRow>) {
 }
 
 it.each(["its job", "a repeated offboarding"])(
-  "a mark of release 0.5.0 gets the password in its URL by %s",
+  "a stored mark of a whole value gets the password in its URL by %s",
   async (how) => {
     const mount = new KvMount("1");
     await mount.ask("POST db", { url: "postgres://app:first@db" });

@@ -7,7 +7,6 @@ import {
   type Exposure,
   type ExposureHooks,
   flatMapPaced,
-  hasClusterVersion,
   type JobKind,
   type LogicalStorage,
   type MountInfo,
@@ -28,7 +27,7 @@ const ROWS_PER_PAGE = 128;
 export interface SecretValue {
   readonly key: string;
   readonly digest: string;
-  /** The digest of the value that contains this one. Release 0.5.0 marks only that. */
+  /** The digest of the value that contains this one. A stored row may have marked only that. */
   readonly within?: string;
 }
 
@@ -70,7 +69,7 @@ interface ExposedRow {
   readonly digests: readonly string[];
   /** The times of the reads that `digests` covers. Their values need not be found again after the secret has changed. */
   readonly readsMs: readonly number[];
-  /** The digests that have left `digests` because their values were replaced. From cluster version 10 on. */
+  /** The digests that have left `digests` because their values were replaced. */
   readonly replaced?: readonly string[];
 }
 
@@ -160,7 +159,7 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
       const covered = reads.flatMap(({ timeMs, keys }) => (keys ? [] : timeMs));
       const readsMs = [...new Set([...(row?.readsMs ?? []), ...covered])].slice(-READS_KEPT);
       const sinceMs = row !== undefined && marked.size > 0 ? row.sinceMs : Math.floor(nowMs);
-      const replaced = row && replacedIn(row, digests, context);
+      const replaced = row && replacedIn(row, digests);
       if (due.length > 0) EXPOSED.write(storage, name, { sinceMs, digests: [...digests], readsMs, ...replaced });
     },
     async *paths(storage) {
@@ -204,14 +203,14 @@ export function exposureJob(kind: ExposedKind): JobKind {
       };
     },
     async run(work, name) {
-      await work.writeAs(undefined, async (storage, _mandate, _mountWith, clusterVersion) => {
+      await work.writeAs(undefined, async (storage) => {
         const secret = { storage, name, nowMs: work.nowMs() };
         const { current, marked, row } = await compared(kind, secret, []);
         if (row === undefined) return;
         const kept = new Set([...(await restorableOf(kind, secret, formerDigests(kind, row, marked))), ...marked]);
         if (current.length + kept.size === 0) EXPOSED.delete(storage, name);
         else if (kept.size !== row.digests.length || !row.digests.every((digest) => kept.has(digest)))
-          EXPOSED.write(storage, name, { ...row, digests: [...kept], ...replacedIn(row, kept, { clusterVersion }) });
+          EXPOSED.write(storage, name, { ...row, digests: [...kept], ...replacedIn(row, kept) });
       });
       return work.nowMs() + CHECK_MS;
     },
@@ -234,13 +233,9 @@ async function restorableOf(kind: ExposedKind, secret: Secret & { storage: Logic
 }
 
 /** Remembers the digests that leave a row, so that no rollout goes back to their values. */
-function replacedIn(
-  { digests, replaced = [] }: ExposedRow,
-  marked: ReadonlySet<string>,
-  { clusterVersion }: { readonly clusterVersion?: (() => number) | undefined },
-): Pick<ExposedRow, "replaced"> {
+function replacedIn({ digests, replaced = [] }: ExposedRow, marked: ReadonlySet<string>): Pick<ExposedRow, "replaced"> {
   const all = [...replaced, ...digests.filter((digest) => !marked.has(digest))].slice(-REPLACED_KEPT);
-  return all.length > 0 && hasClusterVersion(clusterVersion ? { clusterVersion } : {}, 10) ? { replaced: all } : {};
+  return all.length > 0 ? { replaced: all } : {};
 }
 
 function isExposed(kind: ExposedKind, secret: Secret): boolean {

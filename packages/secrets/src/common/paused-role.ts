@@ -1,11 +1,5 @@
 /** The pause of a static role: another server still rotates the password, so this one only hands it out. */
-import {
-  type FieldSchema,
-  type LogicalError,
-  type RequestContext,
-  refused,
-  requireClusterVersion,
-} from "@strongroom/logical";
+import { type FieldSchema, type LogicalError, refused } from "@strongroom/logical";
 
 export const PAUSED_FIELD: FieldSchema & { readonly type: "bool" } = {
   type: "bool",
@@ -17,18 +11,12 @@ export const PENDING_PASSWORD_FIELD: FieldSchema & { readonly type: "string" } =
   secret: true,
   shownBy: false,
   size: "medium",
-  clusterVersion: 10,
   description:
     "For a paused role: the password of a rotation that the other server has begun. It is set when the pause ends.",
 };
 
 /** The `ttl` of a paused role's password. Clients read again after it, and so find a password that an operator wrote. */
 export const PAUSED_TTL_S = 60;
-
-/** Throws `LogicalError` while a member of an earlier release, which would rotate the password, may lead. */
-export function requirePausable(context: Pick<RequestContext, "clusterVersion">): void {
-  requireClusterVersion(context, 8, "paused");
-}
 
 export function pausedError(): LogicalError {
   return refused("the role is paused: end the pause with paused=false, or with `strongroom cut-over`");

@@ -7,7 +7,6 @@ import { createHash } from "node:crypto";
 import {
   flatMapPaced,
   type HeldLease,
-  hasClusterVersion,
   type JobKind,
   JsonRow,
   type LogicalStorage,
@@ -35,8 +34,6 @@ const ONLY = "config";
 /** A lease that was committed before a change can have a later time than the change. */
 const OVERLAP_MS = 120_000;
 const LOOK_EVERY_MS = 60_000;
-const NOT_KEPT =
-  "a member of the cluster runs an older version, so the earlier settings are not kept: a lease that needs them cannot be revoked";
 
 export class RetiredSettings<T extends object> {
   readonly #kind: ConnectionKind<T>;
@@ -47,24 +44,17 @@ export class RetiredSettings<T extends object> {
   }
 
   /** Returns the member of a new lease's `internal` that names its server. */
-  markOf(context: RequestContext, settings: T): { readonly server?: string } {
-    return hasClusterVersion(context, 7) ? { server: this.#idOf(settings) } : {};
+  markOf(settings: T): { readonly server: string } {
+    return { server: this.#idOf(settings) };
   }
 
-  /** Runs `change`, which writes or deletes a connection, and keeps what it replaces. Returns the response. */
-  replace(
-    context: RequestContext,
-    change: () => void,
-    connection: string = ONLY,
-  ): { readonly kind: "empty"; readonly warnings?: readonly string[] } {
+  /** Runs `change`, which writes or deletes a connection, and keeps what it replaces. */
+  replace(context: RequestContext, change: () => void, connection: string = ONLY): void {
     const { storage, nowMs } = context;
     const settings = this.#kind.read(storage, connection);
     change();
-    if (settings === undefined || this.#idOf(settings) === this.#currentId(storage, connection))
-      return { kind: "empty" };
-    if (!hasClusterVersion(context, 7)) return { kind: "empty", warnings: [NOT_KEPT] };
+    if (settings === undefined || this.#idOf(settings) === this.#currentId(storage, connection)) return;
     this.#rows.write(storage, `${FOLDER}${connection}/${this.#idOf(settings)}`, { retiredMs: nowMs, settings });
-    return { kind: "empty" };
   }
 
   /**

@@ -3,7 +3,6 @@ import { accepted, type Work, whenAccepted } from "@strongroom/cloud/engines";
 
 export const VERIFY_LOGIN = {
   type: "bool",
-  clusterVersion: 11,
   description: "Wait up to 12 seconds until a new user can log in from the node with its password.",
 } as const;
 

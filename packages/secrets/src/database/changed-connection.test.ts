@@ -84,7 +84,7 @@ describe("the user of a lease is dropped", () => {
     await revoke();
   });
 
-  it("if the lease is from a release that named no server", async () => {
+  it("if the stored lease names no server", async () => {
     const { server: _server, ...internal } = mount.lease.internal;
     mount.leases.set(mount.lease.leaseId, { ...mount.lease, internal });
     await configure("main", { connection_url: second.url });
@@ -107,18 +107,6 @@ describe("the user of a lease is dropped", () => {
     await mount.ask("DELETE config/main");
     await mount.ask("POST rotate-root/other");
     await revoke();
-  });
-});
-
-describe("while a member runs an older version", () => {
-  it("the engine writes no new kind of row, and warns that it does not keep a deleted connection", async () => {
-    mount = new EffectMount(databaseFactory);
-    mount.clusterVersion = 6;
-    await configure("main");
-    await staticRole("x", "batch");
-    expect(await staticRole("y", "batch")).toMatchObject(refusal("a password has one owner"));
-    expect((await mount.ask("DELETE config/main")).warnings).toEqual([expect.stringContaining("are not kept")]);
-    expect([...mount.storage.rows.keys()]).toEqual(["static-roles/x"]);
   });
 });
 

@@ -1,4 +1,4 @@
-/** What a stored connection leads to. Settings that an earlier release took may be invalid now, and must still be read. */
+/** What a stored connection leads to. Stored settings must be read even if a write would refuse them. */
 import { LogicalError, type TextPlace } from "@strongroom/logical";
 import { RetiredSettings } from "../common/retired-settings.ts";
 import { CONNECTIONS, type ConnectionRow, NEW_CONNECTION, settingsOf } from "./connection-row.ts";

@@ -99,10 +99,9 @@ describe("a node that dies between any two steps", () => {
 
   it("knows the password of the connection when its schedule rotates it", async () => {
     const password = () => CONNECTIONS.require(mount.storage, "main").password;
-    mount.clusterVersion = 10;
     await mount.ask("POST static-roles/batch", { rotation_period: "1000h" });
-    await mount.ask("POST config/main", { rotation_period: "1h" });
     const written = { password: password(), verify_connection: false };
+    await mount.ask("POST config/main", { ...written, rotation_period: "1h" });
     let before = password();
     const steps = await dieAtEachStep(
       () => {
@@ -123,7 +122,6 @@ describe("a node that dies between any two steps", () => {
     await postgres.query(`ALTER ROLE admin PASSWORD '${written.password}'`);
     expect(await mount.ask("POST config/main", { ...written, verify_connection: true })).toMatchObject({ status: 204 });
     await mount.ask("POST config/main", { rotation_period: 0 });
-    mount.clusterVersion = 8;
   });
 
   it("knows the password of a static role when it rotates it", async () => {

@@ -85,8 +85,6 @@ export interface Change extends Wait {
 export interface DatabaseDriver {
   /** `plugin_name` in `config/:name`, such as `postgresql-database-plugin`. */
   readonly plugins: readonly string[];
-  /** The cluster version from which all members have the driver. Absent if every release has it. */
-  readonly clusterVersion?: number;
   readonly credentialTypes: readonly CredentialType[];
   /** False if the driver sends the name and the password itself, whatever the statements say. */
   readonly fillsPlaceholders?: false;

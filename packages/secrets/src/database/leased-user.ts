@@ -26,7 +26,7 @@ type LeasedUser = {
   readonly role: string;
   readonly username: string;
   readonly connection: string;
-  /** Names the server that the connection led to. Absent from the leases of earlier releases. */
+  /** Names the server that the connection led to. A stored lease may lack it. */
   readonly server?: string;
   /** The database that has the user, if the driver names one. */
   readonly database?: string;
@@ -49,7 +49,7 @@ export function grantOf(
   };
 }
 
-/** Vault's lease has the role's connection and statements too, unless an old release has made it. */
+/** Vault's lease has the role's connection and statements too, unless an old Vault has made it. */
 export const MOVED_USERS: MovedLeaseHooks = {
   add({ storage }, { data }): LeasedUser {
     const name = data.required("role");

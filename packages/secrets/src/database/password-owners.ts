@@ -4,14 +4,7 @@
  * looks for them beforehand, and the row `owners/HASH` of the username tells whether another request has added one since.
  */
 import { createHash } from "node:crypto";
-import {
-  hasClusterVersion,
-  JsonRow,
-  type LogicalStorage,
-  type PrepareContext,
-  type RequestContext,
-  refused,
-} from "@strongroom/logical";
+import { JsonRow, type LogicalStorage, type PrepareContext, type RequestContext, refused } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import { usersOf } from "./alternate-user.ts";
 import { accountOf, isSameAccount } from "./connection-account.ts";
@@ -40,7 +33,7 @@ export async function checkOwners(
   const revision = revisionOf(storage, usernames);
   const connections = new Map(await CONNECTIONS.all(storage));
   const roles = new Map(await STATIC_ROLES.all(storage));
-  // A conflict that an earlier release has stored does not prevent other changes.
+  // A conflict that is stored already does not prevent other changes.
   const known = new Set(conflictsOf(connections, roles).map(({ pair }) => pair));
   if ("role" in wanted) roles.delete(wanted.name);
   if ("role" in wanted) roles.set(wanted.name, wanted.role);
@@ -54,10 +47,12 @@ export async function checkOwners(
  * Records a new owner of the usernames' passwords. Returns false if one of them has got another owner since
  * `checkOwners` returned `revision`.
  */
-export function addOwner(context: RequestContext, usernames: readonly string[], revision: string | undefined): boolean {
-  const { storage, entropy } = context;
+export function addOwner(
+  { storage, entropy }: RequestContext,
+  usernames: readonly string[],
+  revision: string | undefined,
+): boolean {
   if (revision !== revisionOf(storage, usernames)) return false;
-  if (!hasClusterVersion(context, 7)) return true;
   for (const username of usernames) OWNER.write(storage, pathOf(username), { revision: toHex(entropy.bytes(8)) });
   return true;
 }

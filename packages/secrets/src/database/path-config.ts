@@ -14,7 +14,6 @@ import {
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
-  requireClusterVersion,
   rotationBusyError,
   warningsOf,
   withWarnings,
@@ -80,7 +79,6 @@ const FIELDS = {
     secret: true,
     shownBy: false,
     size: "medium",
-    clusterVersion: 10,
     description: "The password of a rotation that another server has not finished. It is tried if password is refused.",
   },
   service_account_json: { ...noEffect("string", CLOUD_SQL_ONLY), secret: true, size: "medium" },
@@ -179,17 +177,16 @@ async function verify(context: PrepareContext, fields: Given, connections: Conne
 function configure(context: RequestContext, fields: Given): LogicalResponse {
   const name = nameOf(fields);
   const row = merge(context, fields);
-  requireClusterVersion(context, driverOf(row.plugin).clusterVersion ?? 0, row.plugin);
   const template = String(row.details["username_template"] ?? "");
   if (template !== "") makeUsername(template, sampleInput(context));
   const prepared = context.prepared as Prepared | undefined;
   if (prepared?.revision !== row.revision) return NEEDS_PREPARE;
   if (prepared.owners !== undefined && !addOwner(context, [accountOf(row).username], prepared.owners))
     return NEEDS_PREPARE;
-  const response = RETIRED.replace(context, () => writeConnection(context, name, row), name);
+  RETIRED.replace(context, () => writeConnection(context, name, row), name);
   const check = () => driverOf(row.plugin).check(settingsOf({ name, row, mount: context.mount }));
   const hasPassword = row.details["connection_url"] && shownUrl(row) !== row.details["connection_url"];
-  return withWarnings(response, warningsOf("Connections", check).concat(hasPassword ? PASSWORD_IN_URL : []));
+  return withWarnings({ kind: "empty" }, warningsOf("Connections", check).concat(hasPassword ? PASSWORD_IN_URL : []));
 }
 
 function remove(context: RequestContext, name: string): LogicalResponse {
@@ -197,7 +194,8 @@ function remove(context: RequestContext, name: string): LogicalResponse {
   const row = CONNECTIONS.read(storage, name);
   if (row === undefined) return { kind: "empty" };
   removeOwner(storage, accountOf(row).username);
-  return RETIRED.replace(context, () => CONNECTIONS.delete(storage, name), name);
+  RETIRED.replace(context, () => CONNECTIONS.delete(storage, name), name);
+  return { kind: "empty" };
 }
 
 function shown(row: ConnectionRow) {

@@ -93,6 +93,6 @@ function create(
     if (role.verifiesLogin && password !== undefined) warnings.push(...(await awaitLogin(effect, logIn)));
     return { kind: "data", data: { username, ...data }, ...(warnings.length > 0 && { warnings }) };
   };
-  const lease = grantOf(role, { role: name, username, ...home, ...RETIRED.markOf(context, row) });
+  const lease = grantOf(role, { role: name, username, ...home, ...RETIRED.markOf(row) });
   return { kind: "effect", lease, run };
 }

@@ -8,7 +8,6 @@ import {
   type FieldSchemas,
   type Fields,
   formatTimestamp,
-  hasClusterVersion,
   invalidField,
   type JsonValue,
   type LogicalError,
@@ -22,12 +21,11 @@ import {
   type RequestContext,
   type RotationTimes,
   refused,
-  requireClusterVersion,
   rotationBusyError,
   withWarnings,
 } from "@strongroom/logical";
 import { changeExposure, digestOf, isMarked } from "../common/exposures.ts";
-import { PAUSED_FIELD, PENDING_PASSWORD_FIELD, requirePausable } from "../common/paused-role.ts";
+import { PAUSED_FIELD, PENDING_PASSWORD_FIELD } from "../common/paused-role.ts";
 import { activeUser, usersOf, withAlternate } from "./alternate-user.ts";
 import { accountOf } from "./connection-account.ts";
 import { CONNECTIONS, type ConnectionRow, requireAllowed, requireConnection } from "./connection-row.ts";
@@ -62,7 +60,7 @@ const FIELDS = {
     type: "bool",
     description:
       "Whether a node logs in with each new password (default: true). A second user that fails is not handed out; " +
-      "with one user, or in a role of an earlier release, a failure only warns.",
+      "with one user, or in a role that does not show this setting, a failure only warns.",
   },
   wait_for_consumers: {
     type: "duration",
@@ -127,7 +125,6 @@ const NEW: StaticRoleRow = {
   password: "",
   rotatedMs: 0,
   imported: true,
-  requests: 0,
   busyUntilMs: 0,
 };
 
@@ -188,17 +185,15 @@ function save(context: RequestContext, fields: Given, connections: Connections):
   const { storage } = context;
   const name = nameOf(fields);
   const before = STATIC_ROLES.read(storage, name);
-  const role = withChecks(context, merge(before ?? NEW, fields), { fields, isNew: before === undefined });
+  const role = withChecks(merge(before ?? NEW, fields), { fields, isNew: before === undefined });
   const row = requireConnection(storage, role.connection);
   requireAllowed(row, name);
   requireSupported(row, role.credential);
   if (ROLES.read(storage, name) !== undefined) throw namesAreUnique();
   const prepared = context.prepared as Prepared | undefined;
-  if (role.alternate !== undefined) requireClusterVersion(context, 8, "alternate_username");
   if (before?.connection !== role.connection || before.alternate?.username !== role.alternate?.username) {
     if (!addOwner(context, accountNames(row, role), prepared?.owners)) return NEEDS_PREPARE;
   }
-  if (fields.get("paused") === true) requirePausable(context);
   if (fields.get("password") && role.credential.type !== "password" && (before === undefined || before.paused)) {
     throw invalidField(`a role with the credential_type ${role.credential.type} has no password`);
   }
@@ -233,14 +228,9 @@ function keepExposure({ storage }: RequestContext, name: string, roles: Record<"
 
 /** Sets what precedes a rotation: the wait for consumers and the test of the login. Throws `LogicalError`. */
 function withChecks(
-  context: RequestContext,
   { waitsFor: _stale, ...role }: StaticRoleRow,
   { fields, isNew }: { readonly fields: Given; readonly isNew: boolean },
 ): StaticRoleRow {
-  if (!hasClusterVersion(context, 9)) {
-    if (!fields.has("verify_login") && !fields.get("wait_for_consumers")) return role;
-    throw refused("verify_login and wait_for_consumers need cluster version 9: upgrade all members first");
-  }
   const verifiesLogin = fields.get("verify_login") ?? (isNew || role.verifiesLogin);
   const waitSeconds = (fields.get("wait_for_consumers") ?? role.waitSeconds) || undefined;
   if (waitSeconds !== undefined && role.alternate === undefined) {

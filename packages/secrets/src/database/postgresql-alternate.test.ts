@@ -1,5 +1,4 @@
 import { SERVICE_PASSWORD } from "@strongroom/network/testing";
-import { fromUtf8 } from "@strongroom/runtime";
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { EffectMount } from "../testing/effect-mount.ts";
 import { databaseFactory } from "./backend.ts";
@@ -26,7 +25,6 @@ const works = ({ username: user, password }: Login) =>
     () => false,
   );
 const refusal = (text: string) => ({ status: 400, error: expect.stringContaining(text) });
-const format = () => JSON.parse(fromUtf8(mount.storage.get("static-roles/app") ?? new Uint8Array())).format;
 
 beforeAll(async () => {
   for (const name of ["blue", "green", "red", LONG_NAME]) await postgres.query(`CREATE ROLE ${name} LOGIN`);
@@ -65,14 +63,13 @@ describe("a static role with two users", () => {
     expect([(await read()).username, await works(await read()), await works(held)]).toEqual(["red", true, true]);
   });
 
-  it("gives up only an idle user, and is then readable by the earlier release", async () => {
+  it("gives up only an idle user", async () => {
     await pair();
-    expect(format()).toBe(2);
     for (const name of ["", "red"])
       expect(await role({ alternate_username: name })).toMatchObject(refusal("handed out"));
     await mount.ask("POST rotate-role/app");
     expect(await role({ alternate_username: "" })).toMatchObject({ status: 204 });
-    expect([format(), (await read()).username, await works(await read())]).toEqual([1, "blue", true]);
+    expect([(await read()).username, await works(await read())]).toEqual(["blue", true]);
   });
 
   it("gets no second user while the password of the first is uncertain", async () => {
@@ -103,11 +100,5 @@ describe("a static role with two users", () => {
     expect(await pair({ username: LONG_NAME, alternate_username: `${LONG_NAME}b` })).toMatchObject(refusal("twice"));
     const rotation_statements = ["ALTER ROLE blue PASSWORD '{{password}}'"];
     expect(await pair({ rotation_statements })).toMatchObject(refusal("{{username}}"));
-  });
-
-  it("waits for cluster version 8", async () => {
-    mount.clusterVersion = 7;
-    expect(await pair()).toMatchObject(refusal("cluster version 8"));
-    expect(await role({ username: "blue", paused: true })).toMatchObject(refusal("paused needs cluster version 8"));
   });
 });

@@ -5,7 +5,7 @@ import { SERVICE_PASSWORD } from "@strongroom/network/testing";
 import { metricsText } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { authOf, bodyOf, setClusterVersion, TestNode } from "@strongroom/system/testing";
+import { authOf, bodyOf, rewriteRow, TestNode } from "@strongroom/system/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { databaseFactory } from "./backend.ts";
 import { Postgres } from "./testing/postgres.ts";
@@ -14,14 +14,13 @@ const postgres = new Postgres();
 const CREDS = "db/static-creds/app";
 let worlds = 0;
 
-async function world(clusterVersion = 10) {
+async function world() {
   const time = new VirtualTime();
   const node = new TestNode([databaseFactory], { store: new MemoryStore({ clock: time, timers: time }) });
   const [blue, green] = [`blue${++worlds}`, `green${worlds}`];
   onTestFinished(() => node.services.mounts.release());
   for (const name of [blue, green]) await postgres.query(`CREATE ROLE ${name} LOGIN`);
   await node.initialize();
-  await setClusterVersion(node, clusterVersion);
   /** Returns the warnings. */
   const write = async (path: string, body: object = {}) => {
     const result = await node.call("update", path, { body });
@@ -147,10 +146,9 @@ describe("a rotation that waits for its consumers", () => {
     expect(await user()).toBe(green);
   });
 
-  it("needs two users and cluster version 9", async () => {
+  it("needs two users", async () => {
     const fields = { rotation_period: "1h", wait_for_consumers: "1h" };
     await expect((await world()).role(fields)).rejects.toThrow("needs an alternate_username");
-    await expect((await world(8)).role({ ...fields, alternate_username: "x" })).rejects.toThrow("cluster version 9");
   });
 });
 
@@ -189,15 +187,19 @@ describe("a user that cannot log in", () => {
     await expect(read()).rejects.toThrow("unknown role");
   });
 
-  it("only causes a warning with one user, or in a role of an earlier release", async () => {
+  it("only causes a warning with one user, or in a role that was stored in format 2", async () => {
     const single = await world();
     await postgres.query(`ALTER ROLE ${single.blue} NOLOGIN`);
     expect(await single.role({ rotation_period: "1h" })).toContain("cannot log in");
     await single.role({ verify_login: false });
     expect(await single.rotate()).toBe("");
-    const { node, role, rotate, user, blue, green } = await world(8);
+    const { node, role, rotate, user, blue, green } = await world();
     await role({ rotation_period: "1h", alternate_username: green });
-    await setClusterVersion(node, 9);
+    await rewriteRow(node, { mount: "db/", path: "static-roles/app" }, ({ verifiesLogin: _, ...row }) => ({
+      ...row,
+      format: 2,
+      requests: 0,
+    }));
     await role({ rotation_period: "2h" });
     await postgres.query(`ALTER ROLE ${blue} NOLOGIN`);
     expect([await rotate(), await user()]).toEqual([expect.stringContaining("cannot log in"), blue]);

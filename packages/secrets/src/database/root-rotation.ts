@@ -49,7 +49,7 @@ export async function rotateRoot(context: EngineTransactions, parts: Parts): Pro
     confirm: (storage, { rotation: _ended, ...own }, { password, nowMs }) => {
       for (const { other, row } of [...sharers(storage), { other: name, row: own }]) {
         writeConnection({ storage, entropy }, other, { ...row, password });
-        rootRotated(storage, { nowMs, oldSecret: row.password, name: other, rotatedWith: name });
+        rootRotated(storage, { nowMs, oldSecret: row.password, name: other });
       }
       for (const other of retired)
         RETIRED.update(storage, other, (row) =>

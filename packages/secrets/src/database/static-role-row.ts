@@ -30,9 +30,7 @@ export interface StaticRoleRow extends RotationTimes {
   /** Names the consumers that the due rotation waits for. */
   readonly waitsFor?: string | undefined;
   readonly rotation?: StaticRotation;
-  /** The requests that may be setting the password. Only members of earlier releases count with it. */
-  readonly requests: number;
-  /** When the last of them has certainly ended. */
+  /** When the last request that may be setting the password has certainly ended. */
   readonly busyUntilMs: number;
 }
 
@@ -54,10 +52,6 @@ export const STATIC_ROLES: NamedRows<StaticRoleRow> = new NamedRows({
   noun: "static role",
   format: 3,
   older: { 1: (stored) => stored as StaticRoleRow, 2: (stored) => stored as StaticRoleRow },
-  versionOf: ({ alternate, paused, verifiesLogin, waitSeconds }) => {
-    if (verifiesLogin !== undefined || waitSeconds !== undefined) return 3;
-    return alternate === undefined && paused === undefined ? 1 : 2;
-  },
   cached: true,
 });
 
@@ -83,18 +77,23 @@ export function staticRow(
         creates: open?.creates ?? creates,
         repeated: open !== undefined,
       };
-      const requests = rotation ? 1 + Number(rotation.repeated) : 0;
-      STATIC_ROLES.write(storage, name, { ...role, requests, busyUntilMs, ...(rotation && { rotation }) });
+      STATIC_ROLES.write(storage, name, { ...role, busyUntilMs, ...(rotation && { rotation }) });
     },
     confirm: (
       storage,
       { rotation: ended, loginError: _past, waitsFor: _none, ...role },
       { password, busyUntilMs, nowMs },
     ) => {
-      const busy = busyUntilMs > nowMs ? { requests: 1, busyUntilMs } : { requests: 0, busyUntilMs: 0 };
       const turned = role.alternate && { alternate: { ...role.alternate, isActive: !role.alternate.isActive } };
       const rotatedMs = ended?.servedMs ?? nowMs;
-      STATIC_ROLES.write(storage, name, { ...role, ...busy, ...turned, password, rotatedMs, imported: false });
+      STATIC_ROLES.write(storage, name, {
+        ...role,
+        ...turned,
+        password,
+        rotatedMs,
+        imported: false,
+        busyUntilMs: busyUntilMs > nowMs ? busyUntilMs : 0,
+      });
       const { username, alternate } = role;
       if (alternate) changeExposure(storage, name, userDigest(alternate.isActive ? username : alternate.username), []);
       if (!ended?.isServed) storage.announce?.([{ name, kind: "put", operation: "rotate" }], nowMs);

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { testContext } from "@strongroom/logical/testing";
-import { present } from "@strongroom/runtime";
+import { fromUtf8, present, utf8 } from "@strongroom/runtime";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { exposureHooks } from "../common/exposures.ts";
 import { EffectMount } from "../testing/effect-mount.ts";
@@ -37,7 +37,7 @@ beforeAll(() => once(down.listen(0, "127.0.0.1"), "listening"));
 afterAll(() => void down.close());
 afterEach(() => mount.close());
 beforeEach(async () => {
-  mount = Object.assign(new EffectMount(databaseFactory), { clusterVersion: 10 });
+  mount = new EffectMount(databaseFactory);
   await write("config/main", connection());
   await write("static-roles/app", ROLE);
 });
@@ -80,13 +80,13 @@ describe("a static role", () => {
     expect(row()).toEqual(before);
   });
 
-  it("waits with newer settings for their cluster version", async () => {
-    mount = Object.assign(new EffectMount(databaseFactory), { clusterVersion: 7 });
-    await write("config/main", connection());
+  it.each([1, 2])("is read from format %i, and written in format 3", async (format) => {
     await write("static-roles/app", ROLE);
-    expect(await refusal("static-roles/app", { alternate_username: "b" })).toContain("cluster version 8");
-    for (const fields of [{ verify_login: false }, { wait_for_consumers: 1 }])
-      expect(await refusal("static-roles/app", fields)).toContain("cluster version 9");
+    const { verifiesLogin: _, ...members } = row();
+    mount.storage.put("static-roles/app", utf8(JSON.stringify({ format, ...members, requests: 0 })));
+    await write("static-roles/app", { rotation_period: "5h" });
+    expect(await creds()).toMatchObject({ password: members.password, rotation_period: 18_000 });
+    expect(fromUtf8(mount.storage.get("static-roles/app") ?? new Uint8Array())).toMatch(/^\{"format":3,/);
   });
 
   it("needs a free name that its connection allows, and a user without another owner", async () => {
@@ -177,10 +177,10 @@ describe("a static role", () => {
     const steps = staticRow("app");
     for (const repeated of [false, true]) {
       steps.hold(mount.storage, row(), { pending: "next", busyUntilMs: START_MS + 1 });
-      expect(row()).toMatchObject({ password: "first", requests: repeated ? 2 : 1, rotation: { ...OPEN, repeated } });
+      expect(row()).toMatchObject({ password: "first", rotation: { ...OPEN, repeated } });
     }
     steps.confirm(mount.storage, row(), { password: "next", busyUntilMs: START_MS, nowMs: START_MS });
-    expect(row()).toMatchObject({ requests: 0, busyUntilMs: 0 });
+    expect(row()).toMatchObject({ busyUntilMs: 0 });
     expect(await creds()).toMatchObject({
       username: "b",
       password: "next",

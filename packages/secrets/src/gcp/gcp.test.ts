@@ -46,8 +46,6 @@ describe("an imported roleset", () => {
     await world.must("POST roleset/old", settings);
     const [{ account, key }, made] = [ROLESETS.require(world.mount.storage, "old"), world.cloud.objects()];
     const imported = { ...settings, service_account_email: account.email, key_file: key?.file };
-    expect(await world.errorOf("POST roleset/app/import", imported)).toContain("needs cluster version 11");
-    world.mount.clusterVersion = 11;
     expect(await world.errorOf("POST roleset/old/import", imported)).toContain("objects of its own");
     expect(await world.errorOf("POST roleset/app/import", { ...imported, service_account_email: WEB })).toContain(
       "key_file",

@@ -20,9 +20,9 @@ export const pathConfig: PathDefinition = definePath({
         const before = configOf(context.storage);
         const [ttl, max_ttl] = [fields.get("ttl") ?? before.ttl, fields.get("max_ttl") ?? before.max_ttl];
         const capped = max_ttl > 0 && ttl > max_ttl ? ["ttl is greater than max_ttl, which limits it"] : [];
-        const row = { ...before, ...changedGoogleAccess(context, before, fields), ttl, max_ttl };
-        const response = RETIRED.replace(context, () => CONFIG.write(context.storage, row));
-        return withWarnings(response, [...googleWarnings(row), ...capped]);
+        const row = { ...before, ...changedGoogleAccess(before, fields), ttl, max_ttl };
+        RETIRED.replace(context, () => CONFIG.write(context.storage, row));
+        return withWarnings({ kind: "empty" }, [...googleWarnings(row), ...capped]);
       },
     },
     read: CONFIG.readOperation("Show the configuration, without the credentials.", (row) => {

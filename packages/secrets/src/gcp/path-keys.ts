@@ -38,7 +38,7 @@ type LeasedKey = {
   readonly email: string;
   readonly project: string;
   readonly mark: string;
-  /** Google's ID of the key. It is absent until Google has answered, and from the leases of release 0.4.0. */
+  /** Google's ID of the key. It is absent until Google has answered. A stored lease may also lack it. */
   readonly keyId?: string;
   readonly ttl: number;
 };
@@ -99,7 +99,7 @@ function keyPath(pattern: string, rows: NamedRows<AccountRow>, connect: Connect,
       const { email, project } = row.account;
       refuseOwnAccount(storage, email);
       const key = { name, isRoleset: rows === ROLESETS, email, project, mark, ttl: fields.get("ttl") ?? 0 };
-      const leased = { ...key, ...RETIRED.markOf(context, config) };
+      const leased = { ...key, ...RETIRED.markOf(config) };
       return {
         kind: "effect",
         lease: grantFor(storage, leased),

@@ -41,10 +41,8 @@ export const pathConfig: PathDefinition = definePath({
           token: fields.get("service_account_jwt")?.trim() ?? before?.token ?? "",
           ignoresPod: fields.get("disable_local_ca_jwt") ?? before?.ignoresPod ?? false,
         };
-        return withWarnings(
-          RETIRED.replace(context, () => CONFIG.write(storage, row)),
-          warnings,
-        );
+        RETIRED.replace(context, () => CONFIG.write(storage, row));
+        return withWarnings({ kind: "empty" }, warnings);
       },
     },
     read: CONFIG.readOperation("Show the configuration, without the token.", (row) => ({
@@ -54,7 +52,10 @@ export const pathConfig: PathDefinition = definePath({
     })),
     delete: {
       summary: "Delete the configuration. It is kept, hidden, until the last lease is revoked.",
-      handler: (context) => RETIRED.replace(context, () => context.storage.delete("config")),
+      handler: (context) => {
+        RETIRED.replace(context, () => context.storage.delete("config"));
+        return { kind: "empty" };
+      },
     },
   },
   synopsis: "Configures the connection to Kubernetes.",

@@ -10,7 +10,6 @@ import {
   type EffectResult,
   type FieldSchemas,
   type Fields,
-  hasClusterVersion,
   LogicalError,
   type LogicalRequest,
   type LogicalResponse,
@@ -100,10 +99,8 @@ function create(context: RequestContext, request: LogicalRequest, fields: Fields
     name: makeName(role, { displayName, roleName, nowMs, entropy }),
     kinds: kindsFor(role, { clusterWide }),
     owner: toHex(entropy.bytes(16)),
-    ...(role.nameTemplate !== "" &&
-      role.serviceAccount === "" &&
-      hasClusterVersion(context, 7) && { recordsUids: true }),
-    ...(row && RETIRED.markOf(context, row)),
+    ...(role.nameTemplate !== "" && role.serviceAccount === "" && { recordsUids: true }),
+    ...(row && RETIRED.markOf(row)),
   };
   const wanted = fields.get("audiences") ?? [];
   const audiences = wanted.length > 0 ? wanted : role.audiences;

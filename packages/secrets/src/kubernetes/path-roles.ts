@@ -143,7 +143,7 @@ function checkRole(context: RequestContext, role: RoleRow): readonly string[] {
   }
   if (role.maxTtlSeconds > 0 && role.ttlSeconds > role.maxTtlSeconds)
     throw refusedField("token_default_ttl cannot be greater than token_max_ttl");
-  // A member of release 0.5.0 puts the name into a URL without a check.
+  // The name becomes a part of a URL.
   if (/[^\w-]/.test(role.serviceAccount)) checkObjectName(role.serviceAccount, { field: "service_account_name" });
   const sample = sampleInput(context);
   if (isMalformed(role.nameTemplate)) parseUsernameTemplate(role.nameTemplate);

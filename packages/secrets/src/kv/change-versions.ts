@@ -7,7 +7,7 @@ import { KvRows } from "./kv-rows.ts";
 import { withDeletion } from "./version-deletions.ts";
 import type { VersionMetadata } from "./version-table.ts";
 
-type Context = Pick<RequestContext, "storage" | "mount" | "nowMs" | "client" | "clusterVersion">;
+type Context = Pick<RequestContext, "storage" | "mount" | "nowMs" | "client">;
 
 interface NamedVersions {
   readonly operation: "data-delete" | "delete" | "undelete" | "destroy";

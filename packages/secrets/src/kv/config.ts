@@ -1,6 +1,6 @@
 /**
- * The settings of one mount, and their row: format (1 to 3), cas_required, delete_version_after disabled, max_versions (u32),
- * delete_version_after in seconds (u48), and from format 2 on max_age in seconds (u48). Format 3 sets greater_max_versions_wins.
+ * The settings of one mount, and their row: format (2 or 3), cas_required, delete_version_after disabled, max_versions (u32),
+ * delete_version_after in seconds (u48), and max_age in seconds (u48). Format 3 sets greater_max_versions_wins.
  */
 import { assert, ByteReader, ByteWriter } from "@strongroom/runtime";
 
@@ -23,32 +23,34 @@ export const DEFAULT_CONFIG: KvConfig = {
   maxAgeSeconds: 0,
 };
 
-const FORMAT = 1;
-const FORMAT_WITH_MAX_AGE = 2;
+const FORMAT_WITHOUT_MAX_AGE = 1;
+const FORMAT = 2;
 const FORMAT_WITH_GREATER_LIMIT = 3;
 
 export function encodeConfig(config: KvConfig): Uint8Array {
   const disabled = config.deleteVersionAfterSeconds < 0;
-  const plainFormat = config.maxAgeSeconds === 0 ? FORMAT : FORMAT_WITH_MAX_AGE;
-  const format = config.greaterMaxVersionsWins ? FORMAT_WITH_GREATER_LIMIT : plainFormat;
-  const writer = new ByteWriter(24)
-    .u8(format)
+  return new ByteWriter(24)
+    .u8(config.greaterMaxVersionsWins ? FORMAT_WITH_GREATER_LIMIT : FORMAT)
     .u8(config.casRequired ? 1 : 0)
     .u8(disabled ? 1 : 0)
     .u32(config.maxVersions)
-    .u48(disabled ? 0 : config.deleteVersionAfterSeconds);
-  return (format === FORMAT ? writer : writer.u48(config.maxAgeSeconds)).finish();
+    .u48(disabled ? 0 : config.deleteVersionAfterSeconds)
+    .u48(config.maxAgeSeconds)
+    .finish();
 }
 
 export function decodeConfig(row: Uint8Array): KvConfig {
   const reader = new ByteReader(row);
   const format = reader.u8();
-  assert(format >= FORMAT && format <= FORMAT_WITH_GREATER_LIMIT, "the settings of a kv mount have an unknown format");
+  assert(
+    format >= FORMAT_WITHOUT_MAX_AGE && format <= FORMAT_WITH_GREATER_LIMIT,
+    "the settings of a kv mount have an unknown format",
+  );
   const casRequired = reader.u8() === 1;
   const disabled = reader.u8() === 1;
   const maxVersions = reader.u32();
   const seconds = reader.u48();
-  const maxAgeSeconds = format === FORMAT ? 0 : reader.u48();
+  const maxAgeSeconds = format === FORMAT_WITHOUT_MAX_AGE ? 0 : reader.u48();
   return {
     maxAgeSeconds,
     maxVersions,

@@ -1,5 +1,5 @@
 /** `copy/` and `move/` in a whole core, since they depend on policies and on other mounts. */
-import { bodyOf, setClusterVersion, TestNode } from "@strongroom/system/testing";
+import { bodyOf, TestNode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { kvFactory } from "./backend.ts";
@@ -50,7 +50,15 @@ describe("copy and move", () => {
     const original = await read("secret/metadata/app");
     const done = await write("secret/copy/app", { destination: "archive/old/app" });
     expect(done).toEqual({ secrets: 1, versions: 3, skipped: 0 });
-    expect(await read("archive/metadata/old/app")).toEqual(original);
+    // The client that copies is the author of every version.
+    const author = { actor: "root", client_id: "", operation: "copy" };
+    const { versions, ...settings } = original as { versions: Record<string, object> };
+    const copied = Object.entries(versions).map(([n, each]) => [n, { ...each, created_by: author, deleted_by: null }]);
+    expect(await read("archive/metadata/old/app")).toEqual({
+      ...settings,
+      last_updated_by: author,
+      versions: Object.fromEntries(copied),
+    });
     expect(await read("archive/data/old/app", { version: "3" })).toMatchObject({ data: { value: "three" } });
     await write("archive/undelete/old/app", { versions: [2] });
     expect(await read("archive/data/old/app", { version: "2" })).toMatchObject({ data: { value: "two" } });
@@ -169,7 +177,6 @@ describe("the steps by hand", () => {
   });
 
   it("keep a folder from a token whose lists of it are filtered", async () => {
-    await setClusterVersion(node, 9);
     const filtered = `path "secret/metadata/hr/*" {
       capabilities = ["list"]
       list_scan_response_keys_filter_path = "secret/shown/{{ .key }}"

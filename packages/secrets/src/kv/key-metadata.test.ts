@@ -5,8 +5,7 @@ import { decodeKeyMetadata, encodeKeyMetadata, type KeyMetadata, newKeyMetadata 
 import { VersionTable } from "./version-table.ts";
 
 /** Written by hand from the format's description. */
-const VECTOR =
-  "01" + // format
+const HEAD =
   "01" + // cas_required
   "000001000000" + // created
   "000001000001" + // updated
@@ -15,9 +14,12 @@ const VECTOR =
   "00000005" + // max_versions
   "000000003039" + // delete_version_after
   "00000009" +
-  "7b2261223a2262227d" + // {"a":"b"}
+  "7b2261223a2262227d"; // {"a":"b"}
+const VERSIONS =
   "00000100000000000000000001" + // version 6: destroyed
   "00000100000100000100000200"; // version 7: deleted at 0x1000002
+/** Format 4, without authors, a webhook and deletions. */
+const VECTOR = ["04", HEAD, "00000000", "00", "00000000", VERSIONS].join("");
 
 const METADATA: KeyMetadata = {
   createdMs: 0x1000000,
@@ -29,6 +31,7 @@ const METADATA: KeyMetadata = {
   deleteVersionAfterSeconds: 12_345,
   customMetadata: utf8('{"a":"b"}'),
   authors: new Uint8Array(0),
+  deletions: new Uint8Array(0),
   versions: new VersionTable(6, new Uint8Array(0))
     .append({ createdMs: 0x1000000, deletedMs: 0, destroyed: true })
     .append({ createdMs: 0x1000001, deletedMs: 0x1000002, destroyed: false }),
@@ -51,6 +54,14 @@ describe("the row of a secret's metadata", () => {
         [7, { createdMs: 0x1000001, deletedMs: 0x1000002, destroyed: false }],
       ],
     });
+  });
+
+  it.each([
+    ["01", "", {}],
+    ["02", "0000000107", { authors: Uint8Array.of(7) }],
+    ["03", "0000000107", { authors: Uint8Array.of(7), hadWebhook: true }],
+  ])("is decoded from format %s", (format, authors, expected) => {
+    expect(decodeKeyMetadata(fromHex(format + HEAD + authors + VERSIONS))).toEqual({ ...METADATA, ...expected });
   });
 
   it("is decoded without versions", () => {
@@ -78,11 +89,11 @@ describe("the row of a mount's settings", () => {
   it.each([
     [
       { maxVersions: 7, casRequired: true, deleteVersionAfterSeconds: 60, maxAgeSeconds: 0 },
-      "0101000000000700000000003c",
+      "0201000000000700000000003c000000000000",
     ],
     [
       { maxVersions: 0, casRequired: false, deleteVersionAfterSeconds: -1, maxAgeSeconds: 0 },
-      "01000100000000000000000000",
+      "02000100000000000000000000000000000000",
     ],
     [
       { maxVersions: 0, casRequired: false, deleteVersionAfterSeconds: 0, maxAgeSeconds: 60 },
@@ -91,6 +102,11 @@ describe("the row of a mount's settings", () => {
   ])("%j is %s", (config, hex) => {
     expect(toHex(encodeConfig(config))).toBe(hex);
     expect(decodeConfig(fromHex(hex))).toEqual(config);
+  });
+
+  it("has no maximum age in format 1", () => {
+    const config = { maxVersions: 7, casRequired: true, deleteVersionAfterSeconds: 60, maxAgeSeconds: 0 };
+    expect(decodeConfig(fromHex("0101000000000700000000003c"))).toEqual(config);
   });
 });
 

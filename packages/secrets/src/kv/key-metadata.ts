@@ -1,8 +1,7 @@
 /**
- * A secret's metadata without its data, and its row: format (1 to 4), cas_required, created and updated (u48), current and
+ * A secret's metadata without its data, and its row: format (4), cas_required, created and updated (u48), current and
  * oldest version (u48), max_versions (u32), delete_version_after in seconds (u48), custom metadata (u32 length, JSON,
- * or nothing), from format 2 on the authors (u32 length), and the table of versions to the row's end. Format 3 stands for
- * `hadWebhook`. Format 4 has that as a byte after the authors, and then the deletions (u32 length).
+ * or nothing), the authors (u32 length), `hadWebhook`, the deletions (u32 length), and the table of versions to the row's end.
  */
 import { assert, ByteReader, ByteWriter } from "@strongroom/runtime";
 import { NO_AUTHORS } from "./version-authors.ts";
@@ -25,19 +24,18 @@ export interface KeyMetadata {
   readonly customMetadata: Uint8Array;
   /** The encoded authors of the versions, or empty. */
   readonly authors: Uint8Array;
-  /** The encoded clients that have deleted versions, if any. */
-  readonly deletions?: Uint8Array | undefined;
+  /** The encoded clients that have deleted versions, or empty. */
+  readonly deletions: Uint8Array;
   readonly versions: VersionTable;
   /** Set once the secret gets a webhook. Only the writes of such a secret need to read its rotation. */
   readonly hadWebhook?: true;
 }
 
-const FORMAT = 1;
-const FORMAT_WITH_AUTHORS = 2;
-const FORMAT_WITH_WEBHOOK = 3;
-const FORMAT_WITH_DELETIONS = 4;
-/** The size of a row without custom metadata and versions. */
-const HEAD_BYTES = 40;
+const FORMAT = 4;
+/** The size of a row without custom metadata, authors, deletions and versions. */
+const HEAD_BYTES = 49;
+
+export const NO_DELETIONS: Uint8Array = new Uint8Array(0);
 
 export function newKeyMetadata(nowMs: number): KeyMetadata {
   return {
@@ -50,6 +48,7 @@ export function newKeyMetadata(nowMs: number): KeyMetadata {
     deleteVersionAfterSeconds: 0,
     customMetadata: new Uint8Array(0),
     authors: NO_AUTHORS,
+    deletions: NO_DELETIONS,
     versions: VersionTable.EMPTY,
   };
 }
@@ -57,10 +56,10 @@ export function newKeyMetadata(nowMs: number): KeyMetadata {
 /** Returns a new buffer. */
 export function encodeKeyMetadata(metadata: KeyMetadata): Uint8Array {
   const { customMetadata, authors, deletions, versions, hadWebhook } = metadata;
-  const earliest = hadWebhook ? FORMAT_WITH_WEBHOOK : authors.length === 0 ? FORMAT : FORMAT_WITH_AUTHORS;
-  const format = deletions === undefined ? earliest : FORMAT_WITH_DELETIONS;
-  const writer = new ByteWriter(HEAD_BYTES + customMetadata.length + 4 + authors.length + versions.records.length)
-    .u8(format)
+  return new ByteWriter(
+    HEAD_BYTES + customMetadata.length + authors.length + deletions.length + versions.records.length,
+  )
+    .u8(FORMAT)
     .u8(metadata.casRequired ? 1 : 0)
     .u48(metadata.createdMs)
     .u48(metadata.updatedMs)
@@ -68,17 +67,19 @@ export function encodeKeyMetadata(metadata: KeyMetadata): Uint8Array {
     .u48(metadata.oldestVersion)
     .u32(metadata.maxVersions)
     .u48(metadata.deleteVersionAfterSeconds)
-    .bytes(customMetadata);
-  if (format !== FORMAT) writer.bytes(authors);
-  if (deletions !== undefined) writer.u8(hadWebhook ? 1 : 0).bytes(deletions);
-  return writer.raw(versions.records).view();
+    .bytes(customMetadata)
+    .bytes(authors)
+    .u8(hadWebhook ? 1 : 0)
+    .bytes(deletions)
+    .raw(versions.records)
+    .view();
 }
 
 /** The result refers to `row`. */
 export function decodeKeyMetadata(row: Uint8Array): KeyMetadata {
   const reader = new ByteReader(row);
   const format = reader.u8();
-  assert(format >= FORMAT && format <= FORMAT_WITH_DELETIONS, "the metadata of a secret has an unknown format");
+  assert(format >= 1 && format <= FORMAT, "the metadata of a secret has an unknown format");
   const casRequired = reader.u8() === 1;
   const createdMs = reader.u48();
   const updatedMs = reader.u48();
@@ -87,9 +88,10 @@ export function decodeKeyMetadata(row: Uint8Array): KeyMetadata {
   const maxVersions = reader.u32();
   const deleteVersionAfterSeconds = reader.u48();
   const customMetadata = reader.bytes();
-  const authors = format === FORMAT ? NO_AUTHORS : reader.bytes();
-  const hadWebhook = format === FORMAT_WITH_DELETIONS ? reader.u8() === 1 : format === FORMAT_WITH_WEBHOOK;
-  const deletions = format === FORMAT_WITH_DELETIONS ? reader.bytes() : undefined;
+  // Format 1 has no authors. Formats 1 to 3 have no deletions, and 3 stands for `hadWebhook`.
+  const authors = format === 1 ? NO_AUTHORS : reader.bytes();
+  const hadWebhook = format === FORMAT ? reader.u8() === 1 : format === 3;
+  const deletions = format === FORMAT ? reader.bytes() : NO_DELETIONS;
   const versions = VersionTable.ending(currentVersion, reader.raw(reader.remaining));
   return {
     createdMs,
@@ -101,8 +103,8 @@ export function decodeKeyMetadata(row: Uint8Array): KeyMetadata {
     deleteVersionAfterSeconds,
     customMetadata,
     authors,
+    deletions,
     versions,
     ...(hadWebhook && { hadWebhook }),
-    ...(deletions && { deletions }),
   };
 }

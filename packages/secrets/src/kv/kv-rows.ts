@@ -66,6 +66,14 @@ export class KvRows {
     return plain === undefined ? undefined : metadataOfPlain(plain.createdMs);
   }
 
+  /** The metadata as it is stored. Unlike a new encoding, these bytes are the same on every member, whatever it runs. */
+  metadataRow(key: string): Uint8Array | undefined {
+    const stored = this.#storage.get(`metadata/${key}`);
+    if (stored !== undefined) return stored;
+    const ofPlain = this.metadata(key);
+    return ofPlain && encodeKeyMetadata(ofPlain);
+  }
+
   /** Returns undefined in a mount without references. */
   putMetadata(key: string, metadata: KeyMetadata): Ties | undefined {
     this.#storage.put(`metadata/${key}`, encodeKeyMetadata(metadata));

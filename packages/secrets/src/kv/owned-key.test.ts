@@ -1,18 +1,19 @@
 /** Writes that change the key of a rotation, in a whole core. */
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { authOf, bodyOf, type CallOptions, setClusterVersion, TestNode } from "@strongroom/system/testing";
+import { authOf, bodyOf, type CallOptions, changeRows, rewriteRow, TestNode } from "@strongroom/system/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { kvFactory } from "./backend.ts";
+import { encodeKeyMetadata, type KeyMetadata } from "./key-metadata.ts";
+import { storedMetadata } from "./kv-rows.ts";
 import { Receiver } from "./testing/receiver.ts";
 
-async function world(clusterVersion = 9) {
+async function world() {
   const time = new VirtualTime();
   const node = new TestNode([kvFactory], { store: new MemoryStore({ clock: time, timers: time }) });
   const receiver = new Receiver();
   onTestFinished(() => receiver.close());
   await node.initialize();
-  await setClusterVersion(node, clusterVersion);
   /** Returns the warnings. */
   const write = async (path: string, body: object = {}, options: CallOptions = {}) => {
     const result = await node.call(path.includes("#patch") ? "patch" : "update", path.split("#")[0] ?? "", {
@@ -63,16 +64,20 @@ describe("a key that a webhook owns", () => {
     expect(await write("secret/data/app", { data: {} })).toContain("removed");
   });
 
-  it("only warns before cluster version 9, and is listed afterwards without a change of its settings", async () => {
-    const { node, write, listed, settings } = await world(8);
+  it("is guarded by its authors if the stored metadata has no mark of the webhook", async () => {
+    const { node, write, listed, settings } = await world();
     await write("secret/rotation/app", settings);
     await write("secret/rotate/app");
-    expect([await write("secret/data/app#patch", { data: { password: "x" } }), await listed()]).toEqual([
-      expect.stringContaining("changed"),
-      [],
-    ]);
-    await setClusterVersion(node, 9);
-    await write("secret/data/app#patch", { data: { password: "y" } });
+    await rewriteRow(node, { mount: "secret/", path: "rotations/app" }, ({ webhook, ...row }) => ({
+      ...row,
+      format: 1,
+      webhook: { ...(webhook as object), delegation: undefined },
+    }));
+    await changeRows(node, "secret/", (storage) => {
+      const { hadWebhook: _, ...metadata } = storedMetadata(storage, "app") as KeyMetadata;
+      storage.put("metadata/app", encodeKeyMetadata(metadata));
+    });
+    expect(await write("secret/data/app#patch", { data: { password: "x" } })).toContain("changed");
     expect(await listed()).toEqual(["secret/data/app"]);
   });
 

@@ -17,10 +17,10 @@ export interface Write {
 
 /** Marks the rotation, and returns the warning for the client. Call it before the version is stored. */
 export function noteOverwrite(
-  context: Pick<RequestContext, "storage" | "mount" | "nowMs" | "clusterVersion">,
+  context: Pick<RequestContext, "storage" | "mount" | "nowMs">,
   { key: name, json, metadata }: Write,
 ): string | undefined {
-  // A webhook of an earlier release has not marked the metadata, but its rotations are among the authors.
+  // A webhook without a delegation has not marked the metadata, but its rotations are among the authors.
   if (!metadata.hadWebhook && !mayBeRotated(metadata.authors)) return undefined;
   const row = ROTATIONS.read(context.storage, name);
   if (row?.webhook === undefined) return undefined;
@@ -33,8 +33,7 @@ export function noteOverwrite(
   const written = valueIn(parseJson(json, STORED_JSON_LIMITS).root);
   if (isKnown && isDeepStrictEqual(written, valueIn(KvRows.of(context).document(name, currentVersion))))
     return undefined;
-  const hasVersion9 = metadata.hadWebhook || (context.clusterVersion?.() ?? 0) >= 9;
-  if (hasVersion9 && row.overwrittenMs === undefined) {
+  if (row.overwrittenMs === undefined) {
     ROTATIONS.write(context.storage, name, { ...row, overwrittenMs: Math.floor(context.nowMs) });
   }
   return (

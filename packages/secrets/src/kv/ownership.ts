@@ -15,11 +15,6 @@ export function mandateIn({ mandateOf }: RequestContext, delegation: Delegation 
   return present(mandateOf, "a request asks for a link or a webhook")(delegation);
 }
 
-/** A row gets the format that earlier releases refuse only if they would misread its delegation. */
-export function formatFor(delegation: Delegation | undefined): number {
-  return delegation?.origin === undefined && delegation?.stopped === undefined ? 1 : 2;
-}
-
 /** The fields of a status that name the owner. They are empty if there is none. */
 export function shownOwner(mandate: Mandate): { readonly [name: string]: JsonValue } {
   const owner = mandate.owner();

@@ -1,5 +1,5 @@
 /** `config`: the default settings of the mount's secrets. */
-import { definePath, formatDuration, type PathDefinition, requireClusterVersion } from "@strongroom/logical";
+import { definePath, formatDuration, type PathDefinition } from "@strongroom/logical";
 import { KvRows } from "./kv-rows.ts";
 import { checkMaxVersions } from "./retention.ts";
 
@@ -60,8 +60,6 @@ export const pathConfig: PathDefinition = definePath({
         const greaterWins = fields.get("greater_max_versions_wins");
         if ([maxVersions, casRequired, seconds, maxAge, greaterWins].every((each) => each === undefined))
           return { kind: "empty" };
-        if (maxAge) requireClusterVersion(context, 9, "max_age");
-        if (greaterWins) requireClusterVersion(context, 12, "greater_max_versions_wins");
         const rows = KvRows.of(context);
         const old = rows.config();
         rows.putConfig({

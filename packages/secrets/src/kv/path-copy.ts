@@ -22,7 +22,6 @@ import { digestOf } from "../common/exposures.ts";
 import { creation, touch } from "./capabilities.ts";
 import { requireList, requireShown } from "./copy-access.ts";
 import { copySecrets, isOccupied, isVersioned, type Transfer, versionedMountAt } from "./copy-secrets.ts";
-import { encodeKeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import { checkKey, PATH_FIELD } from "./secret-key.ts";
 
@@ -167,8 +166,8 @@ async function versionsAt(context: Pick<RequestContext, "storage" | "mount">, pa
   const rows = KvRows.of(context);
   const names = isFolder ? (await listBelow(context, path)).names : [checkKey(path)];
   return await flatMapPaced(context.storage.pacer, names, (name) => {
-    const metadata = rows.metadata(name);
-    return metadata === undefined ? [] : [name, digestOf(encodeKeyMetadata(metadata))];
+    const row = rows.metadataRow(name);
+    return row === undefined ? [] : [name, digestOf(row)];
   });
 }
 

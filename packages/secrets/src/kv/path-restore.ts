@@ -2,7 +2,6 @@
 
 import {
   definePath,
-  hasClusterVersion,
   invalid,
   type JsonNode,
   type LogicalResponse,
@@ -64,7 +63,7 @@ export const pathRestore: PathDefinition = definePath({
       summary: "Write a secret with its history.",
       handler(context, _request, given) {
         const key = secretKey(given);
-        const versions = parseVersions(context, given.get("versions"));
+        const versions = parseVersions(given.get("versions"));
         const updatedMs = timeOf(given.get("updated_time"), "updated_time") || context.nowMs;
         if (given.get("continues")) return addVersions(context, { key, versions, updatedMs });
         const custom = given.get("custom_metadata");
@@ -118,7 +117,7 @@ function addVersions(
 }
 
 /** Ascending. Throws `LogicalError`. */
-function parseVersions(context: RequestContext, given: JsonNode | undefined): readonly GivenVersion[] {
+function parseVersions(given: JsonNode | undefined): readonly GivenVersion[] {
   const members = given?.members() ?? [];
   checkMaxVersions(members.length);
   const versions = members.map(({ key, value }): GivenVersion => {
@@ -131,12 +130,9 @@ function parseVersions(context: RequestContext, given: JsonNode | undefined): re
       timeOf(value.get(name)?.asString(), `${name} of version ${key}`),
     );
     const record = { createdMs: createdMs ?? 0, deletedMs: deletedMs ?? 0, destroyed: data === undefined };
-    // Older members cannot read the row of a secret with these.
-    const authors = hasClusterVersion(context, 10) && {
-      createdBy: parseAuthor(value.get("created_by"), `created_by of version ${key}`),
-      deletedBy: parseAuthor(value.get("deleted_by"), `deleted_by of version ${key}`),
-    };
-    return { number: Number(key), json: data?.bytes(), record, ...authors };
+    const createdBy = parseAuthor(value.get("created_by"), `created_by of version ${key}`);
+    const deletedBy = parseAuthor(value.get("deleted_by"), `deleted_by of version ${key}`);
+    return { number: Number(key), json: data?.bytes(), record, createdBy, deletedBy };
   });
   versions.sort((a, b) => a.number - b.number);
   const gap = versions.find(({ number }, i) => number !== (versions[0]?.number ?? 0) + i);

@@ -8,7 +8,6 @@ import {
   type Fields,
   formatDuration,
   formatTimestamp,
-  hasClusterVersion,
   invalidField,
   type JsonValue,
   type LogicalResponse,
@@ -70,7 +69,6 @@ type Given = Fields<typeof fields>;
 
 const MIN_PERIOD_S = 5;
 const PENDING = "the webhook may have set a value that is not a version yet";
-const UNOWNED = "The webhook has no owner. Write it again once the cluster has version 9.";
 const UNENCRYPTED = "The webhook does not use https, so new values cross the network unencrypted.";
 
 export const pathRotation: PathDefinition = definePath({
@@ -124,7 +122,6 @@ async function write(context: RequestContext, given: Given): Promise<LogicalResp
   requireWrite(context, name);
   const before = ROTATIONS.read(storage, name);
   if (before?.webhook !== undefined || given.get("webhook_url")) requireWebhookAccess(context, name);
-  if (!hasClusterVersion(context, 8)) throw refused("rotations need cluster version 8: upgrade all members first");
   const rows = KvRows.of(context);
   const metadata = rows.metadata(name);
   if (metadata === undefined || metadata.currentVersion === 0)
@@ -141,7 +138,7 @@ async function write(context: RequestContext, given: Given): Promise<LogicalResp
     throw refused(`${PENDING}: complete the rotation before you change its key or remove the webhook`);
   }
   const { webhook } = row;
-  if (webhook !== undefined && !metadata.hadWebhook && hasClusterVersion(context, 9)) {
+  if (webhook !== undefined && !metadata.hadWebhook) {
     rows.putMetadata(name, { ...metadata, hadWebhook: true });
   } else if (before === undefined) {
     // A secret from before the mount had versions gets the row that the job's plan reads.
@@ -171,10 +168,9 @@ function requireRunning(context: RequestContext, name: string, { url, delegation
   );
 }
 
-/** Before cluster version 9 a delegation has no origin, and a rotation cannot store one. */
 async function owned({ delegate }: RequestContext, webhook: Webhook): Promise<Webhook> {
   const delegation = await present(delegate, "a request changes a rotation")();
-  return delegation.origin === undefined ? webhook : { ...webhook, delegation };
+  return { ...webhook, delegation };
 }
 
 /** A mistyped key would be added to the secret, and the real password would never rotate. */
@@ -194,14 +190,10 @@ function keyWarnings(context: RequestContext, name: string, key: string): readon
   return [`The secret has no key ${quoted}. A rotation adds it, and changes no other key.${nested}`];
 }
 
-function warningsOf({ url, delegation }: Webhook, isKept: boolean): readonly string[] {
+function warningsOf({ url }: Webhook, isKept: boolean): readonly string[] {
   const { origin, protocol } = new URL(url);
   const kept = `The rotation keeps its webhook: each new value goes to ${origin}. An empty webhook_url removes it.`;
-  return [
-    ...(isKept ? [delegation === undefined ? kept : `${kept} This token now owns it.`] : []),
-    ...(delegation === undefined ? [UNOWNED] : []),
-    ...(protocol === "http:" ? [UNENCRYPTED] : []),
-  ];
+  return [...(isKept ? [`${kept} This token now owns it.`] : []), ...(protocol === "http:" ? [UNENCRYPTED] : [])];
 }
 
 function remove(context: RequestContext, given: Given): LogicalResponse {

@@ -36,15 +36,12 @@ describe("versions", () => {
     expect(Object.keys(versions)).toHaveLength(kept);
   });
 
-  it("follow the greater limit with greater_max_versions_wins, which waits for cluster version 12", async () => {
+  it("follow the greater limit with greater_max_versions_wins", async () => {
     const mount = await mountWith(["POST metadata/foo", { max_versions: 2 }]);
     const kept = async (): Promise<number> => {
       for (let i = 1; i <= 8; i++) await mount.ask(...PUT_ONE);
       return Object.keys(((await mount.data("GET metadata/foo")) as { versions: object }).versions).length;
     };
-    mount.clusterVersion = 11;
-    expect((await mount.ask("POST config", { greater_max_versions_wins: true })).status).toBeGreaterThanOrEqual(400);
-    mount.clusterVersion = 12;
     await mount.ask("POST config", { greater_max_versions_wins: true });
     expect(await kept()).toBe(2);
     await mount.ask("POST config", { max_versions: 5, max_age: "1h" });

@@ -1,7 +1,6 @@
 /** `rotations/<key>`: how one secret is rotated, or when it is due. The row is apart from the metadata, which copies take along. */
 import { type Delegation, NamedRows } from "@strongroom/logical";
 import type { KeyMetadata } from "./key-metadata.ts";
-import { formatFor } from "./ownership.ts";
 
 export interface Webhook {
   readonly url: string;
@@ -9,7 +8,7 @@ export interface Webhook {
   readonly secret: string;
   /** PEM; "" for the system's authorities. */
   readonly caCert: string;
-  /** Absent if the webhook was last written before cluster version 9. */
+  /** Absent from a webhook that was stored in format 1, until a client writes it again. */
   readonly delegation?: Delegation | undefined;
 }
 
@@ -39,7 +38,6 @@ export const ROTATIONS: NamedRows<RotationRow> = new NamedRows({
   noun: "rotation",
   format: 3,
   older: { 1: (stored) => stored as RotationRow, 2: (stored) => stored as RotationRow },
-  versionOf: ({ webhook, overwrittenMs }) => (overwrittenMs === undefined ? formatFor(webhook?.delegation) : 3),
 });
 
 /** The end of the period. A new version moves a due date, but not a rotation: the client may have changed another key. */

@@ -4,7 +4,7 @@ import { encodeJson, type Operation } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { authOf, bodyOf, type CallOptions, setClusterVersion, TestNode } from "@strongroom/system/testing";
+import { authOf, bodyOf, type CallOptions, TestNode } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { EffectMount } from "../testing/effect-mount.ts";
 import { kvFactory } from "./backend.ts";
@@ -38,7 +38,6 @@ beforeEach(async () => {
   time = new VirtualTime();
   node = new TestNode([kvFactory], { store: new MemoryStore({ clock: time, timers: time }) });
   await node.initialize();
-  await setClusterVersion(node, 8);
   await write("sys/mounts/secret", { type: "kv-v2" });
   await write("secret/data/app", { data: { user: "app", password: "first" } });
   receiver = new Receiver();

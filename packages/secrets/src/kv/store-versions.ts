@@ -4,7 +4,7 @@
  */
 import type { Mounted, OtherPaths, RequestContext } from "@strongroom/logical";
 import { requireCapability } from "./capabilities.ts";
-import type { KeyMetadata } from "./key-metadata.ts";
+import { type KeyMetadata, NO_DELETIONS } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import type { Ties } from "./references/reference-rows.ts";
 import { deletionTimeMs, historyKept, versionsKept } from "./retention.ts";
@@ -12,7 +12,7 @@ import { type Author, authorOf, NO_AUTHORS, type WriteOperation, withAuthors } f
 import { type ForeignDeletion, withForeignDeletions } from "./version-deletions.ts";
 import { type VersionMetadata, VersionTable } from "./version-table.ts";
 
-type Writer = Pick<RequestContext, "others" | "nowMs" | "client" | "clusterVersion">;
+type Writer = Pick<RequestContext, "others" | "nowMs" | "client">;
 
 export interface StoredVersion {
   readonly record: VersionMetadata;
@@ -109,7 +109,7 @@ export function storeVersions(
   const empty = {
     ...metadata,
     authors,
-    deletions: write.how === "move" ? metadata.deletions : undefined,
+    deletions: write.how === "move" ? metadata.deletions : NO_DELETIONS,
     currentVersion: before,
     versions: new VersionTable(before + 1, new Uint8Array(0)),
   };

@@ -14,7 +14,6 @@ describe("the author of a version", () => {
   it("is the one that a restored version names, none for null, and otherwise the client", async () => {
     const mount = new KvMount();
     mount.client = { displayName: "operator", entityId: "" };
-    mount.clusterVersion = 10;
     const ada = { actor: "ldap-ada", entity_id: "e1", operation: "create" };
     const deleted = {
       deletion_time: "2026-01-02T03:04:05Z",
@@ -33,13 +32,10 @@ describe("the author of a version", () => {
     });
   });
 
-  it("is stored from cluster version 8 on, and earlier versions have none", async () => {
+  it("is stored with each write of a client, and stays unknown for a version without one", async () => {
     const mount = new KvMount();
-    mount.client = { displayName: "ldap-ann", entityId: "e1" };
-    mount.clusterVersion = 7;
     await mount.ask("POST data/foo", DATA);
-    expect(rowOf(mount)[0]).toBe(1);
-    mount.clusterVersion = 8;
+    mount.client = { displayName: "ldap-ann", entityId: "e1" };
     await mount.ask("POST data/foo", DATA);
     await mount.ask("POST data/foo", DATA);
     mount.client = { displayName: "é".repeat(500), entityId: "" };
@@ -70,7 +66,7 @@ describe("the author of a version", () => {
 });
 
 describe("the client that has deleted a version", () => {
-  it("is stored from cluster version 10 on, until the version is undeleted", async () => {
+  it("is stored until the version is undeleted", async () => {
     const mount = new KvMount();
     const as = (displayName: string, request: string, body?: object) => {
       mount.client = { displayName, entityId: "" };
@@ -78,9 +74,8 @@ describe("the client that has deleted a version", () => {
     };
     const by = (actor: string, operation: string) => ({ actor, operation });
     for (let i = 0; i < 3; i++) await as("ann", "POST data/foo", DATA);
-    await as("old", "POST delete/foo", { versions: [1] });
-    expect(rowOf(mount)[0]).toBe(2);
-    mount.clusterVersion = 10;
+    mount.client = undefined;
+    await mount.ask("POST delete/foo", { versions: [1] });
     await as("bob", "POST delete/foo", { versions: [1, 2] });
     await as("cem", "DELETE data/foo");
     expect(await mount.data("GET metadata/foo")).toMatchObject({

@@ -3,7 +3,7 @@
  * its first version (u48), then actor, entity id and operation (u32 length and UTF-8 each). They stay bytes, so that
  * reading a secret does not decode them.
  */
-import { hasClusterVersion, type RequestContext } from "@strongroom/logical";
+import type { RequestContext } from "@strongroom/logical";
 import { ByteReader, ByteWriter, fromUtf8, utf8 } from "@strongroom/runtime";
 
 export type WriteOperation = "create" | "update" | "patch" | "rotate" | "recover" | "copy" | "restore" | "reference";
@@ -28,13 +28,13 @@ const OPERATION_BYTES_MAX = 16;
 /** The operation of a rotation as it is stored, with its length. */
 const ROTATE = new ByteWriter().bytes(utf8("rotate")).finish();
 
-/** Returns undefined while a member could not read the row. */
+/** Returns undefined for a write without a client. */
 export function authorOf(
-  context: Pick<RequestContext, "client" | "clusterVersion">,
+  context: Pick<RequestContext, "client">,
   operation: WriteOperation | "delete" | "undelete",
 ): Author | undefined {
   const { client } = context;
-  if (client === undefined || !hasClusterVersion(context, 8)) return undefined;
+  if (client === undefined) return undefined;
   return { actor: shortened(client.displayName, ACTOR_BYTES_MAX), entityId: client.entityId, operation };
 }
 

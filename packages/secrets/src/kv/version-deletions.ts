@@ -2,7 +2,7 @@
  * The latest deletions and undeletions of a secret's versions, the newest first. Each has the version that was current (u48),
  * actor, entity id and operation (u32 length and UTF-8 each), and the versions that it left deleted (u32 count, u48 each).
  */
-import { hasClusterVersion, type RequestContext } from "@strongroom/logical";
+import type { RequestContext } from "@strongroom/logical";
 import { ByteReader, ByteWriter, fromUtf8, utf8 } from "@strongroom/runtime";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { type Author, authorOf } from "./version-authors.ts";
@@ -15,15 +15,15 @@ export interface Deletion extends Author {
 /** Keeps the row of a secret with the most versions and authors below the limit of a row. */
 const MAX_DELETIONS = 64;
 
-/** Records the client that has deleted or undeleted these versions. Changes nothing while a member could not read the row. */
+/** Records the client that has deleted or undeleted these versions. */
 export function withDeletion(
-  context: Pick<RequestContext, "client" | "clusterVersion">,
+  context: Pick<RequestContext, "client">,
   metadata: KeyMetadata,
   operation: "delete" | "undelete",
   numbers: readonly number[],
 ): KeyMetadata {
   const author = authorOf(context, operation);
-  if (author === undefined || !hasClusterVersion(context, 10)) return metadata;
+  if (author === undefined) return metadata;
   const newest = {
     ...author,
     currentVersion: metadata.currentVersion,
@@ -82,7 +82,7 @@ function withNewest(metadata: KeyMetadata, newest: readonly Deletion[], numbers:
   return { ...metadata, deletions: writer.view() };
 }
 
-export function decodeDeletions({ deletions = new Uint8Array(0) }: KeyMetadata): readonly Deletion[] {
+export function decodeDeletions({ deletions }: KeyMetadata): readonly Deletion[] {
   const all: Deletion[] = [];
   const reader = new ByteReader(deletions);
   const text = (): string => fromUtf8(reader.bytes());

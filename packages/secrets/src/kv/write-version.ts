@@ -46,7 +46,7 @@ export interface NewVersion extends Write {
   readonly how?: WriteOperation;
 }
 
-type Context = Pick<RequestContext, "storage" | "mount" | "others" | "nowMs" | "client" | "clusterVersion">;
+type Context = Pick<RequestContext, "storage" | "mount" | "others" | "nowMs" | "client">;
 
 /** Writes the version and announces it. Returns the new metadata, and the warning if it overwrites a rotated key. */
 export function writeVersion(

@@ -73,7 +73,6 @@ export const ACCOUNTS: NamedRows<AccountRow> = new NamedRows({
   noun: "account",
   format: 2,
   older: { 1: (stored) => stored as AccountRow },
-  versionOf: ({ paused }) => (paused === undefined ? 1 : 2),
   cached: true,
 });
 

@@ -35,7 +35,7 @@ beforeAll(() => once(down.listen(0, "127.0.0.1"), "listening"));
 afterAll(() => void down.close());
 afterEach(() => mount.close());
 beforeEach(async () => {
-  mount = Object.assign(new EffectMount(ldapFactory), { clusterVersion: 10 });
+  mount = new EffectMount(ldapFactory);
   await write("config", {
     url: `ldap://127.0.0.1:${(down.address() as AddressInfo).port}`,
     binddn: "cn=admin",

@@ -82,11 +82,13 @@ export const pathConfig: PathDefinition = definePath({
     },
     delete: {
       summary: "Delete the settings. They are kept, hidden, until the last lease is revoked.",
-      handler: (context) =>
+      handler: (context) => {
         RETIRED.replace(context, () => {
           removeAccount(context, ROOT);
           context.storage.delete("config");
-        }),
+        });
+        return { kind: "empty" };
+      },
     },
   },
   existence: ({ storage }) => CONFIG.read(storage) !== undefined,
@@ -140,7 +142,7 @@ async function findBindEntry(
 function write(context: RequestContext, _request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
   const { storage } = context;
   const config = updatedSettings(CONFIG_FIELDS, CONFIG.read(storage), fields);
-  const warnings = check(config, context);
+  const warnings = check(config);
   const root = ACCOUNTS.read(storage, ROOT);
   const current = root?.username === config.binddn ? root.password : "";
   const password = fields.get("bindpass") || current;
@@ -148,7 +150,7 @@ function write(context: RequestContext, _request: LogicalRequest, fields: Fields
   const entry = (context.prepared as string | undefined) ?? config.binddn;
   const owner = current === "" ? ACCOUNTS.read(storage, accountId(entry))?.owner : undefined;
   if (owner !== undefined) throw refused(`binddn is managed by ${owner}: delete that first, or use another account`);
-  const response = RETIRED.replace(context, () => {
+  RETIRED.replace(context, () => {
     // Repeating the current password must not drop a pending one.
     if (password !== current) {
       removeAccount(context, ROOT);
@@ -156,10 +158,10 @@ function write(context: RequestContext, _request: LogicalRequest, fields: Fields
     }
     CONFIG.write(storage, config);
   });
-  return withWarnings(response, warnings);
+  return withWarnings({ kind: "empty" }, warnings);
 }
 
-function check(config: ConfigRow, context?: RequestContext): readonly string[] {
+function check(config: ConfigRow): readonly string[] {
   const { binddn, userattr, length, password_policy: policy } = config;
   if (binddn === "") throw refused("binddn is required");
   checkChoice(config, "schema", FIELDS.schema.choices);
@@ -167,5 +169,5 @@ function check(config: ConfigRow, context?: RequestContext): readonly string[] {
   if (length !== 0 && policy !== "") throw refused("cannot set both 'password_policy' and 'length'");
   if (length !== 0 && (length < LENGTH.min || length > LENGTH.max))
     throw refused(`length must be from ${LENGTH.min} to ${LENGTH.max}`);
-  return checkConnection(config, context);
+  return checkConnection(config);
 }

@@ -43,8 +43,8 @@ export const RETIRED: RetiredSettings<RootLogin> = new RetiredSettings<RootLogin
 });
 
 /** Returns the member of a new lease that names its directory. */
-export function markOf(context: RequestContext): { readonly server?: string } {
-  return RETIRED.markOf(context, readRoot(context.storage));
+export function markOf({ storage }: RequestContext): { readonly server: string } {
+  return RETIRED.markOf(readRoot(storage));
 }
 
 /** Reads the directory. It works during a rotation of the root password too, and after one that was interrupted. */

@@ -82,8 +82,8 @@ export const pathConnection: PathDefinition = definePath({
         if (row === undefined) return NEEDS_PREPARE;
         if (row.usernameTemplate !== "") makeUsername(row.usernameTemplate, sampleInput(context));
         const warnings = addressWarnings(row.uri, checkUri);
-        const response = RETIRED.replace(context, () => CONNECTION.write(context.storage, row));
-        return withWarnings(response, warnings);
+        RETIRED.replace(context, () => CONNECTION.write(context.storage, row));
+        return withWarnings({ kind: "empty" }, warnings);
       },
     },
   },

@@ -59,7 +59,7 @@ function create(context: RequestContext, request: LogicalRequest, name: string):
     await createUser(server, { username, password, role }, boundedWait(signal)).orRevoked();
     return { kind: "data", data: { username, password } };
   };
-  const internal = { username, ...RETIRED.markOf(context, server) };
+  const internal = { username, ...RETIRED.markOf(server) };
   return { kind: "effect", lease: configuredGrant(context, { internal }), run };
 }
 

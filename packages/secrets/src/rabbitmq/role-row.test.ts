@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { ROLES } from "./role-row.ts";
 
 describe("a stored role", () => {
-  it("has the bytes that earlier releases wrote", () => {
+  it("has the bytes of format 1", () => {
     const storage = new MemoryLogicalStorage();
     const role = { tags: "monitoring", vhosts: {}, topics: {} };
     ROLES.write(storage, "app", role);

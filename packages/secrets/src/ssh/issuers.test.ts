@@ -104,7 +104,7 @@ describe("issuers", () => {
     const issuer = (await mount.data("GET config/ca")) as Issuer;
     expect(issuer).toMatchObject({ public_key: pair.public_key });
     expect((await mount.ask("GET public_key")).text).toBe(served === "bare" ? bare : pair.public_key);
-    // The first text is what earlier releases have stored.
+    // The first text is the stored format.
     for (const public_key of [bare, pair.public_key]) {
       await mount.ask("POST issuers/import", { ...pair, public_key });
       expect(await mount.data("GET config/ca")).toEqual({ ...issuer, public_key });

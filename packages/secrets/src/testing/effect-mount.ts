@@ -158,7 +158,6 @@ export class EffectMount extends TestMount {
       signal: new AbortController().signal,
       nowMs: () => this.nowMs,
       presentMs: () => this.nowMs - this.aheadMs,
-      clusterVersion: () => Promise.resolve(this.clusterVersion),
       generatePassword: (policy) => Promise.resolve(this.generatePassword(policy)),
       read: async (body) => body(this.storage),
       write: (body) =>

@@ -43,7 +43,6 @@ export class TestMount {
   nowMs: number = START_MS;
   /** How far `nowMs` is ahead of the present. */
   aheadMs = 0;
-  clusterVersion = 8;
   config: MountConfig = testContext().mount.config;
   /** Stands for the stored password policies. */
   generatePassword: (policy: string) => string = (policy) => `by-policy-${policy}`;
@@ -94,7 +93,6 @@ export class TestMount {
       nowMs: this.nowMs,
       presentMs: () => this.nowMs - this.aheadMs,
       entropy: this.entropy,
-      clusterVersion: () => this.clusterVersion,
       generatePassword: this.generatePassword,
       renderIdentity: this.renderIdentity,
       client: this.client,

@@ -16,10 +16,8 @@ import {
   type OldServerRule,
   type OldServerSettings,
   oldServerAddress,
-  requireBridgeVersion,
 } from "@strongroom/logical/bridge";
 import { toHex } from "@strongroom/runtime";
-import { clusterVersionOf, runTransaction } from "@strongroom/storage";
 import {
   type BridgedMount,
   type Context,
@@ -152,11 +150,10 @@ async function open(
   fields: Fields<typeof OPEN_FIELDS>,
 ): Promise<LogicalResponse> {
   const { store, entropy } = services.dependencies;
-  const { deadlineMs, signal } = context.request;
+  const { signal } = context.request;
   const settings = settingsOf(fields);
   const nowMs = Math.floor(store.logTimeMs());
   const untilMs = untilMsOf(fields.get("until"), nowMs);
-  requireBridgeVersion((await runTransaction(store, clusterVersionOf, { mode: "read", deadlineMs, signal })).result);
   const mounts = await selected(services, context, fields);
   const needs = { rules: await rulesOf(services, context, mounts), seconds: (untilMs - nowMs) / 1000 };
   const { clusterId, warnings } = await checkOldServer(settings, needs, signal);

@@ -4,7 +4,7 @@ import type { CoreServices } from "@strongroom/core/endpoint";
 import { refsOf } from "@strongroom/core/lease";
 import { resolveBelow } from "@strongroom/core/mounts";
 import type { ExposureHooks } from "@strongroom/logical";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import type { Review } from "../access/review.ts";
 
 export interface Place {
@@ -51,7 +51,6 @@ export async function atPlace<T>(
       mount: mount.info,
       nowMs,
       mountWith: mounts.finder(tx, namespace),
-      clusterVersion: () => clusterVersionOf(tx),
     });
   } finally {
     enterNamespace(tx, before);

@@ -22,6 +22,7 @@ export {
   ROLES,
   type Role,
 } from "./memory-cluster.ts";
+export { changeRows, rewriteRow } from "./mount-rows.ts";
 export { storedWithout } from "./old-rows.ts";
 export { firstAliasId, identityScene } from "./scenes/identities.ts";
 export { clientToken, streamScene } from "./scenes/streams.ts";

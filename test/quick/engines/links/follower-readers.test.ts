@@ -1,5 +1,5 @@
 /** The reader of a follower is a reader of its sources, for the audit search and for an offboarding. */
-import { setClusterVersion } from "@strongroom/system/testing";
+import { rewriteRow } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 import type { Body } from "./link-scene.ts";
 import { runLink } from "./link-scene.ts";
@@ -28,8 +28,8 @@ async function refer(path: string, keys: Body): Promise<void> {
 }
 
 /** `secret/web` has the password of `secret/db` in a URL, through `secret/mid`. It takes nothing of `secret/other`. */
-async function chain(clusterVersion = 10): Promise<void> {
-  await start(clusterVersion);
+async function chain(): Promise<void> {
+  await start();
   await world.put("db", { password: "p@ss word", admin: "kept apart" });
   await world.put("other", { key: "other value" });
   await world.write("secret/rotation/db", { period: "720h", key: "password" });
@@ -100,10 +100,16 @@ describe("a read of a follower", () => {
     expect(await due()).not.toContain(DB);
   });
 
-  it.each([9, 10])("still counts when its mount is moved or disabled, at cluster version %i", async (version) => {
-    await chain(version);
+  it.each(["has", "lacks"])("still counts when its mount is moved or disabled, if its row %s the path", async (row) => {
+    await chain();
     await world.write("sys/mounts/plain", { type: "kv-v2" });
     await refer("plain/app", { pass: "secret/db#password" });
+    if (row === "lacks") {
+      await rewriteRow(world.node, { mount: "secret/", path: "reference-followers/db" }, ({ places, ...rest }) => ({
+        ...rest,
+        places: (places as object[]).map((place) => ({ ...place, mountPath: undefined })),
+      }));
+    }
     await read(await login("mia"), "plain/data/app");
     const changes = [
       () => world.write("sys/remount", { from: "plain", to: "moved" }),
@@ -116,18 +122,12 @@ describe("a read of a follower", () => {
     }
   });
 
-  it("is remembered after the end of its reference from cluster version 10 on, and for 400 days", async () => {
-    await chain(9);
-    const rowsAfterEnd = async (name: string): Promise<string[]> => {
-      await world.data("delete", `secret/references/${name}`);
-      await runLink(world, 1);
-      return (await search("secret/data/mid")).reads;
-    };
+  it("is remembered for 400 days after the end of its reference", async () => {
+    await chain();
     await read(await login("mia"), WEB);
-    expect(await rowsAfterEnd("web")).toEqual([]);
-    await setClusterVersion(world.node, 10);
-    await refer("secret/web", { url: "secret/mid#login" });
-    expect(await rowsAfterEnd("web")).toHaveLength(1);
+    await world.data("delete", "secret/references/web");
+    await runLink(world, 1);
+    expect((await search("secret/data/mid")).reads).toHaveLength(1);
     world.time.jumpWall(401 * 86_400_000);
     await runLink(world, 1);
     expect((await search("secret/data/mid")).reads).toEqual([]);
@@ -135,7 +135,7 @@ describe("a read of a follower", () => {
 
   it("is found in a tenant's namespace, by the tenant and from above", async () => {
     const team = { namespace: "team" };
-    await start(10, team);
+    await start(team);
     await world.write("secret/references/web", { keys: { pass: "secret/db#password" } }, team);
     later();
     await read(await login("mia", team), WEB);

@@ -20,7 +20,7 @@ export function linkOperations(remote: Remote): Operations {
   let trials = 0;
   const operation =
     (direction: "mirror" | "push", changes: Readonly<Record<string, string | undefined>>) => async () => {
-      const [world, prefix] = [await linkScene(9, { background: false }), `t${++trials}-`];
+      const [world, prefix] = [await linkScene({ background: false }), `t${++trials}-`];
       const put = (name: string, value: string | undefined): unknown => {
         if (value === undefined) return world.data("delete", `secret/metadata/app/${name}`);
         return direction === "push" ? world.put(`app/${name}`, { value }) : remote.put(prefix + name, value);

@@ -2,7 +2,7 @@
 
 import { BACKENDS } from "@strongroom/server/testing";
 import type { CallOptions } from "@strongroom/system/testing";
-import { type ClusterOptions, type MemoryCluster, openCluster } from "@strongroom/system/testing";
+import { type ClusterOptions, type MemoryCluster, openCluster, rewriteRow } from "@strongroom/system/testing";
 
 export type Body = Record<string, unknown>;
 
@@ -21,8 +21,8 @@ export const ALL_DATA: string = rule("secret/data/*", "create", "read", "update"
 export const LINK_ADMIN: string = rule("secret/links/*", "update", "sudo") + rule("secret/metadata/*", "list");
 
 /** The mount is `secret/`, and the policy `link` allows all of its data. */
-export async function linkScene(clusterVersion = 9, options: ClusterOptions = {}): Promise<MemoryCluster> {
-  const cluster = await openCluster({ backends: BACKENDS, background: true, clusterVersion, ...options });
+export async function linkScene(options: ClusterOptions = {}): Promise<MemoryCluster> {
+  const cluster = await openCluster({ backends: BACKENDS, background: true, ...options });
   await cluster.write("sys/mounts/secret", { type: "kv-v2" });
   await cluster.policy("link", ALL_DATA);
   return cluster;
@@ -63,4 +63,22 @@ export async function runLink(cluster: MemoryCluster, seconds = 61): Promise<Bod
 export function jobRecords({ node }: MemoryCluster, actor = "link-cloud"): readonly AuditRecord[] {
   const all = node.auditRecords() as unknown as AuditRecord[];
   return all.filter(({ type, auth }) => type === "response" && auth?.display_name === actor);
+}
+
+/** Stores the link `cloud` in format 1, whose delegation has no origin. */
+export function storeLinkInFormat1({ node }: MemoryCluster, mount = "secret/"): Promise<void> {
+  return rewriteRow(node, { mount, path: "links/cloud" }, ({ delegation, ...link }) => ({
+    ...link,
+    format: 1,
+    delegation: { ...(delegation as Body), origin: undefined },
+  }));
+}
+
+/** Stores the rotation of a secret in format 1, whose webhook has no delegation. */
+export function storeWebhookInFormat1({ node }: MemoryCluster, name: string): Promise<void> {
+  return rewriteRow(node, { mount: "secret/", path: `rotations/${name}` }, ({ webhook, ...rotation }) => ({
+    ...rotation,
+    format: 1,
+    webhook: { ...(webhook as Body), delegation: undefined },
+  }));
 }

@@ -383,8 +383,6 @@ describe("a link", () => {
     await world.write("secret/links/other", { ...other, direction: "push" });
     expect(await world.data("list", "secret/links/")).toEqual({ keys: ["cloud", "other"] });
     await runLink(world, 2);
-    world = await linkScene(7);
-    await expect(push()).rejects.toThrow("cluster version 8");
   });
 });
 

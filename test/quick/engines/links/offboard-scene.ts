@@ -41,8 +41,8 @@ export function offboardScene(): void {
   });
 }
 
-export async function start(clusterVersion = 9, options: CallOptions = {}): Promise<void> {
-  world = await linkScene(clusterVersion);
+export async function start(options: CallOptions = {}): Promise<void> {
+  world = await linkScene();
   if (options.namespace !== undefined) {
     await world.write(`sys/namespaces/${options.namespace}`);
     await world.write("sys/mounts/secret", { type: "kv-v2" }, options);

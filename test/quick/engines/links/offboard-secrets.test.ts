@@ -1,8 +1,7 @@
 /** The secrets that an offboarded client knows are rotated or due. */
 import { DAY_MS } from "@strongroom/runtime";
-import { setClusterVersion } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
-import { currentVersion, runLink } from "./link-scene.ts";
+import { currentVersion, runLink, storeWebhookInFormat1 } from "./link-scene.ts";
 import {
   column,
   due,
@@ -95,7 +94,7 @@ describe("the secrets that a client knows", () => {
   });
 
   it("are due again when an undelete or a rollback brings their values back", async () => {
-    await start(10);
+    await start();
     const names = ["deleted", "dismissed", "marked", "replaced"];
     const paths = names.map((name) => `secret/data/${name}`);
     for (const name of names) await world.put(name, { password: "old" });
@@ -115,11 +114,11 @@ describe("the secrets that a client knows", () => {
   });
 
   it("are never rotated through its webhook, nor through one without an owner", async () => {
-    await start(8);
+    await start();
     const rotation = { period: "720h", key: "password", webhook_url };
     await world.put("old", { password: "old" });
     await world.write("secret/rotation/old", rotation);
-    await setClusterVersion(world.node, 9);
+    await storeWebhookInFormat1(world, "old");
     const mia = await login("mia");
     await world.write("secret/rotation/db", rotation, mia);
     later();

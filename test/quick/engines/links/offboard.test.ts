@@ -1,7 +1,7 @@
 /** Offboarding, from the client's side: nothing that it holds works afterwards. */
-import { type CallOptions, setClusterVersion, wireCode } from "@strongroom/system/testing";
-import { describe, expect, it } from "vitest";
-import { clientWith, currentVersion, rule, runLink, writeLink } from "./link-scene.ts";
+import { type CallOptions, storedWithout, wireCode } from "@strongroom/system/testing";
+import { describe, expect, it, vi } from "vitest";
+import { clientWith, currentVersion, rule, runLink, storeLinkInFormat1, writeLink } from "./link-scene.ts";
 import {
   column,
   due,
@@ -32,6 +32,20 @@ async function family(client: CallOptions) {
     await tokenFrom("auth/token/create-orphan", { type: "batch" }, client),
   ];
 }
+
+/** Stores the tokens that `make` creates, and the audit records so far, in the formats without a lineage and a batch record. */
+async function withoutLineage<T>(make: () => Promise<T>): Promise<T> {
+  const record = vi.spyOn(world.node.services.tokens.batchLogins, "record").mockImplementation((_tx, token) => token);
+  const made = await storedWithout(["lineage"], make);
+  record.mockRestore();
+  // Renaming the member keeps the length of each file, to which the node still appends.
+  for (const file of world.node.auditDisk.files.values())
+    file.write(file.toString("latin1").replaceAll('"lineage":', '"ignored":'), "latin1");
+  return made;
+}
+
+/** Puts a release into the cluster's history that kept no records of batch tokens. */
+const haveRunUnrecording = () => world.node.openCore({ version: "0.3.0" }).background.run("version-history");
 
 describe("offboarding a person", () => {
   it("plans without a change, and then ends her logins, tokens, links and webhooks, and nobody else's", async () => {
@@ -83,27 +97,27 @@ describe("offboarding a person", () => {
     expect(await due()).toEqual(["secret/data/app/a"]);
   });
 
-  it("follows the tokens and the link that she made under an earlier release", async () => {
-    await start(8);
-    const mia = await login("mia");
-    const [child, orphan, second] = await family(mia);
+  it("follows the tokens and the link of hers that were stored without an origin", async () => {
+    await start();
+    await haveRunUnrecording();
+    const mia = await withoutLineage(() => login("mia"));
+    const [child, orphan, second] = await withoutLineage(() => family(mia));
     await world.put("app/a", { key: "pushed" });
     await writeLink(world, { ...vault.fields(), direction: "push" }, mia);
     await read(second ?? {}, "secret/data/db");
-    await expect(offboard("mia")).rejects.toThrow("cluster version 9");
-    await setClusterVersion(world.node, 9);
+    await storeLinkInFormat1(world);
     const report = await offboard("mia");
     expect(await Promise.all([child, orphan, second].map((each) => works(each ?? {})))).toEqual([false, false, false]);
     expect(await due()).toEqual(["secret/data/app/a", "secret/data/db"]);
     expect(column(report.review, "kind")).toContain("batch tokens");
   });
 
-  it("knows what her link of an earlier release has sent, also after it is deleted", async () => {
-    await start(8);
+  it("knows what her link of format 1 has sent, also after it is deleted", async () => {
+    await start();
     await world.put("app/a", { key: "pushed" });
     await writeLink(world, { ...vault.fields(), direction: "push" }, await login("mia"));
     await login("bob");
-    await setClusterVersion(world.node, 9);
+    await storeLinkInFormat1(world);
     await world.data("delete", "secret/links/cloud");
     expect((await plan("bob")).secrets).toEqual([]);
     expect(await offboard("mia")).toMatchObject({ standing: [] });
@@ -111,9 +125,9 @@ describe("offboarding a person", () => {
   });
 
   it("is warned of unrecorded batch tokens only in the namespaces from before the upgrade", async () => {
-    await start(8);
-    await world.write("sys/namespaces/old");
-    await setClusterVersion(world.node, 9);
+    await start();
+    await haveRunUnrecording();
+    await storedWithout(["createdBefore9"], () => world.write("sys/namespaces/old"));
     await world.write("sys/namespaces/new");
     const warningsIn = async (namespace: string): Promise<string> =>
       JSON.stringify(await world.node.call("update", "sys/policies/who-can", { namespace, body: { path: "a/b" } }));
@@ -187,9 +201,9 @@ describe("a client that is partly deleted", () => {
     await expect(login("mia")).rejects.toThrow("invalid username or password");
   });
 
-  it("is found by the path of its user in the records of an earlier release", async () => {
-    await start(8);
-    const mia = await login("mia");
+  it("is found by the path of its user in records without a lineage", async () => {
+    await start();
+    const mia = await withoutLineage(() => login("mia"));
     await read(mia, "secret/data/db");
     for (const path of [`identity/entity/id/${mia.entityId}`, "auth/userpass/users/mia"])
       await world.data("delete", path);
@@ -198,7 +212,7 @@ describe("a client that is partly deleted", () => {
 
   it("keeps the namespace in its name", async () => {
     const team = { namespace: "team" };
-    await start(9, team);
+    await start(team);
     const mia = await login("mia", team);
     await read(mia, "secret/data/db");
     await world.data("delete", `identity/entity/id/${mia.entityId}`, team);
@@ -207,11 +221,12 @@ describe("a client that is partly deleted", () => {
 });
 
 describe("the owner of a tenant's link", () => {
-  it.each([8, 9])("has a name in who-can that offboard takes, at cluster version %i", async (version) => {
+  it.each([1, 2])("has a name in who-can that offboard takes, in a row of format %i", async (format) => {
     const team = { namespace: "team" };
-    await start(version, team);
+    await start(team);
     const settings = { ...vault.fields(), direction: "push", folder: "app", policies: "staff" };
     await world.write("secret/links/cloud", settings, await login("mia", team));
+    if (format === 1) await storeLinkInFormat1(world, "team/secret/");
     const asked = { operation: "read", path: "team/secret/data/" };
     const { holders } = (await world.write("sys/policies/who-can", asked)) as { holders: List };
     expect(holders.filter(({ kind }) => kind === "link")).toMatchObject([{ owner: { name: "team/userpass-mia" } }]);
@@ -221,15 +236,14 @@ describe("the owner of a tenant's link", () => {
 
 describe("offboarding a role or a token", () => {
   it("deletes a role, and ends the batch tokens of that role alone", async () => {
-    await start(8);
+    await start();
     await world.write("sys/auth/approle", { type: "approle" });
     const loginTo = async (role: string) => {
       const settings = { token_type: "batch", bind_secret_id: false, token_bound_cidrs: "127.0.0.1/32", role_id: role };
       await world.write(`auth/approle/role/${role}`, settings);
       return tokenFrom("auth/approle/login", { role_id: role }, { token: null });
     };
-    const tokens = [await loginTo("ci"), await loginTo("web")];
-    await setClusterVersion(world.node, 9);
+    const tokens = await withoutLineage(async () => [await loginTo("ci"), await loginTo("web")]);
     tokens.push(await loginTo("ci"), await loginTo("web"));
     await expect(offboard("approle")).rejects.toThrow("no entity, login, role");
     const { logins, tokens: listed } = await offboard("auth/approle/role/ci");
@@ -312,7 +326,7 @@ describe("offboarding in a namespace", () => {
   const team = { namespace: "team" };
 
   it("needs sudo, and names the rights that a tenant's administrator lacks", async () => {
-    await start(9, team);
+    await start(team);
     await world.write("secret/rotation/db", { period: "720h", key: "password" }, team);
     const mia = await login("mia", team);
     await read(mia, "secret/data/db");
@@ -338,7 +352,7 @@ describe("offboarding in a namespace", () => {
   });
 
   it("cannot end a token of the namespace above, and says so", async () => {
-    await start(9, team);
+    await start(team);
     await world.policy("above", rule("team/*", "read"));
     const above = await tokenFrom("auth/token/create", { policies: "above" });
     await read({ ...above, ...team }, "secret/data/db");
@@ -355,7 +369,7 @@ describe("offboarding in a namespace", () => {
   });
 
   it("ends the access in a locked namespace, whose secrets it cannot search", async () => {
-    await start(9, team);
+    await start(team);
     const mia = await login("mia", team);
     const locked = await world.write("sys/namespaces/api-lock/lock/team");
     expect((await offboard("team/userpass-mia")).not_searched).toEqual([expect.stringContaining("team/ is locked")]);

@@ -2,7 +2,7 @@
 import { GoogleServer } from "@strongroom/cloud/testing";
 import { Receiver } from "@strongroom/secrets/testing";
 import type { MemoryCluster } from "@strongroom/system/testing";
-import { authOf, bodyOf, type CallOptions, setClusterVersion } from "@strongroom/system/testing";
+import { authOf, bodyOf, type CallOptions } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import {
   ALL_DATA,
@@ -14,6 +14,8 @@ import {
   linkScene,
   rule,
   runLink,
+  storeLinkInFormat1,
+  storeWebhookInFormat1,
   writeLink,
 } from "./link-scene.ts";
 
@@ -37,8 +39,8 @@ afterEach(async () => {
   await vault.close();
 });
 
-async function start(clusterVersion = 9): Promise<void> {
-  world = await linkScene(clusterVersion);
+async function start(): Promise<void> {
+  world = await linkScene();
   await world.policy("admin", ADMIN);
   await world.put("db", { password: "first" });
 }
@@ -407,12 +409,15 @@ describe("a locked namespace", () => {
   });
 });
 
-describe("a link and a webhook from before cluster version 9", () => {
-  it("keep running, and are listed without an owner until a token writes them", async () => {
-    await start(8);
+describe("a link and a webhook in rows of format 1", () => {
+  beforeEach(async () => {
+    await start();
     await setUp(await clientWith(world, ["admin", "link"]));
-    await expect(world.write("sys/standing/stop", { path: ROTATION })).rejects.toThrow("cluster version 9");
-    await setClusterVersion(world.node, 9);
+    await storeLinkInFormat1(world);
+    await storeWebhookInFormat1(world, "db");
+  });
+
+  it("keep running, and are listed without an owner until a token writes them", async () => {
     expect(await delivered()).toEqual([true, true]);
     expect(await standing()).toMatchObject([{ owner: null }, { owner: null }]);
     expect(await reviewed("who-can", { path: "secret/data/", client: "root" })).toMatchObject([
@@ -431,8 +436,6 @@ describe("a link and a webhook from before cluster version 9", () => {
   });
 
   it("go on with the secrets that they have sent, but send no new name that the creator cannot list", async () => {
-    await start(8);
-    await setUp(await clientWith(world, ["admin", "link"]));
     await delivered();
     await world.policy("admin", rule("secret/links/*", "update", "sudo"));
     await world.put("app/new", { value: "x" });

@@ -51,7 +51,7 @@ describe.each(SERVICES)("a listing of %s", (_service, Server, pageOf) => {
     ["a page is too large", () => Array(5).fill(HUGE), "", "larger than", 1],
     ["its pages exceed the memory of jobs", long, "", "limits.job_memory", 200],
   ])("ends when %s", async (name, namesOf, padding, error, mostPages) => {
-    const world = await linkScene(9, name.includes("memory") ? { limits: { jobs: 8 * 2 ** 20 } } : {});
+    const world = await linkScene(name.includes("memory") ? { limits: { jobs: 8 * 2 ** 20 } } : {});
     let pages = 0;
     const fields = await serverOf(Server, (origin) => pageOf(namesOf(pages), `${++pages}${padding}`, origin));
     expect(await writeLink(world, { ...fields, direction: "mirror" })).toMatchObject({

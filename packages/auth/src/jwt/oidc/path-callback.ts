@@ -98,7 +98,7 @@ function callback(
   if (state.mode === "device") throw refused(UNKNOWN_STATE);
   checkUnconfirmed(storage, state);
   if (prepared instanceof LogicalError) {
-    keepRefusal(context, state, prepared.message);
+    keepRefusal(storage, state, prepared.message);
     return { kind: "refusal", error: prepared };
   }
   // `prepare` takes the provider's refusal, so that the node logs it once.

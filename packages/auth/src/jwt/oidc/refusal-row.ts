@@ -3,15 +3,13 @@
  * report its refusal, so all logins share 256 rows, and a later refusal may replace an earlier one.
  */
 import { createHash } from "node:crypto";
-import { hasClusterVersion, JsonRow, type LogicalStorage, type RequestContext } from "@strongroom/logical";
+import { JsonRow, type LogicalStorage } from "@strongroom/logical";
 import type { LoginState } from "./login-state.ts";
-
-const KEEPS_REFUSALS = 12;
 
 const ROW = new JsonRow<{ readonly id: string; readonly reason: string }>("the refusal of a login", { version: 1 });
 
-export function keepRefusal(context: RequestContext, state: LoginState, reason: string): void {
-  if (hasClusterVersion(context, KEEPS_REFUSALS)) ROW.write(context.storage, pathOf(state), { id: state.id, reason });
+export function keepRefusal(storage: LogicalStorage, state: LoginState, reason: string): void {
+  ROW.write(storage, pathOf(state), { id: state.id, reason });
 }
 
 /** Returns the reason why the provider has refused this login, if it has. */

@@ -1,11 +1,9 @@
 /** A mount's credentials of Google Cloud, and the addresses of Google's APIs. */
 import {
   type Fields,
-  hasClusterVersion,
   invalidField,
   type PublicPart,
   publicAddress,
-  type RequestContext,
   type SettingsOf,
   updatedSettings,
   warningsOf,
@@ -46,7 +44,6 @@ const ENDPOINTS = {
 
 /** `before` with the fields of the request. Throws `LogicalError`. */
 export function changedGoogleAccess(
-  context: RequestContext,
   before: GoogleAccess | undefined,
   fields: Fields<typeof GOOGLE_FIELDS>,
 ): GoogleAccess {
@@ -60,8 +57,8 @@ export function changedGoogleAccess(
     const isKnown = address === before?.custom_endpoint[service] || (protocol === "https:" && isGoogle(hostname));
     if (credentials !== "" && !fields.has("credentials") && !isKnown) throw addressChanged("credentials");
   }
-  // Another text must not replace the only copy of a key, and a member of release 0.5.0 could not replace that text.
-  const needsKey = keyFileOf(before?.credentials ?? "") !== undefined || !hasClusterVersion(context, 11);
+  // Another text must not replace the only copy of a key.
+  const needsKey = keyFileOf(before?.credentials ?? "") !== undefined;
   const isMalformed = !credentials.trimStart().startsWith("{");
   const file = credentials !== "" && (needsKey || isMalformed) ? serviceAccountOf(credentials) : keyFileOf(credentials);
   if (file !== undefined) checkedAddress(file.token_uri, "token_uri of the credentials");

@@ -35,7 +35,7 @@ function answerAsIam(form: URLSearchParams, response: ServerResponse): ServerRes
 
 beforeEach(async () => {
   user = { keys: [], created: 0 };
-  mount = Object.assign(new EffectMount(awsFactory), { nowMs: Date.UTC(2030, 0, 1), clusterVersion: 10 });
+  mount = Object.assign(new EffectMount(awsFactory), { nowMs: Date.UTC(2030, 0, 1) });
   mount.timers = WITHOUT_PAUSES;
   const { url: iam_endpoint } = await serve((request, response) => {
     void text(request).then((body) => answerAsIam(new URLSearchParams(body), response));

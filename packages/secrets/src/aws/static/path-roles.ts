@@ -15,7 +15,6 @@ import {
   type RowReader,
   readBack,
   refusedField,
-  requireClusterVersion,
   unsupported,
 } from "@strongroom/logical";
 import { addressNameOf } from "../../common/name-field.ts";
@@ -107,7 +106,6 @@ export const pathStaticRoleList: PathDefinition = STATIC_ROLES.listPath("static-
 
 function save(context: RequestContext, fields: Given): LogicalResponse {
   const { storage, nowMs } = context;
-  requireClusterVersion(context, 10, "a static role of AWS");
   const name = addressNameOf(fields);
   const [before, role] = merge(context, fields);
   const store = (row: StaticRoleRow): EffectResult => {

@@ -39,7 +39,6 @@ describe.each([
   },
 ])("the driver of $name", ({ name, fields, longHeader }) => {
   const mount = new EffectMount(databaseFactory);
-  mount.clusterVersion = 9;
   const errorAt = async (host: string, seconds = 20) => {
     const config = {
       plugin_name: `${name}-database-plugin`,

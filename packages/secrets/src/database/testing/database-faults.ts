@@ -58,7 +58,6 @@ export function databaseFaults(suite: FaultSuite): { readonly mount: EffectMount
     await session?.close();
     return session !== undefined;
   };
-  mount.clusterVersion = 11;
   if (suite.rotatesSlowly && RUNS_ALL_FAULTS) proxy.minHangMs = 2500;
   mount.beforeEffect = async () =>
     leased.push(...[...mount.leases.values()].map(({ internal }) => internal["username"] as string));

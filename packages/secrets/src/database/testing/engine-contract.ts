@@ -30,14 +30,11 @@ export function engineContract({ connection, creation, addUser, use }: EngineSui
     return text;
   };
   const config = () => ({ ...connection(), ...ROOT, allowed_roles: "*" });
-  beforeAll(() => addUser(ROOT, "administrator"));
-  afterAll(() => mount.close());
-
-  it("waits for cluster version 9", async () => {
-    expect((await mount.ask("POST config/main", config())).error).toContain("needs cluster version 9");
-    mount.clusterVersion = 9;
+  beforeAll(async () => {
+    await addUser(ROOT, "administrator");
     await ok("POST config/main", config());
   });
+  afterAll(() => mount.close());
 
   it("leases a user, also right after the connection's password was rotated twice", async () => {
     await ok("POST roles/app", { db_name: "main", creation_statements: creation });

@@ -13,7 +13,7 @@ export function linkAccess(mount: MountInfo, name: string, link: Link): Standing
     destination: destinationOf(link),
     uses: [{ path: data + link.folder, isFolder: true, capabilities: direction === "push" ? ["read"] : written }],
     delegation,
-    // A push of an earlier release may know the name already.
+    // A push without an origin may know the name already.
     reaches: (mandate, path) =>
       direction === "mirror" || keepsKnownNames(link) || isListed(mandate, mount, link, path.slice(data.length)),
   };
@@ -36,7 +36,7 @@ export function isListed(mandate: Mandate, mount: MountInfo, { folder }: Link, k
   return true;
 }
 
-/** A push that was written before cluster version 9 needed no list. It goes on with the secrets that it has sent before. */
+/** A push in a row of format 1 was allowed without a list. It goes on with the secrets that it has sent before. */
 export function keepsKnownNames({ delegation }: Link): boolean {
   return delegation.origin === undefined;
 }

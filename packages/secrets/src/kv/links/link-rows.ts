@@ -1,7 +1,6 @@
 /** The rows of links to cloud vaults; see docs/formats/kv.md. */
 import { createHash } from "node:crypto";
 import { type Delegation, type LogicalStorage, NamedRows, SingleRow } from "@strongroom/logical";
-import { formatFor } from "../ownership.ts";
 import type { VaultAccess } from "./vaults/vault-access.ts";
 
 export interface Link {
@@ -88,7 +87,6 @@ export const LINKS: NamedRows<Link> = new NamedRows({
   noun: "link",
   format: 2,
   older: { 1: (stored) => stored as Link },
-  versionOf: ({ delegation }) => formatFor(delegation),
 });
 export const STATES: NamedRows<LinkState> = new NamedRows({ folder: "link-states/", noun: "link", format: 1 });
 export const SECRETS: NamedRows<LinkedSecret> = new NamedRows({ folder: "link-secrets/", noun: "secret", format: 1 });

@@ -2,7 +2,6 @@
 import {
   definePath,
   formatTimestamp,
-  hasClusterVersion,
   invalidField,
   type JsonValue,
   type LogicalResponse,
@@ -76,7 +75,6 @@ async function write(context: RequestContext, given: Given): Promise<LogicalResp
   const { storage } = context;
   const name = nameOf(given);
   requireSudo(context, name);
-  if (!hasClusterVersion(context, 8)) throw refused("links need cluster version 8: upgrade all members first");
   const before = LINKS.read(storage, name);
   const link = await changedLink(context, before, given);
   const isKept = before !== undefined && !namesVault(given);

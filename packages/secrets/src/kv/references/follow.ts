@@ -11,7 +11,7 @@ import { type FollowedKey, idOf, placesOf, REFERENCES, type Reference, sourcesOf
 
 /** Writes the version that the comparison asks for, and stores the reference as checked. The caller has checked the permissions. */
 export async function follow(
-  context: StandingScope & Pick<RequestContext, "client" | "clusterVersion">,
+  context: StandingScope & Pick<RequestContext, "client">,
   name: string,
   { delegation, keys: before }: Reference,
   { keys, json }: Pick<Comparison, "keys" | "json">,

@@ -1,7 +1,6 @@
 /** The direction from a source to the secrets that follow it. */
 import {
   type Follower,
-  hasClusterVersion,
   type LogicalStorage,
   type RequestContext,
   refused,
@@ -90,15 +89,14 @@ export async function allFollowers(
 
 /** Brings the lists of the sources in line with a change of a secret's keys. Throws `LogicalError` if a list is full. */
 export async function reindex(
-  scope: Pick<StandingScope, "mountWith" | "nowMs"> & Pick<RequestContext, "clusterVersion">,
+  scope: Pick<StandingScope, "mountWith" | "nowMs">,
   place: Place,
   { before, after }: Readonly<Record<"before" | "after", readonly FollowedKey[]>>,
 ): Promise<void> {
   const wanted = new Set(placesOf(after).map(idOf));
   const afterByKey = Map.groupBy(after, ({ key }) => key);
   const isOther = (other: Place): boolean => idOf(other) !== idOf(place);
-  const remembers = hasClusterVersion(scope, 10);
-  const follower = remembers ? { ...place, mountPath: scope.mountWith(place.mountUuid)?.mount.path } : place;
+  const follower = { ...place, mountPath: scope.mountWith(place.mountUuid)?.mount.path };
   for (const source of placesOf([...before, ...after])) {
     const storage = scope.mountWith(source.mountUuid)?.storage;
     if (storage === undefined) continue;
@@ -106,8 +104,7 @@ export async function reindex(
       const kept = keysTaken(afterByKey.get(each.key) ?? [], source);
       return [...keysTaken([each], source)].filter((key) => !kept.has(key));
     });
-    if (remembers && keys.length > 0)
-      recordFormer(storage, { name: source.name, follower, keys, endedMs: Math.floor(scope.nowMs) });
+    if (keys.length > 0) recordFormer(storage, { name: source.name, follower, keys, endedMs: Math.floor(scope.nowMs) });
     let places = (FOLLOWERS.read(storage, source.name)?.places ?? []).filter(isOther);
     if (wanted.has(idOf(source))) {
       if (places.length >= MAX_FOLLOWERS) places = (await followerPlaces(scope, source)).filter(isOther);

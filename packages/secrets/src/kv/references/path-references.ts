@@ -5,7 +5,6 @@ import {
   type FieldSchemas,
   type Fields,
   flatMapPaced,
-  hasClusterVersion,
   invalidField,
   type JsonValue,
   type LogicalResponse,
@@ -128,7 +127,6 @@ async function list({ storage }: RequestContext, given: Given): Promise<LogicalR
 async function write(context: Context, given: Given): Promise<LogicalResponse> {
   const name = secretKey(given);
   requireSudo(context, name);
-  if (!hasClusterVersion(context, 9)) throw refused("references need cluster version 9: upgrade all members first");
   const before = referenceOf(context.storage, name);
   const { named, kept } = changedKeys((path) => context.others.mountAt(path)?.mount, before, given);
   const adopts = given.get("adopt") === true;

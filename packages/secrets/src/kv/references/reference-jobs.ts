@@ -54,11 +54,10 @@ const FOLLOWER_JOB: JobKind = {
   },
   async run(work, name) {
     const place = { mountUuid: work.mount.uuid, name };
-    const reference = await work.writeAs(undefined, async (storage, _mandate, mountWith, clusterVersion) => {
+    const reference = await work.writeAs(undefined, async (storage, _mandate, mountWith) => {
       const row = REFERENCES.read(storage, name);
       if (row?.isEnded !== true) return row;
-      const scope = { mountWith, nowMs: work.nowMs(), ...(clusterVersion && { clusterVersion }) };
-      await reindex(scope, place, { before: row.keys, after: [] });
+      await reindex({ mountWith, nowMs: work.nowMs() }, place, { before: row.keys, after: [] });
       REFERENCES.delete(storage, name);
       return undefined;
     });
@@ -127,7 +126,7 @@ async function refresh(work: JobContext, { reference: seen, ...place }: Followin
   /** Returns the secrets to read if a version is needed, and may not be written yet. */
   const attempt = (isAudited: boolean): Promise<readonly Place[] | undefined> =>
     work
-      .writeAs(delegation, async (_storage, mandate, mountWith, clusterVersion) => {
+      .writeAs(delegation, async (_storage, mandate, mountWith) => {
         // The transaction may have run before.
         release();
         const home = mountWith(place.mountUuid);
@@ -142,7 +141,7 @@ async function refresh(work: JobContext, { reference: seen, ...place }: Followin
         if (needed.json !== undefined && !isAudited) {
           return placesOf(reference.keys).filter(({ mountUuid }) => mountWith(mountUuid) !== undefined);
         }
-        await follow({ ...scope, ...(clusterVersion && { clusterVersion }) }, name, reference, needed);
+        await follow(scope, name, reference, needed);
         return undefined;
       })
       .finally(release);

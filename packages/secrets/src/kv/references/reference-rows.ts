@@ -18,7 +18,7 @@ export interface Place {
 }
 
 export interface FollowerPlace extends Place {
-  /** The path that its mount had then, which nothing else records once the mount is disabled. From cluster version 10 on. */
+  /** The path that its mount had then, which nothing else records once the mount is disabled. A stored row may lack it. */
   readonly mountPath?: string | undefined;
 }
 

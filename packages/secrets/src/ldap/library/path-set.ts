@@ -29,7 +29,6 @@ const FIELDS = {
   ...SET_FIELDS,
   paused: {
     type: "bool",
-    clusterVersion: 10,
     description: "Whether another server still lends the accounts, so that this one neither lends nor rotates them.",
   },
   passwords: {

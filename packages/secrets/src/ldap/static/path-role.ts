@@ -15,7 +15,7 @@ import {
   rotationBusyError,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { PAUSED_FIELD, PENDING_PASSWORD_FIELD, requirePausable } from "../../common/paused-role.ts";
+import { PAUSED_FIELD, PENDING_PASSWORD_FIELD } from "../../common/paused-role.ts";
 import { ACCOUNTS, type AccountName, addAccount, isUntouched, removeAccount, requireAccount } from "../account-row.ts";
 import { CONFIG } from "../config-row.ts";
 import { listOperation, NAME_FIELD, nameOf } from "../names.ts";
@@ -83,7 +83,6 @@ function create(context: RequestContext, _request: LogicalRequest, fields: RoleF
   if (accountId === undefined) return NEEDS_PREPARE;
   if (fields.get("pending_password")) throw onlyWhenPaused();
   const paused = fields.get("paused") === true;
-  if (paused) requirePausable(context);
   const pause = paused && { paused, password: fields.get("password") ?? "" };
   const skips =
     paused || (fields.get("skip_import_rotation") ?? CONFIG.require(storage).skip_static_role_import_rotation);
@@ -128,7 +127,6 @@ function update(context: RequestContext, _request: LogicalRequest, fields: RoleF
     ACCOUNTS.write(storage, accountId, { ...account, periodSeconds, dueMs });
     return { kind: "empty" };
   }
-  requirePausable(context);
   if (account.pending !== undefined) throw rotationBusyError();
   const password = fields.get("password") || account.password;
   const changed = { ...account, password, periodSeconds, dueMs: nowMs + periodSeconds * 1000 };

@@ -30,7 +30,6 @@ const FIELDS = {
   allow_expired_cert_revocation: { type: "bool", description: "Allow revoking certificates that have expired." },
   max_crl_entries: {
     type: "int",
-    clusterVersion: 10,
     description: "The most entries with which a CRL is signed; -1 or 0 for no limit.",
     default: -1,
   },

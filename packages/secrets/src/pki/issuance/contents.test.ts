@@ -104,7 +104,6 @@ describe("the values of a CSR", () => {
     "are used as the role %j says, with a warning for each field that they replace",
     async (role, subject, names, count) => {
       const { mount } = await PkiMount.withRoot();
-      mount.clusterVersion = 10;
       await mount.ok("PATCH roles/any", { ...role, allowed_serial_numbers: "*" });
       const { text, warnings } = await mount.ask("POST sign/any", { csr, common_name: "c.test", alt_names: "d.test" });
       const leaf = JSON.parse(text) as Reply;

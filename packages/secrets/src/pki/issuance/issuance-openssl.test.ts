@@ -123,7 +123,7 @@ describe("a CSR", () => {
 });
 
 describe("the serial number in a CSR's subject", () => {
-  it("is left out with serial_number_source=json, which waits for cluster version 10", async () => {
+  it("is left out with serial_number_source=json", async () => {
     const { mount } = await PkiMount.withRoot();
     const role = { allow_any_name: true, key_type: "ec", allowed_serial_numbers: "*" };
     const csr = newCsr("-subj /CN=a.test/serialNumber=dev-7");
@@ -131,8 +131,6 @@ describe("the serial number in a CSR's subject", () => {
       certificateText((await mount.issue({ csr, ...fields }, "sign/r")).certificate);
     await mount.ok("POST roles/r", { ...role, serial_number_source: "json-csr" });
     expect(await signed()).toContain("serialNumber=dev-7");
-    expect(await mount.error("PATCH roles/r", { serial_number_source: "json" })).toContain("needs cluster version 10");
-    mount.clusterVersion = 10;
     expect(await mount.error("PATCH roles/r", { serial_number_source: "csr" })).toContain("json-csr or json");
     expect(await mount.ok("PATCH roles/r", { serial_number_source: "json" })).toMatchObject({
       serial_number_source: "json",

@@ -64,7 +64,7 @@ describe("the CRLs of an issuer", () => {
     [{ enable_delta: true }, "requires auto_rebuild"],
     [{ max_crl_entries: -2 }, "-1 or more"],
   ])("cannot have the settings %j", async (settings, reason) => {
-    const mount = Object.assign(new PkiMount(), { clusterVersion: 10 });
+    const mount = new PkiMount();
     expect(await mount.error("POST config/crl", settings)).toContain(reason);
     await mount.ok("POST config/crl", { expiry: "1m" });
   });

@@ -96,7 +96,6 @@ describe("a CRL", () => {
 describe("max_crl_entries", () => {
   it("stops the CRL, never a revocation", async () => {
     const { mount } = await PkiMount.withRoot();
-    mount.clusterVersion = 10;
     await mount.ok("POST config/crl", { max_crl_entries: 1 });
     await mount.revoked();
     expect(crlContents((await mount.ok("GET cert/crl")).certificate).serials).toHaveLength(1);

@@ -49,7 +49,6 @@ const OWN_FIELDS = {
   serial_number_source: {
     type: "string",
     choices: ["json-csr", "json"],
-    clusterVersion: 10,
     description:
       "The source of the subject's serial number: json-csr for the request or else the CSR, json for the request.",
     default: "json-csr",

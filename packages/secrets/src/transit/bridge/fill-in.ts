@@ -1,11 +1,8 @@
 /** Joins the old server's key with the versions that were made here after the bridge had opened. */
-import { type RequestContext, refused, requireClusterVersion } from "@strongroom/logical";
+import { type RequestContext, refused } from "@strongroom/logical";
 import { readPublicVersions, readVersion } from "../keys/key-rows.ts";
 import { firstOwnVersion, firstVersion, type KeySettings } from "../keys/key-settings.ts";
 import type { RestoredKey } from "../transfer/decode-backup.ts";
-
-/** An earlier release would compute HMACs with the version that no operator has accepted. */
-const FILLED_KEYS = 10;
 
 /** Returns the key to restore in place of `existing`: the backup, and the own versions if it ends just below them. */
 export function withOwnVersions(
@@ -17,7 +14,6 @@ export function withOwnVersions(
   const { settings } = backup;
   const own = firstOwnVersion(existing);
   if (own !== settings.latestVersion + 1) return backup;
-  requireClusterVersion(context, FILLED_KEYS, "filling in the old versions of a key");
   if (
     existing.type !== settings.type ||
     existing.derived !== settings.derived ||

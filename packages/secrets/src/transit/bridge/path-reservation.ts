@@ -1,6 +1,6 @@
 /** `keys/:name/reservation`: keeps the name of a key that is still at the old server. */
 import { definePath, invalid, type PathDefinition } from "@strongroom/logical";
-import { IMPORTED_FROM, requireBridgeVersion } from "@strongroom/logical/bridge";
+import { IMPORTED_FROM } from "@strongroom/logical/bridge";
 import { NAME, nameOf } from "../fields.ts";
 import { RESERVATIONS } from "../keys/reservation-row.ts";
 
@@ -14,10 +14,9 @@ export const pathReservation: PathDefinition = definePath({
     read: RESERVATIONS.readOperation("Show the reservation.", nameOf, ({ from }) => ({ imported_from: from })),
     update: {
       summary: "Reserve the name. An existing reservation stays as it is.",
-      handler: ({ storage, clusterVersion }, _request, fields) => {
+      handler: ({ storage }, _request, fields) => {
         const [name, from] = [nameOf(fields), fields.get("imported_from")];
         if (!from) throw invalid("missing imported_from");
-        requireBridgeVersion(clusterVersion?.());
         if (RESERVATIONS.read(storage, name) === undefined) RESERVATIONS.write(storage, name, { from });
         return { kind: "empty" };
       },

@@ -46,7 +46,7 @@ export function decryptRsa(
   }
 }
 
-/** The label is the associated data: release 0.2 refuses that for RSA keys, whereas it would ignore a field of its own. */
+/** The label of OAEP is the associated data. */
 function paddingOf(scheme: string | undefined, oaepLabel: Buffer | undefined): Padding {
   if (!scheme || scheme === "oaep") return { ...OAEP, ...(oaepLabel && { oaepLabel }) };
   if (scheme !== "pkcs1v15") throw invalid("the padding scheme must be oaep or pkcs1v15");

@@ -12,7 +12,6 @@ export const AUTO_ROTATE_PERIOD = {
 
 export const PAUSED_KEY = {
   type: "bool",
-  clusterVersion: 10,
   description: "Whether another server still rotates the key, so that it rotates neither by its period nor on request.",
 } as const;
 

@@ -3,13 +3,9 @@ import { base64, TransitMount } from "../testing/transit-mount.ts";
 
 const plaintext = base64("card");
 
-function upgraded(): TransitMount {
-  return Object.assign(new TransitMount(), { clusterVersion: 9 });
-}
-
 describe("keys/:name/skip", () => {
   it.each(["aes256-gcm96", "rsa-2048"])("continues a key of the type %s above its lost versions", async (type) => {
-    const mount = upgraded();
+    const mount = new TransitMount();
     await mount.create("k", { type });
     const ciphertext = await mount.get("ciphertext", "POST encrypt/k", { plaintext });
     for (const version of [3, 3, 2]) expect((await mount.ask("POST keys/k/skip", { version })).status).toBe(204);
@@ -22,7 +18,7 @@ describe("keys/:name/skip", () => {
   });
 
   it("makes a new key begin above a lost one with its name", async () => {
-    const mount = upgraded();
+    const mount = new TransitMount();
     for (const version of [2, 1]) await mount.ask("POST keys/k/skip", { version });
     const ciphertext = await mount.get("ciphertext", "POST encrypt/k", { plaintext });
     expect(ciphertext).toMatch(/^vault:v3:/);
@@ -30,13 +26,8 @@ describe("keys/:name/skip", () => {
     expect((await mount.ask("POST decrypt/k", { ciphertext: "vault:v1:AAAA" })).error).toContain("lost in a restore");
   });
 
-  it("waits for the members of an earlier release", async () => {
-    const mount = Object.assign(upgraded(), { clusterVersion: 8 });
-    expect((await mount.ask("POST keys/k/skip", { version: 1 })).error).toContain("cluster version 9");
-  });
-
   it("refuses a version that no key can have", async () => {
-    const mount = upgraded();
+    const mount = new TransitMount();
     await mount.create("k");
     for (const version of [0, 5000]) expect((await mount.ask("POST keys/k/skip", { version })).status).toBe(400);
     expect(await mount.get("latest_version", "GET keys/k")).toBe(1);

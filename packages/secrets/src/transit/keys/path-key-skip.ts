@@ -1,7 +1,6 @@
 /** `keys/:name/skip`: gives up the versions that a restore has lost, so that their numbers get no second meaning. */
 import {
   definePath,
-  hasClusterVersion,
   invalid,
   NEEDS_PREPARE,
   type PathDefinition,
@@ -35,8 +34,6 @@ export const pathKeySkip: PathDefinition = definePath({
         const { storage } = context;
         const [name, version] = [nameOf(fields), fields.get("version")];
         if (version < 1 || version > VERSION_MAX) throw invalid(`version must be between 1 and ${VERSION_MAX}`);
-        if (!hasClusterVersion(context, 9))
-          throw refused("skipping versions needs cluster version 9: upgrade all members");
         const settings = readSettings(storage, name);
         if (settings === undefined) {
           LOST_KEYS.write(storage, name, {

@@ -7,7 +7,6 @@ import { CASSANDRA_FIELDS, readHosts, readTarget } from "./target.ts";
 
 export const cassandraDriver: DatabaseDriver = {
   plugins: ["cassandra-database-plugin"],
-  clusterVersion: 9,
   credentialTypes: ["password"],
   usernameTemplate:
     '{{ printf "v_%s_%s_%s_%s" (.DisplayName | truncate 15) (.RoleName | truncate 15) (random 20) (unix_time) | truncate 100 | replace "-" "_" | replace "\'" "_" | lowercase }}',

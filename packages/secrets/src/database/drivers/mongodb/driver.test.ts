@@ -209,7 +209,7 @@ describe("a replica set", () => {
       }
       const pending = await served();
       await vi.waitFor(() => own.tick(), 60_000);
-      expect(STATIC_ROLES.require(own.storage, "batch")).toMatchObject({ password: pending.password, requests: 0 });
+      expect(STATIC_ROLES.require(own.storage, "batch")).toMatchObject({ password: pending.password, busyUntilMs: 0 });
       await logIn(pending);
     });
   });

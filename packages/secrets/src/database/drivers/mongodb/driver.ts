@@ -9,7 +9,6 @@ import { readCreation, readWriteConcern } from "./statements.ts";
 
 export const mongodbDriver: DatabaseDriver = {
   plugins: ["mongodb-database-plugin"],
-  clusterVersion: 9,
   credentialTypes: ["password"],
   fillsPlaceholders: false,
   usernameTemplate:
