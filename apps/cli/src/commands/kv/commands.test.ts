@@ -293,6 +293,8 @@ describe("kv patch", () => {
       data: { name: "x", deep: { a: { b: 1 } } },
       options: { cas: 2 },
     });
+    await harness.run(["kv", "patch", "secret/app", "-"], { input: '{"name":null,"n":1.10}' });
+    expect(last()?.body).toBe('{"data":{"id":12345678901234567890,"n":1.10},"options":{"cas":2}}');
   });
 
   it("refuses an unknown method, and a patch without changes", async () => {

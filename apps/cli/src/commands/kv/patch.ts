@@ -1,4 +1,5 @@
-import { exactSource, parseExactly } from "@strongroom/json/exact";
+import { parseExactly } from "@strongroom/json/exact";
+import { fromUtf8, utf8 } from "@strongroom/runtime";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import type { ApiBody, ServerApi } from "../../http/server-api.ts";
@@ -63,7 +64,7 @@ If the token lacks the "patch" capability, this tool reads the secret, changes i
       context.terminal.error(
         'This token may not patch, so the secret is read and written back instead. To avoid this, grant the "patch" capability.\n',
       );
-      return readAndWrite(api, target, change, (old) => mergePatch(old, data));
+      return readAndWrite(api, target, change, (old) => patched(old, data));
     });
     const table = () =>
       `== Secret Path ==\n${nameOf(found)}\n\n======= Metadata =======\n${keyValueTable(body.data ?? {})}`;
@@ -83,27 +84,19 @@ async function readAndWrite(
   api: ServerApi,
   path: string,
   { removed, cas }: Change,
-  changed: (old: Members) => Members,
+  changed: (old: Members) => Members | Promise<Members>,
 ): Promise<ApiBody> {
   const { json, status } = await api.call({ method: "GET", path, preflight: true }, [404]);
   const old = json?.data?.["data"] as Members | null | undefined;
   if (status === 404 || old == null) throw new RemoteError(`No value found at ${path}`, 404);
   const { version } = (json?.data?.["metadata"] ?? {}) as { readonly version?: number };
-  const kept = Object.entries(changed(old)).filter(([name]) => !removed.includes(name));
+  const kept = Object.entries(await changed(old)).filter(([name]) => !removed.includes(name));
   return api.put(path, { data: Object.fromEntries(kept), options: { cas: cas ?? version } });
 }
 
-/** Applies a patch as the server does (RFC 7396). */
-function mergePatch(old: Members, patch: Members): Members {
-  const members = new Map(Object.entries(old));
-  for (const [name, value] of Object.entries(patch)) {
-    const before = members.get(name);
-    if (value === null) members.delete(name);
-    else members.set(name, isObject(value) ? mergePatch(isObject(before) ? before : {}, value) : value);
-  }
-  return Object.fromEntries(members);
-}
-
-function isObject(value: unknown): value is Members {
-  return typeof value === "object" && value !== null && !Array.isArray(value) && exactSource(value) === undefined;
+/** Applies a patch with the server's own code. */
+async function patched(old: Members, patch: Members): Promise<Members> {
+  const { mergePatch, parseJson } = await import("@strongroom/json");
+  const nodeOf = (members: Members) => parseJson(utf8(JSON.stringify(members))).root;
+  return parseExactly(fromUtf8(mergePatch(nodeOf(old), nodeOf(patch)))) as Members;
 }
