@@ -2,6 +2,9 @@
 # Cassandra on 127.0.0.1:PORT, user cassandra, password cassandra. It also takes TLS if FOLDER/tls.crt and tls.key exist.
 # FOLDER/storage-port names a second free port. The settings trade speed at work for a cheap start.
 . "$(dirname "$0")/lib.sh"
+# Cassandra 5.0 installs a security manager, which Java refuses from version 24 on.
+java=/usr/lib/jvm/java-17-openjdk-$(dpkg --print-architecture)/bin/java
+need "$java" openjdk-17-jre-headless
 jars=$("$(dirname "$0")/cassandra-jars.sh")
 storage_port=$(cat "$dir/storage-port")
 
@@ -66,5 +69,5 @@ for property in "config=file://$dir/settings.yaml" "storagedir=$dir" auth_bcrypt
   options+=("-Dcassandra.$property")
 done
 own nobody
-become nobody java "${options[@]}" -Djdk.attach.allowAttachSelf=true -Dorg.apache.cassandra.disable_mbean_registration=true \
+become nobody "$java" "${options[@]}" -Djdk.attach.allowAttachSelf=true -Dorg.apache.cassandra.disable_mbean_registration=true \
   -Dlogback.configurationFile="$dir/log.xml" -classpath "$jars/*" org.apache.cassandra.service.CassandraDaemon
