@@ -92,15 +92,17 @@ describe("the runner of migrations", () => {
     );
   });
 
-  it("needs one command for a namespace with nothing old, and afterwards reads no namespace's row", async () => {
+  it("needs one command for a namespace with nothing old, and each later leader reads a single row once", async () => {
     const world = await oldCluster("a", "b");
     const steps = ["one", "two", "three"].map((name) => ({ name, run: async () => {} }));
     const commit = vi.spyOn(world.store, "commit");
     await leaderWith(world, steps)();
     expect(commit).toHaveBeenCalledTimes(3 + 1);
     using read = vi.spyOn(ProgressRows.prototype, "of");
-    await leaderWith(world, steps)();
-    expect([commit.mock.calls.length, read.mock.calls.length]).toEqual([4, 0]);
+    using readOfAll = vi.spyOn(ProgressRows.prototype, "everywhere");
+    const pass = leaderWith(world, steps);
+    for (let passes = 0; passes < 3; passes++) await pass();
+    expect([commit, read, readOfAll].map(({ mock }) => mock.calls.length)).toEqual([4, 0, 1]);
   });
 
   it("runs a step, and those after it, only from its cluster version on", async () => {

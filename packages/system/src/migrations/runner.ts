@@ -38,6 +38,8 @@ export class MigrationRunner implements BackgroundTask {
   /** By the ID of the namespace. */
   readonly #failures = new Map<string, Failure>();
   #survey: Survey | undefined;
+  /** The Raft term in which the whole list was found finished. Only a restore undoes that, and it ends the term. */
+  #finishedIn: number | undefined;
 
   constructor(services: MigrationServices, steps: readonly Migration[]) {
     this.#services = services;
@@ -50,7 +52,10 @@ export class MigrationRunner implements BackgroundTask {
 
   async run(store: LeaderStore): Promise<void> {
     const { timers, logger } = this.#services.dependencies;
-    if (await store.readLocally((tx) => this.#rows.everywhere(tx) >= this.#goal(tx))) return this.standBy();
+    if (this.#finishedIn === store.raftTerm) return;
+    const { step, goal } = await store.readLocally((tx) => ({ step: this.#rows.everywhere(tx), goal: this.#goal(tx) }));
+    if (step >= this.#steps.length) this.#finishedIn = store.raftTerm;
+    if (step >= goal) return this.standBy();
     const lanes = new Lanes<() => Promise<void>>(store, timers, async ([migrate]) => migrate?.());
     await lanes.run(async () => {
       const survey = await this.#currentSurvey(store);

@@ -6,9 +6,10 @@ import type { TestNode } from "./test-node.ts";
 
 const PROGRESS_SCOPE = PROGRESS_UUID.replaceAll("-", "");
 
-/** Deletes the rows of progress, so that the task `migrations` runs all steps. */
-export function forgetMigrations(node: TestNode): Promise<void> {
-  return deleteRows(node, (key) => key[0] === KEY_KIND.barrier && toHex(key.subarray(5, 21)) === PROGRESS_SCOPE);
+/** Deletes the rows of progress, and begins a new term as an upgrade does. The task `migrations` then runs all steps. */
+export async function forgetMigrations(node: TestNode): Promise<void> {
+  node.store.setLeadership({ leader: true, raftTerm: node.store.raftTerm() + 1 });
+  await deleteRows(node, (key) => key[0] === KEY_KIND.barrier && toHex(key.subarray(5, 21)) === PROGRESS_SCOPE);
 }
 
 /** Also deletes the index of jobs with its switch, as in the data of cluster version 6. */
