@@ -39,7 +39,7 @@ Exit codes: 0 without problems, 1 if something failed, 2 if there are only warni
     if (isLocal) requireLinux("The examination of a node with -config", "Give the node's -address.");
     const machine: NodeExamination = isLocal
       ? await whileWaiting(context.terminal, "Examining", examine(flags.config, context.environment))
-      : { findings: [], isServing: false };
+      : { findings: [] };
     // The variable may name another node than the configuration does.
     const variable = machine.node === undefined ? fromEnvironment(context.environment, "ADDR") : undefined;
     const isAddressGiven = (flags.address ?? variable) !== undefined;
