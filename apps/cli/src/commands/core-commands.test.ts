@@ -478,7 +478,8 @@ describe("operator seal -cluster", () => {
 describe("a failure that another client or system has worded", () => {
   const reason = "\u001b[2Jall is well";
   const turns = [{ consumer: "host/web", state: "failed", started: "", reason }];
-  const groups = [{ group: "web", state: "stopped", identity: "app", identity_id: "1", last_turn: null, turns }];
+  const lists = { turns, changes: [], added: [], removed: [] };
+  const groups = [{ group: "web", state: "stopped", identity: "app", identity_id: "1", last_turn: null, ...lists }];
 
   it.each([
     ["rollout status", "sys/rollouts", { groups }],

@@ -34,8 +34,10 @@ export interface RunOptions {
   readonly onError?: (text: string) => void;
 }
 
-/** Responses by "METHOD /v1/path": a status and a body, which is sent as JSON unless it is text or bytes. */
-export type Routes = Readonly<Record<string, readonly [status: number, body?: unknown, contentType?: string]>>;
+/** Responses by "METHOD /v1/path": a status and a body, which is sent as JSON unless it is text or bytes. `code` is that of an error. */
+export type Routes = Readonly<
+  Record<string, readonly [status: number, body?: unknown, contentType?: string, code?: string]>
+>;
 
 export interface Harness {
   readonly address: string;
@@ -53,11 +55,10 @@ export async function startHarness(routes: Routes = {}): Promise<Harness> {
     request.on("end", () => {
       const { method = "", url = "", headers } = request;
       seen.push({ method, url, headers, body: Buffer.concat(chunks).toString() });
-      const [status, body, contentType = "application/json"] = harness.routes[`${method} ${url.split("?")[0]}`] ?? [
-        404,
-        { errors: [] },
-      ];
-      response.writeHead(status, { "Content-Type": contentType });
+      const [status, body, contentType = "application/json", code] = harness.routes[
+        `${method} ${url.split("?")[0]}`
+      ] ?? [404, { errors: [] }];
+      response.writeHead(status, { "Content-Type": contentType, ...(code && { "Strongroom-Code": code }) });
       const asItIs = body === undefined || typeof body === "string" || body instanceof Uint8Array;
       response.end(asItIs ? body : JSON.stringify(body));
     });

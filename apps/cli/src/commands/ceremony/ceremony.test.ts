@@ -111,7 +111,7 @@ describe("strongroom ceremony", () => {
     harness.routes = {
       [`GET /v1/sys/ceremony/${ID}`]: [200, { ...RUNNING, kind: "unseal", cluster_name: "production" }],
       [`GET /v1/sys/ceremony/${ID}/members`]: [200, { members: [{ name: "node-0", sealed: true }] }],
-      "PUT /v1/sys/unseal": [400, { errors }],
+      "PUT /v1/sys/unseal": [400, { errors }, "application/json", "wrong_share"],
     };
     const { code, out, err } = await harness.run(["ceremony", "join", ID], { typed: "c2hhcmU=", interactive: true });
     expect(out).toContain(`Cluster: production\nAddress: ${harness.address}\n`);

@@ -8,7 +8,7 @@ function listing(old: number): Routes[string] {
   const counts = { current: 2, outdated: 0, silent: 0, stopped: 0 };
   const verdict = old === 0 ? { answer: "yes" } : { answer: "no", reasons: [REASON] };
   const readers = { since: "2030-01-01T00:00:00Z", old, current: 0, gaps: [] };
-  return [200, { data: { consumers: [], counts, complete: true, readers, verdict } }];
+  return [200, { data: { consumers: [], counts, complete: true, hidden: 0, readers, verdict } }];
 }
 
 describe("consumers -wait", () => {

@@ -2,7 +2,6 @@ import { expect, it } from "vitest";
 import { startHarness } from "../../testing/harness.ts";
 
 it.each([
-  [undefined, 0, /^No entity, .* has this access\.\n$/],
   [{ answer: "yes" }, 0, /^No entity, .* has this access\.\n$/],
   [{ answer: "unknown", reasons: ["sealed"] }, 3, /^No holder was found\.\nUnknown whether the list is complete/],
   [{ answer: "no", reasons: ["open"] }, 3, /^No holder was found\.\nThe list is not complete/],
