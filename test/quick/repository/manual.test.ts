@@ -6,6 +6,7 @@ import { SUPPORTED_VERSION } from "@strongroom/cluster";
 import { VERSION } from "@strongroom/runtime";
 import { DRIVERS } from "@strongroom/secrets/testing";
 import { BACKENDS } from "@strongroom/server/testing";
+import { PREVIOUS_RELEASE } from "@strongroom/storage";
 import { describe, expect, it } from "vitest";
 
 const root = resolve(import.meta.dirname, "../../..");
@@ -40,20 +41,22 @@ describe("versions", () => {
     expect(releases.find(([name]) => !name?.startsWith("[unreleased]"))?.[0]).toContain(`[${VERSION}]`);
     expect(releases[0]?.[2]).toBe(String(SUPPORTED_VERSION));
     const page = text("docs/guides/operate/upgrade.md");
-    expect(page).toContain(`upgrades directly to ${VERSION}.`);
-    expect(page).toContain(`\`strongroom_cluster_version\` rises to ${SUPPORTED_VERSION}.`);
+    expect(page).toContain(`| ${PREVIOUS_RELEASE.name}, the previous one |`);
+    expect(page).toContain(`This release has version ${SUPPORTED_VERSION}`);
     expect(page).toContain(
       `The cluster's version is ${SUPPORTED_VERSION}; this server supports ${SUPPORTED_VERSION - 1} `,
     );
   });
 
-  it("of all earlier releases have a row on the upgrade page", () => {
-    const rows = tableAfter("docs/guides/operate/upgrade.md", "## Features that wait");
-    expect(rows.map(([, version]) => version).reverse()).toEqual(releases.slice(1).map(([, , version]) => version));
+  it("of the previous release are the changelog's", () => {
+    const row = releases.find(([name]) => name?.startsWith(`[${PREVIOUS_RELEASE.name}]`));
+    expect(row?.[2]).toBe(String(PREVIOUS_RELEASE.clusterVersion));
   });
 
   it("of the cluster are all described with the format", () => {
-    const versions = tableAfter("docs/formats/snapshot.md", "## Cluster version").map(([version]) => Number(version));
+    const versions = tableAfter("docs/formats/old-formats.md", "## Cluster versions").map(([version]) =>
+      Number(version),
+    );
     expect(versions).toEqual(Array.from({ length: SUPPORTED_VERSION }, (_, i) => i + 1));
   });
 
