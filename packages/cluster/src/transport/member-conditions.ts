@@ -8,10 +8,10 @@ export const MEMBER_TOO_OLD: ConditionKind = defineCondition({
   severity: "critical",
   scope: "node",
   isPublic: true,
-  supersedes: ["no_leader"],
+  supersedes: ["no_leader", "member_offline", "no_failure_tolerance"],
   summary: `Members run a release before ${PREVIOUS_RELEASE.name}, so this node does not talk to them.`,
   remedy:
     "Stop all nodes, install this node's release on each, and start them on the same data. If a majority runs this release " +
-    "already, do that only on the members named. Otherwise this node has written nothing, and you can also put its old release " +
+    "already, do that only on the members named. Otherwise this node has changed no data, and you can also put its old release " +
     'back. See "Upgrade by a full stop" in docs/guides/operate/upgrade.md.',
 });

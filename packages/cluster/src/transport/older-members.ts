@@ -31,8 +31,11 @@ export class OlderMembers {
       return true;
     }
     this.#connections.set(nodeId, connection);
-    const { summary, remedy } = MEMBER_TOO_OLD;
-    this.#parts.logger.error(summary, { peer: nodeId, supportedVersion, remedy });
+    this.#parts.logger.error(`refusing a member that runs a release before ${PREVIOUS_RELEASE.name}`, {
+      peer: nodeId,
+      supportedVersion,
+      remedy: MEMBER_TOO_OLD.remedy,
+    });
     this.#report();
     return false;
   }
