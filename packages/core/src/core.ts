@@ -279,7 +279,6 @@ export class Core {
     policies.onInvalidation(event);
     this.#services.shares.onInvalidation(event);
     auditTable.onInvalidation(event);
-    this.#services.clusterVersion.onInvalidation(event);
     this.#services.feed.onInvalidation(event);
     this.#services.streams.onInvalidation(event);
   }

@@ -38,7 +38,6 @@ export interface SchedulerServices
     | "passwordPolicies"
     | "tokens"
     | "roles"
-    | "clusterVersion"
     | "leases"
     | "schedules"
   > {

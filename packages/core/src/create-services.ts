@@ -9,7 +9,6 @@ import { HoldReporter } from "./background/hold.ts";
 import { BackupKeeper } from "./backup/backup-keeper.ts";
 import { LoadedSnapshots } from "./backup/loaded-snapshots.ts";
 import { Schedules } from "./backup/schedules.ts";
-import { CachedClusterVersion } from "./common/cached-cluster-version.ts";
 import { createScheduler, ownersOf, type SchedulerServices } from "./create-scheduler.ts";
 import type { CoreDependencies } from "./endpoint/dependencies.ts";
 import type { Endpoints } from "./endpoint/endpoints.ts";
@@ -103,7 +102,7 @@ export function createServices(
     SHARE_JOBS,
     ...endpoints.identityJobs(() => services),
   ];
-  const schedules = new Schedules({ barrier, jobs, planner });
+  const schedules = new Schedules({ barrier, planner });
   const shares = new ShareStore({
     rows: identityRows,
     mounts,
@@ -137,9 +136,7 @@ export function createServices(
       if (mountSweeper.waitsFor(mountUuid)) void background.run(mountSweeper.name);
     },
   });
-  const clusterVersion = new CachedClusterVersion();
   const tokens = tokenServices({
-    clusterVersion,
     barrier,
     mounts,
     identities,
@@ -165,7 +162,6 @@ export function createServices(
     passwordPolicies,
     tokens,
     roles,
-    clusterVersion,
     leases,
     schedules,
   };

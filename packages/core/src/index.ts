@@ -22,7 +22,7 @@ export type { AuditMembers } from "./node/audit-members.ts";
 export { type AutopilotSettings, currentAutopilotSettings } from "./node/autopilot-settings.ts";
 export type { ArchivedMoment, BackupHost, SnapshotPlace, VerifiedSnapshot } from "./node/backup-host.ts";
 export type { CorsSettings } from "./node/browser-settings.ts";
-export type { ClusterSummary, ClusterView, JoinTokenOptions, SnapshotForm } from "./node/cluster-view.ts";
+export type { ClusterSummary, ClusterView, JoinTokenOptions } from "./node/cluster-view.ts";
 export { type HttpsAuthority, readHttpsAuthority, writeHttpsAuthority } from "./node/https-authority.ts";
 export { freshMemberUnsealSettings, type MemberUnsealSettings } from "./node/member-unseal-settings.ts";
 export type { NodeLogs } from "./node/node-logs.ts";

@@ -1,7 +1,6 @@
 /**
  * Clients that change policies, and clients that write only what their policies allow. The product's `PolicyStore`
- * decides, with its caches and epochs, on the state of a node that may lag far behind. The cluster begins below version
- * 7 and switches during the run; until then, some commands look like those of an earlier release.
+ * decides, with its caches and epochs, on the state of a node that may lag far behind.
  */
 import { decodeAppliedIndex, REPLICA_STATE_KEY } from "@strongroom/cluster";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
@@ -12,10 +11,9 @@ import {
   KEY_KIND,
   makeKey,
   type Revision,
-  raiseClusterVersion,
   Transaction,
 } from "@strongroom/storage";
-import { type BarrierViews, hasNarrowEpochs, NARROW_EPOCHS, PolicyStore } from "@strongroom/system/testing";
+import { type BarrierViews, PolicyStore } from "@strongroom/system/testing";
 import type { SimulatedTable } from "./replica-table.ts";
 import type { ReplicaWorld } from "./replica-world.ts";
 import { violated } from "./violation.ts";
@@ -32,8 +30,7 @@ type Rule = (typeof RULES)[number];
 /** The meaning of a command. Each also writes a row of its own, whose revision gives its place in the log. */
 export type PolicyAct =
   | { readonly kind: "change"; readonly policy: string; readonly rule: Rule }
-  | { readonly kind: "write"; readonly policies: readonly string[] }
-  | { readonly kind: "upgrade" };
+  | { readonly kind: "write"; readonly policies: readonly string[] };
 
 /** The rows of policies, without encryption. */
 const PLAIN_VIEWS = {
@@ -71,14 +68,11 @@ export class PolicyClient {
     // A worker uses a snapshot only after it has been notified of the snapshot's changes.
     if (state === undefined || decodeAppliedIndex(state) !== this.#invalidatedUpTo) return undefined;
     const tx = new Transaction(table.snapshot(this.#invalidatedUpTo));
-    const isOldRelease = !hasNarrowEpochs(tx) && choices.chance(50);
-    const act = choices.chance(5) ? upgrade(tx) : choices.chance(30) ? this.#change(tx) : this.#write(tx);
+    const act = choices.chance(30) ? this.#change(tx) : this.#write(tx);
     if (act === undefined) return undefined;
     policyActs.set(fromUtf8(key.subarray(1)), act);
     tx.put(key, 1, new Uint8Array(0));
-    const { guards, mutations } = tx.draft();
-    const known = guards.filter((guard) => !isOldRelease || !("key" in guard) || guard.key[0] !== KEY_KIND.epoch);
-    return { guards: known, mutations };
+    return tx.draft();
   }
 
   #change(tx: Transaction): PolicyAct | undefined {
@@ -109,22 +103,15 @@ export function checkPolicies(
     })
     .sort((a, b) => compareRevisions(a.revision, b.revision));
   const rules = new Map<string, Rule>();
-  let isUpgraded = false;
   for (const { row, act, revision } of applied) {
-    if (act.kind === "upgrade") isUpgraded = true;
-    else if (act.kind === "change") rules.set(act.policy, act.rule);
+    if (act.kind === "change") rules.set(act.policy, act.rule);
     else {
       const held = act.policies.map((policy) => rules.get(policy));
       if (held.includes("deny") || !held.includes("update"))
         violated("a withdrawn policy stops every later write", `${row} took effect at index ${revision.index}`);
-      tally.mark(isUpgraded ? "write allowed under narrow epochs" : "write allowed under the one epoch");
+      tally.mark("write allowed by its policies");
     }
   }
   for (const { key, outcome } of history.operations)
     if (outcome === "conflict" && policyActs.get(key)?.kind === "write") tally.mark("write stopped by an epoch");
-}
-
-function upgrade(tx: Transaction): PolicyAct | undefined {
-  raiseClusterVersion(tx, NARROW_EPOCHS);
-  return tx.dirty ? { kind: "upgrade" } : undefined;
 }

@@ -69,15 +69,6 @@ export const SETTINGS_MUTANTS: readonly Mutant[] = [
     simulation: "replica",
   },
   {
-    name: "narrow-epochs-too-early",
-    breaks: "a change raises only epochs that old members do not guard",
-    file: `${CORE}/common/epochs.ts`,
-    find: "hasNarrowEpochs(tx) && epochs.length",
-    replace: "epochs.length",
-    tests,
-    simulation: "replica",
-  },
-  {
     name: "switch-keeps-epoch",
     breaks: "an old member's write commits after the switch to narrow epochs",
     file: `${STORAGE}/cluster-version-row.ts`,

@@ -14,7 +14,7 @@ import {
   SnapshotSource,
   type WorkerStore,
 } from "@strongroom/cluster";
-import type { ClusterSummary, ClusterView, JoinTokenOptions, SnapshotForm } from "@strongroom/core";
+import type { ClusterSummary, ClusterView, JoinTokenOptions } from "@strongroom/core";
 import { toNodeId } from "@strongroom/raft";
 import { type Clock, concatBytes, type Entropy, SecretBytes, StrongroomError, toHex, utf8 } from "@strongroom/runtime";
 import { JoinVoucher, type KeyServices } from "@strongroom/seal";
@@ -74,7 +74,7 @@ export class NodeClusterView implements ClusterView {
     return { index, sha256: toHex(sha256) };
   }
 
-  async snapshot(form: SnapshotForm, deadlineMs: number): Promise<AsyncIterable<Uint8Array>> {
+  async snapshot(deadlineMs: number): Promise<AsyncIterable<Uint8Array>> {
     const { store, barrier } = this.#parts;
     const signer = barrier.snapshotSigner();
     const failed = (error: unknown): never => {
@@ -90,7 +90,7 @@ export class NodeClusterView implements ClusterView {
       nodeId: toNodeId(store.nodeId),
       signer,
     });
-    const stream = form === "archive" ? archiveSnapshot(source) : source.stream();
+    const stream = archiveSnapshot(source);
     const end = async (): ReturnType<typeof stream.return> => {
       const ended = await stream.return();
       // The stream closes the table's snapshot itself, unless it was never started.

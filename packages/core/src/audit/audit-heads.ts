@@ -3,10 +3,8 @@ import { type HeadUpdate, MAX_HEADS, type StreamHeads, updatedHeads } from "@str
 import type { Barrier } from "@strongroom/barrier";
 import { JsonRow } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
-import { clusterVersionOf, type ReplicatedStore, runTransaction, type Transaction } from "@strongroom/storage";
-import { readLocally } from "../common/read-locally.ts";
+import { type ReplicatedStore, runTransaction, type Transaction } from "@strongroom/storage";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
-import { AUDIT_HEADS } from "../node/cluster-view.ts";
 
 const PREFIX = "core/audit-heads/";
 const ROW = new JsonRow<StreamHeads>("the heads of an audit stream", { version: 1 });
@@ -41,9 +39,9 @@ export class AuditHeadWriter {
     this.#maxStreams = maxStreams;
   }
 
-  /** False while the node is sealed or a member's release is too old for the rows. */
+  /** False while the node is sealed. */
   canCommit(): boolean {
-    return !this.#barrier.sealed && readLocally(this.#store, clusterVersionOf) >= AUDIT_HEADS;
+    return !this.#barrier.sealed;
   }
 
   /** Writes nothing if the cluster knows all of `updates`. Throws like `runTransaction`. */

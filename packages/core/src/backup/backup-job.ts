@@ -16,12 +16,10 @@ import {
   segmentFolder,
 } from "@strongroom/backup";
 import { asError, type RuntimeParts, sleep } from "@strongroom/runtime";
-import { clusterVersionOf } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import type { ClusterView } from "../node/cluster-view.ts";
-import { PLANS } from "../node/plan.ts";
 import { type ArchiveState, archiveDueMs, archiveOf, startAt, withBackup } from "./archive-state.ts";
 import { BACKUP_JOBS, type Run, type Schedule, type Schedules, sealIndexOf, storeAt } from "./schedules.ts";
 
@@ -101,21 +99,20 @@ class BackupRun {
       await this.#begin();
       const { nodeId: writerId } = await this.#parts.cluster.status();
       // The seal is read before the snapshot, so a rekey in between costs a backup too many and never one too few.
-      const basis = await store.read((tx) => clusterVersionOf(tx) >= PLANS && { writerId, sealIndex: sealIndexOf(tx) });
+      const sealIndex = await store.read(sealIndexOf);
       const { bytes, sha256 } = await this.#writeAndVerify();
       const { type, pathPrefix } = schedule.destination;
       const sharesDisk = type === "local" && Number.isFinite(await this.#parts.backups.roomIn(pathPrefix));
       const isKept = await this.#change((now) => {
-        const verified = { ...this.#run, bytes, sharesDisk, ...(basis && { ...basis, sha256 }) };
+        const verified = { ...this.#run, bytes, sharesDisk, writerId, sealIndex, sha256 };
         const archive = now.archive && this.#continues(now) ? withBackup(now.archive, verified.startMs) : now.archive;
         const last = ended("");
         const dueMs = Math.min(this.#nextDueMs(now), archiveDueMs({ ...now, archive, verified }, last.endMs));
         return { running: undefined, errors: 0, last, verified, archive, dueMs };
       });
       this.#parts.logger.info("a backup was written and verified", { schedule: name, url: this.#run.url, bytes });
-      // An upgrade makes this run due early, and going back to the earlier release needs the backup before it.
-      const followsUpgrade =
-        basis !== false && schedule.verified !== undefined && schedule.verified.sealIndex === undefined;
+      // A backup without a seal index is the last one from before an upgrade, and the only way back from it.
+      const followsUpgrade = schedule.verified !== undefined && schedule.verified.sealIndex === undefined;
       if (isKept && !(followsUpgrade && schedule.retain === 1)) await this.#removeOld(this.#run.startMs);
     } catch (thrown) {
       const error = asError(thrown).message.slice(0, MAX_ERROR_LENGTH);
@@ -191,7 +188,7 @@ class BackupRun {
       const files = (await listBackups(this.#files, "", signal)).filter(({ owner }) => owner === this.#owner);
       room = files.reduce((left, { bytes }) => left - bytes, destination.maxBytes);
     }
-    for await (const chunk of await cluster.snapshot("archive", clock.monotonicMs() + SNAPSHOT_WAIT_MS)) {
+    for await (const chunk of await cluster.snapshot(clock.monotonicMs() + SNAPSHOT_WAIT_MS)) {
       room -= chunk.length;
       if (room < 0) throw new BackupStoreError("the retained backups and a new one need more than local_max_space");
       yield chunk;

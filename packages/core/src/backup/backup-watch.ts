@@ -6,12 +6,12 @@ import { createHash } from "node:crypto";
 import { type BackupStore, BackupStoreError, BucketStore, parseBackupName } from "@strongroom/backup";
 import type { Barrier } from "@strongroom/barrier";
 import { asError, type ConditionSubject, type Metrics, type NodeCondition } from "@strongroom/runtime";
-import { clusterVersionOf, type ReplicatedStore, type Transaction } from "@strongroom/storage";
+import type { ReplicatedStore, Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { readLocally } from "../common/read-locally.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import type { ClusterSummary, ClusterView } from "../node/cluster-view.ts";
-import { PLANS, readPlan } from "../node/plan.ts";
+import { readPlan } from "../node/plan.ts";
 import { BACKUP_SHARES_DISK, BACKUP_UNREADABLE } from "./reach-conditions.ts";
 import { type Destination, type Schedule, type Schedules, storeAt, type VerifiedRun } from "./schedules.ts";
 
@@ -116,9 +116,8 @@ export class BackupWatch {
     const { store, schedules } = this.#parts;
     const outdated = readLocally(store, (tx) => {
       const schedule = schedules.get(tx, name);
-      // A backup of an earlier release does not say which seal opens it.
-      const lacksSeal =
-        schedule?.verified && schedule.verified.sealIndex === undefined && clusterVersionOf(tx) >= PLANS;
+      // A backup from before cluster version 11 does not say which seal opens it.
+      const lacksSeal = schedule?.verified && schedule.verified.sealIndex === undefined;
       return lacksSeal || schedules.whyOutdated(tx, name, members) !== undefined ? schedule : undefined;
     });
     if (outdated !== undefined) await this.#makeDue(leader, name, outdated);

@@ -5,11 +5,10 @@
 import type { Barrier } from "@strongroom/barrier";
 import { JsonRow, refused } from "@strongroom/logical";
 import { type Entropy, toHex } from "@strongroom/runtime";
-import { clusterVersionOf, type ReplicatedStore, runTransaction, type Transaction } from "@strongroom/storage";
+import { type ReplicatedStore, runTransaction, type Transaction } from "@strongroom/storage";
 import { randomUuid } from "../common/base62.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 import type { ArchivedMoment, BackupHost, SnapshotPlace, VerifiedSnapshot } from "../node/backup-host.ts";
-import { BACKUPS } from "../node/cluster-view.ts";
 import { FetchedRows } from "./fetched-rows.ts";
 import { layoutOf, type SnapshotLayout } from "./snapshot-layout.ts";
 
@@ -102,9 +101,6 @@ export class LoadedSnapshots {
   }
 
   #requireRoom(tx: Transaction): void {
-    if (clusterVersionOf(tx) < BACKUPS) {
-      throw refused("a member of the cluster runs an older version that cannot load snapshots: upgrade it first");
-    }
     const other = this.current(tx);
     if (other !== undefined) throw refused(`the snapshot ${other.id} is loaded already: unload it first`);
   }

@@ -3,12 +3,12 @@ import { createHash } from "node:crypto";
 import { type BackupStore, type BucketLocation, BucketStore, FolderStore, parseBackupName } from "@strongroom/backup";
 import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { type JobRule, JsonRow, NamedRows, refused } from "@strongroom/logical";
-import { clusterVersionOf, SEAL_RECORD_KEY, type Transaction } from "@strongroom/storage";
+import { SEAL_RECORD_KEY, type Transaction } from "@strongroom/storage";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 import type { JobPlanner } from "../jobs/job-planner.ts";
 import type { JobRows } from "../jobs/job-rows.ts";
 import type { BackupHost } from "../node/backup-host.ts";
-import { BACKUPS, type ClusterMember } from "../node/cluster-view.ts";
+import type { ClusterMember } from "../node/cluster-view.ts";
 import type { ArchiveState } from "./archive-state.ts";
 
 export type Destination =
@@ -72,7 +72,6 @@ export const BACKUP_JOBS: JobRule = {
 
 interface SchedulesParts {
   readonly barrier: Barrier;
-  readonly jobs: JobRows;
   readonly planner: JobPlanner;
 }
 
@@ -91,13 +90,10 @@ export class Schedules {
     return ROWS.read(this.view(tx), name);
   }
 
-  /** Throws `LogicalError` during an upgrade, and for one schedule too many. */
+  /** Throws `LogicalError` for one schedule too many. */
   put(tx: Transaction, name: string, schedule: Schedule): void {
     const names = this.names(tx);
     if (!names.includes(name)) {
-      if (clusterVersionOf(tx) < BACKUPS) {
-        throw refused("a member of the cluster runs an older version without scheduled backups: upgrade it first");
-      }
       if (names.length >= MAX_SCHEDULES) throw refused(`a cluster has at most ${MAX_SCHEDULES} backup schedules`);
       NAMES.write(this.view(tx), NAMES_PATH, { names: [...names, name].sort() });
     }

@@ -3,24 +3,12 @@
  * what it changes, in its own command. A write guards the epochs of what it depends on, so it never commits under
  * outdated settings, and changes of other settings do not affect it.
  *
- * The cluster's epoch stands for everything, and is guarded together with every other one. Before cluster version 7 it
- * is the only one that is raised, because older members know no other.
+ * The cluster's epoch stands for everything, and is guarded together with every other one.
  */
 import { latin1, NO_BYTES } from "@strongroom/runtime";
-import {
-  clusterVersionOf,
-  EPOCH_KEY,
-  type Guard,
-  type Invalidation,
-  KEY_KIND,
-  mapKey,
-  type Transaction,
-} from "@strongroom/storage";
+import { EPOCH_KEY, type Guard, type Invalidation, KEY_KIND, mapKey, type Transaction } from "@strongroom/storage";
 import { type Namespace, ROOT_NAMESPACE } from "./namespace.ts";
 import { StateCache } from "./state-cache.ts";
-
-/** The cluster version from which on all members guard the epochs of single policies, mounts and namespaces. */
-export const NARROW_EPOCHS = 7;
 
 /** The `mapKey` of an epoch's row. */
 export type Epoch = string & { readonly brand: "epoch" };
@@ -91,14 +79,9 @@ export function sharesEpoch(namespaceId: string): Epoch {
   return epoch(TOPIC.shares, slotOf(namespaceId));
 }
 
-/** True if all members guard the narrow epochs. */
-export function hasNarrowEpochs(tx: Transaction): boolean {
-  return clusterVersionOf(tx) >= NARROW_EPOCHS;
-}
-
 /** Makes every write fail that guards one of `epochs` and has not seen this transaction. */
 export function raiseEpochs(tx: Transaction, epochs: readonly Epoch[]): void {
-  const raised = hasNarrowEpochs(tx) && epochs.length <= MAX_RAISED ? epochs : [CLUSTER_EPOCH];
+  const raised = epochs.length <= MAX_RAISED ? epochs : [CLUSTER_EPOCH];
   for (const each of raised) tx.put(latin1(each), 0, NO_BYTES);
 }
 

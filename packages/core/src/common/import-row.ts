@@ -25,9 +25,6 @@ type Finished = Pick<Move, "id" | "namespace" | "source">;
 
 type Views = Pick<BarrierViews, "view">;
 
-/** The cluster version from which on all members know moves and their gaps. */
-export const MOVES = 10;
-
 const PATH = "core/move";
 const ROW = new JsonRow<Move>("the state of a move", { version: 1 });
 const FINISHED_PATH = "core/moves-cut-over";

@@ -1,10 +1,10 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
 export { randomBase62, randomUuid } from "./base62.ts";
-export { hasNarrowEpochs, MOUNTS_EPOCH, NARROW_EPOCHS } from "./epochs.ts";
+export { MOUNTS_EPOCH } from "./epochs.ts";
 export { firstRows } from "./first-rows.ts";
 export { GapRows, type StoredGap } from "./gap-rows.ts";
-export { findMove, finishedMoves, MOVES, type Move, moveHere, stateOfMove, writeMove } from "./import-row.ts";
+export { findMove, finishedMoves, type Move, moveHere, stateOfMove, writeMove } from "./import-row.ts";
 export {
   enclosingOwner,
   enterNamespace,

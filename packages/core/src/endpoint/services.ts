@@ -4,7 +4,6 @@ import type { AuditTable } from "../audit/audit-table.ts";
 import type { LoadedSnapshots } from "../backup/loaded-snapshots.ts";
 import type { Schedules } from "../backup/schedules.ts";
 import type { Budgets } from "../budgets/budgets.ts";
-import type { CachedClusterVersion } from "../common/cached-cluster-version.ts";
 import type { Source } from "../expiring/entry.ts";
 import type { ChangeFeed } from "../feed/change-feed.ts";
 import type { Idempotency } from "../idempotency/idempotency.ts";
@@ -49,7 +48,6 @@ export interface CoreServices {
   readonly quotas: QuotaStore;
   readonly leaseQuotas: LeaseQuotas;
   readonly limiter: RateLimiter;
-  readonly clusterVersion: CachedClusterVersion;
   readonly tokens: TokenServices;
   readonly roles: TokenRoles;
   readonly policies: PolicyStore;

@@ -53,7 +53,7 @@ interface SystemAccess {
    */
   readonly idempotent?: true;
   /**
-   * The client libraries repeat a write with its idempotency key if the answer is lost. Set it only if every release honors
+   * The client libraries repeat a write with its idempotency key if the answer is lost. Set it only if the previous release honors
    * the key, on all paths that begin like this one.
    */
   readonly repeatable?: true;

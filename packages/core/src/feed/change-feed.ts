@@ -1,6 +1,5 @@
 /** Subscriptions to the changes of secrets: each change once and in order, or an explicit resync. See ADR 18. */
 import type { Barrier } from "@strongroom/barrier";
-import { invalid } from "@strongroom/logical";
 import type { Counter, Metrics } from "@strongroom/runtime";
 import {
   type Invalidation,
@@ -13,7 +12,6 @@ import {
 import type { Budgets } from "../budgets/budgets.ts";
 import type { Account } from "../budgets/pool.ts";
 import { readLocally } from "../common/read-locally.ts";
-import { CHANGE_FEED, type ClusterView } from "../node/cluster-view.ts";
 import { resyncCounter } from "./feed-metrics.ts";
 import { type FeedChange, floorOf } from "./feed-rows.ts";
 import { FeedTail, type Subscriber } from "./feed-tail.ts";
@@ -40,7 +38,6 @@ export type FeedEvents = (signal: AbortSignal) => AsyncIterable<FeedEvent>;
 interface ChangeFeedParts {
   readonly store: ReplicatedStore;
   readonly barrier: Barrier;
-  readonly cluster: Pick<ClusterView, "status">;
   readonly recordings: Recordings;
   readonly budgets: Pick<Budgets, "turns">;
   readonly metrics: Metrics;
@@ -63,7 +60,6 @@ export class ChangeFeed {
   #tail: FeedTail | undefined;
   #subscribers = 0;
   #changedIndex = 0;
-  #clusterVersion = 1;
 
   constructor(parts: ChangeFeedParts) {
     this.#parts = parts;
@@ -91,12 +87,6 @@ export class ChangeFeed {
       return from(now, this.#resync(revisions.format(now), GONE));
     }
     return from(asked, { type: "bookmark", revision: after });
-  }
-
-  /** True if the cluster has reached this version. That only rises, so a fleet's watches do not each ask the replica. */
-  async hasVersion(version: number): Promise<boolean> {
-    if (this.#clusterVersion < version) this.#clusterVersion = (await this.#parts.cluster.status()).clusterVersion ?? 1;
-    return this.#clusterVersion >= version;
   }
 
   onInvalidation(event: Invalidation): void {
@@ -173,11 +163,6 @@ export class ChangeFeed {
 
   async #keep(subject: string): Promise<number> {
     const { store } = this.#parts;
-    if (!(await this.hasVersion(CHANGE_FEED))) {
-      const message =
-        "a member of the cluster runs an older version that does not record changes: upgrade all members first";
-      throw invalid(message);
-    }
     const keep = (tx: Transaction): number => keepRecording(tx, subject, store.logTimeMs());
     const deadlineMs = store.clock.monotonicMs() + RENEWAL_DEADLINE_MS;
     try {

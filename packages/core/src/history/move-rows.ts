@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import type { BarrierView } from "@strongroom/barrier";
 import type { MoveEnd, SecretMove } from "@strongroom/logical";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import { folderPages } from "../common/pages.ts";
 import { decodeJson, type IdentityRows, readJsonOnce, writeJson } from "../identity/identity-rows.ts";
 
@@ -25,7 +25,6 @@ export const MOVES_HEAD = "secret-moves/head";
 /** A program may keep the value of an old path for much longer than audit records are kept. */
 export const MOVES_KEPT_MS: number = 400 * 86_400_000;
 
-const MOVES_VERSION = 12;
 const TREE = "secret-moves/tree/";
 /** No digest of a segment is this short. */
 const OWN = "at/";
@@ -34,9 +33,8 @@ const DEPTH_MAX = 16;
 const NAME_BYTES_OF_A_ROW = 256 * 1024;
 const ROWS_PER_PAGE = 16;
 
-/** Stores a move in the transaction's namespace. Does nothing until all members are upgraded. */
+/** Stores a move in the transaction's namespace. */
 export function recordMove(rows: IdentityRows, tx: Transaction, move: SecretMove, nowMs: number): void {
-  if (clusterVersionOf(tx) < MOVES_VERSION) return;
   const view = rows.view(tx);
   const head = readHead(view);
   const timeMs = Math.max(Math.floor(nowMs), head?.timeMs ?? 0);

@@ -114,7 +114,7 @@ export class OnceOnly {
     if (readFence(tx, this.#barrier, this.#bucket) >= this.#bucket) throw expired();
     const row = this.#barrier.rows(tx, ROW_PURPOSE).get(this.#rowKey);
     if (row === undefined) return undefined;
-    // A member of an earlier release seals its response for the request as it was sent.
+    // A gate seals its response for the request as it was sent.
     const answer = this.#sealOf(resolved).open(row) ?? this.#sealOf().open(row);
     if (answer !== undefined) return decodeAnswer(answer);
     throw new IdempotencyKeyError(

@@ -4,10 +4,9 @@
  */
 import { createHash } from "node:crypto";
 import { formatTimestamp, JsonRow, type MembershipBound, refused } from "@strongroom/logical";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import { inNamespace, isBehindSeal, type Namespace, namespaceOf, type Owned, ownedBy } from "../common/namespace.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
-import { ORIGINS } from "../node/cluster-view.ts";
 import { grantsOf } from "./entity.ts";
 import type { Identities } from "./identities.ts";
 
@@ -66,7 +65,7 @@ export class Bounds {
   bind(tx: Transaction, bounds: readonly MembershipBound[], leaseId: string): void {
     const lease = { ...ownedBy(namespaceOf(tx)), leaseId };
     for (const bound of this.current(tx, bounds)) {
-      const row = clusterVersionOf(tx) >= ORIGINS ? { ...lease, grant: bound.grant } : lease;
+      const row = { ...lease, grant: bound.grant };
       const path = leasePath(bound, leaseId);
       const home = this.#homeOf(tx, bound);
       if (home) inNamespace(tx, home, () => MEMBER_LEASE_ROW.write(this.#identities.rows.view(tx), path, row));

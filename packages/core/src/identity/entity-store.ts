@@ -6,8 +6,7 @@
 import { type LogicalError, refused } from "@strongroom/logical";
 import { isOffboarded } from "@strongroom/logical/bridge";
 import { NO_BYTES } from "@strongroom/runtime";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
-import { ORIGINS } from "../node/cluster-view.ts";
+import type { Transaction } from "@strongroom/storage";
 import { AliasNames, type BindingCheck, checkBinding, type ReportedName } from "./alias-names.ts";
 import type { Alias, Entity } from "./entity.ts";
 import {
@@ -23,8 +22,6 @@ import { checkName, NameIndex } from "./names.ts";
 
 /** Has the time at which a job next looks at a membership with an end: that end, or 0 once it is withdrawn, lifted or merged. */
 export const MEMBER_ENDS = "member-end/";
-/** The cluster version from which all members refuse the logins in `leaverNames`. */
-const LEAVER_NAMES = 11;
 const COUNT_PAGE = 512;
 const names = new NameIndex("entity");
 
@@ -133,7 +130,7 @@ export class EntityStore {
       if (endMs === before?.groupEndsMs?.[group]) continue;
       const path = `${MEMBER_ENDS}${group}/${id}`;
       // A new membership must not put off the job of the one before.
-      const dueMs = clusterVersionOf(tx) >= ORIGINS ? readText(view, path) : undefined;
+      const dueMs = readText(view, path);
       writeText(view, path, String(Math.min(endMs ?? 0, Number(dueMs ?? endMs ?? 0))));
     }
     const merged = difference(before?.mergedIds ?? [], after?.mergedIds ?? []);
@@ -149,8 +146,7 @@ export class EntityStore {
   }
 
   #saveLeaverNames(tx: Transaction, before: Entity | undefined, after: Entity | undefined): void {
-    if (before && isOffboarded(before) && clusterVersionOf(tx) >= LEAVER_NAMES)
-      for (const alias of before.aliases) this.leaverNames.add(tx, alias, before.id);
+    if (before && isOffboarded(before)) for (const alias of before.aliases) this.leaverNames.add(tx, alias, before.id);
     if (after?.disabled !== false || (after.aliases === before?.aliases && !before.disabled)) return;
     for (const alias of after.aliases) if (this.leaverNames.ownerOf(tx, alias)) this.leaverNames.remove(tx, alias);
   }

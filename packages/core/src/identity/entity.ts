@@ -29,7 +29,7 @@ export interface Alias {
   readonly id: string;
   /** The name as the auth method's logins report it. */
   readonly name: string;
-  /** The name with the capitals that its logins do not report. From cluster version 12 on. */
+  /** The name with the capitals that its logins do not report. */
   readonly spelling?: string | undefined;
   readonly mountAccessor: string;
   /** The metadata from the last login. */
@@ -39,7 +39,7 @@ export interface Alias {
   /** The user at an identity provider, as an operator has named both. Logins do not use them. */
   readonly externalId?: string;
   readonly issuer?: string;
-  /** The tokens whose request has given it its name or its entity. A login sets none. From cluster version 12 on. */
+  /** The tokens whose request has given it its name or its entity. Missing for a login's, and before cluster version 12. */
   readonly boundBy?: TokenCreators;
   /** The entities that had it before they were merged. */
   readonly mergedFromIds: readonly string[];

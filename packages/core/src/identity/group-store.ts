@@ -6,23 +6,14 @@
 
 import { refused } from "@strongroom/logical";
 import { NO_BYTES } from "@strongroom/runtime";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
-import { groupsEpoch, hasNarrowEpochs, raiseEpochs } from "../common/epochs.ts";
+import type { Transaction } from "@strongroom/storage";
+import { groupsEpoch, raiseEpochs } from "../common/epochs.ts";
 import { namespaceOf } from "../common/namespace.ts";
-import { ORIGINS } from "../node/cluster-view.ts";
 import { AliasNames, type BindingCheck, checkBinding, type ReportedName } from "./alias-names.ts";
 import { type Entity, grantsOf } from "./entity.ts";
 import { difference, type EntityStore, MEMBER_ENDS, membersDirectory } from "./entity-store.ts";
 import type { Group, GroupAlias } from "./group.ts";
-import {
-  decodeJson,
-  GROUPS_KEY,
-  type IdentityRows,
-  readJson,
-  readText,
-  writeJson,
-  writeText,
-} from "./identity-rows.ts";
+import { decodeJson, type IdentityRows, readJson, readText, writeJson, writeText } from "./identity-rows.ts";
 import { checkName, NameIndex } from "./names.ts";
 
 const names = new NameIndex("group");
@@ -109,13 +100,12 @@ export class GroupStore {
       ...entity,
       groupIds,
       groupEndsMs: Object.keys(ends).length > 0 ? ends : undefined,
-      groupGrants: storedGrants(tx, { ...entity.groupGrants, [groupId]: grants }),
+      groupGrants: storedGrants({ ...entity.groupGrants, [groupId]: grants }),
     });
   }
 
   /** Returns the memberships that entities have together. Each ends with the last of theirs, and never if one has no end. */
   joinedMemberships(
-    tx: Transaction,
     entities: readonly Entity[],
   ): Pick<Entity, "groupIds" | "groupEndsMs" | "groupGrants"> {
     const ends = new Map<string, number>();
@@ -130,7 +120,7 @@ export class GroupStore {
     return {
       groupIds: [...ends.keys()],
       groupEndsMs: limited.length === 0 ? undefined : Object.fromEntries(limited),
-      groupGrants: storedGrants(tx, grants),
+      groupGrants: storedGrants(grants),
     };
   }
 
@@ -158,8 +148,7 @@ export class GroupStore {
       this.#change(tx, id, (child) => ({ parentIds: child.parentIds.filter((parent) => parent !== group.id) }));
     }
     for (const id of children.added) this.#change(tx, id, (child) => ({ parentIds: [...child.parentIds, group.id] }));
-    if (hasNarrowEpochs(tx)) raiseEpochs(tx, [groupsEpoch(namespaceOf(tx).id)]);
-    else tx.put(GROUPS_KEY, 0, NO_BYTES);
+    raiseEpochs(tx, [groupsEpoch(namespaceOf(tx).id)]);
     if (after !== undefined) {
       writeJson(view, groupPath(after.id), after);
       return;
@@ -266,9 +255,9 @@ export class GroupStore {
   }
 }
 
-function storedGrants(tx: Transaction, grants: NonNullable<Entity["groupGrants"]>): Entity["groupGrants"] {
+function storedGrants(grants: NonNullable<Entity["groupGrants"]>): Entity["groupGrants"] {
   const given = Object.entries(grants).filter(([, { length }]) => length > 0);
-  return given.length > 0 && clusterVersionOf(tx) >= ORIGINS ? Object.fromEntries(given) : undefined;
+  return given.length > 0 ? Object.fromEntries(given) : undefined;
 }
 
 function groupPath(id: string): string {

@@ -4,7 +4,6 @@
  */
 import { canonicalPolicyName } from "@strongroom/logical";
 import { NO_IDENTITY, parseTemplate, ROOT_POLICY, renderTemplate } from "@strongroom/policy";
-import { equalBytes } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, mapKey, type Row, type Transaction } from "@strongroom/storage";
 import { noteEnd } from "../common/access-end.ts";
 import { Epochs, groupsEpoch, type Stamp } from "../common/epochs.ts";
@@ -16,7 +15,7 @@ import { ExpiringRows } from "./expiring-rows.ts";
 import type { Group } from "./group.ts";
 import { GroupStore } from "./group-store.ts";
 import { EMPTY_IDENTITY, type Identity } from "./identity.ts";
-import { GROUPS_KEY, type IdentityRows } from "./identity-rows.ts";
+import type { IdentityRows } from "./identity-rows.ts";
 import { MfaStore } from "./mfa/mfa-store.ts";
 import { OidcStore } from "./oidc/oidc-store.ts";
 
@@ -26,7 +25,6 @@ const GUARDED_GROUPS = 64;
 interface CachedIdentity extends Stamp {
   readonly identity: Identity;
   readonly entityRow: Row | undefined;
-  readonly groupsRow: Row | undefined;
 }
 
 export class Identities {
@@ -82,7 +80,7 @@ export class Identities {
   onInvalidation(event: Invalidation): void {
     this.rows.onInvalidation(event);
     this.#epochs.onInvalidation(event);
-    if (event.type === "all" || event.keys.some((key) => equalBytes(key, GROUPS_KEY))) {
+    if (event.type === "all") {
       this.#cache.clear(event.index);
       return;
     }
@@ -97,7 +95,6 @@ export class Identities {
     const hasEnded = cached?.identity.endMs !== undefined && this.#nowMs() >= cached.identity.endMs;
     if (cached !== undefined && !hasEnded && this.#epochs.isCurrent(tx, cached)) {
       tx.know(key, cached.entityRow);
-      tx.know(GROUPS_KEY, cached.groupsRow);
       if (!tx.readOnly) this.#guardGroups(tx, cached.identity);
       return cached.identity;
     }
@@ -105,9 +102,8 @@ export class Identities {
     if (entity === undefined) return undefined;
     const { direct, inherited } = this.groups.ofEntity(tx, entity);
     const identity = identityOf(entity, [...direct, ...inherited]);
-    const groupsRow = tx.get(GROUPS_KEY);
     const stamp = { epochs: [groupsEpoch(namespaceOf(tx).id)], currentAt: tx.appliedIndex };
-    this.#cache.fill(id, tx, { ...stamp, identity, entityRow: tx.get(key), groupsRow });
+    this.#cache.fill(id, tx, { ...stamp, identity, entityRow: tx.get(key) });
     this.#guardGroups(tx, identity);
     return identity;
   }

@@ -5,7 +5,7 @@
 import type { BarrierView, DecodedRow, Scope, ViewOptions } from "@strongroom/barrier";
 import { JsonRow } from "@strongroom/logical";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
-import { type Invalidation, KEY_KIND, makeKey, type Transaction } from "@strongroom/storage";
+import { type Invalidation, KEY_KIND, type Transaction } from "@strongroom/storage";
 import { type CachedFolder, folderSource } from "../common/folder-source.ts";
 import { namespaceOf } from "../common/namespace.ts";
 import { RangeCache } from "../common/range-cache.ts";
@@ -16,12 +16,6 @@ const CACHED_ROWS = 8192;
 /** Enough for the 30,000 entities of `npm run bench -- company`, and their groups and shares. */
 const WALKED_BYTES = 64 * 1024 * 1024;
 const ROW = new JsonRow<object>("an identity row", { version: 1 });
-
-/**
- * A row without content that each change of a group writes before cluster version 7. From then on the change raises the
- * epoch of its namespace's groups.
- */
-export const GROUPS_KEY: Uint8Array = makeKey(KEY_KIND.index, Uint8Array.of(0x91));
 
 type Watcher = (tx: Transaction, scope: Scope) => ViewOptions["onWrite"];
 

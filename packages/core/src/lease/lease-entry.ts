@@ -36,7 +36,7 @@ export interface LeaseEntry extends Pick<NewLease, "kind" | "tokenHash" | "renew
   readonly loginRole?: string | undefined;
   /** Set for the secret of a batch token. */
   readonly batch?: Provenance | undefined;
-  /** Set for a secret: its bounds from cluster version 10 on, and its creators from version 12 on. */
+  /** Set for a secret. A lease from before cluster version 12 has no creators, and one from before version 10 no bounds. */
   readonly origin?: Pick<Origin, "bounds" | "creator" | "credentialOwner"> | undefined;
   /** The ID of the complete move that has brought it. */
   readonly move?: string | undefined;

@@ -5,7 +5,7 @@
 import type { Barrier } from "@strongroom/barrier";
 import { beforeCutOver, type Internal, type LogicalError, refused } from "@strongroom/logical";
 import { assert, type Entropy, fromUtf8, present, toHex } from "@strongroom/runtime";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { randomBase62 } from "../common/base62.ts";
 import { stateOfMove } from "../common/import-row.ts";
@@ -14,7 +14,6 @@ import { rangePages } from "../common/pages.ts";
 import type { Bounds } from "../identity/bounds.ts";
 import type { MountTable } from "../mounts/mount-table.ts";
 import type { Mounts } from "../mounts/mounts.ts";
-import { NAMED_MAKERS, ORIGINS } from "../node/cluster-view.ts";
 import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
 import type { LeaseInternals } from "./lease-internals.ts";
@@ -94,7 +93,7 @@ export class LeaseManager implements LeaseStore {
       quotaId,
       loginRole,
       batch,
-      origin: kind === "secret" ? storedOrigin(lease.origin, clusterVersionOf(tx)) : undefined,
+      origin: kind === "secret" ? storedOrigin(lease.origin) : undefined,
     });
     if (bounds !== undefined) this.#parts.bounds.bind(tx, bounds, leaseId);
     return leaseId;
@@ -262,7 +261,7 @@ function mountPathOf(table: MountTable, uuid: string): string {
 }
 
 /** The creators let an offboarding find a lease whose revocation has outlasted its token. */
-function storedOrigin({ bounds, creator, credentialOwner }: NewLease["origin"], version: number): LeaseEntry["origin"] {
-  if (version >= NAMED_MAKERS && creator !== undefined) return { bounds, creator, credentialOwner };
-  return version >= ORIGINS && bounds !== undefined ? { bounds } : undefined;
+function storedOrigin({ bounds, creator, credentialOwner }: NewLease["origin"]): LeaseEntry["origin"] {
+  if (creator !== undefined) return { bounds, creator, credentialOwner };
+  return bounds && { bounds };
 }

@@ -58,7 +58,7 @@ export class LeaseRetrier implements BackgroundTask {
     this.#parts.health.clear();
   }
 
-  /** Reads the next page of irrevocable leases, which may be those of an earlier leader or release. */
+  /** Reads the next page of irrevocable leases, which may be those of an earlier leader. */
   async #discover(store: LeaderStore): Promise<void> {
     const { rows, revoker, health } = this.#parts;
     if (store.monotonicMs() < this.#discoveredMs + DISCOVER_EVERY_MS) return;

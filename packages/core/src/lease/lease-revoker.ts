@@ -116,7 +116,7 @@ export class LeaseRevoker {
     // Before the leases are deleted, which a request may be waiting for. The leases of a lane have one mount.
     const mount = secrets[0]?.mount;
     if (mount !== undefined && warnings.length > 0)
-      await store.write((tx) => storeWarnings(tx, this.#parts.mounts.storage(tx, mount), warnings, store.nowMs()));
+      await store.write((tx) => storeWarnings(this.#parts.mounts.storage(tx, mount), warnings, store.nowMs()));
     if (outcomes.size > 0) await this.#settle(store, outcomes);
     this.#parts.onWorked(present(leases[0], "a batch has a lease").ref.mountUuid);
   }

@@ -31,7 +31,7 @@ export interface NewLease {
   readonly maxTtlSeconds?: number;
   /** The auth method's role, for the token of a login. */
   readonly loginRole?: string | undefined;
-  /** Set for the secret of a batch token, from cluster version 9 on. */
+  /** Set for the secret of a batch token. */
   readonly batch?: Provenance | undefined;
   /** It is revoked with the first of the bounds. */
   readonly origin: Pick<Origin, "bounds" | "creator" | "credentialOwner">;

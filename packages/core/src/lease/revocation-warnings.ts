@@ -3,7 +3,7 @@
  * in this row of the mount.
  */
 import { JsonRow, type LogicalStorage } from "@strongroom/logical";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import { inNamespace, isOpen } from "../common/namespace.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
@@ -15,13 +15,11 @@ interface Warning {
 
 const PATH = "revocation-warnings";
 const ROW = new JsonRow<{ readonly warnings: readonly Warning[] }>("the warnings of revocations", { format: 1 });
-const WARNINGS_VERSION = 12;
 const WARNINGS_MAX = 16;
 /** The leader's reading of the log's time may be behind that of the node that asks. */
 const SKEW_MS = 2000;
 
-export function storeWarnings(tx: Transaction, storage: LogicalStorage, texts: readonly string[], nowMs: number): void {
-  if (clusterVersionOf(tx) < WARNINGS_VERSION) return;
+export function storeWarnings(storage: LogicalStorage, texts: readonly string[], nowMs: number): void {
   const added = [...new Set(texts)].map((text) => ({ text, timeMs: Math.floor(nowMs) }));
   const earlier = ROW.read(storage, PATH)?.warnings.filter(({ text }) => !texts.includes(text)) ?? [];
   ROW.write(storage, PATH, { warnings: [...added, ...earlier].slice(0, WARNINGS_MAX) });

@@ -5,7 +5,7 @@
 import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { JsonRow } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { clusterVersionOf, type Invalidation, mapKey, type Transaction } from "@strongroom/storage";
+import { type Invalidation, mapKey, type Transaction } from "@strongroom/storage";
 import {
   CLUSTER_EPOCH,
   changesEpoch,
@@ -94,7 +94,7 @@ export class NamespaceStore {
   create(tx: Transaction, name: string): Namespace {
     const head = this.#head(tx);
     const created = head.created + 1;
-    const createdBefore9 = head.createdBefore9 ?? (clusterVersionOf(tx) >= 9 ? head.created : undefined);
+    const createdBefore9 = head.createdBefore9 ?? head.created;
     HEAD_ROW.write(this.#view(tx), TREE_PATH, { created, createdBefore9 });
     const id = (Math.imul(created, ID_FACTOR) >>> 0).toString(16).padStart(8, "0");
     const parent = namespaceOf(tx);

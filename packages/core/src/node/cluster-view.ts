@@ -60,45 +60,6 @@ export function memberName({ name, nodeId }: ClusterMember): string {
  */
 type LeaderContact = "ok" | "lost" | "removed" | "damaged";
 
-/** The cluster version from which on all members support policy names with any printable character. */
-export const ANY_POLICY_NAME = 3;
-/** The cluster version from which on all members record changes for watchers. */
-export const CHANGE_FEED = 6;
-/** The cluster version from which on all members respect what identities grant and restrict. */
-export const IDENTITIES = 6;
-/** The cluster version from which on all members apply rate limits. */
-export const QUOTAS = 6;
-/** The cluster version from which on all members keep the mounts and tokens of namespaces apart. */
-export const NAMESPACES = 6;
-/** The cluster version from which on all members apply a login enforcement in the namespaces below its own. */
-export const INHERITED_MFA = 7;
-/** The cluster version from which on the cluster keeps the heads of the audit streams. */
-export const AUDIT_HEADS = 8;
-/** The cluster version from which on all members run scheduled backups and serve loaded snapshots. */
-export const BACKUPS = 8;
-/** The cluster version from which on all members understand a policy that filters lists. */
-export const LIST_FILTERS = 8;
-/** The cluster version from which on all members serve the record of imports. */
-export const IMPORT_RECORD = 8;
-/** The cluster version from which on a token records its role and its creators. */
-export const TOKEN_LINEAGE = 9;
-/** The cluster version from which on all members respect gates, and the end of a group membership. */
-export const APPROVALS = 9;
-/** Revisions of a watch that end in a digest of the token's rights. */
-export const RIGHTS_IN_REVISIONS = 9;
-/** The cluster version from which on all members respect the gates and bounds of an origin. */
-export const ORIGINS = 10;
-/** The cluster version from which on all members check join tokens, waiting logins and approved sources again at their use. */
-export const CHECKS_AT_USE = 11;
-/** The cluster version from which on every leader archives the log, and keeps the backups that the archive needs. */
-export const ARCHIVED_LOG = 12;
-/** The cluster version from which on all members show, compare and apply a held change. */
-export const HELD_CHANGES = 12;
-/** The cluster version from which on a lease and an alias name the tokens that have made them. */
-export const NAMED_MAKERS = 12;
-/** The cluster version from which on all members put the kept capitals of an alias into templates. */
-export const KEPT_CAPITALS = 12;
-
 export interface ClusterSummary {
   readonly nodeId: number;
   /** 0 if no leader is known or it cannot be reached. */
@@ -141,8 +102,6 @@ export interface JoinTokenOptions {
   readonly deadlineMs: number;
 }
 
-export type SnapshotForm = "archive" | "bare";
-
 export interface ClusterView {
   /** The status of this node alone; needs no quorum. */
   status(): Promise<ClusterSummary>;
@@ -152,11 +111,8 @@ export interface ClusterView {
   digest(): Promise<{ readonly index: number; readonly sha256: string }>;
   /** The status as the leader reports it; this node's own if no leader is known. */
   leaderStatus(): Promise<ClusterSummary>;
-  /**
-   * The whole state, in a format of docs/formats/snapshot.md: an archive for Vault's tools, or the bare state. The
-   * stream can be read once, and `return` ends it early.
-   */
-  snapshot(form: SnapshotForm, deadlineMs: number): Promise<AsyncIterable<Uint8Array>>;
+  /** The whole state, as the archive of docs/formats/snapshot.md. The stream can be read once, and `return` ends it early. */
+  snapshot(deadlineMs: number): Promise<AsyncIterable<Uint8Array>>;
   /** Admits nodes that can use the cluster's key services. */
   readonly joinVoucher: Pick<JoinVoucher, "challenge" | "admit">;
   createJoinToken(options: JoinTokenOptions): Promise<{ readonly token: SecretBytes; readonly expiresAtMs: number }>;

@@ -13,9 +13,6 @@ export interface Plan {
   readonly sharedBackups: boolean;
 }
 
-/** The cluster version from which on all members compare themselves with the plan, and respect accepted conditions. */
-export const PLANS = 11;
-
 const PATH = "core/plan";
 const ROW = new JsonRow<Plan>("the plan of the cluster", { version: 1 });
 

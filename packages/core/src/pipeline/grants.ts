@@ -18,7 +18,6 @@ import type { MfaQuestion } from "../identity/mfa/approvals.ts";
 import type { NewLease } from "../lease/lease-store.ts";
 import type { CoreResult, LeaseInfo } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
-import { hasCutoffs } from "../token/cutoffs.ts";
 import { type LoginRequest, logIn } from "../token/mfa-login.ts";
 import type { TokenServices } from "../token/token-services.ts";
 
@@ -90,7 +89,7 @@ export function grantLease(
     path,
     mountUuid: mount.uuid,
     tokenHash: entry.type === "batch" ? entry.parentHash : hash,
-    batch: entry.type === "batch" && hasCutoffs(tx) ? cutoffs.provenanceOf(tx, entry) : undefined,
+    batch: entry.type === "batch" ? cutoffs.provenanceOf(tx, entry) : undefined,
     issueTimeMs,
     expireTimeMs,
     renewable,

@@ -1,4 +1,5 @@
 /** The stage that turns a request into what its handler gets: a logical request, and a context. */
+
 import {
   invalid,
   type LogicalRequest,
@@ -8,12 +9,12 @@ import {
   resolveOperation,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
+import { clusterVersionOf } from "@strongroom/storage";
 import { moveHere, stateOfMove } from "../common/import-row.ts";
 import { SystemContext } from "../endpoint/system-context.ts";
 import type { EngineTarget, SystemTarget } from "../endpoint/target.ts";
 import { renderFor } from "../identity/identities.ts";
 import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
-import { ORIGINS } from "../node/cluster-view.ts";
 import { lastingAcl } from "../shares/lasting-access.ts";
 import { delegate } from "../standing/delegate.ts";
 import { mandateOf } from "../standing/mandate.ts";
@@ -100,10 +101,10 @@ function engineContext(attempt: Attempt, target: EngineTarget): RequestContext {
     ),
     recordEnd: (ended) => Object.assign(state.trail, { ended }),
     client: entry && { displayName: entry.displayName, entityId: entry.entityId },
-    origin: () => (services.clusterVersion.of(tx) < ORIGINS ? undefined : originOf(attempt)),
+    origin: () => originOf(attempt),
     delegate: (names) => delegate(services, tx, present(entry, "a login delegates nothing"), originOf(attempt), names),
     mandateOf: (delegation) => mandateOf(services, tx, delegation, "read"),
-    clusterVersion: () => services.clusterVersion.of(tx),
+    clusterVersion: () => clusterVersionOf(tx),
     moveState: (id) =>
       id === undefined ? moveHere(services.namespaceKeys, tx)?.state : stateOfMove(services.namespaceKeys, tx, id),
   };

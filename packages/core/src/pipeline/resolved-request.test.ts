@@ -211,4 +211,10 @@ describe("an idempotency key", () => {
     expect(await world.other.code("update", "auth/userpass/login/ada", keyed(LOGIN))).toMatch(REUSED);
     expect(authOf(await world.other.call("update", "auth/userpass/login/ADA", withCode)).token).toBe(token);
   });
+
+  it("repeats the response that an earlier release stored for another spelling", async () => {
+    const earlier = await memberWith(earlierUserpass);
+    const { token } = authOf(await earlier.call("update", "auth/userpass/login/ADA", keyed(LOGIN)));
+    expect(authOf(await world.node.call("update", "auth/userpass/login/ADA", keyed(LOGIN))).token).toBe(token);
+  });
 });

@@ -34,7 +34,7 @@ const RECOVER_SOURCE = "recover_source_path";
 export interface SnapshotUse {
   readonly id: string;
   readonly recovers: boolean;
-  /** It is a part of the id, because an older node would ignore a parameter, and write in any case. */
+  /** It is a part of the id, because a server without it would ignore a parameter, and write in any case. */
   readonly mode: string | undefined;
   /** The path to recover from, with its mount, if it is not the request's own. */
   readonly sourcePath: string | undefined;

@@ -2,6 +2,7 @@
  * The object that a write would change, as a read returns it. The read is no request: no policy decides about it, and it is
  * not audited. All functions need a transaction in the namespace of the target, which has not written yet.
  */
+
 import {
   type AffectedSecret,
   callOf,
@@ -23,6 +24,7 @@ import {
 } from "@strongroom/logical";
 import { CompiledAcl } from "@strongroom/policy";
 import { fromUtf8 } from "@strongroom/runtime";
+import { clusterVersionOf } from "@strongroom/storage";
 import { enclosingOwner, namespaceOf } from "../common/namespace.ts";
 import { effectPathsOf, objectOn } from "../endpoint/effect-paths.ts";
 import type { Requester } from "../endpoint/gatekeeper.ts";
@@ -38,7 +40,7 @@ import { callerOf } from "../token/authenticator.ts";
 import { otherPaths } from "./other-paths.ts";
 
 export type InspectorServices = Parameters<typeof mandateOf>[0] &
-  Pick<CoreServices, "clusterVersion" | "dependencies" | "mounts" | "namespaces" | "policies" | "shares" | "tokens">;
+  Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "policies" | "shares" | "tokens">;
 
 /** A write, and the client that looks at it. */
 export interface InspectedWrite extends Requester<InspectorServices> {
@@ -208,7 +210,7 @@ function hasPlainRead(target: Target): boolean {
 
 /** It has nothing of the client, so that approvers and the requester get the same object. */
 function engineContext({ services, tx, nowMs }: InspectedWrite, target: EngineTarget, watch?: Watch): RequestContext {
-  const { mounts, dependencies, clusterVersion } = services;
+  const { mounts, dependencies } = services;
   return {
     storage: readOnly(mounts.storage(tx, target.engine), watch),
     nowMs,
@@ -217,7 +219,7 @@ function engineContext({ services, tx, nowMs }: InspectedWrite, target: EngineTa
     entropy: dependencies.entropy,
     others: otherPaths(services, tx, "read", () => NO_ACCESS, { trail: { read: notAllowed } }),
     mandateOf: (delegation) => mandateOf(services, tx, delegation, "read"),
-    clusterVersion: () => clusterVersion.of(tx),
+    clusterVersion: () => clusterVersionOf(tx),
   };
 }
 

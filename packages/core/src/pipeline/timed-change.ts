@@ -7,7 +7,6 @@ import { effectPathsOf } from "../endpoint/effect-paths.ts";
 import { SystemContext } from "../endpoint/system-context.ts";
 import type { Target } from "../endpoint/target.ts";
 import { recordTimedChange } from "../identity/timed-changes.ts";
-import { ORIGINS } from "../node/cluster-view.ts";
 import type { Admitted } from "./admit.ts";
 import { boundsOf } from "./origin.ts";
 import { isPermittedAs } from "./permit.ts";
@@ -25,7 +24,7 @@ export function changeRecorder(attempt: Attempt, { target, asked, context }: Adm
   const { operation } = asked;
   const route = target.match?.route;
   if (route?.operations[operation] === undefined || !state.changes) return undefined;
-  if (!setsUpAccess(target, operation) || services.clusterVersion.of(tx) < ORIGINS) return undefined;
+  if (!setsUpAccess(target, operation)) return undefined;
   const { asksPolicies } = effectOf(route, operation);
   // The questions of the handler are not known yet, so any membership may be needed.
   const bounds = boundsOf(attempt, (without) => !asksPolicies && isPermittedAs(attempt, without, undefined));

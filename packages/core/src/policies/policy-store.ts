@@ -19,7 +19,7 @@ import {
   type TemplateSelector,
 } from "@strongroom/policy";
 import { fromHex, fromUtf8, toHex, utf8 } from "@strongroom/runtime";
-import { clusterVersionOf, type Invalidation, type Transaction } from "@strongroom/storage";
+import type { Invalidation, Transaction } from "@strongroom/storage";
 import { noteEnd } from "../common/access-end.ts";
 import {
   type Epoch,
@@ -50,17 +50,10 @@ import { allPolicies } from "../identity/token-identity.ts";
 import { isOversized, OVERSIZED_ACL, weightOfAcl, weightOfPolicies } from "./policy-size.ts";
 import { bytesOfReach, type Reach, reachOf } from "./reach.ts";
 
-/** The cluster version from which a new policy differs from an earlier one of its name. */
-export const INCARNATIONS = 12;
-
 const DIRECTORY = "core/policies/acl";
 const ROW = new JsonRow<StoredPolicy>("a policy's row", {
   version: 3,
   older: { 1: (stored) => stored as StoredPolicy, 2: (stored) => stored as StoredPolicy },
-  versionOf({ expiresMs, incarnation }) {
-    if (incarnation !== undefined) return 3;
-    return expiresMs === undefined ? 1 : 2;
-  },
 });
 const NAMES_A_PAGE = 256;
 /** Limit for the cached sets of policies, and for the sets with template values, whatever clients do. Large ones count as several. */
@@ -304,8 +297,7 @@ export class PolicyStore {
   put(tx: Transaction, name: string, text: string, expiresMs?: number): Policy {
     if (isImmutablePolicy(name)) throw invalid(`cannot update ${JSON.stringify(name)} policy`);
     const policy = parsePolicy(name, text);
-    const { incarnation } =
-      this.lifeOf(tx, name) ?? (clusterVersionOf(tx) >= INCARNATIONS ? { incarnation: tx.appliedIndex } : {});
+    const { incarnation } = this.lifeOf(tx, name) ?? { incarnation: tx.appliedIndex };
     this.#view(tx).put(pathOf(name), ROW.encode({ text, expiresMs, incarnation }));
     this.#raise(tx, name);
     return policy;

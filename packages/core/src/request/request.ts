@@ -113,7 +113,7 @@ export interface AuthInfo {
   readonly clientToken: Uint8Array;
   /** Empty for a batch token. */
   readonly accessor: string;
-  /** The token's display name, which only the audit uses. It is missing in a response that an older server stored. */
+  /** The token's display name, which only the audit uses. An old stored response lacks it. */
   readonly displayName?: string;
   /** Only the audit uses it. */
   readonly lineage?: AuditAuth["lineage"];

@@ -13,7 +13,6 @@ import type { Transaction } from "@strongroom/storage";
 import { enclosingOwner, inNamespace, namespaceOf, type Owned } from "../common/namespace.ts";
 import { pathInMethod } from "../token/subjects.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
-import { storedOrigin } from "../token/token-origin.ts";
 import { choosesFreely, type MandateParts } from "./mandate.ts";
 import { checkOwner, loginMountOf } from "./owner-check.ts";
 
@@ -40,10 +39,8 @@ export async function delegate(
     }
   }
   const grantor = { ...homeOf(token), policies: token.policies, entityId: token.entityId };
-  const version = parts.clusterVersion.of(tx);
-  if (version < 9) return { policies, grantor };
   const login = await loginOf(parts, tx, token);
-  const delegation = { policies, grantor, origin: { ...login, ...storedOrigin(origin, version) } };
+  const delegation = { policies, grantor, origin: { ...login, ...origin } };
   const { gone } = checkOwner(parts, tx, delegation);
   if (gone !== undefined) throw refused(`this token cannot own a link, a webhook or a reference: ${gone}`);
   return delegation;

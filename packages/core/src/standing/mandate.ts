@@ -4,7 +4,6 @@ import type { Barrier } from "@strongroom/barrier";
 import { type Delegation, type Mandate, UNBOUND_MANDATE } from "@strongroom/logical";
 import { type CompiledAcl, ROOT_POLICY, type TemplateContext } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
-import type { CachedClusterVersion } from "../common/cached-cluster-version.ts";
 import { enclosingOwner, type Namespace, namespaceOf, ownerId } from "../common/namespace.ts";
 import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import { allPolicies } from "../identity/token-identity.ts";
@@ -15,7 +14,6 @@ import { checkOwner, type OwnerParts, ownerOf } from "./owner-check.ts";
 
 export interface MandateParts extends OwnerParts {
   readonly policies: PolicyStore;
-  readonly clusterVersion: CachedClusterVersion;
   readonly dependencies: { readonly store: { logTimeMs(): number }; readonly barrier: Pick<Barrier, "answeredList"> };
 }
 

@@ -1,15 +1,14 @@
 /** Lists, stops and deletes the standing access of a namespace: the links, webhooks and references of its mounts, and of `sys/`. */
 import { NamespaceSealedError } from "@strongroom/barrier";
-import {
-  type Delegation,
-  type Operation,
-  type Origin,
-  refused,
-  type StandingAccess,
-  type StandingContext,
-  type StandingHooks,
-  type StandingOwner,
-  type StandingScope,
+import type {
+  Delegation,
+  Operation,
+  Origin,
+  StandingAccess,
+  StandingContext,
+  StandingHooks,
+  StandingOwner,
+  StandingScope,
 } from "@strongroom/logical";
 import { NO_BYTES } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
@@ -20,7 +19,6 @@ import { SYSTEM_MOUNT } from "../mounts/mount-entry.ts";
 import type { Mount } from "../mounts/mount-table.ts";
 import { findMount } from "../mounts/mounts.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
-import { ORIGINS } from "../node/cluster-view.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
 import type { Mode } from "../token/token-store.ts";
@@ -46,7 +44,7 @@ export interface Standing extends Pick<StandingAccess, "kind" | "path" | "name" 
   permission(path: string, capability: Operation): "always" | "never";
 }
 
-/** The standing access of `sys/`. Its storage is the identity store, and its rows have a delegation from cluster version 10 on. */
+/** The standing access of `sys/`. Its storage is the identity store, where rows from before cluster version 10 have no delegation. */
 export type SystemStanding = Pick<StandingHooks, "list" | "rebind" | "remove">;
 
 interface StandingParts extends MandateParts {
@@ -88,9 +86,9 @@ export class StandingService {
       yield inNamespace(tx, namespace, () => this.#evaluate(tx, namespace, access));
   }
 
-  /** Delegates all permissions of a token to standing access of `sys/`. Undefined before cluster version 10. */
-  async delegate(tx: Transaction, token: TokenEntry, origin: Origin): Promise<Delegation | undefined> {
-    return this.#parts.clusterVersion.of(tx) < ORIGINS ? undefined : await delegate(this.#parts, tx, token, origin);
+  /** Delegates all permissions of a token to standing access of `sys/`. */
+  delegate(tx: Transaction, token: TokenEntry, origin: Origin): Promise<Delegation> {
+    return delegate(this.#parts, tx, token, origin);
   }
 
   mandateOf(tx: Transaction, delegation: Delegation | undefined, mode: Mode = "read"): BoundMandate {
@@ -111,10 +109,6 @@ export class StandingService {
 
   /** Stops a link or a webhook until a token adopts it. Returns false if there is none at `path`. Throws `LogicalError`. */
   stop(tx: Transaction, namespace: Namespace, path: string, reason: string): boolean {
-    const needed = path.startsWith(SYSTEM_MOUNT.path) ? ORIGINS : 9;
-    if (this.#parts.clusterVersion.of(tx) < needed) {
-      throw refused(`stopping this link or webhook needs cluster version ${needed}: upgrade all members, or delete it`);
-    }
     return this.#change(tx, namespace, path, (hooks, context, below) =>
       hooks.rebind(context, below, (before = NOBODY) => ({ ...before, stopped: reason })),
     );

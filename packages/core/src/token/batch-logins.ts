@@ -8,14 +8,13 @@ import { NO_BYTES } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
-import type { CachedClusterVersion } from "../common/cached-cluster-version.ts";
 import { namespaceOf } from "../common/namespace.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 import { readJson, writeJson } from "../identity/identity-rows.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 import { readVersionHistory } from "../node/version-history.ts";
 import type { Authenticator } from "./authenticator.ts";
-import { CUTOFFS, type Cutoffs, type CutoffsParts, hasCutoffs, longestTokenTtlMs } from "./cutoffs.ts";
+import { type Cutoffs, type CutoffsParts, longestTokenTtlMs } from "./cutoffs.ts";
 import { decodeTokenEntry, encodeTokenEntry, type TokenEntry } from "./token-entry.ts";
 
 const DIRECTORY = "batch-login/";
@@ -24,14 +23,13 @@ const ID_CHARACTERS = 22;
 /** A record outlives its tokens by this share of their lifetime, and at least by `MIN_SLACK_MS`. */
 const SLACK_SHARE = 1 / 8;
 const MIN_SLACK_MS = 300_000;
-/** The releases that kept no records. */
+/** The entries of the version history whose programs kept no records. */
 const UNRECORDING = /^0\.[0-3]\./;
 const UNSHARED = { meta: {}, displayName: "", creationTimeMs: 0, issueTimeMs: 0, ttlSeconds: 0, expireTimeMs: 0 };
 
 interface BatchLoginsParts extends Pick<CutoffsParts, "rows" | "mounts" | "namespaces" | "barrier"> {
   readonly cutoffs: Cutoffs;
   readonly authenticator: Authenticator;
-  readonly clusterVersion: CachedClusterVersion;
 }
 
 /** As a background task, it notes the time from which on an upgraded cluster keeps records. A late note only warns longer. */
@@ -46,7 +44,6 @@ export class BatchLogins implements BackgroundTask {
 
   /** Returns the new batch token with a reference to its record, which is written if it does not cover the token. */
   record(tx: Transaction, token: TokenEntry): TokenEntry {
-    if (this.#parts.clusterVersion.of(tx) < CUTOFFS) return token;
     const origin = token.origin && { ...token.origin, credential: undefined };
     const shared = encodeTokenEntry({ ...token, ...UNSHARED, origin });
     const id = createHash("sha256").update(shared).digest("base64url").slice(0, ID_CHARACTERS);
@@ -93,7 +90,7 @@ export class BatchLogins implements BackgroundTask {
 
   /** The time until which the namespace may have batch tokens from before the records began; 0 if it cannot. */
   unrecordedUntilMs(tx: Transaction, nowMs: number): number {
-    if (hasCutoffs(tx) && !this.#wasUpgraded(tx)) return 0;
+    if (!this.#wasUpgraded(tx)) return 0;
     if (this.#parts.namespaces.isSinceVersion9(tx, namespaceOf(tx))) return 0;
     const sinceMs = this.#sinceMs(tx) ?? Math.floor(nowMs);
     const untilMs = sinceMs + longestTokenTtlMs(this.#parts.mounts.table(tx, "read"));
@@ -101,8 +98,7 @@ export class BatchLogins implements BackgroundTask {
   }
 
   async run(store: LeaderStore): Promise<void> {
-    const isDue = (tx: Transaction): boolean =>
-      hasCutoffs(tx) && this.#wasUpgraded(tx) && this.#sinceMs(tx) === undefined;
+    const isDue = (tx: Transaction): boolean => this.#wasUpgraded(tx) && this.#sinceMs(tx) === undefined;
     if (!(await store.readLocally(isDue))) return;
     await store.write((tx) => {
       const since = { sinceMs: Math.floor(store.nowMs()) };

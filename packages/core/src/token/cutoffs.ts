@@ -9,7 +9,7 @@ import { createHash } from "node:crypto";
 import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { creatorEntities } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { inNamespace, type Namespace, namespaceOf, type Owned, ownedBy, ownerId } from "../common/namespace.ts";
 import { SYSTEM_LEASE_TTL_SECONDS } from "../common/ttl.ts";
@@ -24,8 +24,6 @@ import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { batchSubjects, clientSubjects, credentialSubject } from "./subjects.ts";
 import type { TokenEntry } from "./token-entry.ts";
 
-/** The cluster version from which on all members check cutoffs. */
-export const CUTOFFS = 9;
 const HEAD = "cutoffs";
 const DIRECTORY = "cutoff/";
 const RETRY_MS = 86_400_000;
@@ -52,11 +50,6 @@ export interface CutoffsParts {
   readonly entropy: Entropy;
 }
 
-/** False while a member of an earlier release may accept any batch token. */
-export function hasCutoffs(tx: Transaction): boolean {
-  return clusterVersionOf(tx) >= CUTOFFS;
-}
-
 export class Cutoffs {
   readonly #parts: CutoffsParts;
 
@@ -72,7 +65,7 @@ export class Cutoffs {
 
   /**
    * Ends what was issued to the subjects in the transaction's namespace, from its commit on. The leases of the batch
-   * tokens follow in the background. Requires `hasCutoffs`.
+   * tokens follow in the background.
    */
   set(tx: Transaction, subjects: readonly string[], nowMs: number): void {
     const { rows, mounts, barrier, entropy } = this.#parts;

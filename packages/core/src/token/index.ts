@@ -2,7 +2,6 @@
 
 export type { Bearer } from "./authenticator.ts";
 export { cubbyholeOf } from "./cubbyhole.ts";
-export { hasCutoffs } from "./cutoffs.ts";
 export { joinOrigins, putJoinOrigin } from "./join-origins.ts";
 export { liveAccessors, liveTokens, selectedLiveTokens } from "./live-accessors.ts";
 export { completeLogin } from "./mfa-login.ts";

@@ -5,8 +5,7 @@
 import type { Barrier } from "@strongroom/barrier";
 import { JsonRow, type Origin } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
-import { clusterVersionOf, KEY_KIND, makeKey, prefixRange, type Transaction } from "@strongroom/storage";
-import { CHECKS_AT_USE } from "../node/cluster-view.ts";
+import { KEY_KIND, makeKey, prefixRange, type Transaction } from "@strongroom/storage";
 import type { TokenServices } from "./token-services.ts";
 
 interface JoinOrigin {
@@ -26,7 +25,7 @@ const ROW = new JsonRow<JoinOrigin>("the origin of a join token", { version: 1 }
 
 /** `key` is that of the token's row. */
 export function putJoinOrigin({ dependencies }: Parts, tx: Transaction, key: Uint8Array, row: JoinOrigin): void {
-  if (clusterVersionOf(tx) >= CHECKS_AT_USE) dependencies.barrier.rows(tx, PURPOSE).put(keyOf(key), ROW.encode(row));
+  dependencies.barrier.rows(tx, PURPOSE).put(keyOf(key), ROW.encode(row));
 }
 
 /** True if the token's creator was offboarded, or has lost the membership that allowed it. Guarded. */

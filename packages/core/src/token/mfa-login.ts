@@ -13,7 +13,7 @@ import {
   type TokenGrant,
 } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import { namespaceOf, ownedBy } from "../common/namespace.ts";
 import { ExpiringRows } from "../identity/expiring-rows.ts";
 import type { Identities } from "../identity/identities.ts";
@@ -23,7 +23,6 @@ import { type Approvals, MfaQuestion } from "../identity/mfa/approvals.ts";
 import type { Passcodes, Requirements } from "../identity/mfa/mfa-store.ts";
 import { withIdentity } from "../identity/token-identity.ts";
 import type { Mounts } from "../mounts/mounts.ts";
-import { CHECKS_AT_USE } from "../node/cluster-view.ts";
 import type { AuthInfo, MfaRequirement } from "../request/request.ts";
 import { issueLogin, type LoginContext } from "./login.ts";
 import { loginSubjects } from "./subjects.ts";
@@ -62,7 +61,7 @@ interface PendingLogin {
   readonly mountUuid: string;
   readonly path: string;
   readonly tries: number;
-  /** The digest of its user or role, and the latest cutoff, when the first factor was checked. From cluster version 11 on. */
+  /** The digest of its user or role, and the latest cutoff, when the first factor was checked. Missing before cluster version 11. */
   readonly basis?: { readonly digest: string; readonly seenMs: number };
 }
 
@@ -112,7 +111,7 @@ function admit(
   const id = ExpiringRows.newId(entropy, nowMs + PENDING_MS);
   const seenMs = services.tokens.cutoffs.latestMs(tx, ownedBy(namespaceOf(tx)));
   const basis = { digest: roleDigest(tx, services, pending), seenMs };
-  identities.expiring.put(tx, id, clusterVersionOf(tx) < CHECKS_AT_USE ? pending : { ...pending, basis });
+  identities.expiring.put(tx, id, { ...pending, basis });
   return { auth: pendingAuth({ requestId: id, constraints: requirements }), warnings: [PENDING_WARNING] };
 }
 

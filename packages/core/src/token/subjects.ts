@@ -40,7 +40,7 @@ export function credentialSubject(accessor: string): string {
 
 type Login = Pick<TokenEntry, "entityId" | "path" | "loginMountUuid" | "namespaceId" | "origin">;
 
-/** The entity, the secret ID and the paths of a token. The path is empty if an earlier release has not recorded it. */
+/** The entity, the secret ID and the paths of a token. The path is empty if an old row has not recorded it. */
 export function loginSubjects(mounts: ClusterMounts, token: Login): readonly string[] {
   const entity = token.entityId === "" ? [] : entitySubjects({ id: token.entityId, mergedIds: [] });
   const { credential } = token.origin ?? {};
@@ -62,7 +62,7 @@ export function pathInMethod({ path: current, formerPaths }: MountEntry, path: s
   return start && path.slice(start.length);
 }
 
-/** The directories that enclose the token's path. Earlier releases kept the path in the client's spelling. */
+/** The directories that enclose the token's path. An old token has its path in the client's spelling. */
 function placesOf(mounts: ClusterMounts, token: Login): readonly LeasePrefix[] {
   const method = token.path.startsWith(TOKEN_MOUNT.path) ? undefined : mounts.enabled(token.loginMountUuid);
   const mount = (method ?? mounts.of(ownerId(token)).token).entry;

@@ -43,7 +43,7 @@ export interface TokenEntry extends Owned {
   readonly noDefaultPolicy: boolean;
   /** True if it is rejected everywhere and being deleted with everything that belongs to it. */
   readonly closing: boolean;
-  /** Set if no request may use it any more, while its children and leases last. From cluster version 10 on. */
+  /** Set if no request may use it any more, while its children and leases last. */
   readonly isLoggedOut?: true;
   /** The result of `LeaseStore.register` for the token's own expiry; empty if it does not expire. */
   readonly leaseHandle: string;

@@ -5,18 +5,15 @@
 import { type Internal, invalid, type Origin } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
-import type { CachedClusterVersion } from "../common/cached-cluster-version.ts";
 import { namespaceOf, ownedBy } from "../common/namespace.ts";
 import { leastOf } from "../common/ttl.ts";
 import { type Bounds, secondsUntil } from "../identity/bounds.ts";
 import type { LeaseStore } from "../lease/lease-store.ts";
-import { ORIGINS, TOKEN_LINEAGE } from "../node/cluster-view.ts";
 import type { AuthInfo } from "../request/request.ts";
 import type { BatchLogins } from "./batch-logins.ts";
 import type { BatchTokens } from "./batch-tokens.ts";
 import type { TokenEntry } from "./token-entry.ts";
 import { randomAccessor, randomServiceId } from "./token-id.ts";
-import { storedOrigin } from "./token-origin.ts";
 import type { TokenStore } from "./token-store.ts";
 
 /** Fully checked: policies are normalised, and times are within their limits. */
@@ -34,7 +31,7 @@ export interface NewToken
     | "namespaceId"
     | "origin"
   > {
-  /** Its bounds shorten the token. Without a `role`, as for a wrapping, it is stored only from cluster version 10 on. */
+  /** Its bounds shorten the token. */
   readonly origin: Origin;
   /** The mount that issued it, and the path for its lease there (default: the token's own path). */
   readonly mountUuid: string;
@@ -54,7 +51,6 @@ export interface TokenIssuerParts {
   readonly leases: LeaseStore;
   readonly bounds: Bounds;
   readonly entropy: Entropy;
-  readonly clusterVersion: CachedClusterVersion;
 }
 
 export class TokenIssuer {
@@ -72,7 +68,6 @@ export class TokenIssuer {
   ): AuthInfo {
     const { tokens, batch, batchLogins, leases, entropy } = this.#parts;
     const creationTimeMs = Math.floor(nowMs);
-    const version = this.#parts.clusterVersion.of(tx);
     if (origin.bounds !== undefined) {
       const left = secondsUntil(this.#parts.bounds.endOf(tx, origin.bounds), nowMs);
       if (Number.isFinite(left)) {
@@ -83,9 +78,7 @@ export class TokenIssuer {
     const entry: TokenEntry = {
       ...token,
       ...ownedBy(namespaceOf(tx)),
-      ...(version >= (origin.role === undefined ? ORIGINS : TOKEN_LINEAGE) && {
-        origin: storedOrigin(origin, version),
-      }),
+      origin,
       accessor: token.type === "batch" ? "" : randomAccessor(entropy),
       orphan: token.parentHash === undefined,
       creationTimeMs,

@@ -1,6 +1,5 @@
 /** Derives the parts of an origin that follow from the creating token alone. The pipeline adds the bounds. */
 import { creatorEntities, type GatedCreator, type Origin, refused, type TokenCreators } from "@strongroom/logical";
-import { ORIGINS } from "../node/cluster-view.ts";
 import type { TokenEntry } from "./token-entry.ts";
 
 /** The length of each list of an origin. It bounds a token's row, each of its audit records, and the work of a request. */
@@ -50,13 +49,6 @@ export function gatesOfChild(parent: TokenEntry, child: GatedCreator): Origin["g
     );
   }
   return creators.size === 0 ? undefined : [...creators.values()];
-}
-
-/** Returns the part of an origin that all members of the cluster respect. */
-export function storedOrigin(origin: Origin, clusterVersion: number): Origin {
-  if (clusterVersion >= ORIGINS) return origin;
-  const { role, creator } = origin;
-  return { role, creator: creator && { ...creator, entityIds: undefined } };
 }
 
 /** Keeps the nearest names and the last, which belongs to the login. */

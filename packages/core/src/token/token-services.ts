@@ -18,12 +18,12 @@ export interface TokenServices extends Pick<TokenIssuerParts, "batch" | "batchLo
 
 interface TokenServicesParts
   extends Pick<CutoffsParts, "barrier" | "mounts" | "namespaces">,
-    Pick<TokenIssuerParts, "leases" | "bounds" | "entropy" | "clusterVersion"> {
+    Pick<TokenIssuerParts, "leases" | "bounds" | "entropy"> {
   readonly identities: Pick<Identities, "ofToken" | "rows">;
 }
 
 export function tokenServices(parts: TokenServicesParts): TokenServices {
-  const { barrier, mounts, identities, leases, bounds, entropy, clusterVersion } = parts;
+  const { barrier, mounts, identities, leases, bounds, entropy } = parts;
   const store = new TokenStore(barrier, bounds);
   const batch = new BatchTokens(barrier);
   const { rows } = identities;
@@ -36,7 +36,7 @@ export function tokenServices(parts: TokenServicesParts): TokenServices {
     batchLogins,
     cutoffs,
     authenticator,
-    issuer: new TokenIssuer({ tokens: store, batch, batchLogins, leases, bounds, entropy, clusterVersion }),
+    issuer: new TokenIssuer({ tokens: store, batch, batchLogins, leases, bounds, entropy }),
     revoker: new TokenRevoker(store),
     leases,
     bounds,

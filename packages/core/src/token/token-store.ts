@@ -182,7 +182,7 @@ export class TokenStore {
     return entry !== undefined && ownerId(entry) === namespaceOf(tx).id ? hash : undefined;
   }
 
-  /** `accessor` is empty if an older version wrote the row; it is then only in the token's entry. */
+  /** `accessor` is empty in a row of the first format; it is then only in the token's entry. */
   openAccessor(rowKey: Uint8Array, row: Row): { readonly hash: Uint8Array; readonly accessor: string } {
     const named = this.#barrier.openValue(rowKey, ACCESSOR_PURPOSE, row);
     return { hash: named.slice(0, TOKEN_HASH_BYTES), accessor: fromUtf8(named.subarray(TOKEN_HASH_BYTES)) };

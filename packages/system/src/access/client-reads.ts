@@ -30,7 +30,7 @@ export interface ClientRead {
 interface ClientReads {
   readonly reads: readonly ClientRead[];
   readonly gaps: readonly SearchGap[];
-  /** The client's names with the tokens that it created under an earlier release. */
+  /** The client's names with those of its tokens that have no lineage. */
   readonly names: ClientNames;
 }
 

@@ -85,7 +85,7 @@ export class HolderList {
     if (untilMs === 0) return;
     const place = this.placeOf(home);
     this.warn(
-      `batch tokens from before the upgrade to 0.4.0 are not listed${place && ` for ${place}`}, and may be valid until ${formatTimestamp(untilMs)}`,
+      `batch tokens from before the upgrade have no record, so they are not listed${place && ` for ${place}`}, and may be valid until ${formatTimestamp(untilMs)}`,
       "doubts",
     );
   }

@@ -1,19 +1,11 @@
-/** Searches the audit records of all members, of which some may run the previous release. */
-import {
-  EVERY_REQUEST,
-  type FoundRequest,
-  mergePages,
-  type SearchGap,
-  type SearchPage,
-  type SearchQuery,
-} from "@strongroom/audit";
+/** Searches the audit records of all members. */
+import { EVERY_REQUEST, type SearchGap, type SearchPage, type SearchQuery } from "@strongroom/audit";
 import { type Namespace, outermost } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import type { Client } from "./client.ts";
 import { departedMembers } from "./departed-members.ts";
 import { visibleNamespaces } from "./visible-namespaces.ts";
 
-const UNNAMED = { token: "", parent: "", role: "", created: "" };
 /** The tokens without a lineage that a search follows, and their generations. */
 const UNTRACED_MAX = 1000;
 const GENERATIONS_MAX = 4;
@@ -33,39 +25,8 @@ export async function searchMembers(
 ): Promise<SearchPage[]> {
   const members = await services.dependencies.auditMembers();
   const departed = { requests: [], more: false, gaps: await departedMembers(services, members, query.since) };
-  const pages = await Promise.all(
-    members.map(async (member) => {
-      let page = await atEachPath((each) => member.search(each), query);
-      if (query.alsoRead !== undefined && !page.hasAlsoRead && page.gaps.length === 0) {
-        const message = "it runs an older release, which does not find the reads of a secret's followers";
-        page = { ...page, gaps: [{ node: member.name, kind: "old_release", message }] };
-      }
-      if (page.namesTokens) return page;
-      const complete = (found: FoundRequest): FoundRequest => ({
-        ...found,
-        ...UNNAMED,
-        person: found.client,
-        person_id: found.entity_id,
-      });
-      const message = "it runs an older release, which finds a client only by its entity or display name";
-      const gaps: SearchGap[] = query.names === undefined ? [] : [{ node: member.name, kind: "old_release", message }];
-      return { ...page, requests: page.requests.map(complete), gaps: [...page.gaps, ...gaps] };
-    }),
-  );
+  const pages = await Promise.all(members.map((member) => member.search(query)));
   return [...pages, departed];
-}
-
-/** A member of release 0.5.0 takes one path at a time. */
-async function atEachPath(
-  search: (query: SearchQuery) => Promise<SearchPage>,
-  query: SearchQuery,
-): Promise<SearchPage> {
-  let page = await search(query);
-  for (const path of page.hasAlsoAt ? [] : new Set(query.alsoAt)) {
-    if (page.gaps.some(({ kind }) => ["unreachable", "sealed", "failed"].includes(kind))) break;
-    page = { ...page, ...mergePages([page, await search({ ...query, path, alsoRead: undefined })], query.limit) };
-  }
-  return page;
 }
 
 /**
@@ -111,5 +72,5 @@ export async function forClient(
     isComplete = await follow({ path: "*auth/token/create*", ...own() });
     if (isComplete && tokens.size === known) return narrowed();
   }
-  return narrowed("not all tokens that the client created under an earlier release could be followed");
+  return narrowed("not all of the client's tokens without a lineage could be followed");
 }

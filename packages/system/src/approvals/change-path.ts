@@ -1,7 +1,6 @@
 /** `sys/change`: sets and removes keys of many secrets, whole or not at all, and undoes no other client's write (ADR 114). */
 import { isWithin, type Namespace } from "@strongroom/core/common";
 import { defineSystemPath, type SystemBackend, type SystemPath, targetOf } from "@strongroom/core/endpoint";
-import { HELD_CHANGES } from "@strongroom/core/node";
 import { encodeTokenEntry } from "@strongroom/core/token";
 import { LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
@@ -103,11 +102,7 @@ function requireNoConflict(plan: readonly PlannedSecret[]): void {
   throw new LogicalError("check_and_set_mismatch", `nothing was changed, because ${conflicts}`, options);
 }
 
-function requireHoldable({ services, context }: Applier, plan: readonly PlannedSecret[]): void {
-  if (services.clusterVersion.of(context.transaction) < HELD_CHANGES) {
-    const text = `this change needs approval, and holding it needs cluster version ${HELD_CHANGES}: upgrade all members`;
-    throw refused(text, "older_cluster");
-  }
+function requireHoldable({ context }: Applier, plan: readonly PlannedSecret[]): void {
   // The new values would wait in the token's namespace, outside of that seal.
   const hasOwnSeal = (namespace: Namespace | undefined): boolean =>
     namespace !== undefined &&
@@ -121,7 +116,7 @@ function requireHoldable({ services, context }: Applier, plan: readonly PlannedS
 async function authorOf({ services, context }: Applier): Promise<HeldChange["author"]> {
   const { transaction, token } = context;
   const delegation = await services.standing.delegate(transaction, token, context.origin());
-  return delegation && { delegation, token: Buffer.from(encodeTokenEntry(token)).toString("base64") };
+  return { delegation, token: Buffer.from(encodeTokenEntry(token)).toString("base64") };
 }
 
 function subjectOf(plan: readonly PlannedSecret[]): SecretsSubject {

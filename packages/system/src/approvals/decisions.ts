@@ -54,7 +54,7 @@ export function approve(found: FoundRequest, approver: Approver): HeldRequest {
   if (isNew && request.approvals.length >= MAX_APPROVALS)
     throw refused(`a request takes at most ${MAX_APPROVALS} approvals`);
   const others = creatorEntities(knownCreators(approver.token)).filter((id) => id !== approver.token.entityId);
-  const creatorIds = others.length > 0 && requests.hasOrigins ? others : undefined;
+  const creatorIds = others.length > 0 ? others : undefined;
   const approvals = [...request.approvals, { entityId, creatorIds, timeMs: requests.nowMs }];
   let approved = isNew ? { ...request, approvals } : request;
   if (!requests.hasApproval(approved, entityId))

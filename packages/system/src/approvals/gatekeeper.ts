@@ -2,7 +2,6 @@
 import { unescape as unescapeQuery } from "node:querystring";
 import { enclosingOwner, namespaceOf, ownedBy } from "@strongroom/core/common";
 import type { AfterCommit, CoreServices, GatedRequest, Gatekeeper, Requester } from "@strongroom/core/endpoint";
-import { HELD_CHANGES } from "@strongroom/core/node";
 import type { InspectedWrite } from "@strongroom/core/pipeline";
 import type { CoreRequest, CoreResult, WrapInfo } from "@strongroom/core/request";
 import { creatorsWith } from "@strongroom/core/token";
@@ -32,7 +31,7 @@ const PLACEHOLDER = {
 
 export const GATEKEEPER: Gatekeeper<CoreServices> = { hold, pass, requireUnchanged, finish };
 
-export type HoldServices = RequestServices & Pick<CoreServices, "clusterVersion" | "dependencies" | "wrapper">;
+export type HoldServices = RequestServices & Pick<CoreServices, "dependencies" | "wrapper">;
 
 interface Held {
   readonly result: CoreResult & { readonly wrap: WrapInfo; readonly warnings: readonly string[] };
@@ -55,11 +54,7 @@ export function hold(
   const wrapped = services.wrapper.wrap(tx, PLACEHOLDER, { request: wrapping, origin, nowMs });
   const wrap = present(wrapped.kind === "data" ? wrapped.wrap : undefined, "the placeholder is wrapped");
   const path = place.path.slice(requests.home.path.length) + shownPath(target);
-  const named =
-    secrets ??
-    (services.clusterVersion.of(tx) < HELD_CHANGES
-      ? undefined
-      : secretCall(requests, place, { path, operation: asked.operation }, asked));
+  const named = secrets ?? secretCall(requests, place, { path, operation: asked.operation }, asked);
   const call: HeldRequest = {
     id: wrap.accessor,
     subject: {

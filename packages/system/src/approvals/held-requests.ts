@@ -4,12 +4,11 @@ import type { BarrierView } from "@strongroom/barrier";
 import { inNamespace, isBehindSeal, lockedBy, type Namespace } from "@strongroom/core/common";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { type Entity, type Identity, idsOf } from "@strongroom/core/identity";
-import { ORIGINS } from "@strongroom/core/node";
 import { creatorsWith, joinedCreators, ORIGIN_LIST_MAX, type TokenEntry } from "@strongroom/core/token";
 import { creatorEntities, refused, type TokenCreators } from "@strongroom/logical";
 import type { Factor } from "@strongroom/policy";
 import { fromHex, NO_BYTES } from "@strongroom/runtime";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import { GENERATED_NAME } from "../access/login-names.ts";
 import { authMountOf } from "../identity/identity-body.ts";
 import {
@@ -65,11 +64,6 @@ export class HeldRequests {
     return request ? { requests, request } : place.parent && HeldRequests.find(services, moment, place.parent, id);
   }
 
-  /** False while a member would not count the creators of a token. */
-  get hasOrigins(): boolean {
-    return clusterVersionOf(this.tx) >= ORIGINS;
-  }
-
   /** Undefined once it has expired. */
   get(id: string): HeldRequest | undefined {
     const request = /^[A-Za-z0-9]{1,64}$/.test(id) ? REQUEST_ROW.read(this.view, REQUESTS + id) : undefined;
@@ -99,7 +93,7 @@ export class HeldRequests {
    * room. Throws `LogicalError` if all are open.
    */
   add(asked: Omit<HeldRequest, "origin">, token: TokenEntry): HeldRequest {
-    const request = this.hasOrigins ? { ...asked, origin: { creator: knownCreators(token) } } : asked;
+    const request = { ...asked, origin: { creator: knownCreators(token) } };
     const { requesterId } = request;
     const queueRows = queueRowsOf(request);
     if (queueRows.length > MAX_GROUPS) throw refused(`the gates of a request can name at most ${MAX_GROUPS} groups`);

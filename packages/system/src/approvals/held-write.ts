@@ -2,7 +2,6 @@
 import { createHash } from "node:crypto";
 import { inNamespaceAsync } from "@strongroom/core/common";
 import type { CoreServices, SystemBackend, SystemContext } from "@strongroom/core/endpoint";
-import { CHECKS_AT_USE } from "@strongroom/core/node";
 import {
   atObject,
   type InspectedWrite,
@@ -96,8 +95,7 @@ export async function heldWrite(
   const whole = wholeWrite(write, object, payload);
   const compared =
     stored === "unknown" ? undefined : compareWrite(whole ?? write, stored === "absent" ? undefined : stored);
-  const source =
-    services.clusterVersion.of(tx) < CHECKS_AT_USE ? undefined : await sourceOf(inspected, write.operation, write.body);
+  const source = await sourceOf(inspected, write.operation, write.body);
   const digest = createHash("sha256")
     .update(JSON.stringify([held.id, target.mount.uuid, compared?.basis]))
     .update(JSON.stringify(source) ?? "")

@@ -1,6 +1,6 @@
 /**
- * Refuses a child whose own policies lack a gate of its creator. From cluster version 10 on the child would meet that gate
- * anyway, but often could not ask for an approval. Before, nothing else keeps the gate.
+ * Refuses a child whose own policies lack a gate of its creator. The child would meet that gate anyway, but often could not
+ * ask for an approval.
  */
 import { ownedBy } from "@strongroom/core/common";
 import type { CoreServices, SystemBackend, SystemContext } from "@strongroom/core/endpoint";

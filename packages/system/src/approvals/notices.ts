@@ -16,7 +16,6 @@ import {
   sendWebhook,
   type WebhookReceiver,
 } from "@strongroom/logical";
-import { requireApprovalsVersion } from "../identity/group-access.ts";
 import type { FoundRequest, HeldRequests } from "./held-requests.ts";
 import { summaryOf } from "./request-body.ts";
 import { type HeldRequest, type NOTICE_EVENTS, NOTICES, type RequestEnd } from "./request-rows.ts";
@@ -99,7 +98,7 @@ export function noticeJobs(services: () => Pick<CoreServices, "identities" | "st
   };
 }
 
-export function webhookPath(services: Pick<CoreServices, "clusterVersion" | "identities" | "standing">): SystemPath {
+export function webhookPath(services: Pick<CoreServices, "identities" | "standing">): SystemPath {
   const { rows } = services.identities;
   return defineSystemPath({
     pattern: ROUTE,
@@ -150,13 +149,10 @@ export function webhookPath(services: Pick<CoreServices, "clusterVersion" | "ide
           const kept = adopts ? before : undefined;
           const url = kept?.url ?? fields.get("webhook_url");
           checkWebhookUrl(url);
-          requireApprovalsVersion(services, transaction);
           const known = fields.get("webhook_secret") || before?.secret;
           const secret = known ?? newWebhookSecret(entropy);
           checkWebhookSecret(secret);
           const delegation = await services.standing.delegate(transaction, token, origin());
-          if (adopts && delegation === undefined)
-            throw refused("an owner needs cluster version 10: upgrade all members");
           const caCert = fields.get("webhook_ca_cert") || kept?.caCert;
           WEBHOOK_ROW.write(view, WEBHOOK, { url, secret, caCert, delegation });
           return known === undefined ? { kind: "data", data: { webhook_secret: secret } } : { kind: "empty" };

@@ -22,7 +22,7 @@ export interface HeldCall {
   readonly operation: Operation;
   /** The hash of its wrapping token, in hexadecimal digits. */
   readonly tokenHash: string;
-  /** Set for a request about secrets, from cluster version 12 on. It is kept after the payload is deleted. */
+  /** Set for a request about secrets, and kept after the payload is deleted. Missing before cluster version 12. */
   readonly secrets?: SecretsSubject;
   /** Set for a change that its last approval applies. */
   readonly appliesOnApproval?: true;
@@ -102,8 +102,8 @@ export interface Payload {
   /** The parameters as approvers see them. */
   readonly shown: JsonValue;
   /**
-   * Identifies the stored values that the approvers agreed to replace; empty before the first approval. Missing if 0.4.0
-   * held the call: its `shown` may have secrets, and it runs whatever has changed.
+   * Identifies the stored values that the approvers agreed to replace; empty before the first approval. Missing before
+   * cluster version 10: such a call's `shown` may have secrets, and it runs whatever has changed.
    */
   readonly basis?: string;
   readonly namespace: string;

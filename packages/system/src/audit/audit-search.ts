@@ -53,12 +53,6 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
           'than "limit", a gap of the kind "cut" says so: divide the period.',
         default: false,
       },
-      untraced: {
-        type: "bool",
-        description:
-          'Adds an empty list "untraced" for clients of release 0.6.0. Each search follows moves and copies.',
-        default: false,
-      },
       since: { type: "string", description: `The start of the period: ${TIME}.`, default: "" },
       until: { type: "string", description: `The end of the period: ${TIME}.`, default: "" },
       limit: { type: "int", description: `The size of the page, at most ${LIMIT_MAX}.`, default: 1000 },
@@ -88,8 +82,7 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
             limit,
             tenant: tenantOf(services, context.namespace),
           };
-          const found = await search(services, context, given, searchablePaths(services, context, fields.schemas));
-          const data = { ...found, ...(fields.get("untraced") && { untraced: [], sources: [] }) };
+          const data = await search(services, context, given, searchablePaths(services, context, fields.schemas));
           // The token may have been revoked during a long search.
           authorize();
           const unknown = `no entity, login, role, token or searched record has the name ${JSON.stringify(given.client)}`;

@@ -4,7 +4,7 @@ import { createHmac } from "node:crypto";
 import { SYSTEM_SCOPE } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { invalidField, JsonRow, refused } from "@strongroom/logical";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import { devicePath } from "./audit.ts";
 
 type Services = Pick<CoreServices, "namespaceKeys">;
@@ -12,7 +12,6 @@ type Salt = Readonly<Record<"device" | "salt", string>>;
 
 const PATH = "core/imported-audit-salts";
 const ROW = new JsonRow<{ readonly salts: readonly Salt[] }>("the imported audit salts", { version: 1 });
-const CLUSTER_VERSION = 11;
 const MAX_SALTS = 256;
 const MAX_SALT_LENGTH = 128;
 
@@ -29,8 +28,6 @@ export function importedSaltPath({ namespaceKeys }: Services): SystemPath {
       update: {
         summary: "Keep the salt of an old server's audit device.",
         handler: ({ transaction }, fields) => {
-          if (clusterVersionOf(transaction) < CLUSTER_VERSION)
-            throw refused(`an imported salt needs cluster version ${CLUSTER_VERSION}: upgrade all members first`);
           const [device, salt] = [devicePath(fields.get("device")), fields.get("salt")];
           if (salt === "" || salt.length > MAX_SALT_LENGTH)
             throw invalidField(`salt must have 1 to ${MAX_SALT_LENGTH} characters`);

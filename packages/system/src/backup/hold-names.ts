@@ -4,12 +4,10 @@
  */
 import { type Namespace, ROOT_NAMESPACE } from "@strongroom/core/common";
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { ORIGINS } from "@strongroom/core/node";
 import { requestCommands } from "@strongroom/core/pipeline";
 import { type Closing, liveTokens } from "@strongroom/core/token";
 import { invalid } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
-import { clusterVersionOf } from "@strongroom/storage";
 import { tokensNamed } from "../access/find-token.ts";
 import { type Review, type ReviewServices, reviewOf } from "../access/review.ts";
 import { requireLatestRestore } from "../common/restore-row.ts";
@@ -68,8 +66,7 @@ function tokensPath(services: ReviewServices): SystemPath {
               hashes.flatMap((hash) => {
                 const entry = store.lookup(tx, hash, "write");
                 if (entry === undefined) return [];
-                if (!logsOut || clusterVersionOf(tx) < ORIGINS)
-                  return { hash, mode: revoker.begin(tx, hash, entry, closing, nowMs) };
+                if (!logsOut) return { hash, mode: revoker.begin(tx, hash, entry, closing, nowMs) };
                 store.put(tx, hash, { ...entry, isLoggedOut: true });
                 return [];
               }),

@@ -13,7 +13,7 @@ interface Findings {
 
 export interface MemberFindings {
   readonly member: string;
-  /** Undefined if the member is sealed, has not looked yet, waits for the store, or runs an earlier release. */
+  /** Undefined if the member is sealed, has not looked yet, or waits for the store. */
   readonly findings: Findings | undefined;
 }
 

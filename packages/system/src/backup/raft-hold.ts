@@ -9,7 +9,7 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, type JobSubject, jobAt } from "@strongroom/logical";
 import { shellQuoted } from "@strongroom/runtime";
 import { HOLD_KEY, type KeyedRow, type KeyRange, type Transaction } from "@strongroom/storage";
-import { canStoreTasks, findRestore, writeRestore } from "../common/restore-row.ts";
+import { findRestore, writeRestore } from "../common/restore-row.ts";
 import type { Task } from "../common/task-list.ts";
 import { tasksBody } from "./hold-tasks.ts";
 
@@ -60,7 +60,7 @@ export function raftHoldPath(services: Services): SystemPath {
           const restore = findRestore(services, tx);
           if (!restore?.isHeld) return { kind: "empty" };
           // The list takes over the times of the hold, for later reconciliations.
-          if (canStoreTasks(tx)) writeRestore(services, tx, restore);
+          writeRestore(services, tx, restore);
           tx.delete(HOLD_KEY);
           return { kind: "empty" };
         },

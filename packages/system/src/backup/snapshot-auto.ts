@@ -11,20 +11,16 @@ import {
   windowOf,
 } from "@strongroom/core/backup";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { ARCHIVED_LOG, type BackupHost } from "@strongroom/core/node";
+import type { BackupHost } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
-import { formatTimestamp, invalid, refused } from "@strongroom/logical";
+import { formatTimestamp, invalid } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
-import { clusterVersionOf } from "@strongroom/storage";
 import { nameListPath } from "../common/name-list.ts";
 import { backupConditions } from "./backup-conditions.ts";
 import { changedSettings, SCHEDULE_FIELDS, SCHEDULE_FORM, settingsBody } from "./schedule-fields.ts";
 import { takeBackupPath } from "./take-backup.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "schedules">;
-
-/** An earlier release would ignore the CA of a store. */
-const PRIVATE_CAS = 9;
 
 export function snapshotAutoPaths(services: Services): readonly SystemPath[] {
   return [schedulesPath(services), schedulePath(services), statusPath(services), takeBackupPath(services)];
@@ -69,12 +65,6 @@ function schedulePath({ schedules, dependencies: { backups } }: Services): Syste
           }
           const before = schedules.get(transaction, name);
           const settings = changedSettings(before, fields);
-          if (fields.get("aws_s3_ca_certificate") && clusterVersionOf(transaction) < PRIVATE_CAS)
-            throw refused(
-              "a member of the cluster runs an older version without aws_s3_ca_certificate: upgrade it first",
-            );
-          if (settings.logWindowSeconds && clusterVersionOf(transaction) < ARCHIVED_LOG)
-            throw refused("a member of the cluster runs an older version without log_window: upgrade it first");
           const urlOf = checkedUrls(settings.destination, backups);
           const createdMs = Math.floor(nowMs);
           const { verified } = before ?? {};

@@ -6,7 +6,6 @@ import { JsonRow, refused } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import {
   CLUSTER_KEY,
-  clusterVersionOf,
   decodeHold,
   decodeRestores,
   HOLD_KEY,
@@ -20,7 +19,10 @@ import { emptyList, listAfter, type TaskList, withDone } from "./task-list.ts";
 export interface Restore {
   readonly list: TaskList;
   readonly isHeld: boolean;
-  /** False if the list came with a backup that an earlier release restored without a hold. Its times are then those of an earlier restore. */
+  /**
+   * False if the list came with a backup whose restore left no record, which was possible before cluster version 11. Its times
+   * are then those of an earlier restore.
+   */
   readonly isLatest: boolean;
   /** The ids of the nodes that were members at the backup, if the restore has recorded them. */
   readonly members: readonly string[] | undefined;
@@ -28,7 +30,7 @@ export interface Restore {
   readonly memberNames: Readonly<Record<string, string>> | undefined;
 }
 
-/** Release 0.4.0 wrote only the required members, and keeps the others. */
+/** A row from before cluster version 10 has only the required members. */
 type StoredList = Pick<TaskList, "restoredMs" | "reconciledMs" | "tasks" | "unlisted" | "done"> &
   Partial<TaskList> & {
     /** The index at which the cluster began. Each restore changes it. */
@@ -39,13 +41,12 @@ type Services = Pick<CoreServices, "namespaceKeys">;
 
 const PATH = "core/hold-tasks";
 const ROW = new JsonRow<StoredList>("the tasks of a hold", { version: 1 });
-const VERSION = 9;
 
 /** Returns undefined unless the cluster, or one that it descends from, has recorded a restore. */
 export function findRestore(services: Services, tx: Transaction): Restore | undefined {
   const [held, recorded] = [tx.get(HOLD_KEY), ofLastRestore(tx, RESTORES_KEY)];
   const restores = recorded ? decodeRestores(recorded) : [];
-  // Up to release 0.5.0, only the hold recorded a restore.
+  // Before cluster version 11, only the hold recorded a restore.
   const hold = held && decodeHold(held.value);
   if (hold && !restores.some(({ restoredMs }) => restoredMs === hold.restoredMs)) restores.unshift(hold);
   const stored = ROW.read(viewOf(services, tx), PATH);
@@ -71,16 +72,11 @@ export function requireLatestRestore(services: Services, tx: Transaction): Resto
   return restore;
 }
 
-export function canStoreTasks(tx: Transaction): boolean {
-  return clusterVersionOf(tx) >= VERSION;
-}
-
 export function writeRestore(services: Services, tx: Transaction, { list, isLatest }: Restore): void {
-  if (!canStoreTasks(tx)) throw refused(`the tasks of a hold need cluster version ${VERSION}: upgrade all members`);
   ROW.write(viewOf(services, tx), PATH, { ...list, ...(isLatest && { beganAt: beginningOf(tx) }) });
 }
 
-/** A restore by an earlier release copies these rows, which then describe another restore. */
+/** A restore from before cluster version 11 has copied these rows, which then describe another restore. */
 function ofLastRestore(tx: Transaction, key: Uint8Array): Uint8Array | undefined {
   const row = tx.get(key);
   return row && row.revision.index >= beginningOf(tx) ? row.value : undefined;

@@ -126,7 +126,7 @@ export function withDone(list: TaskList, paths: readonly string[]): TaskList {
 
 function notDone(tasks: readonly Task[], { done, closed }: TaskList): Task[] {
   const [isNamed, ids] = [matcherOf(done), new Set(closed)];
-  // Up to release 0.5.0, only the ID of a revocation had its time.
+  // Before cluster version 11, only the ID of a revocation had its time.
   const isClosed = (task: Task): boolean => ids.has(idOf(task)) || ids.has(idOf({ ...task, time: "" }));
   return tasks.filter((task) =>
     isNamed(task.path) ? needsOwnMark(task) && !isClosed(task) : !(task.loss && isClosed(task)),

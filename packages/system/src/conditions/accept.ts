@@ -1,8 +1,6 @@
 /** `sys/conditions/accept/:kind`: an operator takes note of a condition, for a reason and until a time. */
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { PLANS } from "@strongroom/core/node";
-import { formatTimestamp, invalid, refused, requireClusterVersion } from "@strongroom/logical";
-import { clusterVersionOf } from "@strongroom/storage";
+import { formatTimestamp, invalid, refused } from "@strongroom/logical";
 import { type Acceptance, ownerOf, readAcceptances, writeAcceptances } from "./acceptances.ts";
 import type { ConditionList } from "./condition-list.ts";
 
@@ -27,7 +25,6 @@ export function acceptPath({ dependencies }: Pick<CoreServices, "dependencies">,
       update: {
         summary: "Accept the subjects that a condition has now.",
         async handler({ transaction: tx, nowMs }, fields) {
-          requireClusterVersion({ clusterVersion: () => clusterVersionOf(tx) }, PLANS, "accepting a condition");
           const [reason, ttl] = [fields.get("reason"), fields.get("ttl")];
           if (!/\S/.test(reason) || reason.length > MAX_REASON_LENGTH)
             throw invalid(`reason is required, and has at most ${MAX_REASON_LENGTH} characters`);

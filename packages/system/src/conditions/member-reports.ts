@@ -29,8 +29,7 @@ export function askMembers(
 
 /** Returns the states of another member as this node shows them. What several members say of a third is shown once. */
 export function statesOf({ nodeId, name, states }: MemberReport, accepted: readonly Acceptance[]): ConditionState[] {
-  if (states === undefined)
-    return [{ kind: MEMBER_OFFLINE, subjects: [], doubt: `${name} does not answer, or runs an earlier release` }];
+  if (states === undefined) return [{ kind: MEMBER_OFFLINE, subjects: [], doubt: `${name} does not answer` }];
   const seen = states.map((state) =>
     state.kind.name === SEALED.name
       ? { kind: MEMBER_SEALED, subjects: state.subjects.map((subject) => ({ ...subject, name })) }

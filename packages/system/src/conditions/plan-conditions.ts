@@ -30,7 +30,7 @@ export const CERTIFICATE_NAME_MISSING: ConditionKind = defineCondition({
   summary: "The node has no certificate for a name of the plan, so clients that use this name refuse it.",
   remedy:
     "Issue a certificate with SUBJECT for its tls_cert_file. A certificate of the cluster's own CA gets the name by itself " +
-    "within seconds, unless the node keeps a CA of its own or runs 0.6.0: then add it to tls_alt_names, and restart. " +
+    "within seconds, unless the node keeps a CA of its own: then add it to tls_alt_names, and restart. " +
     "If no client uses the name, run `strongroom write sys/plan tls_names=NAMES` with the others.",
 });
 

@@ -1,9 +1,8 @@
 /** `sys/plan`: what the operator wants the cluster to be. */
 import { isIP } from "node:net";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { PLANS, readPlan, writePlan } from "@strongroom/core/node";
-import { invalid, requireClusterVersion } from "@strongroom/logical";
-import { clusterVersionOf } from "@strongroom/storage";
+import { readPlan, writePlan } from "@strongroom/core/node";
+import { invalid } from "@strongroom/logical";
 import { planConditions } from "./plan-conditions.ts";
 
 const MAX_VOTERS = 99;
@@ -40,7 +39,6 @@ export function planPath({ dependencies }: Pick<CoreServices, "dependencies">): 
       update: {
         summary: "Change the given fields of the plan.",
         handler({ transaction: tx }, fields) {
-          requireClusterVersion({ clusterVersion: () => clusterVersionOf(tx) }, PLANS, "a plan");
           const before = readPlan(tx, barrier) ?? { voters: 0, tlsNames: [], sharedBackups: false };
           const voters = fields.get("voters") ?? before.voters;
           if (voters < 0 || voters > MAX_VOTERS) throw invalid(`voters must be between 0 and ${MAX_VOTERS}`);

@@ -15,15 +15,11 @@ import {
   consumerHeaderIn,
   invalidField,
   type JsonNode,
-  LASTING_REPORTS_VERSION,
   LogicalError,
   type LogicalStorage,
-  NAMED_READS_VERSION,
   objectFields,
   REPORT_REFRESH_MS,
-  REPORTS_VERSION,
   ReportPlace,
-  refused,
   type SecretVersion,
 } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
@@ -33,7 +29,7 @@ import { CLOCK_SKEW_MS } from "./readers.ts";
 import { type Consumed, currentVersionOf } from "./reports.ts";
 import { TokenSecrets } from "./token-secrets.ts";
 
-type Services = Pick<CoreServices, "clusterVersion" | "dependencies" | "mounts" | "namespaces" | "policies">;
+type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "policies">;
 
 const PATHS_MAX = 256;
 /** A report that repeats a younger one is not written. */
@@ -75,22 +71,19 @@ export function consumerReportsPath(services: Services, systems: () => readonly 
       update: {
         summary: "Report the versions that a consumer has delivered.",
         handler(context, fields, { headers }) {
-          const clusterVersion = services.clusterVersion.of(context.transaction);
-          if (clusterVersion < REPORTS_VERSION) {
-            throw refused(`reports need cluster version ${REPORTS_VERSION}: upgrade all members first`);
-          }
           const [secrets, released] = [secretsOf(fields.get("secrets")), fields.get("released") ?? []];
           if (secrets.length + released.length > PATHS_MAX)
             throw invalidField(`a report has at most ${PATHS_MAX} paths`);
           const [name, process] = [consumerNameOf(fields), processOf(fields.get("process"))];
           // Such a token ends before its consumer could withdraw the report.
           if (context.bearer.useLimited) return { kind: "data", data: { refresh_seconds: 0, refused: [] } };
-          const consumer = clusterVersion < LASTING_REPORTS_VERSION ? name : { ...name, ...process };
-          const isUpgraded = clusterVersion >= NAMED_READS_VERSION;
-          const namesReads = isUpgraded && consumerNamed(consumerHeaderIn(headers?.get(CONSUMER_HEADER))) !== undefined;
-          const reports = reportsOf(services, systems(), context, { ...consumer, ...(namesReads && { namesReads }) });
-          for (const path of released)
-            reports.release(checkedPath(path), { isPassedOn: fields.get("passed_on"), isUpgraded });
+          const namesReads = consumerNamed(consumerHeaderIn(headers?.get(CONSUMER_HEADER))) !== undefined;
+          const reports = reportsOf(services, systems(), context, {
+            ...name,
+            ...process,
+            ...(namesReads && { namesReads }),
+          });
+          for (const path of released) reports.release(checkedPath(path), { isPassedOn: fields.get("passed_on") });
           const refusals = secrets.flatMap(({ path, held }) => {
             const error = reports.hold(path, held);
             return error === undefined ? [] : { path, error };
@@ -156,10 +149,7 @@ function reportsOf(
   }
 
   /** Needs no right to read, so that a consumer that has lost it can still leave. */
-  function release(
-    path: string,
-    { isPassedOn, isUpgraded }: Readonly<Record<"isPassedOn" | "isUpgraded", boolean>>,
-  ): void {
+  function release(path: string, { isPassedOn }: { readonly isPassedOn: boolean }): void {
     const secret = secrets.find(path);
     const before = secret && read(secret);
     if (secret === undefined || before === undefined || before.stopped) return;
@@ -167,8 +157,7 @@ function reportsOf(
     const [logMs, wallMs] = [sender.reportedMs, Math.floor(services.dependencies.clock.wallMs())];
     const reportedMs = Math.min(wallMs + recordedLeadMs(logMs, wallMs), logMs + CLOCK_SKEW_MS);
     const passedOn = isPassedOn && { passedOn: { held: before.held, atMs: reportedMs } };
-    // Older members do not know `passedOn`. Without a report, they too count the read as that of a reader.
-    write(secret, isPassedOn && !isUpgraded ? undefined : { ...before, ...passedOn, stopped: true, reportedMs });
+    write(secret, { ...before, ...passedOn, stopped: true, reportedMs });
   }
 
   return { hold, release };

@@ -10,7 +10,6 @@ import {
   formatTimestamp,
   isSameVersion,
   type JsonValue,
-  REPORTS_VERSION,
   refused,
   type SecretVersion,
   withWarnings,
@@ -23,7 +22,7 @@ import { consumedAt, covers } from "./reports.ts";
 import { type ConsumerState, type Holder, type Survey, type SurveyServices, survey } from "./survey.ts";
 import { consumerVerdict } from "./verdict.ts";
 
-type Services = SurveyServices & Pick<CoreServices, "clusterVersion" | "policies">;
+type Services = SurveyServices & Pick<CoreServices, "policies">;
 
 /** The states of consumers, in the order in which the response lists them. */
 const STATES: readonly ConsumerState[] = ["outdated", "silent", "current", "stopped"];
@@ -32,9 +31,6 @@ const ITEMS_MAX = 20_000;
 export function consumersPath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
   const askedBy = (context: SystemContext, path = ""): Asked => {
     const { transaction: tx, token, nowMs, request, pacer } = context;
-    if (services.clusterVersion.of(tx) < REPORTS_VERSION) {
-      throw refused(`consumers report from cluster version ${REPORTS_VERSION} on: upgrade all members first`);
-    }
     const operation = request.operation === "delete" ? "delete" : "read";
     const allowed = new Map<string, boolean>();
     const isAllowed = (secret: string): boolean => {
@@ -89,7 +85,6 @@ export function consumersPath(services: Services, systems: () => readonly System
           const { items, counts, isCut } = await listed(context, shown, fields.get("limit"));
           const isLive = ({ shown: state }: Holder): boolean => state !== "stopped";
           const verdict = consumerVerdict(found, {
-            clusterVersion: services.clusterVersion.of(moment.tx),
             acceptsReaders: fields.get("accept_readers"),
             shows: isAllowed,
             doubts: [

@@ -1,14 +1,11 @@
 /** Stores an operator's word that a consumer or a reader no longer has an old value. */
 import { logTimeOf } from "@strongroom/audit";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { NAMED_READS_VERSION, ReportPlace, refused, shortHash } from "@strongroom/logical";
+import { ReportPlace, shortHash } from "@strongroom/logical";
 import { namesOfConsumer } from "./consumer-name.ts";
 import { movedReports } from "./former-names.ts";
 import { countReaders, namesOfReader, type Reader } from "./readers.ts";
 import { type Consumed, covers, type FoundReport, pathOf, visitReports } from "./reports.ts";
 import { followersAround, type Moment, type SurveyServices, survey } from "./survey.ts";
-
-type Services = SurveyServices & Pick<CoreServices, "clusterVersion">;
 
 export interface Asked {
   readonly moment: Moment;
@@ -32,20 +29,13 @@ const ROWS_MAX = 256;
 const FORGOTTEN_READERS = shortHash(["readers"]);
 
 /** Throws `LogicalError`. */
-export async function forget(services: Services, question: Asked, meant: Meant): Promise<Counts> {
+export async function forget(services: SurveyServices, question: Asked, meant: Meant): Promise<Counts> {
   const { tx, nowMs, pacer } = question.moment;
-  const isUpgraded = services.clusterVersion.of(tx) >= NAMED_READS_VERSION;
   const reports = await reportsMeant(services, question, meant);
-  const readers = isUpgraded || reports.length === 0 ? await readersMeant(services, question, meant) : [];
-  if (readers.length > 0 && !isUpgraded)
-    throw refused(`forgetting a reader needs cluster version ${NAMED_READS_VERSION}: upgrade all members first`);
+  const readers = await readersMeant(services, question, meant);
   // The listing of followers only finds candidates. Each report is read again, and so guarded, before it is written.
   services.dependencies.barrier.answeredList(tx);
-  const stop = {
-    stopped: true,
-    reportedMs: Math.floor(nowMs),
-    ...(isUpgraded && ({ forgotten: true } as const)),
-  } as const;
+  const stop = { stopped: true, reportedMs: Math.floor(nowMs), forgotten: true } as const;
   for (const { place, mount } of reports.slice(0, ROWS_MAX)) {
     const storage = services.mounts.storage(tx, mount);
     const report = place.read(storage);
@@ -75,7 +65,7 @@ export async function forget(services: Services, question: Asked, meant: Meant):
   };
 }
 
-async function reportsMeant(services: Services, { moment, asked, isAllowed }: Asked, { name, isSilent }: Meant) {
+async function reportsMeant(services: SurveyServices, { moment, asked, isAllowed }: Asked, { name, isSilent }: Meant) {
   const found: (Pick<FoundReport, "place"> & Pick<Consumed, "mount">)[] = [];
   const isMeant = ({ state, report }: FoundReport): boolean =>
     (name === "" || namesOfConsumer(report).includes(name)) && (isSilent ? state === "silent" : state !== "stopped");
@@ -96,7 +86,11 @@ async function reportsMeant(services: Services, { moment, asked, isAllowed }: As
   return found;
 }
 
-async function readersMeant(services: Services, { moment, asked, isAllowed }: Asked, { name, isSilent, since }: Meant) {
+async function readersMeant(
+  services: SurveyServices,
+  { moment, asked, isAllowed }: Asked,
+  { name, isSilent, since }: Meant,
+) {
   const found: Reader[] = [];
   if (isSilent || since === "") return found;
   for (const reader of (await survey(services, moment, asked, since)).search?.readers ?? []) {

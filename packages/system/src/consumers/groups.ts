@@ -34,9 +34,8 @@ export interface HealthyFolder {
 
 export interface Group {
   readonly name: string;
-  /** The KV versions that were last healthy. Rows have them from cluster version 10 on. */
+  /** The KV versions that were last healthy. */
   readonly healthy?: readonly HealthyVersion[] | undefined;
-  /** Rows have them from cluster version 12 on. */
   readonly folders?: readonly HealthyFolder[] | undefined;
   readonly turns: readonly Turn[];
   /** The last turn that ended with a healthy instance. */
@@ -55,10 +54,6 @@ const FOLDER = "rollouts/";
 const ROW = new JsonRow<GroupsRow>("the rollout groups of an identity", {
   version: 3,
   older: { 1: (stored) => stored as GroupsRow, 2: (stored) => stored as GroupsRow },
-  versionOf({ groups }) {
-    if (groups.some(({ folders }) => folders !== undefined)) return 3;
-    return groups.some(({ healthy }) => healthy !== undefined) ? 2 : 1;
-  },
 });
 const KEPT_MS = 30 * 86_400_000;
 /** An instance that has missed its deadline by this much counts as lost. A consumer's report expires after the same time. */

@@ -2,7 +2,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { CoreServices, SystemBackend, SystemContext } from "@strongroom/core/endpoint";
 import { type Fields, invalidField, refused } from "@strongroom/logical";
-import { clusterVersionOf } from "@strongroom/storage";
 import { CONSUMER_FIELDS, consumerNameOf } from "./consumer-name.ts";
 import { type Group, type GroupsRow, type HealthyFolder, readGroups, type Turn, writeGroups } from "./groups.ts";
 import { HealthyFolders } from "./healthy-folders.ts";
@@ -14,12 +13,6 @@ export type Services = Pick<CoreServices, "identities" | "mounts" | "namespaces"
   readonly systems: () => readonly SystemBackend[];
 };
 
-/** The cluster version from which on all members serve turns. */
-const ROLLOUTS = 9;
-/** The cluster version from which on groups record their healthy versions. */
-const VERSIONS = 10;
-/** The cluster version from which on they record the names in folders. */
-const FOLDERS = 12;
 const MAX_GROUPS = 64;
 /** The limits for all groups of an identity together. */
 export const MAX_TURNS = 256;
@@ -36,10 +29,9 @@ export class OwnGroup implements Group {
   readonly name: string;
   readonly consumer: string;
   readonly turns: readonly Turn[];
-  /** Undefined before cluster version 10. `save` and `refresh` store its changes. */
-  readonly versions: HealthyVersions | undefined;
-  /** The same, before cluster version 12. */
-  readonly sets: HealthyFolders | undefined;
+  /** `save` and `refresh` store the changes of `versions` and `sets`. */
+  readonly versions: HealthyVersions;
+  readonly sets: HealthyFolders;
   readonly #stored: Group | undefined;
   readonly #row: GroupsRow | undefined;
   readonly #nowMs: number;
@@ -50,9 +42,6 @@ export class OwnGroup implements Group {
     const { host, instance } = consumerNameOf(fields);
     this.name = checkedName("group", fields.get("group"));
     this.consumer = `${host}/${instance}`;
-    if (clusterVersionOf(tx) < ROLLOUTS) {
-      throw refused("rollouts need cluster version 9: upgrade all members first", "older_cluster");
-    }
     const view = services.identities.rows.view(tx);
     const { key, name: identity } = identityOf(token);
     this.#row = readGroups(view, key);
@@ -60,10 +49,9 @@ export class OwnGroup implements Group {
     this.turns = this.#stored?.turns ?? [];
     const secrets = new TokenSecrets(services, services.systems(), context);
     const healthy = this.#stored?.healthy ?? [];
-    this.versions =
-      clusterVersionOf(tx) < VERSIONS ? undefined : new HealthyVersions(services, context, secrets, healthy);
+    this.versions = new HealthyVersions(services, context, secrets, healthy);
     const folders = this.#stored?.folders ?? [];
-    this.sets = clusterVersionOf(tx) < FOLDERS ? undefined : new HealthyFolders(services, context, secrets, folders);
+    this.sets = new HealthyFolders(services, context, secrets, folders);
     this.#nowMs = nowMs;
     this.#write = (groups) => writeGroups(view, key, { identity, groups, writtenMs: nowMs });
   }
@@ -99,7 +87,7 @@ export class OwnGroup implements Group {
   #healthy(): Group["healthy"] {
     const others = (this.#row?.groups ?? []).filter((group) => group !== this.#stored);
     const room = others.reduce((left, { healthy = [] }) => left - healthy.length, MAX_VERSIONS);
-    const all = this.versions?.all ?? [];
+    const { all } = this.versions;
     return room > 0 && all.length > 0 ? all.slice(-room) : undefined;
   }
 
@@ -109,7 +97,7 @@ export class OwnGroup implements Group {
     const others = (this.#row?.groups ?? []).flatMap((group) => (group === this.#stored ? [] : (group.folders ?? [])));
     let room = others.reduce((left, folder) => left - sizeOf(folder), MAX_FOLDER_BYTES);
     const kept: HealthyFolder[] = [];
-    for (const folder of this.sets?.all.toReversed() ?? []) {
+    for (const folder of this.sets.all.toReversed()) {
       if (sizeOf(folder) > room) continue;
       room -= sizeOf(folder);
       kept.unshift(folder);

@@ -58,7 +58,7 @@ export class SecretReaders {
     this.#index(clientKey(sender, report), report);
     if (report.namesReads) return;
     this.#unnamed.add(entityId || token);
-    // `run` of release 0.5.0 withdraws its report even if the program has passed the value on.
+    // A report that names no reads does not say whether its program has passed the value on.
     if (!report.stopped || report.forgotten) this.#index(clientKey(sender, undefined), report);
   }
 

@@ -3,7 +3,7 @@
  * rule, because a token reaches only the groups of its own identity, and learns nothing but whether it may go on.
  */
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { type Fields, formatTimestamp, invalidField, refused } from "@strongroom/logical";
+import { type Fields, formatTimestamp, invalidField } from "@strongroom/logical";
 import { groupStateOf, type Turn } from "./groups.ts";
 import { FOLDER_FIELDS } from "./healthy-folders.ts";
 import { VERSION_FIELDS } from "./healthy-versions.ts";
@@ -77,11 +77,9 @@ function startPath(services: Services): SystemPath {
         async handler(context, fields) {
           const own = new OwnGroup(services, context, fields);
           const { versions } = own;
-          if (versions === undefined)
-            throw refused("healthy versions need cluster version 10: upgrade all members first", "older_cluster");
           const state = groupStateOf(own, context.nowMs);
           const named = versions.named(fields.get("path"), fields.get("version"), fields.get("time"));
-          // The turns of an earlier release name no versions, so they may be about this one.
+          // A turn need not name its versions, so any may be about this one.
           if (named !== undefined && state === "idle") await versions.assume([named]);
           own.refresh();
           const known = named && versions.of(named);
@@ -112,8 +110,6 @@ function startFolderPath(services: Services): SystemPath {
         async handler(context, fields) {
           const own = new OwnGroup(services, context, fields);
           const { sets } = own;
-          if (sets === undefined)
-            throw refused("healthy folders need cluster version 12: upgrade all members first", "older_cluster");
           const state = groupStateOf(own, context.nowMs);
           const named = await sets.named(fields.get("path"), fields.get("names") ?? []);
           if (named !== undefined && state === "idle") sets.assume([named]);
@@ -222,9 +218,9 @@ function finishPath(services: Services): SystemPath {
             if (failure !== held?.failure && (held || own.hasRoom))
               own.save({ turns: [...others, { ...turn, failure }] });
           } else if (held !== undefined && result === "healthy") {
-            await own.versions?.prove(await own.versions.parse(fields.get("secrets")));
-            own.sets?.prove(await own.sets.parse(fields.get("folders")));
-            // An instance of an earlier release does not say what the group has moved on to.
+            await own.versions.prove(await own.versions.parse(fields.get("secrets")));
+            own.sets.prove(await own.sets.parse(fields.get("folders")));
+            // Without its list, the request does not say what the group has moved on to.
             const dropped = {
               ...(fields.get("secrets") === undefined && { healthy: undefined }),
               ...(fields.get("folders") === undefined && { folders: undefined }),

@@ -1,15 +1,12 @@
 /** Answers whether a known holder of a secret is behind its current version. `consumers -wait`, the console and rotations ask. */
 import type { Endpoints } from "@strongroom/core/endpoint";
-import { LASTING_REPORTS_VERSION } from "@strongroom/logical";
 import { type Verdict, verdictOf } from "@strongroom/runtime";
-import { clusterVersionOf } from "@strongroom/storage";
 import { displayName } from "./consumer-name.ts";
 import { countReaders } from "./readers.ts";
 import { consumedAt } from "./reports.ts";
 import { type Holder, type Survey, survey } from "./survey.ts";
 
 export interface Question {
-  readonly clusterVersion: number;
   /** Readers that do not report, and all that may hide one, then do not count. */
   readonly acceptsReaders: boolean;
   /** False for a secret of which the client may learn only counts. */
@@ -23,7 +20,7 @@ const SINCE = "24h";
 
 /** The reasons name no reader, since that takes the right to search the audit trail. */
 export function consumerVerdict({ holders, lagging, search }: Survey, question: Question): Verdict {
-  const { clusterVersion, acceptsReaders, shows, doubts } = question;
+  const { acceptsReaders, shows, doubts } = question;
   // In a folder, one consumer holds several secrets.
   const consumers = (test: (holder: Holder) => boolean): Subjects =>
     Array.from(
@@ -50,8 +47,6 @@ export function consumerVerdict({ holders, lagging, search }: Survey, question: 
   const gaps = [
     search === undefined && "readers that do not report were not searched for",
     kinds !== "" && `the search for readers is incomplete (${kinds})`,
-    clusterVersion < LASTING_REPORTS_VERSION &&
-      "until all members are upgraded, reports do not tell processes of one name apart",
   ].filter((gap) => gap !== false);
   return verdictOf({
     against: [...against, ...readers(old, "last read an old version, without reporting")],
@@ -67,7 +62,7 @@ export function consumerVerdict({ holders, lagging, search }: Survey, question: 
 export const verdictForJob: Endpoints["consumerVerdict"] = async (services, { tx, pacer }, path) => {
   const nowMs = services.dependencies.store.logTimeMs();
   const asked = consumedAt(services, tx, path, nowMs);
-  const question = { clusterVersion: clusterVersionOf(tx), acceptsReaders: false, shows: () => true, doubts: [] };
+  const question = { acceptsReaders: false, shows: () => true, doubts: [] };
   const ask = async (since: string): Promise<Verdict> =>
     consumerVerdict(await survey(services, { tx, nowMs, pacer }, asked, since), question);
   const byReports = await ask("");

@@ -25,14 +25,7 @@ import { chosenId } from "../common/chosen-id.ts";
 import { bindingCheck } from "./binding-check.ts";
 import { aliasBody, mountMembers, recordBody } from "./identity-body.ts";
 import { changesOf } from "./identity-effects.ts";
-import {
-  ALIAS_MOUNT,
-  ALIAS_NAME,
-  LIST_FIELDS,
-  listPage,
-  PUBLIC_ID,
-  requireIdentityVersion,
-} from "./identity-fields.ts";
+import { ALIAS_MOUNT, ALIAS_NAME, LIST_FIELDS, listPage, PUBLIC_ID } from "./identity-fields.ts";
 import { aliasNameAt, keptSpelling } from "./mount-alias.ts";
 import { admitName, boundByCaller, releaseNames } from "./offboarded.ts";
 
@@ -184,7 +177,6 @@ function effectOf(services: Services): OperationEffect<typeof SETTINGS, SystemTo
 }
 
 async function write(services: Services, context: SystemContext, settings: Settings): Promise<LogicalResponse> {
-  await requireIdentityVersion(services);
   const id = settings.get("id") ?? "";
   const { transaction, entropy, nowMs } = context;
   const { entities } = services.identities;
@@ -214,7 +206,7 @@ async function write(services: Services, context: SystemContext, settings: Setti
   const alias: Alias = {
     ...present(created.aliases[0], "it was created with an alias"),
     ...(keptId && { id: keptId }),
-    spelling: settings.get("keep_case") ? keptSpelling(transaction, given, reported) : undefined,
+    spelling: settings.get("keep_case") ? keptSpelling(given, reported) : undefined,
     customMetadata,
     ...(externalId && { externalId }),
     ...(issuer && { issuer }),
@@ -267,7 +259,7 @@ function change(
     ...old,
     ...(isRebound && boundByCaller(context)),
     name,
-    ...(reported && { spelling: settings.get("keep_case") ? keptSpelling(transaction, given, reported) : undefined }),
+    ...(reported && { spelling: settings.get("keep_case") ? keptSpelling(given, reported) : undefined }),
     mountAccessor,
     // What another mount or user has reported does not belong to this one.
     metadata: name === old.name && mountAccessor === old.mountAccessor ? old.metadata : {},

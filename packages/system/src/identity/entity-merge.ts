@@ -5,7 +5,6 @@ import { refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { bindingCheck } from "./binding-check.ts";
 import { changesOf } from "./identity-effects.ts";
-import { requireIdentityVersion } from "./identity-fields.ts";
 import { type Merge, mergeEntities } from "./merge-entities.ts";
 import { boundByCaller } from "./offboarded.ts";
 
@@ -40,7 +39,6 @@ export function entityMergePath(services: Pick<CoreServices, "dependencies" | "i
         summary: "Merge entities.",
         handler: async (context, fields) => {
           const { transaction, nowMs } = context;
-          await requireIdentityVersion(services);
           const toId = fields.get("to_entity_id");
           const fromIds = [...new Set(fields.get("from_entity_ids"))];
           if (toId === "") throw refused("missing entity id to merge to");

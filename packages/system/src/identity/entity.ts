@@ -18,7 +18,7 @@ import { entitySource } from "./brief-sources.ts";
 import { differsFrom, entityDigest, requireCas } from "./check-and-set.ts";
 import { briefAlias, entityBody } from "./identity-body.ts";
 import { namedByFields, namesIn } from "./identity-effects.ts";
-import { listPage, namesPath, PUBLIC_ID, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
+import { listPage, namesPath, PUBLIC_ID, policiesOf } from "./identity-fields.ts";
 import { releaseNames } from "./offboarded.ts";
 
 type Services = Pick<CoreServices, "budgets" | "dependencies" | "identities" | "mounts">;
@@ -213,7 +213,6 @@ async function write(
   { transaction, entropy, nowMs }: SystemContext,
   wish: { readonly known: Entity | undefined; readonly name: string; readonly settings: Settings },
 ): Promise<LogicalResponse> {
-  await requireIdentityVersion(services);
   const { entities } = services.identities;
   const { known, name, settings } = wish;
   requireCas(settings.get("cas"), { kind: "entity", field: "settings_digest", value: known && entityDigest(known) });

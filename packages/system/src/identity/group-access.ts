@@ -1,7 +1,6 @@
 /** The settings with which a group lets entities ask for a membership with an end. */
 import type { CoreServices } from "@strongroom/core/endpoint";
 import type { Group, GroupAccess } from "@strongroom/core/identity";
-import { APPROVALS } from "@strongroom/core/node";
 import { type Fields, invalidField, refused, refusedField } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 
@@ -23,20 +22,9 @@ export const ACCESS_FIELDS = {
   max_access_ttl: { type: "duration", description: "The longest membership that an entity can ask for." },
 } as const;
 
-/** An older member would take a membership with an end for a lasting one. Throws `LogicalError` while there is any. */
-export function requireApprovalsVersion(
-  { clusterVersion }: Pick<CoreServices, "clusterVersion">,
-  tx: Transaction,
-): void {
-  if (clusterVersion.of(tx) >= APPROVALS) return;
-  throw refused(
-    "a member of the cluster runs an older version that supports neither approvals nor memberships with an end: upgrade all members first",
-  );
-}
-
 /** Returns the settings of a group after a write. Throws `LogicalError`. */
 export function accessOf(
-  services: Pick<CoreServices, "clusterVersion" | "identities">,
+  services: Pick<CoreServices, "identities">,
   tx: Transaction,
   { access, type }: Group,
   fields: Pick<Fields<typeof ACCESS_FIELDS>, "get">,
@@ -49,7 +37,6 @@ export function accessOf(
     if (given !== undefined || maxTtlSeconds === 0) return undefined;
     throw refusedField("max_access_ttl needs approver_group_ids");
   }
-  requireApprovalsVersion(services, tx);
   if (type === "external") throw refused("an external group gets its members from logins, so it takes no requests");
   if (approverGroupIds.length > MAX_APPROVER_GROUPS)
     throw invalidField(`a group has at most ${MAX_APPROVER_GROUPS} groups of approvers`);

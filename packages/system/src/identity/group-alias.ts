@@ -23,14 +23,7 @@ import { bindingCheck } from "./binding-check.ts";
 import { newGroup } from "./group.ts";
 import { briefAlias, groupAliasBody } from "./identity-body.ts";
 import { changesOf } from "./identity-effects.ts";
-import {
-  ALIAS_MOUNT,
-  ALIAS_NAME,
-  LIST_FIELDS,
-  listPage,
-  PUBLIC_ID,
-  requireIdentityVersion,
-} from "./identity-fields.ts";
+import { ALIAS_MOUNT, ALIAS_NAME, LIST_FIELDS, listPage, PUBLIC_ID } from "./identity-fields.ts";
 import { aliasNameAt } from "./mount-alias.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">;
@@ -146,7 +139,6 @@ function effectOf(services: Services): OperationEffect<typeof SETTINGS, SystemTo
 }
 
 async function write(services: Services, context: SystemContext, settings: Settings): Promise<LogicalResponse> {
-  await requireIdentityVersion(services);
   const id = settings.get("id") ?? "";
   const { transaction, entropy, nowMs } = context;
   const { groups } = services.identities;

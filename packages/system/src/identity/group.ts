@@ -20,9 +20,9 @@ import { differsFrom, requireCas } from "./check-and-set.ts";
 import { ACCESS_FIELDS, accessOf } from "./group-access.ts";
 import { groupBody } from "./identity-body.ts";
 import { namedByFields, namesIn } from "./identity-effects.ts";
-import { listPage, namesPath, PUBLIC_ID, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
+import { listPage, namesPath, PUBLIC_ID, policiesOf } from "./identity-fields.ts";
 
-type Services = Pick<CoreServices, "budgets" | "clusterVersion" | "dependencies" | "identities" | "mounts">;
+type Services = Pick<CoreServices, "budgets" | "dependencies" | "identities" | "mounts">;
 
 const SETTINGS = {
   type: {
@@ -194,7 +194,6 @@ async function write(
   { transaction, entropy, nowMs }: SystemContext,
   wish: { readonly known: Group | undefined; readonly name: string; readonly settings: Settings },
 ): Promise<LogicalResponse> {
-  await requireIdentityVersion(services);
   const { groups } = services.identities;
   const { known, name, settings } = wish;
   requireCas(settings.get("cas"), { kind: "group", field: "modify_index", value: known?.modifyIndex });

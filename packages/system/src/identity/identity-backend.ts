@@ -1,5 +1,5 @@
 /** The endpoints below `identity/`. */
-import type { CoreServices, SystemPath } from "@strongroom/core/endpoint";
+import type { SystemPath } from "@strongroom/core/endpoint";
 import type { ReviewServices } from "../access/review.ts";
 import { acceptInvitationPaths } from "./accept-invitation.ts";
 import { entityPaths } from "./entity.ts";
@@ -23,7 +23,7 @@ import { identityTokenPaths } from "./oidc/token.ts";
 import { tokenSettingsPaths } from "./oidc/token-settings.ts";
 import { ownPasswordPath } from "./own-password.ts";
 
-export function identityPaths(services: ReviewServices & Pick<CoreServices, "clusterVersion">): readonly SystemPath[] {
+export function identityPaths(services: ReviewServices): readonly SystemPath[] {
   const makers = [
     entityPaths,
     entityMergePath,

@@ -1,8 +1,7 @@
 /** Fields and lists that several identity endpoints share, and their limits. */
 
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { GroupStore } from "@strongroom/core/identity";
-import { IDENTITIES } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import {
   canonicalPolicyName,
@@ -11,7 +10,6 @@ import {
   invalidField,
   type LogicalResponse,
   type Pacer,
-  refused,
 } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 
@@ -28,15 +26,6 @@ export const PUBLIC_ID = { type: "string", secret: false } as const;
 
 export const ALIAS_NAME = { type: "string", meaning: "loose-name", meaningVaries: true, default: "" } as const;
 export const ALIAS_MOUNT = { type: "string", refersTo: "login-mount", default: "" } as const;
-
-/** Older members of the cluster would ignore what identities restrict. Throws `LogicalError` while there are any. */
-export async function requireIdentityVersion({ dependencies }: Pick<CoreServices, "dependencies">): Promise<void> {
-  const { clusterVersion = 1 } = await dependencies.cluster.status();
-  if (clusterVersion >= IDENTITIES) return;
-  throw refused(
-    "a member of the cluster runs an older version that does not support identities: upgrade all members first",
-  );
-}
 
 /**
  * Returns policy names in canonical form, without duplicates. Throws `LogicalError` for the root policy, however it is

@@ -7,7 +7,7 @@ import { isImportableId } from "@strongroom/logical/bridge";
 import { chosenId } from "../common/chosen-id.ts";
 import { newGroup, typeOf } from "./group.ts";
 import { namedByFields } from "./identity-effects.ts";
-import { PUBLIC_ID, requireIdentityVersion } from "./identity-fields.ts";
+import { PUBLIC_ID } from "./identity-fields.ts";
 
 const FIELDS = {
   id: { ...PUBLIC_ID, description: "The ID, a UUID that is not in use in the namespace.", default: "" },
@@ -36,7 +36,6 @@ export function importIdentityPaths(
           async handler(context, fields) {
             const { transaction: tx, nowMs } = context;
             const [id, name] = [fields.get("id"), fields.get("name")];
-            await requireIdentityVersion(services);
             checkRequest(context, { id, name });
             if (entities.get(tx, id) !== undefined || entities.mergedInto(tx, id) !== undefined) {
               throw refused("an entity has this ID, or was merged from one that had it");
@@ -64,7 +63,6 @@ export function importIdentityPaths(
           async handler(context, fields) {
             const { transaction: tx, entropy, nowMs } = context;
             const [id, name] = [fields.get("id"), fields.get("name")];
-            await requireIdentityVersion(services);
             checkRequest(context, { id, name });
             if (groups.get(tx, id) !== undefined) throw refused("a group has this ID");
             // The members of the deleted group would belong to the new one.

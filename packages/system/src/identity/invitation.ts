@@ -1,6 +1,5 @@
 /** `identity/invitation`: invites people, and lists and withdraws the invitations. */
 import {
-  type CoreServices,
   defineSystemPath,
   type SystemContext,
   type SystemPath,
@@ -30,8 +29,6 @@ import {
 } from "./invitation-row.ts";
 import { invite, mountFor } from "./invite.ts";
 
-type Services = InvitationServices & Pick<CoreServices, "clusterVersion">;
-
 const FIELDS = {
   name: { type: "string", description: "The name with which the person will log in; case-insensitive.", default: "" },
   mount: {
@@ -42,7 +39,7 @@ const FIELDS = {
   ttl: { type: "duration", description: "The lifetime of the link, at most 30 days.", default: 3 * 86_400 },
 } as const satisfies FieldSchemas;
 
-export function invitationPaths(services: Services): readonly SystemPath[] {
+export function invitationPaths(services: InvitationServices): readonly SystemPath[] {
   const touches = (context: SystemTouchContext, fields: Fields<typeof FIELDS>, operation: Operation) =>
     touchesOf(services, context, fields, operation);
   return [
@@ -109,7 +106,7 @@ function nameIn(fields: Fields<typeof FIELDS>): string {
 }
 
 function touchesOf(
-  services: Services,
+  services: InvitationServices,
   { transaction: tx }: SystemTouchContext,
   fields: Fields<typeof FIELDS>,
   operation: Operation,
@@ -127,7 +124,7 @@ function touchesOf(
 }
 
 async function write(
-  services: Services,
+  services: InvitationServices,
   context: SystemContext,
   fields: Fields<typeof FIELDS>,
 ): Promise<LogicalResponse> {
@@ -147,7 +144,7 @@ async function write(
   return withWarnings({ kind: "data", data }, warnings);
 }
 
-function withdraw(services: Services, { transaction: tx }: SystemContext, name: string): LogicalResponse {
+function withdraw(services: InvitationServices, { transaction: tx }: SystemContext, name: string): LogicalResponse {
   const { entities, groups, rows } = services.identities;
   const found = findInvitation(services, tx, name);
   const entity = found && invitedEntity(services, tx, found);

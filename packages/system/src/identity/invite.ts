@@ -5,7 +5,7 @@ import { type Entity, newEntity } from "@strongroom/core/identity";
 import { AUTH_PREFIX, type Mount } from "@strongroom/core/mounts";
 import { checkApproved } from "@strongroom/core/policies";
 import { denied, formatTimestamp, invalidField, type LogicalError, refused } from "@strongroom/logical";
-import { fromUtf8, present, trimAround } from "@strongroom/runtime";
+import { fromUtf8, trimAround } from "@strongroom/runtime";
 import { sha256Hex } from "@strongroom/runtime/node";
 import type { Transaction } from "@strongroom/storage";
 import { authMountsOf, personOf } from "../access/login-names.ts";
@@ -34,7 +34,6 @@ interface Invited {
   readonly warnings: readonly string[];
 }
 
-const INVITATIONS_VERSION = 10;
 /** A cutoff is kept for at least 32 days, and must outlast the links that it ends. */
 const TTL_SECONDS_MAX = 30 * 86_400;
 const SECRET_CHARACTERS = 43;
@@ -44,18 +43,13 @@ const PASSWORD_ONLY = new Map([["password", [""]]]);
 
 /** Throws `LogicalError`. */
 export async function invite(
-  services: InvitationServices & Pick<CoreServices, "clusterVersion">,
+  services: InvitationServices,
   context: SystemContext,
   wish: InvitationWish,
 ): Promise<Invited> {
   const { transaction: tx, nowMs, namespace, token } = context;
   if (wish.ttlSeconds < 1 || wish.ttlSeconds > TTL_SECONDS_MAX)
     throw invalidField("ttl must be from 1 second to 30 days");
-  if (services.clusterVersion.of(tx) < INVITATIONS_VERSION)
-    throw refused(
-      `invitations need cluster version ${INVITATIONS_VERSION}: upgrade all members first`,
-      "older_cluster",
-    );
   const earlier = findInvitation(services, tx, wish.name);
   const login = passwordLoginOf(services, tx, mountFor(services, tx, wish, earlier));
   if (login === undefined) throw noPasswordLogin(services, tx, wish);
@@ -65,7 +59,7 @@ export async function invite(
   if (earlier === undefined) await requireUnused(services, context, name);
   const known = earlier && reinvited(services, tx, earlier, login);
   const origin = context.origin();
-  const delegation = present(await services.standing.delegate(tx, token, origin), "the cluster version was checked");
+  const delegation = await services.standing.delegate(tx, token, origin);
   const seen = seenCutoffs(services, tx, namespace);
   const { entity: own } = context.identity;
   const inviter = own === undefined ? token.displayName : personOf(authMountsOf({ services, tx }, namespace), own);

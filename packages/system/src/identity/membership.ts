@@ -3,10 +3,10 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { formatTimestamp, invalidField, refused } from "@strongroom/logical";
 import { bindingCheck } from "./binding-check.ts";
-import { MAX_MEMBERSHIP_SECONDS, requireApprovalsVersion } from "./group-access.ts";
+import { MAX_MEMBERSHIP_SECONDS } from "./group-access.ts";
 import { changesOf } from "./identity-effects.ts";
 
-export function membershipPath(services: Pick<CoreServices, "clusterVersion" | "identities" | "policies">): SystemPath {
+export function membershipPath(services: Pick<CoreServices, "identities" | "policies">): SystemPath {
   const { groups, entities } = services.identities;
   return defineSystemPath({
     pattern: "membership/:group_id/:entity_id",
@@ -28,7 +28,6 @@ export function membershipPath(services: Pick<CoreServices, "clusterVersion" | "
           const { transaction, nowMs } = context;
           const ttl = fields.get("ttl");
           if (ttl === 0 || ttl > MAX_MEMBERSHIP_SECONDS) throw invalidField("ttl must be from 1 second to 366 days");
-          requireApprovalsVersion(services, transaction);
           const group = groups.get(transaction, fields.get("group_id"));
           const entity = entities.get(transaction, fields.get("entity_id"));
           if (group?.type !== "internal") throw refused("there is no internal group with this ID");

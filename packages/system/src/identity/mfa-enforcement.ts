@@ -4,17 +4,13 @@ import { inNamespace, namespaceOf, randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { Enforcement } from "@strongroom/core/identity";
 import { isAuthMount } from "@strongroom/core/mounts";
-import { INHERITED_MFA } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import { refused } from "@strongroom/logical";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import { differsFrom, enforcementDigest, requireCas } from "./check-and-set.ts";
 import { authMountOf } from "./identity-body.ts";
-import { requireIdentityVersion } from "./identity-fields.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "namespaceKeys" | "namespaces">;
-
-const EXEMPTIONS_VERSION = 12;
 
 export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
   const { mfa } = services.identities;
@@ -97,24 +93,13 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
         update: {
           summary: "Create or change a login enforcement.",
           handler: async ({ transaction, entropy }, fields) => {
-            await requireIdentityVersion(services);
             const name = fields.get("name");
             const settings = mfa.settings(transaction);
             const known = Object.hasOwn(settings.enforcements, name) ? settings.enforcements[name] : undefined;
             const value = known && enforcementDigest(known);
             requireCas(fields.get("cas"), { kind: "enforcement", field: "settings_digest", value });
             const inheritable = fields.get("inheritable") ?? known?.inheritable === true;
-            if (inheritable && clusterVersionOf(transaction) < INHERITED_MFA) {
-              throw refused(
-                "a member of the cluster runs an older version without inheritable: upgrade all members first",
-              );
-            }
             const exemptEntityIds = fields.get("exempt_entity_ids") ?? known?.exemptEntityIds ?? [];
-            if (exemptEntityIds.length > 0 && clusterVersionOf(transaction) < EXEMPTIONS_VERSION) {
-              throw refused(
-                "a member of the cluster runs an older version without exempt_entity_ids: upgrade all members first",
-              );
-            }
             const enforcement: Enforcement = {
               id: known?.id ?? randomUuid(entropy),
               methodIds: fields.get("mfa_method_ids") ?? known?.methodIds ?? [],

@@ -7,7 +7,6 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { type FieldSchemas, type Fields, type LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
 import { IMPORTED_ID, importedId } from "@strongroom/logical/bridge";
 import { chosenId } from "../common/chosen-id.ts";
-import { requireIdentityVersion } from "./identity-fields.ts";
 
 type Services = Pick<CoreServices, "identities">;
 
@@ -64,7 +63,6 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
   const settings = { ...(kind.fields as FieldSchemas), method_name: METHOD_NAME };
   const form = { required: kind.required, common: ["method_name"] };
   const write = async (context: SystemContext, fields: Fields<typeof settings>, id: string, before?: M): Promise<M> => {
-    await requireIdentityVersion(services);
     const names = { id, name: fields.get("method_name") ?? before?.name ?? "" };
     const method = kind.changed(names, before, fields as unknown as Fields<S>, context);
     save(services, context, method);

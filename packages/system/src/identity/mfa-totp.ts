@@ -12,20 +12,15 @@ import {
   ONE_TIME_CODE_ALGORITHMS,
   qrImage,
   refused,
-  requireClusterVersion,
   writeOtpauthUrl,
 } from "@strongroom/logical";
-import { clusterVersionOf } from "@strongroom/storage";
 import { authMountsOf, personOf } from "../access/login-names.ts";
-import { requireIdentityVersion } from "./identity-fields.ts";
 import { METHOD_ID, methodTypePaths, unknownMethod } from "./mfa-method.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts">;
 
 /** A longer name would need a QR code with more pixels. */
 const LABEL_CHARACTERS = 64;
-/** The cluster version from which on an enrolment keeps its settings. */
-const KEPT_SETTINGS = 11;
 
 const SETTINGS = {
   issuer: { type: "string", description: "The name that authenticator apps show." },
@@ -81,7 +76,7 @@ export function mfaTotpPaths(services: Services): readonly SystemPath[] {
       title: "TOTP",
       fields: SETTINGS,
       required: ["issuer"],
-      changed: (names, before, fields, context) => keepingEnrolments(context, before, changed(names, before, fields)),
+      changed: (names, before, fields) => keepingEnrolments(before, changed(names, before, fields)),
     }),
     ...secretPaths(services),
   ];
@@ -177,7 +172,6 @@ async function generate(
   context: SystemContext,
   { methodId, entityId }: { readonly methodId: string; readonly entityId: string },
 ): Promise<LogicalResponse> {
-  await requireIdentityVersion(services);
   const { mfa } = services.identities;
   const { transaction, entropy } = context;
   const method = usableMethod(services, context, methodId);
@@ -258,11 +252,9 @@ function changed(names: Pick<TotpMethod, "id" | "name">, stored: TotpMethod | un
   return method;
 }
 
-function keepingEnrolments(context: SystemContext, before: TotpMethod | undefined, after: TotpMethod): TotpMethod {
+function keepingEnrolments(before: TotpMethod | undefined, after: TotpMethod): TotpMethod {
   const { algorithm, digits, periodSeconds } = before ?? after;
   if (algorithm === after.algorithm && digits === after.digits && periodSeconds === after.periodSeconds) return after;
-  const clusterVersion = (): number => clusterVersionOf(context.transaction);
-  requireClusterVersion({ clusterVersion }, KEPT_SETTINGS, "a change of algorithm, digits or period");
   return { ...after, original: after.original ?? { algorithm, digits, periodSeconds } };
 }
 

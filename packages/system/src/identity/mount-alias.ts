@@ -2,9 +2,7 @@
 
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import type { ReportedName } from "@strongroom/core/identity";
-import { KEPT_CAPITALS } from "@strongroom/core/node";
 import { refused } from "@strongroom/logical";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { authMountOf } from "./identity-body.ts";
 
 /**
@@ -32,7 +30,7 @@ export function aliasNameAt(
   };
 }
 
-/** Returns the spelling to store beside the reported name. Undefined if both are the same, or a member would ignore it. */
-export function keptSpelling(tx: Transaction, given: string, reported: ReportedName): string | undefined {
-  return given !== reported.name && clusterVersionOf(tx) >= KEPT_CAPITALS ? given : undefined;
+/** Returns the spelling to store beside the reported name. Undefined if both are the same. */
+export function keptSpelling(given: string, reported: ReportedName): string | undefined {
+  return given === reported.name ? undefined : given;
 }

@@ -1,18 +1,17 @@
 /** What becomes of a leaver's logins when their aliases are deleted or written again. */
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { type Alias, type Entity, type ReportedName, refuseLeaver } from "@strongroom/core/identity";
-import { NAMED_MAKERS } from "@strongroom/core/node";
 import { creatorsWith } from "@strongroom/core/token";
 import { refused } from "@strongroom/logical";
 import { isOffboarded } from "@strongroom/logical/bridge";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import { authMountOf } from "./identity-body.ts";
 
 type Services = Pick<CoreServices, "identities" | "mounts">;
 
 /** Returns the member that names the caller in an alias, so that its offboarding finds the logins that it has bound. */
-export function boundByCaller({ transaction, token }: SystemContext): Pick<Alias, "boundBy"> {
-  return clusterVersionOf(transaction) >= NAMED_MAKERS ? { boundBy: creatorsWith(token) } : {};
+export function boundByCaller({ token }: SystemContext): Pick<Alias, "boundBy"> {
+  return { boundBy: creatorsWith(token) };
 }
 
 /** Frees the names whose users are gone, so that a namesake can log in. Returns warnings for the others. */

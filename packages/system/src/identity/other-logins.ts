@@ -3,7 +3,7 @@
 import { folderPages } from "@strongroom/core/common";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import type { Mount } from "@strongroom/core/mounts";
-import { type Commands, hasCutoffs, recordSubject } from "@strongroom/core/token";
+import { type Commands, recordSubject } from "@strongroom/core/token";
 import { equalBytes } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 
@@ -64,7 +64,7 @@ export async function endOtherLogins(
   }
   await revoker.markDescendants(commands, hashes);
   if (records.length === 0) return;
-  await commands.write((tx) => hasCutoffs(tx) && cutoffs.set(tx, records.map(recordSubject), caller.nowMs));
+  await commands.write((tx) => cutoffs.set(tx, records.map(recordSubject), caller.nowMs));
 }
 
 /** Returns the hash of the token's first ancestor. */

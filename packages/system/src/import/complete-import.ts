@@ -1,9 +1,9 @@
 /** `sys/move`: opens a complete move, records its proof, and cuts over. Only the root namespace has these endpoints. */
-import { findMove, finishedMoves, MOVES, type Move, SYSTEM_SCOPE, writeMove } from "@strongroom/core/common";
+import { findMove, finishedMoves, type Move, SYSTEM_SCOPE, writeMove } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { formatTimestamp, invalid, JsonRow, type JsonValue, publicAddress, refused } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import { withSlash } from "./bridged-mounts.ts";
 import { MOVE_OPEN } from "./import-conditions.ts";
 
@@ -61,9 +61,6 @@ function statePath({ namespaceKeys }: Services): SystemPath {
       update: {
         summary: "Open the move, and withdraw the proof of an earlier import.",
         handler({ transaction: tx, nowMs, entropy }, fields) {
-          if (clusterVersionOf(tx) < MOVES) {
-            throw refused(`a complete move needs cluster version ${MOVES}: upgrade all members first`);
-          }
           const [source, addresses] = [fields.get("source"), fields.get("addresses") ?? []];
           if (source === "" || addresses.length === 0) throw invalid("missing source or addresses");
           if (!addresses.every(isPlainAddress)) throw invalid("an address must be like https://old-vault:8200");

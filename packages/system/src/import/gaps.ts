@@ -4,7 +4,6 @@ import {
   GapRows,
   inNamespace,
   isBehindSeal,
-  MOVES,
   type Namespace,
   namespaceOf,
   type StoredGap,
@@ -12,7 +11,7 @@ import {
 import { type ConditionSource, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { requestCommands } from "@strongroom/core/pipeline";
 import { invalid, type JsonNode, type JsonValue, refused } from "@strongroom/logical";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import type { Services } from "./bridged-mounts.ts";
 import { dependenceIn, eachNamespace, type Gap, openBridges, storedGaps } from "./dependence.ts";
 import { IMPORT_GAPS } from "./import-conditions.ts";
@@ -72,7 +71,6 @@ function storePath(services: Services): SystemPath {
       update: {
         summary: "Store the gaps of an import.",
         async handler({ transaction: tx, nowMs }, fields) {
-          requireVersion(tx);
           const open = parseGaps(fields.get("open"));
           const [mended, withdrawn] = [fields.get("mended") ?? [], fields.get("withdrawn") ?? []];
           if (open.length + mended.length + withdrawn.length > GAPS_PER_COMMAND) {
@@ -109,7 +107,6 @@ function dismissPath(services: Services): SystemPath {
           const commands = requestCommands(services.dependencies.store, namespace, { ...request, pacer });
           const found: { readonly home: Namespace; readonly name: string; readonly gap: Gap }[] = [];
           await commands.read((tx) => {
-            requireVersion(tx);
             return eachNamespace(services, tx, async (prefix, home) => {
               for (const gap of (await dependenceIn(services, tx, nowMs)).gaps)
                 if (names.some((name) => isNamed(name, prefix + gap.path)))
@@ -193,10 +190,6 @@ async function change(
 
 function isNamed(name: string, path: string): boolean {
   return name.endsWith("/") ? `${path}/`.startsWith(name) : path === name;
-}
-
-function requireVersion(tx: Transaction): void {
-  if (clusterVersionOf(tx) < MOVES) throw refused(`gaps need cluster version ${MOVES}: upgrade all members first`);
 }
 
 function parseGaps(list: JsonNode | undefined): readonly Pick<StoredGap, "mendedBy" | "path" | "reason">[] {

@@ -6,9 +6,8 @@
 import type { BarrierView } from "@strongroom/barrier";
 import { namespaceOf, scopesOf } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { IMPORT_RECORD } from "@strongroom/core/node";
 import { invalidField, JsonRow, refused } from "@strongroom/logical";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 
 const DIRECTORY = "core/import-record/";
 const ROW = new JsonRow<{ readonly content: string }>("a part of the record of imports", { version: 1 });
@@ -62,9 +61,6 @@ export function importRecordPaths({ namespaceKeys }: Pick<CoreServices, "namespa
         update: {
           summary: "Write a part of the record of imports.",
           handler: ({ transaction }, fields) => {
-            if (clusterVersionOf(transaction) < IMPORT_RECORD) {
-              throw refused("a member of the cluster runs an older version without this record: upgrade it first");
-            }
             putPart(rows(transaction), { part: fields.get("part") ?? "", content: fields.get("content") });
             return { kind: "empty" };
           },

@@ -1,5 +1,5 @@
 /**
- * Finds the leases of a name in every spelling. A new lease has the canonical path in its id. Earlier releases used the
+ * Finds the leases of a name in every spelling. A new lease has the canonical path in its id. An old one has the
  * path as the client wrote it, and clients still hold those ids.
  */
 import { ListTooLargeError } from "@strongroom/barrier";

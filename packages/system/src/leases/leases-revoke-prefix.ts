@@ -8,7 +8,7 @@
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type LeasePrefix, prefixesOf, revocationWarnings } from "@strongroom/core/lease";
 import { isAuthMount } from "@strongroom/core/mounts";
-import { hasCutoffs, pathSubject } from "@strongroom/core/token";
+import { pathSubject } from "@strongroom/core/token";
 import { type FieldSchemas, invalid, OUTSIDE_LIMIT_MS, type Touch } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { checkOutsideChildren, SEND_THERE } from "../common/mount-change.ts";
@@ -28,11 +28,8 @@ const FIELDS = {
 /** Each mount under the prefix needs a task of its own in the command. */
 const MAX_MOUNTS = 1000;
 const OTHER_SPELLINGS =
-  "There are too many names to find all spellings of this one. Leases that an earlier release issued under another " +
+  "There are too many names to find all spellings of this one. Old leases that were issued under another " +
   "spelling may remain: revoke that spelling, or a shorter prefix.";
-const BATCH_TOKENS_LIVE_ON =
-  "Batch tokens that were issued under this path stay valid until they expire, because a node still runs an earlier " +
-  "release. Disable their entity or their auth method, or revoke the path again after the upgrade.";
 
 export function leaseRevokePrefixPaths(services: Services): readonly SystemPath[] {
   return [
@@ -164,10 +161,7 @@ function order(
   if (covered.length === 0) checkOutsideChildren(services.namespaces, transaction, directoryOf(prefix), SEND_THERE);
   if (covered.length > MAX_MOUNTS) throw invalid(`the prefix covers more than ${MAX_MOUNTS} mounts; give a longer one`);
   const logins = covered.filter(({ mount }) => isAuthMount(mount)).map(pathSubject);
-  if (logins.length > 0) {
-    if (hasCutoffs(transaction)) tokens.cutoffs.set(transaction, logins, nowMs);
-    else warnings.push(BATCH_TOKENS_LIVE_ON);
-  }
+  if (logins.length > 0) tokens.cutoffs.set(transaction, logins, nowMs);
   const mountUuids = covered.map(({ mount }) => mount.uuid);
   return { settled: revokePrefixes(services, transaction, covered, { force }), warnings, mountUuids };
 }

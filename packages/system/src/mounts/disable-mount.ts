@@ -7,7 +7,7 @@ import { enterNamespace } from "@strongroom/core/common";
 import { type CoreServices, type SystemContext, withoutTrailingSlash } from "@strongroom/core/endpoint";
 import type { LeasePrefix } from "@strongroom/core/lease";
 import { isAuthMount } from "@strongroom/core/mounts";
-import { hasCutoffs, pathSubject } from "@strongroom/core/token";
+import { pathSubject } from "@strongroom/core/token";
 import { StrongroomError } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { withoutMount } from "../common/mount-change.ts";
@@ -26,8 +26,7 @@ export async function disableMount(services: Services, context: SystemContext, a
     const entry = mounts.table(tx, "write").state.mounts.find((each) => each.uuid === uuid);
     if (entry === undefined) return;
     // Batch tokens end with their auth method, but only a cutoff finds their leases.
-    if (isAuthMount(entry) && hasCutoffs(tx))
-      tokens.cutoffs.set(tx, [pathSubject({ mount: entry, prefix: "" })], nowMs);
+    if (isAuthMount(entry)) tokens.cutoffs.set(tx, [pathSubject({ mount: entry, prefix: "" })], nowMs);
     mounts.change(tx, (current) => withoutMount(current, entry.path));
   };
   const revoke = async (tx: Transaction) => {

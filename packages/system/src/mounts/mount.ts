@@ -118,13 +118,6 @@ export function mountPath(services: Services, category: MountCategory): SystemPa
           const type = fields.get("type") || fields.get("plugin_name") || "";
           if (type === "") throw invalid("backend type must be specified as a string");
           const resolved = mounts.resolveType(category, type, fields.get("options") ?? new Map());
-          const needed = dependencies.backends.find(
-            (each) => each.category === category && each.type === resolved.type,
-          );
-          const { clusterVersion = 1 } = await dependencies.cluster.status();
-          if (clusterVersion < (needed?.clusterVersion ?? 1)) {
-            throw refused(`a member of the cluster runs an older version without ${type}: upgrade all members first`);
-          }
           const plain: MountEntry = {
             ...PLAIN_MOUNT,
             ...ownedBy(namespaceOf(transaction)),

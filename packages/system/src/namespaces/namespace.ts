@@ -4,7 +4,6 @@ import type { Barrier } from "@strongroom/barrier";
 import { hexJson, type Namespace, namespaceOf, randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
 import type { NamespaceDetails } from "@strongroom/core/namespaces";
-import { NAMESPACES } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import { type JsonNode, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
@@ -68,7 +67,7 @@ export function namespacePath(
           const known = childNamed(services, transaction, name);
           if (known !== undefined && seal !== undefined) throw refused("cannot modify existing namespace seal config");
           const uuid = known === undefined ? randomUuid(entropy) : namespaces.details(transaction, known).uuid;
-          const namespace = known ?? (await create(services, transaction, name));
+          const namespace = known ?? create(services, transaction, name);
           if (known === undefined) onCreate(transaction, services.dependencies.barrier, namespace);
           const data = save(services, transaction, namespace, { uuid, customMetadata });
           if (seal === undefined) return { kind: "data", data };
@@ -107,15 +106,7 @@ export function namespacePath(
   });
 }
 
-async function create(
-  { namespaces, mounts, dependencies }: Services,
-  tx: Transaction,
-  name: string,
-): Promise<Namespace> {
-  const { clusterVersion = 1 } = await dependencies.cluster.status();
-  if (clusterVersion < NAMESPACES) {
-    throw refused("a member of the cluster runs an older version without namespaces: upgrade all members first");
-  }
+function create({ namespaces, mounts }: Services, tx: Transaction, name: string): Namespace {
   const path = namespaceOf(tx).path + name;
   if (path.length > MAX_PATH_LENGTH || path.split("/").length > MAX_DEPTH) {
     throw refused(`the path of a namespace may have ${MAX_PATH_LENGTH} characters and ${MAX_DEPTH} levels`);

@@ -31,8 +31,8 @@ export function overviewPath({ dependencies, streams }: Pick<CoreServices, "depe
     },
     synopsis: "The state and the load of all nodes.",
     description:
-      "Roles and lag are the leader's view. vitals is each node's own report, or null if the node does not answer or " +
-      "runs a release without it. With follow, the response is a WebSocket, or has one JSON object a line.",
+      "Roles and lag are the leader's view. vitals is each node's own report, or null if the node does not answer. " +
+      "With follow, the response is a WebSocket, or has one JSON object a line.",
   });
 }
 

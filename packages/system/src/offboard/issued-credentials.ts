@@ -17,7 +17,7 @@ import type { Offboarding } from "./offboarding.ts";
 export interface CredentialWish {
   /** What happens to the client's own. */
   readonly own: "keep" | "destroy" | "adopt";
-  /** True if the caller adopts those of earlier releases, which may be anyone's. */
+  /** True if the caller adopts those without an owner, which may be anyone's. */
   readonly adoptsUnowned: boolean;
 }
 

@@ -34,7 +34,7 @@ export async function knownSecrets(
   { reads, holdings }: { readonly reads: readonly Read[]; readonly holdings: Receivers },
 ): Promise<KnownSecret[]> {
   const { services, pacer } = review;
-  // The records of a webhook's calls from before cluster version 9 name no owner, and members of 0.4.0 omit those that failed.
+  // The records of a webhook's calls from before cluster version 9 name no owner, and before version 10 a failed call has none.
   const calls = holdings.standing.flatMap(({ kind, namespace, owner, uses: [use] }) =>
     kind === "webhook" && use ? { path: namespace.path.slice(within.path.length) + use.path, ...everyCall(owner) } : [],
   );

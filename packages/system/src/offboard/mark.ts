@@ -1,7 +1,6 @@
 /** `sys/expiring/mark/PATH`: makes one secret due, as an offboarding does. A rule can grant that for a single folder. */
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { deniedByPolicy } from "@strongroom/core/request";
-import { hasCutoffs } from "@strongroom/core/token";
 import { invalidField, refused } from "@strongroom/logical";
 import { knownSecrets } from "./known-secrets.ts";
 import { Offboarding } from "./offboarding.ts";
@@ -29,7 +28,6 @@ export function markPath(services: Offboarding["services"]): SystemPath {
           const [path, versions] = [fields.get("path"), fields.get("versions") ?? [0]];
           if (versions.length > VERSIONS_MAX) throw invalidField(`versions has more than ${VERSIONS_MAX} items`);
           const known = await run.review((review) => {
-            if (!hasCutoffs(review.tx)) throw refused("marking needs cluster version 9: upgrade all members");
             // The response tells whether two versions have a value in common.
             const decision = services.policies
               .aclOf(review.tx, context.token, "read")

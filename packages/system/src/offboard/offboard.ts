@@ -39,11 +39,6 @@ function offboardPath(services: Services, systems: () => readonly SystemBackend[
         description: 'Go on although the client has the token of this request. The plan then has "needs_self".',
         default: false,
       },
-      accept: {
-        type: "comma-string-slice",
-        size: "medium",
-        description: "Has no effect. Earlier releases took the doubts to dismiss.",
-      },
       destroy_secret_ids: {
         type: "bool",
         description: "Destroy the secret IDs that the client has made, and revoke the tokens of their logins.",

@@ -9,7 +9,7 @@ import { StrongroomError, utf8 } from "@strongroom/runtime";
 import { type Review, type ReviewServices, reviewOf } from "../access/review.ts";
 import { Report } from "./report.ts";
 
-type Services = ReviewServices & Pick<CoreServices, "clusterVersion" | "handle" | "streams">;
+type Services = ReviewServices & Pick<CoreServices, "handle" | "streams">;
 
 type Context = Omit<SystemContext, "transaction">;
 

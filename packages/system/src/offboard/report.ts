@@ -91,7 +91,7 @@ export class Report {
     this.#lists.grants.set(item.name, item);
   }
 
-  /** Adds an entry to the list "Review". With a `state` it is among the grants too, where earlier releases have put it. */
+  /** Adds an entry to the list "Review". With a `state` it is access that may remain, and is among the grants too. */
   review(item: typeof KEY_SHARES, state?: "stays" | "unowned"): void {
     this.#lists.review.set(`${item.kind} ${item.name}`, item);
     if (state !== undefined) this.grant({ ...item, state });

@@ -98,7 +98,7 @@ async function reportSessions({ report, within }: Offboarding, review: Review, f
   }
 }
 
-/** Lists what may be any client's, because an earlier release or another server has recorded no owner. */
+/** Lists what may be any client's, because an old row or another server has recorded no owner. */
 async function reportUnowned({ report }: Offboarding, review: Review, { holdings }: Findings): Promise<void> {
   const { services, tx, nowMs } = review;
   for (const each of holdings.ownerless) {
@@ -113,7 +113,7 @@ async function reportUnowned({ report }: Offboarding, review: Review, { holdings
   const untilMs = services.tokens.batchLogins.unrecordedUntilMs(tx, nowMs);
   if (untilMs > 0) {
     const detail = `may be valid until ${formatTimestamp(untilMs)}: end them with token revoke -mode=path`;
-    report.review({ kind: "batch tokens", name: "from before release 0.4.0", detail });
+    report.review({ kind: "batch tokens", name: "without a record", detail });
   }
   await eachNamespace(services, tx, async (prefix) => {
     for (const [path] of await openBridges(services, tx, nowMs)) {

@@ -24,7 +24,7 @@ export async function keysSeen(
     const table = isOpen(namespace) ? services.mounts.all(tx, "read").of(namespace.id) : undefined;
     const today = table ? [...pathsToday(table, path)].flatMap((each) => targetOf(systems, table, each) ?? []) : [];
     const matches = today.map(({ match }) => match);
-    // A recorded mount that is gone proves nothing: up to 0.5.0, a node that was behind recorded the former one, or none.
+    // A recorded mount that is gone proves nothing: before cluster version 11, a node that was behind recorded the former one, or none.
     if (!today.some(({ mount }) => mount.accessor === (request.mount ?? mount.accessor)))
       for (const { index } of path.matchAll(/\//g))
         matches.push(...engines.map((each) => routeAt(each, path, index + 1)));

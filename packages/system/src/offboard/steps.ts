@@ -4,11 +4,9 @@
  */
 import { tokenIdOf } from "@strongroom/audit";
 import { inNamespace, isBehindSeal } from "@strongroom/core/common";
-import { ORIGINS } from "@strongroom/core/node";
-import { clientSubjects, hasCutoffs } from "@strongroom/core/token";
+import { clientSubjects } from "@strongroom/core/token";
 import { invalid, type LogicalResponse, refused } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
-import { clusterVersionOf } from "@strongroom/storage";
 import { unknownClient } from "../access/resolve-client.ts";
 import { requireAuditAccess } from "../audit/audit-access.ts";
 import { reportLeases } from "./await-leases.ts";
@@ -25,7 +23,6 @@ import { targetOf } from "./target.ts";
 
 /** The second search reaches back this far before the end of the access, for the clocks of other nodes. */
 const OVERLAP_MS = 60_000;
-const NEEDS_UPGRADE = "offboarding needs cluster version 9: upgrade all members";
 
 export interface Wish {
   readonly name: string;
@@ -40,12 +37,11 @@ export interface Wish {
 /** Changes nothing. */
 export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since">): Promise<LogicalResponse> {
   const { report } = run;
-  const { target, history, isSelf, isUpgraded, rolePolicies } = await open(run, wish);
+  const { target, history, isSelf, rolePolicies } = await open(run, wish);
   await history?.addReads();
   const client = history?.client ?? target.client;
   const { holdings, leases } = await heldBy(run, target, client);
   if (isSelf) report.problems.add("the client has the token of this request");
-  if (!isUpgraded) report.problems.add(NEEDS_UPGRADE);
   for (const lease of leases) report.lease(lease);
   await reportPlanned(run, { ...target, client }, holdings);
   reportSealed(run, holdings);
@@ -58,15 +54,12 @@ export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since">)
 /** Throws `LogicalError` before it changes anything if the client is unknown, or is the caller. */
 export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalResponse> {
   const { report, services } = run;
-  const { target, history, isSelf, isUpgraded, rolePolicies } = await open(run, wish);
-  if (!isUpgraded) throw refused(NEEDS_UPGRADE);
+  const { target, history, isSelf, rolePolicies } = await open(run, wish);
   if (isSelf && !wish.includesSelf) {
     throw invalid(
       'the client has the token of this request: use another token, or confirm with "self". If no other administrator is left, only the custodians can get back in, with "strongroom ceremony start generate-root -with-share"',
     );
   }
-  if (wish.credentials.adoptsUnowned && (await run.review(({ tx }) => clusterVersionOf(tx))) < ORIGINS)
-    throw refused("secret IDs have owners from cluster version 10 on: upgrade all members");
   const [startMs, sinceMs] = [services.dependencies.clock.wallMs(), run.nowMs()];
   await endLogins(run, target);
   const ended = [await endHoldings(run, target, target.client)];
@@ -111,7 +104,6 @@ async function open(run: Offboarding, { name, since }: Pick<Wish, "name" | "sinc
     return {
       target,
       isSelf: ownerTest(review, client)(context.token),
-      isUpgraded: hasCutoffs(tx),
       isKnown: client.kind !== "unknown" || (await hasTrace()),
       // The role is gone when its readable secrets are counted.
       rolePolicies: rolePoliciesOf(review, target),

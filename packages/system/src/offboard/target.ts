@@ -74,7 +74,7 @@ function narrowed(client: Client, mounts: readonly Mount[]): Client {
   return { ...client, names: { ...own, displayNames: isLogin ? [name] : [] } };
 }
 
-/** Finds the batch tokens of a role that are in no record, because an earlier release has issued them. */
+/** Finds the batch tokens of a role that are in no record, because they are from before cluster version 9. */
 function roleSubjects({ services, tx }: Review, client: Client, mount: Mount | undefined): readonly string[] {
   if (client.name.startsWith(TOKEN_ROLES)) {
     const { token } = inNamespace(tx, client.namespace, () => services.mounts.table(tx, "read"));

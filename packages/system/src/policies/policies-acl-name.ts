@@ -1,4 +1,4 @@
-/** `sys/policies/acl/:name`, and `sys/policy/:name` for older clients, which call a policy's text `rules`. */
+/** `sys/policies/acl/:name`, and Vault's older `sys/policy/:name`, which calls a policy's text `rules`. */
 
 import {
   type CoreServices,
@@ -128,7 +128,7 @@ export function policyNamePath(services: Services, systems: () => readonly Syste
       },
     },
     synopsis: "Read, write and delete policies.",
-    description: "This path serves older clients, and works like sys/policies/acl/:name.",
+    description: "Vault's older path, which works like sys/policies/acl/:name.",
   });
 }
 

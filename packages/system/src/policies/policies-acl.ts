@@ -1,4 +1,4 @@
-/** `sys/policies/acl`, and `sys/policy` for older clients: the names of all policies. */
+/** `sys/policies/acl`, and Vault's older `sys/policy`: the names of all policies. */
 
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { LogicalResponse } from "@strongroom/logical";
@@ -31,7 +31,7 @@ export function policyPath({ policies }: Pick<CoreServices, "policies">): System
       list: { summary: "List the names of all policies.", handler: names },
     },
     synopsis: "The names of all policies.",
-    description: "This path serves older clients, and works like sys/policies/acl.",
+    description: "Vault's older path, which works like sys/policies/acl.",
   });
 }
 

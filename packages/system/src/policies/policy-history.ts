@@ -8,7 +8,7 @@ import { JsonRow } from "@strongroom/logical";
 import { BUILT_IN_POLICIES, isImmutablePolicy } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 
-export type HistoryServices = Pick<CoreServices, "clusterVersion" | "identities" | "policies">;
+export type HistoryServices = Pick<CoreServices, "identities" | "policies">;
 
 /** The write that brought a text. It has only its number if that write was before cluster version 9. */
 export interface PolicyVersion {
@@ -40,7 +40,6 @@ export interface PolicyEnd {
   readonly expires: boolean;
 }
 
-const POLICY_VERSIONS = 9;
 const KEPT_VERSIONS = 20;
 /** A policy that was deleted or has expired can be restored for this long. */
 const KEPT_AFTER_END_MS = 30 * 86_400_000;
@@ -55,8 +54,6 @@ const UNRECORDED: History = { number: 1, casRequired: false, versions: [{ number
 
 /** One policy with its versions, in one transaction. */
 export class VersionedPolicy {
-  /** False until all members keep versions. */
-  readonly hasVersions: boolean;
   readonly #services: HistoryServices;
   readonly #tx: Transaction;
   readonly #name: string;
@@ -65,7 +62,6 @@ export class VersionedPolicy {
 
   /** `name` is in canonical form. */
   constructor(services: HistoryServices, tx: Transaction, name: string, nowMs: number) {
-    this.hasVersions = services.clusterVersion.of(tx) >= POLICY_VERSIONS;
     this.#services = services;
     this.#tx = tx;
     this.#name = name;
@@ -125,7 +121,7 @@ export class VersionedPolicy {
   /** Deletes the policy, and keeps its versions for a time. Throws `LogicalError` for a built-in one. */
   delete(): void {
     const history = this.history();
-    if (this.hasVersions && history !== undefined && this.#storedText() !== undefined) {
+    if (history !== undefined && this.#storedText() !== undefined) {
       const { endedMs = this.#nowMs } = history;
       this.#keepText(history);
       this.#write({ ...history, endedMs }, endedMs + KEPT_AFTER_END_MS);

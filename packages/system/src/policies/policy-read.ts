@@ -1,7 +1,7 @@
 /** Shows a policy, one of its versions, or its history. All three are reads of the policy's own path, with its rules. */
 import type { SystemContext } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
-import { type Fields, formatTimestamp, type LogicalResponse, refused } from "@strongroom/logical";
+import { type Fields, formatTimestamp, type LogicalResponse } from "@strongroom/logical";
 import { type History, type HistoryServices, type PolicyVersion, VersionedPolicy } from "./policy-history.ts";
 
 export const READ_FIELDS = {
@@ -18,8 +18,7 @@ export function shownPolicy(
 ): JsonMembers | undefined {
   const text = services.policies.textOf(transaction, name);
   if (text === undefined) return undefined;
-  const versioned = new VersionedPolicy(services, transaction, name, nowMs);
-  const history = versioned.hasVersions ? versioned.history() : undefined;
+  const history = new VersionedPolicy(services, transaction, name, nowMs).history();
   return { name, [textName]: text, ...(history && settingsOf(history)) };
 }
 
@@ -33,8 +32,6 @@ export function readPolicy(
   const number = fields.get("version") ?? 0;
   if (number === 0 && fields.get("history") !== true) return responseOf(shownPolicy(services, context, name, textName));
   const policy = new VersionedPolicy(services, context.transaction, name, context.nowMs);
-  if (!policy.hasVersions)
-    throw refused("versions of policies need cluster version 9: upgrade all members first", "older_cluster");
   if (number !== 0) {
     const found = policy.textOf(number);
     return responseOf(found && { name, [textName]: found.text, ...shownVersion(found.version) });

@@ -41,20 +41,12 @@ export function recordWrite(
   { nowMs, token }: SystemContext,
   { name, text, fields, isPatch }: PolicyWrite,
 ): { readonly expiresMs: number | undefined; readonly warnings: readonly string[] } {
-  // The read also guards the history, in case the cluster version rises during this write.
   const current = policy.current();
   const kept = isPatch && current;
   const expiry = expiryOf(fields, nowMs);
   const expiresMs = expiry === undefined ? kept?.expiresMs : expiry.atMs;
   const casRequired = fields.get("cas_required") ?? kept?.casRequired ?? false;
   const [cas, restoredFrom] = [fields.get("cas"), fields.get("restored_from")];
-  if (!policy.hasVersions) {
-    if ((expiresMs ?? cas ?? restoredFrom) === undefined && !casRequired) return { expiresMs, warnings: [] };
-    throw refused(
-      "ttl, expiration, cas and cas_required need cluster version 9: upgrade all members first",
-      "older_cluster",
-    );
-  }
   if (name === DEFAULT_POLICY && expiresMs !== undefined) throw refused("the policy default cannot expire");
   checkCas(cas, current, casRequired);
   if (restoredFrom !== undefined && policy.textOf(restoredFrom)?.text !== text) {

@@ -56,7 +56,7 @@ export function leaseQuotaPath(
           const name = fields.get("name");
           const quotas = leaseQuotas.all(transaction);
           const before = ownMember(quotas, name);
-          const scope = await scopeIn(services, transaction, fields, quotas);
+          const scope = scopeIn(services, transaction, fields, quotas);
           const maxLeases = fields.get("max_leases") ?? before?.maxLeases ?? 0;
           if (maxLeases < 1) throw refused("'max_leases' is invalid");
           const id = before?.id ?? toHex(entropy.bytes(8));

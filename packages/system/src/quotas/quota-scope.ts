@@ -3,7 +3,6 @@
 import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { findMount } from "@strongroom/core/mounts";
-import { QUOTAS } from "@strongroom/core/node";
 import type { QuotaScope } from "@strongroom/core/quotas";
 import { type Fields, refused } from "@strongroom/logical";
 import { ownMember } from "@strongroom/runtime";
@@ -32,16 +31,12 @@ export const SCOPE_FIELDS = {
 } as const;
 
 /** The scope of the quota that a request writes. `quotas`: those of its type, by name. Throws `LogicalError`. */
-export async function scopeIn(
-  services: Pick<CoreServices, "dependencies" | "mounts" | "namespaces">,
+export function scopeIn(
+  services: Pick<CoreServices, "mounts" | "namespaces">,
   tx: Transaction,
   fields: Fields<typeof SCOPE_FIELDS>,
   quotas: Readonly<Record<string, QuotaScope>>,
-): Promise<QuotaScope> {
-  const { clusterVersion = 1 } = await services.dependencies.cluster.status();
-  if (clusterVersion < QUOTAS) {
-    throw refused("a member of the cluster runs an older version without quotas: upgrade all members first");
-  }
+): QuotaScope {
   const before = ownMember(quotas, fields.get("name"));
   const role = fields.get("role") ?? before?.role ?? "";
   const { path, kind } = placeOf(services, tx, { path: fields.get("path") ?? before?.path ?? "", role });

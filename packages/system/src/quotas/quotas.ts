@@ -129,7 +129,7 @@ export function rateLimitPath(
           const settings = quotas.settings(transaction);
           const before = ownMember(settings.rateLimits, name);
           const limit: RateLimit = {
-            ...(await scopeIn(services, transaction, fields, settings.rateLimits)),
+            ...scopeIn(services, transaction, fields, settings.rateLimits),
             rate: rateOf(fields.get("rate")) ?? before?.rate ?? 0,
             intervalSeconds: fields.get("interval") || (before?.intervalSeconds ?? 1),
             blockSeconds: fields.get("block_interval") ?? before?.blockSeconds ?? 0,

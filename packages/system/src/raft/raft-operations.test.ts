@@ -101,17 +101,10 @@ describe("endpoints of Vault's Raft storage that work differently", () => {
     expect(await wireCode(node.call("update", "sys/storage/raft/snapshot"))).toMatch(/^sealed/);
   });
 
-  it("return a snapshot to a token that may read the path: an archive, and the bare state to clients of release 0.1.0", async () => {
+  it("return a snapshot to a token that may read the path", async () => {
     const token = await tokenWith(["read"]);
-    const form = async (...agents: readonly string[]): Promise<string | undefined> => {
-      const headers = { "user-agent": agents };
-      expect(await node.call("read", "sys/storage/raft/snapshot", { token, headers })).toMatchObject({
-        kind: "stream",
-      });
-      return node.cluster.calls.at(-1);
-    };
-    expect(await form("Go-http-client/1.1")).toBe("snapshot archive");
-    expect(await form()).toBe("snapshot bare");
+    expect(await node.call("read", "sys/storage/raft/snapshot", { token })).toMatchObject({ kind: "stream" });
+    expect(node.cluster.calls.at(-1)).toBe("snapshot");
     expect(await wireCode(node.call("update", "sys/storage/raft/snapshot", { token }))).toMatch(/^permission_denied/);
   });
 

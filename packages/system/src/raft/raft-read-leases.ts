@@ -2,8 +2,8 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { memberName } from "@strongroom/core/node";
-import { invalidField, refused } from "@strongroom/logical";
-import { clusterVersionOf, READ_LEASES_KEY, READ_LEASES_VALUE, READ_LEASES_VERSION } from "@strongroom/storage";
+import { invalidField } from "@strongroom/logical";
+import { READ_LEASES_KEY, READ_LEASES_VALUE } from "@strongroom/storage";
 
 export function raftReadLeasesPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
@@ -32,9 +32,6 @@ export function raftReadLeasesPath({ dependencies }: Pick<CoreServices, "depende
           if (enabled === undefined) throw invalidField("enabled is required: true or false");
           // Each write of the row ends all leases.
           if (enabled === (transaction.get(READ_LEASES_KEY) !== undefined)) return { kind: "empty" };
-          if (clusterVersionOf(transaction) < READ_LEASES_VERSION) {
-            throw refused("a member of the cluster runs an older version without read leases: upgrade it first");
-          }
           if (enabled) transaction.put(READ_LEASES_KEY, 0, READ_LEASES_VALUE);
           else transaction.delete(READ_LEASES_KEY);
           return { kind: "empty" };

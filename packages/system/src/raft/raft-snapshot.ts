@@ -24,14 +24,11 @@ export function raftSnapshotPath({ dependencies: { cluster } }: Pick<CoreService
     access: "policy",
     run: "effect",
     body: "ignored",
-    requestHeaders: ["user-agent"],
     operations: {
       read: {
         summary: "Save the state.",
-        handler: async ({ request }, _fields, { headers }) => {
-          // Clients of release 0.1.0 can only read the bare state. They are recognised by their missing User-Agent.
-          const bare = headers?.has("user-agent") !== true;
-          const body = await cluster.snapshot(bare ? "bare" : "archive", request.deadlineMs);
+        handler: async ({ request }) => {
+          const body = await cluster.snapshot(request.deadlineMs);
           return { kind: "stream", contentType: "application/octet-stream", body };
         },
       },

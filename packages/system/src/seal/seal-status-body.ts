@@ -37,7 +37,7 @@ export async function sealStatusBody(
   };
 }
 
-/** The unseal in progress. Undefined if no share was given, or if the leader does not tell: older versions do not. */
+/** The unseal in progress. Undefined if no share was given, or if the leader does not answer. */
 export async function runningUnseal(
   { operations }: SealGate,
   { progress }: SealStatus,

@@ -6,7 +6,6 @@
 import { createHash } from "node:crypto";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { type FeedEvent, resyncCounter } from "@strongroom/core/feed";
-import { RIGHTS_IN_REVISIONS } from "@strongroom/core/node";
 import type { WithAccess } from "@strongroom/core/streams";
 import type { CompiledAcl } from "@strongroom/policy";
 
@@ -43,21 +42,18 @@ export class WatcherRights {
     const [, after = subscription.after, earlier] = WITH_RIGHTS.exec(subscription.after) ?? [];
     this.#hasChanged ||= earlier !== undefined && earlier !== this.#digest;
     const events = await feed.subscribe({ ...subscription, after });
-    const hasRights = await feed.hasVersion(RIGHTS_IN_REVISIONS);
-    // An older member refuses a longer revision.
-    const suffix = (): string => (hasRights ? `-${this.#digest}` : "");
     const resyncs = resyncCounter(dependencies.metrics);
-    return (signal) => this.#follow(events(signal), suffix, () => resyncs.add());
+    return (signal) => this.#follow(events(signal), () => resyncs.add());
   }
 
-  async *#follow(events: AsyncIterable<FeedEvent>, suffix: () => string, count: () => void): AsyncGenerator<FeedEvent> {
+  async *#follow(events: AsyncIterable<FeedEvent>, count: () => void): AsyncGenerator<FeedEvent> {
     /** A revision names the rights of the last resync, because the client has read its secrets with those. */
-    let announced = suffix();
+    let announced = `-${this.#digest}`;
     for await (const event of events) {
       if (event.type !== "bookmark" || !this.#hasChanged) yield { ...event, revision: event.revision + announced };
       if (!this.#hasChanged) continue;
       this.#hasChanged = false;
-      announced = suffix();
+      announced = `-${this.#digest}`;
       count();
       yield { type: "resync", revision: event.revision + announced, reason: REASON };
     }

@@ -1,7 +1,7 @@
 /** An in-memory core, for tests of the request path and of the listeners. */
 
 export type { BarrierViews } from "@strongroom/core/common";
-export { hasNarrowEpochs, NARROW_EPOCHS, StateCache } from "@strongroom/core/common";
+export { StateCache } from "@strongroom/core/common";
 export { PolicyStore } from "@strongroom/core/policies";
 export { withoutMount } from "../common/mount-change.ts";
 export { setClusterVersion } from "./cluster-version.ts";

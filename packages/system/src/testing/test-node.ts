@@ -7,7 +7,7 @@ import { Barrier, SharedKeys } from "@strongroom/barrier";
 import { type BudgetLimits, Budgets, Core, type PauseRule } from "@strongroom/core";
 import { randomUuid } from "@strongroom/core/common";
 import type { AuditDevicesView, CoreDependencies, CoreServices } from "@strongroom/core/endpoint";
-import type { ClusterSummary, ClusterView, JoinTokenOptions, SnapshotForm } from "@strongroom/core/node";
+import type { ClusterSummary, ClusterView, JoinTokenOptions } from "@strongroom/core/node";
 import type { AuthInfo, CoreRequest, CoreResult, JsonMembers, WrapInfo } from "@strongroom/core/request";
 import {
   type BackendFactory,
@@ -82,8 +82,8 @@ export class TestClusterView implements ClusterView {
     return this.summary;
   }
 
-  async snapshot(form: SnapshotForm): Promise<AsyncIterable<Uint8Array>> {
-    this.calls.push(`snapshot ${form}`);
+  async snapshot(): Promise<AsyncIterable<Uint8Array>> {
+    this.calls.push("snapshot");
     async function* pieces(): AsyncGenerator<Uint8Array> {
       yield utf8("snap");
       yield utf8("shot");

@@ -4,13 +4,10 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { leaseIdOf, leaseOwner, tokenRange } from "@strongroom/core/lease";
 import { deniedByPolicy } from "@strongroom/core/request";
 import { childHashOf, childrenRange, cubbyholeOf, type TokenEntry } from "@strongroom/core/token";
-import { formatTimestamp, invalid, refused } from "@strongroom/logical";
+import { formatTimestamp, invalid } from "@strongroom/logical";
 import { equalBytes } from "@strongroom/runtime";
 
-type Services = Pick<
-  CoreServices,
-  "clusterVersion" | "leases" | "mounts" | "namespaceKeys" | "namespaces" | "policies" | "tokens"
->;
+type Services = Pick<CoreServices, "leases" | "mounts" | "namespaceKeys" | "namespaces" | "policies" | "tokens">;
 
 interface Dependent {
   readonly kind: "lease" | "token" | "batch" | "cubbyhole";
@@ -20,7 +17,6 @@ interface Dependent {
 }
 
 const REVOKE_SELF = "auth/token/revoke-self";
-const LOGOUT_VERSION = 10;
 const LISTED_MAX = 100;
 
 export function tokenLogoutPath(services: Services): SystemPath {
@@ -53,8 +49,6 @@ export function tokenLogoutPath(services: Services): SystemPath {
           const { transaction: tx, bearer } = context;
           const { store } = services.tokens;
           requireRevocable(services, context, "write");
-          if (services.clusterVersion.of(tx) < LOGOUT_VERSION)
-            throw refused(`a logout needs cluster version ${LOGOUT_VERSION}: upgrade all members, or revoke the token`);
           // The bearer's entry has the uses that remain after this request, which the pipeline stores itself.
           const entry = store.lookup(tx, bearer.hash, "write");
           if (entry !== undefined) store.put(tx, bearer.hash, { ...entry, isLoggedOut: true });

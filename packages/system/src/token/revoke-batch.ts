@@ -1,6 +1,6 @@
 /** `auth/token/revoke-batch`: ends the batch tokens that an entity has now. Later logins are not affected. */
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { entitySubjects, hasCutoffs } from "@strongroom/core/token";
+import { entitySubjects } from "@strongroom/core/token";
 import { invalid, refused } from "@strongroom/logical";
 
 export function tokenRevokeBatchPath({ identities, tokens }: Pick<CoreServices, "identities" | "tokens">): SystemPath {
@@ -18,11 +18,6 @@ export function tokenRevokeBatchPath({ identities, tokens }: Pick<CoreServices, 
         handler: ({ transaction, nowMs }, fields) => {
           const id = fields.get("entity_id") ?? "";
           if (id === "") throw invalid("missing entity_id");
-          if (!hasCutoffs(transaction)) {
-            throw refused(
-              "batch tokens cannot be revoked while a node runs an earlier release; disable the entity instead",
-            );
-          }
           const { entities } = identities;
           const entity = entities.get(transaction, entities.mergedInto(transaction, id) ?? id);
           if (entity === undefined) throw refused("this namespace has no entity with this ID");

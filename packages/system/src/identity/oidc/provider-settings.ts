@@ -15,7 +15,6 @@ import { IMPORTED_ID } from "@strongroom/logical/bridge";
 import type { Transaction } from "@strongroom/storage";
 import { chosenId } from "../../common/chosen-id.ts";
 import { nameListPath } from "../../common/name-list.ts";
-import { requireIdentityVersion } from "../identity-fields.ts";
 import {
   DAY_SECONDS,
   DEFAULT_KEY,
@@ -80,7 +79,6 @@ function assignmentPaths(services: Services): readonly SystemPath[] {
         update: {
           summary: "Create or change an assignment.",
           handler: async ({ transaction }, fields) => {
-            await requireIdentityVersion(services);
             const name = nameIn(fields.get("name"));
             if (name === ALLOW_ALL) throw refused(`modification of assignment "${name}" not allowed`);
             const known = oidc.assignments.get(transaction, name);
@@ -147,7 +145,6 @@ function scopePaths(services: Services): readonly SystemPath[] {
         update: {
           summary: "Create or change a scope.",
           handler: async ({ transaction }, fields) => {
-            await requireIdentityVersion(services);
             const name = nameIn(fields.get("name"));
             if (name === OPENID) throw refused(`the "${name}" scope name is reserved`);
             const known = oidc.scopes.get(transaction, name);
@@ -240,7 +237,6 @@ function clientPaths(services: Services): readonly SystemPath[] {
         update: {
           summary: "Create or change an application.",
           handler: async (context, fields) => {
-            await requireIdentityVersion(services);
             const { transaction, entropy } = context;
             const name = nameIn(fields.get("name"));
             const known = oidc.clients.get(transaction, name);
@@ -358,7 +354,6 @@ function providerPaths(services: Services): readonly SystemPath[] {
         update: {
           summary: "Create or change a provider.",
           handler: async ({ transaction }, fields) => {
-            await requireIdentityVersion(services);
             const name = nameIn(fields.get("name"));
             const known = oidc.providers.get(transaction, name) ?? builtIn(name);
             const scopes = fields.get("scopes_supported") ?? known?.scopes ?? [];

@@ -13,7 +13,6 @@ import {
 } from "@strongroom/core/identity";
 import { type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
 import { nameListPath } from "../../common/name-list.ts";
-import { requireIdentityVersion } from "../identity-fields.ts";
 import {
   DAY_SECONDS,
   DEFAULT_KEY,
@@ -58,7 +57,6 @@ function configPath(services: Services): SystemPath {
       update: {
         summary: "Set the issuer of identity tokens.",
         handler: async ({ transaction }, fields) => {
-          await requireIdentityVersion(services);
           const issuer = fields.get("issuer");
           if (issuer !== undefined) oidc.setIssuer(transaction, issuerOf(issuer));
           return issuer ? { kind: "empty", warnings: [ISSUER_WARNING] } : { kind: "empty" };
@@ -120,7 +118,6 @@ function keyPaths(services: Services): readonly SystemPath[] {
         update: {
           summary: "Create or change a signing key.",
           handler: async (context, fields): Promise<LogicalResponse> => {
-            await requireIdentityVersion(services);
             const { transaction, nowMs } = context;
             const name = nameIn(fields.get("name"));
             const known = oidc.keys.get(transaction, name);
@@ -259,7 +256,6 @@ function rolePaths(services: Services): readonly SystemPath[] {
         update: {
           summary: "Create or change a role.",
           handler: async (context, fields) => {
-            await requireIdentityVersion(services);
             const { transaction, entropy } = context;
             const name = nameIn(fields.get("name"));
             const known = oidc.roles.get(transaction, name);
