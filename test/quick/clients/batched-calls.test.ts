@@ -21,7 +21,7 @@ import {
 import { fromUtf8, silentLogger, utf8 } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { kvFactory } from "@strongroom/secrets";
-import { setClusterVersion, TestNode } from "@strongroom/system/testing";
+import { TestNode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
@@ -161,7 +161,6 @@ describe("a stream of calls", () => {
     };
     expect(await successes(await readerToken({ num_uses: 2 }))).toBe(2);
     const token = await readerToken();
-    await setClusterVersion(node, 8);
     await node.call("update", "sys/quotas/rate-limit/few", { body: { path: "secret/", rate: 3, interval: "1h" } });
     expect(await successes(token)).toBe(3);
   });

@@ -19,7 +19,7 @@ import {
 import { silentLogger } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { kvFactory } from "@strongroom/secrets";
-import { authOf, setClusterVersion, TestNode } from "@strongroom/system/testing";
+import { authOf, TestNode } from "@strongroom/system/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 
 const MIB = 1024 * 1024;
@@ -32,7 +32,6 @@ const PATIENT = { timeout: 20_000 };
 async function serve() {
   const node = new TestNode([kvFactory], { limits: { responses: LIMIT_BYTES } });
   await node.initialize();
-  await setClusterVersion(node, 9);
   await node.call("update", "sys/mounts/secret", { body: { type: "kv", options: { version: "2" } } });
   await node.call("update", "secret/data/large", { body: VALUE });
   const { token } = authOf(await node.call("update", "auth/token/create", { body: {} }));

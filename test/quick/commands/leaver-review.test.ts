@@ -66,7 +66,7 @@ it("says Ended without a flag after the oldest records have expired, and after m
 
     Review:
     Kind | Name | Detail
-    root token | <accessor> | created at 2029-11-29T00:00:00Z: revoke it if the client may have it
+    root token | <accessor> | created at 2030-01-01T00:00:00Z: revoke it if the client may have it
     key shares | unseal or recovery key | can make a root token: rekey if the client is a custodian
 
     Not checked: what the client has learned or was handed without a read, and what other systems still accept.

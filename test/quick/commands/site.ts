@@ -14,8 +14,6 @@ type Line = string | readonly string[];
 type Step = string | FullStep;
 type FullStep = RunOptions & { readonly line: Line; readonly token?: string };
 
-const UPGRADE_AGE_MS = 33 * 86_400_000;
-
 /** What differs between two runs, or whenever the node draws one more random number. */
 const RANDOM: readonly (readonly [RegExp, string])[] = [
   [/\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b/g, "<id>"],
@@ -39,13 +37,10 @@ export class Site extends MemoryCluster {
 
   /** Starts a site for one test, with KV at `secret/`. Its time stands at `startMs`, by default in 2030. */
   static async open(startMs: number = Date.UTC(2030, 0, 1)): Promise<Site> {
-    const site = new Site(startMs - UPGRADE_AGE_MS, 1);
+    const site = new Site(startMs, 1);
     await site.#listen();
     await site.start();
     await site.write("sys/mounts/secret", { type: "kv-v2" });
-    // The node begins at an old release, so reviews of access are unsure until the batch tokens of that have expired.
-    await site.runTasks("batch-logins");
-    site.time.jumpWall(UPGRADE_AGE_MS);
     return site;
   }
 
@@ -57,7 +52,6 @@ export class Site extends MemoryCluster {
       await site.#listen();
       site.node.store.install(rows.map(({ key, row }) => ({ key, ...row })));
       await site.node.join(this.node);
-      await site.setVersion();
       return site;
     };
   }

@@ -1,5 +1,4 @@
 import { serveNode, type TestServer } from "@strongroom/api/testing";
-import { VERSION } from "@strongroom/runtime";
 import { BACKENDS } from "@strongroom/server/testing";
 import { type Grants, MemoryCluster } from "@strongroom/system/testing";
 import { afterAll, afterEach, beforeAll, expect, onTestFailed, vi } from "vitest";
@@ -18,9 +17,6 @@ export class Site extends MemoryCluster {
     let leaveWindow: () => void;
     beforeAll(async () => {
       this.#server = await serveNode(this.node);
-      // With the version of a test node, the cluster would count as upgraded from an old release.
-      Object.assign(this.node.dependencies, { version: VERSION });
-      await this.setVersion();
       if (initialize) {
         await this.node.initialize();
         await this.write("sys/mounts/secret", { type: "kv-v2" });

@@ -5,7 +5,7 @@ import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import { kvFactory } from "@strongroom/secrets";
 import { BACKENDS } from "@strongroom/server/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { authOf, bodyOf, PLAIN_KDF, setClusterVersion } from "@strongroom/system/testing";
+import { authOf, bodyOf, PLAIN_KDF } from "@strongroom/system/testing";
 import { onTestFinished } from "vitest";
 import { badgeFactory } from "./badge-method.ts";
 import { doorFactory } from "./door-engine.ts";
@@ -22,7 +22,6 @@ export async function exampleServer(seed = 1) {
   });
   onTestFinished(() => server.close());
   const { node } = server;
-  await setClusterVersion(node, 9);
   const call = async (operation: Operation, path: string, body?: object, token = node.rootToken) =>
     (bodyOf(await node.call(operation, path, { token, ...(body && { body }) })) ?? {}) as Record<string, unknown>;
   const logIn = async (number: string, pin: string) =>

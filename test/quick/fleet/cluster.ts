@@ -17,7 +17,7 @@ import { nodeTimers } from "@strongroom/runtime/node";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { databaseFactory, kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { authOf, bodyOf, leaseEngine, OutsideWorld, setClusterVersion, TestNode } from "@strongroom/system/testing";
+import { authOf, bodyOf, leaseEngine, OutsideWorld, TestNode } from "@strongroom/system/testing";
 import { awaitFileCalls } from "./file-calls.ts";
 
 /** `lossy`: requests take effect, and their responses are lost. `dead`: the process was killed. */
@@ -46,7 +46,6 @@ export class Cluster {
 
   async start(): Promise<void> {
     await this.node.initialize();
-    await setClusterVersion(this.node);
   }
 
   coreAt(host: string): Core {

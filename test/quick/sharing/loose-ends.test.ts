@@ -1,4 +1,6 @@
 /** A share rests on objects and not on their names, and the list of a folder says what the evaluator answers. */
+
+import { storedWithout } from "@strongroom/system/testing";
 import { accessTo, roleText, share } from "@strongroom/workflows/shares";
 import { describe, expect, it } from "vitest";
 import { ALL, Office, rule } from "./office.ts";
@@ -8,21 +10,20 @@ const POLICY = "sys/policies/acl/ci";
 const remove = (office: Office, path: string) => office.api.send({ operation: "delete", path });
 
 describe("a share with a policy", () => {
-  async function shared(ttl = 0, clusterVersion?: number): Promise<Office> {
-    const office = await Office.open("", clusterVersion);
-    await office.write(POLICY, { policy: "# first", ttl });
+  async function shared(ttl = 0, lacking: readonly string[] = []): Promise<Office> {
+    const office = await Office.open();
+    await storedWithout(lacking, () => office.write(POLICY, { policy: "# first", ttl }));
     await office.person("bob", "ci");
     await share(office.api, viewer("policy:ci"));
     expect(await office.tries("bob", "read", DB)).toBe("allowed");
     return office;
   }
 
-  it.each(["is deleted", "expires", "is restored", "was made by the last release"])(
+  it.each(["is deleted", "expires", "is restored", "has no incarnation in its row"])(
     "does not return with the name of one that %s",
     async (end) => {
-      const isOld = end === "was made by the last release";
-      const office = await shared(end === "expires" ? 60 : 0, isOld ? 11 : undefined);
-      if (isOld) await office.cluster.setVersion();
+      const isOld = end === "has no incarnation in its row";
+      const office = await shared(end === "expires" ? 60 : 0, isOld ? ["incarnation"] : []);
       await office.write(POLICY, { policy: "# second", ...(end === "expires" && { ttl: 60 }) });
       expect(await office.tries("bob", "read", DB)).toBe("allowed");
       if (end === "expires") office.cluster.time.advance(61_000);

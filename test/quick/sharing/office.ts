@@ -38,8 +38,8 @@ export class Office {
   }
 
   /** The caller closes `cluster`. */
-  static async start(namespace = "", clusterVersion?: number): Promise<Office> {
-    const office = new Office(await Cluster.start(clusterVersion), namespace);
+  static async start(namespace = ""): Promise<Office> {
+    const office = new Office(await Cluster.start(), namespace);
     if (namespace !== "") await office.cluster.send("update", `sys/namespaces/${namespace.slice(0, -1)}`, { body: {} });
     await office.write("sys/mounts/secret", { type: "kv-v2" });
     await office.write("sys/mounts/old", { type: "kv" });
@@ -48,12 +48,9 @@ export class Office {
   }
 
   /** Starts an office for one test, with secrets in and beside `shop/` of both engines. */
-  static async open(namespace = "", clusterVersion?: number): Promise<Office> {
-    const office = await Office.start(namespace, clusterVersion);
+  static async open(namespace = ""): Promise<Office> {
+    const office = await Office.start(namespace);
     onTestFinished(() => office.cluster.close());
-    // The test cluster begins at an old version, and `who-can` is unsure until the batch tokens of that have expired.
-    await office.cluster.nodes[0].core.background.run("batch-logins");
-    office.cluster.time.jumpWall(33 * 86_400_000);
     for (const name of ["shop/db", "shop/prod/db", "shopping/list", "payroll", "team/a/key", "team/b/key"]) {
       await office.write(`secret/data/${name}`, { data: { password: `first of ${name}` } });
       await office.write(`old/${name}`, { password: `first of ${name}` });

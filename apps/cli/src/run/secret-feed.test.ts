@@ -6,7 +6,7 @@ import { auth, type Rollout } from "@strongroom/delivery";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { authOf, setClusterVersion } from "@strongroom/system/testing";
+import { authOf } from "@strongroom/system/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { Connection } from "../http/connection.ts";
 import { startHarness } from "../testing/harness.ts";
@@ -17,7 +17,6 @@ import { sourceOf } from "./sources.ts";
 async function open() {
   const server = await startTestServer(kvFactory, { store: new MemoryStore({ clock: nodeClock, timers: nodeTimers }) });
   const { node } = server;
-  await setClusterVersion(node, 9);
   const address = `http://127.0.0.1:${server.port}`;
   // The feed goes on to the addresses of the members.
   const members = node.cluster.summary.members.map((member) => ({ ...member, apiAddress: address }));

@@ -1,6 +1,6 @@
 import { startTestServer } from "@strongroom/api/testing";
 import { kvFactory } from "@strongroom/secrets";
-import { authOf, bodyOf, setClusterVersion } from "@strongroom/system/testing";
+import { authOf, bodyOf } from "@strongroom/system/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { Connection } from "../http/connection.ts";
 import type { Terminal } from "../input/terminal.ts";
@@ -10,7 +10,6 @@ async function open() {
   const server = await startTestServer(kvFactory);
   onTestFinished(() => server.close());
   const { node } = server;
-  await setClusterVersion(node, 9);
   const address = new URL(`http://127.0.0.1:${server.port}`);
   const connection = (token?: string) => ({ address, caCertificates: [], token }) as Partial<Connection> as Connection;
   const said: string[] = [];

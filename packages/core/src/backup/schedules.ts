@@ -6,7 +6,6 @@ import { type JobRule, JsonRow, NamedRows, refused } from "@strongroom/logical";
 import { SEAL_RECORD_KEY, type Transaction } from "@strongroom/storage";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 import type { JobPlanner } from "../jobs/job-planner.ts";
-import type { JobRows } from "../jobs/job-rows.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import type { ClusterMember } from "../node/cluster-view.ts";
 import type { ArchiveState } from "./archive-state.ts";

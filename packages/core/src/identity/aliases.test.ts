@@ -2,7 +2,7 @@
 
 import { generateKeyPairSync, sign } from "node:crypto";
 import { jwtFactory } from "@strongroom/auth";
-import { CLUSTER_VERSION_KEY, encodeClusterVersion, runTransaction, type Transaction } from "@strongroom/storage";
+import { runTransaction, type Transaction } from "@strongroom/storage";
 import type { MemoryCluster } from "@strongroom/system/testing";
 import { authOf, forgetJobIndex, forgetMigrations, identityScene } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
@@ -40,10 +40,6 @@ function ignoreCase(): Promise<unknown> {
   return world.write("auth/jwt/config", { ...KEYS, aliases_ignore_case: true });
 }
 
-function setClusterVersion(version: number): void {
-  world.node.store.install([{ key: CLUSTER_VERSION_KEY, term: 0, value: encodeClusterVersion(version) }]);
-}
-
 beforeEach(async () => {
   world = await identityScene([jwtFactory]);
   await world.write("sys/auth/jwt", { type: "jwt" });
@@ -72,7 +68,6 @@ describe("an external group without its alias", () => {
 describe("a role of an auth method that has moved", () => {
   let token: string;
   beforeEach(async () => {
-    setClusterVersion(10);
     token = (await logIn("bob")).token;
     await world.write("sys/remount", { from: "auth/jwt", to: "auth/ci" });
   });

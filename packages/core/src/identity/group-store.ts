@@ -105,9 +105,7 @@ export class GroupStore {
   }
 
   /** Returns the memberships that entities have together. Each ends with the last of theirs, and never if one has no end. */
-  joinedMemberships(
-    entities: readonly Entity[],
-  ): Pick<Entity, "groupIds" | "groupEndsMs" | "groupGrants"> {
+  joinedMemberships(entities: readonly Entity[]): Pick<Entity, "groupIds" | "groupEndsMs" | "groupGrants"> {
     const ends = new Map<string, number>();
     const grants: Record<string, readonly string[]> = {};
     for (const entity of entities) {

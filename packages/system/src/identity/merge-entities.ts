@@ -48,7 +48,7 @@ export function mergeEntities(
   const merged: Entity = {
     ...to,
     aliases: [...aliases.values()],
-    ...groups.joinedMemberships( [to, ...from]),
+    ...groups.joinedMemberships([to, ...from]),
     mergedIds: [...to.mergedIds, ...from.flatMap(({ id, mergedIds }) => [id, ...mergedIds])],
     lastUpdateTimeMs: Math.floor(nowMs),
   };

@@ -114,7 +114,7 @@ describe("the runner of migrations", () => {
     ]);
     await pass();
     expect([await textsIn(world, "a/"), await everywhere(world)]).toEqual(["x x x", 1]);
-    await world.setVersion(SUPPORTED_VERSION + 1);
+    await world.raiseVersion(SUPPORTED_VERSION + 1);
     await pass();
     expect([await textsIn(world, "a/"), await everywhere(world)]).toEqual(["xyz xyz xyz", 3]);
   });

@@ -8,8 +8,8 @@ import { type Cancel, present } from "@strongroom/runtime";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { cubbyholeFactory, kvFactory } from "@strongroom/secrets";
+import { raiseClusterVersion, runTransaction } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { setClusterVersion } from "./cluster-version.ts";
 import { leaseEngine, OutsideWorld } from "./lease-engine.ts";
 import { StreamClient } from "./stream-client.ts";
 import { authOf, bodyOf, type CallOptions, TestNode, type TestNodeOptions } from "./test-node.ts";
@@ -29,8 +29,6 @@ export interface ClusterOptions extends Omit<TestNodeOptions, "background" | "ba
   readonly backends?: readonly BackendFactory[];
   /** Adds a second node, and gives this role to the one that gets the requests. */
   readonly role?: Role;
-  /** Default: the newest. */
-  readonly clusterVersion?: number | undefined;
   /** The wall time at the start (default: 2030). */
   readonly startMs?: number;
   /** The nodes use the machine's time instead of `time`. */
@@ -77,26 +75,15 @@ export class MemoryCluster {
   node: TestNode;
   /** The node that runs background work. */
   leader: TestNode;
-  readonly #clusterVersion: number | undefined;
   readonly #people = new Map<string, Person>();
   #turn = 0;
 
   /** The cluster is not initialized before `start`. */
-  constructor({
-    backends = [],
-    role,
-    clusterVersion,
-    startMs,
-    realTime,
-    backups,
-    seed = 1,
-    ...rest
-  }: ClusterOptions = {}) {
+  constructor({ backends = [], role, startMs, realTime, backups, seed = 1, ...rest }: ClusterOptions = {}) {
     this.time = new YieldingTime(startMs);
     this.store =
       rest.store ??
       new MemoryStore(realTime ? { clock: nodeClock, timers: nodeTimers } : { clock: this.time, timers: this.time });
-    this.#clusterVersion = clusterVersion;
     const standard = [kvFactory, cubbyholeFactory, userpassFactory, approleFactory, leaseEngine(this.outside)];
     const all = [...backends, ...standard.filter(({ type }) => !backends.some((given) => given.type === type))];
     const options = {
@@ -131,13 +118,14 @@ export class MemoryCluster {
   async start(): Promise<this> {
     await this.leader.initialize();
     for (const node of this.nodes) if (node !== this.leader) await node.join(this.leader);
-    if (this.#clusterVersion !== undefined) await this.setVersion(this.#clusterVersion);
     return this;
   }
 
-  /** Sets the cluster version, by default to the newest. */
-  async setVersion(clusterVersion?: number): Promise<void> {
-    for (const node of this.nodes) await setClusterVersion(node, clusterVersion);
+  /** Raises the cluster version as the leader does after an upgrade, for tests of what the next release adds. */
+  async raiseVersion(clusterVersion: number): Promise<void> {
+    for (const { cluster } of this.nodes) cluster.summary = { ...cluster.summary, clusterVersion };
+    const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
+    await runTransaction(this.store, (tx) => raiseClusterVersion(tx, clusterVersion), wait);
   }
 
   async close(): Promise<void> {

@@ -145,22 +145,10 @@ describe("a read of a follower", () => {
     expect((await plan("team/mia")).secrets).toMatchObject([{ path: `team/${DB}`, via: [`team/${WEB}`] }, {}]);
   });
 
-  it("leaves the answer unknown if a member or a namespace cannot be asked about it", async () => {
+  it("leaves the answer unknown if a namespace cannot be asked about it", async () => {
     await chain();
     await login("mia");
-    const members = await world.node.dependencies.auditMembers();
-    const older = members.map((member) => ({
-      ...member,
-      search: (query: Parameters<typeof member.search>[0]) =>
-        member.search({ ...query, alsoRead: undefined, alsoAt: undefined }),
-    }));
-    const core = world.node.openCore({ auditMembers: async () => older });
     const unknown = (text: string) => ({ answer: "unknown", reasons: [expect.stringContaining(text)] });
-    expect((await search(DB, {}, { core })).verdict).toEqual(unknown("older release"));
-    expect((await search(WEB, {}, { core })).verdict).toEqual({ answer: "yes" });
-    const updates = await search(WEB, { operations: "update", client: "" });
-    expect(JSON.stringify(updates)).toContain("/references/");
-    expect(await search(WEB, { operations: "update", client: "" }, { core })).toEqual(updates);
     await world.write("sys/namespaces/team", { seal: 'seal "shamir" { shares = 1\n threshold = 1 }' });
     expect((await search(`team/${DB}`)).verdict).toEqual(unknown("team/ is sealed"));
     const whoCan = async (path: string) => (await world.write("sys/policies/who-can", { path }))?.["verdict"];

@@ -16,8 +16,8 @@ const TURNS_TO_SETTLE = 4;
 export class Cluster extends MemoryCluster {
   readonly audit = new AuditReader(this.nodes);
 
-  static start(clusterVersion?: number): Promise<Cluster> {
-    return new Cluster({ role: "leader", backends: BACKENDS, backups: memoryBackups, clusterVersion }).start();
+  static start(): Promise<Cluster> {
+    return new Cluster({ role: "leader", backends: BACKENDS, backups: memoryBackups }).start();
   }
 
   /** Sends a request, by default with the root token and for a client that does not wait at a gate. Throws `Violation` for an internal error. */

@@ -4,7 +4,7 @@ import { jwtFactory } from "@strongroom/auth";
 import { DAY_MS, present } from "@strongroom/runtime";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { pkiFactory, sshFactory, totpFactory } from "@strongroom/secrets";
-import { authOf, bodyOf, setClusterVersion, TestNode } from "@strongroom/system/testing";
+import { authOf, bodyOf, TestNode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 import { type Api, DatedUses } from "../dated-uses.ts";
 import { WALL_START_MS } from "../replica-clock.ts";
@@ -35,7 +35,6 @@ class Scene {
   async prepare(): Promise<void> {
     this.serveFrom(1);
     await this.node.initialize();
-    await setClusterVersion(this.node);
     await this.uses.prepare();
   }
 
