@@ -106,16 +106,17 @@ describe("a write through a distant follower", () => {
   });
 
   it("keeps the mounts of another tenant that are stored in the same rows", async () => {
-    const { world, link, far, beside } = await cluster();
-    let added = 0;
-    const change: Change = (_, n) => world.write(`b/sys/mounts/m${n}`, { type: "kv" }).then(() => added++);
-    await beside(change, async () => {
-      for (let n = 0; n < 5; n++) await far("update", `sys/mounts/m${n}`, { type: "kv" }, world.node.rootToken);
+    const { world, link, far, settle } = await cluster();
+    await settle();
+    // So many mounts reach the part of the table that the follower's mount is in.
+    world.beforeNextCommit(async () => {
+      for (let n = 0; n < 256; n++) await world.write(`b/sys/mounts/m${n}`, { type: "kv" });
     });
+    await world.time.advanceUntil(far("update", "sys/mounts/m0", { type: "kv" }, world.node.rootToken));
     const count = async (prefix: string) =>
       Object.keys(await world.read(`${prefix}sys/mounts`)).filter((path) => /^m\d/.test(path)).length;
-    expect([await count("a/team/"), await count("b/")]).toEqual([5, added]);
-    expect(link.lost.length).toBeGreaterThanOrEqual(5);
+    expect([await count("a/team/"), await count("b/")]).toEqual([1, 256]);
+    expect(link.lost).toHaveLength(1);
   });
 });
 

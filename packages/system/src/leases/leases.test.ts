@@ -277,7 +277,8 @@ describe("leases", () => {
     expect(await failure("sys/leases/renew", { lease_id: id })).toContain("lease not found");
     expect(await follower.call("update", "sys/leases/revoke-force/db")).toEqual({ kind: "empty" });
     await leader.call("delete", "sys/mounts/db");
-    await expect.poll(() => leader.store.rowCount()).toBe(rows - 1);
+    // The role is gone too, and so is the mount's part of the table.
+    await expect.poll(() => leader.store.rowCount()).toBe(rows - 2);
     expect(outside.live.size).toBe(1);
   });
 
