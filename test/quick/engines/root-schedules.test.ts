@@ -226,6 +226,8 @@ describe("a scheduled rotation", () => {
       await core.background.run("scheduler");
       expect(google.objects()).toEqual(before);
       await resume();
+      // The job of a locked namespace is parked.
+      await world.runTasks("job-keeper");
       await runLink(world, 2);
       expect(google.objects()).not.toEqual(before);
     }
