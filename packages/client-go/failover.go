@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
@@ -198,7 +198,7 @@ func ignoresKey(request proto.Message) bool {
 	return ok && r.RequestId != "" && systemPath.MatchString(r.Path) && !keyedSystemPath.MatchString(r.Path)
 }
 
-func idempotencyKey() string { return uuid.Must(uuid.NewV7()).String() }
+func idempotencyKey() string { return uuid.NewV7().String() }
 
 // backoff returns a random pause, whose bound doubles with each failure up to the limit.
 func backoff(failures int, limit time.Duration) time.Duration {

@@ -9,8 +9,7 @@ import (
 	"runtime"
 	"strconv"
 	"syscall"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // claimProcessSlot tells apart the processes that report under one name. Each takes the lowest free number, so that a
@@ -28,5 +27,5 @@ func claimProcessSlot(host, instance string) (process string, socket io.Closer) 
 			break
 		}
 	}
-	return uuid.NewString(), nil
+	return uuid.NewV4().String(), nil
 }
