@@ -1,8 +1,9 @@
 package strongroom
 
 import (
-	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -80,15 +81,15 @@ func encode(v any) ([]byte, error) {
 	case []byte:
 		return v, nil
 	}
-	text, err := json.Marshal(v)
-	if err != nil {
+	// These are the rules of json.Marshal, except that it would replace the bytes of a string that is not UTF-8.
+	text, err := jsonv2.Marshal(v, json.DefaultOptionsV1(), jsontext.AllowInvalidUTF8(false))
+	if err == nil {
+		return text, nil
+	}
+	if _, err = json.Marshal(v); err != nil {
 		return nil, invalid("the data cannot be encoded: %v", err)
 	}
-	// The encoder writes this escape only in place of bytes that it cannot keep.
-	if bytes.Contains(bytes.ReplaceAll(text, []byte(`\\`), nil), []byte(`\ufffd`)) {
-		return nil, invalid("the data has a string that is not UTF-8: encode binary values first, for example in base64")
-	}
-	return text, nil
+	return nil, invalid("the data has a string that is not UTF-8: encode binary values first, for example in base64")
 }
 
 // printed is the log value of the types that contain a secret, which a handler could not encode as JSON.

@@ -1,9 +1,11 @@
 package strongroom
 
 import (
+	"encoding/json"
 	"errors"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestAddressesFromTheEnvironment(t *testing.T) {
@@ -49,11 +51,37 @@ func TestDataStaysOutOfErrorsAndOtherSecrets(t *testing.T) {
 	}
 }
 
+type binaryText struct{}
+
+func (binaryText) MarshalText() ([]byte, error) { return []byte("\x9c"), nil }
+
 func TestBinaryStringsAreRefused(t *testing.T) {
-	if text, err := encode(map[string]any{"key": "\\\x9c\xff"}); !errors.Is(err, ErrOptions) {
-		t.Errorf("other bytes would be stored: %s", text)
+	for name, data := range map[string]any{
+		"value":  map[string]any{"key": "hunter2\\\x9c\xff"},
+		"name":   map[string]string{"\xff": "hunter2"},
+		"field":  struct{ Keys []string }{[]string{"hunter2\xff"}},
+		"method": map[string]any{"key": binaryText{}},
+		"raw":    map[string]any{"key": json.RawMessage("\"hunter2\xff\"")},
+	} {
+		text, err := encode(data)
+		if !errors.Is(err, ErrOptions) {
+			t.Errorf("%s: other bytes would be stored: %s", name, text)
+		} else if message := err.Error(); !strings.Contains(message, "base64") || strings.Contains(message, "hunter2") {
+			t.Errorf("%s: got %s", name, message)
+		}
 	}
-	if _, err := encode(map[string]any{"text": "\ufffd and \\ufffd"}); err != nil {
-		t.Errorf("valid text is refused: %v", err)
+}
+
+func TestDataIsEncodedAsByPackageJSON(t *testing.T) {
+	data := struct {
+		Text    string
+		Omitted int `json:",omitempty"`
+		Nil     []string
+		Bytes   []byte
+		TTL     time.Duration
+	}{Text: "\ufffd and \\ufffd <", Bytes: []byte{0x9c, 0xff}, TTL: time.Second}
+	want, _ := json.Marshal(data)
+	if got, err := encode(data); err != nil || string(got) != string(want) {
+		t.Errorf("got %s and %v, want %s", got, err, want)
 	}
 }
