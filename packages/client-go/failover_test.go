@@ -73,6 +73,18 @@ func TestCallsEndWithTheirContextOrClient(t *testing.T) {
 	}
 }
 
+func TestAPathThatIsNotUTF8IsRefused(t *testing.T) {
+	c, n := connectTo(t)
+	if _, err := c.KV("secret").Put(t.Context(), "\xff", nil); !errors.Is(err, ErrOptions) || len(n.keys) > 0 {
+		t.Errorf("a write: %v after %d requests", err, len(n.keys))
+	}
+	for _, err := range c.KV("secret").Watch(t.Context(), "\xff") {
+		if !errors.Is(err, ErrOptions) {
+			t.Errorf("a watch: %v", err)
+		}
+	}
+}
+
 func TestServerWithoutBatchesGetsEachCallOnce(t *testing.T) {
 	c, n := connectTo(t)
 	var calls sync.WaitGroup

@@ -2,6 +2,7 @@ package strongroom
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"net"
 	"slices"
@@ -18,6 +19,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 )
 
 // A node is the connection to one gRPC listener.
@@ -104,7 +106,7 @@ func (n *node) invoke(ctx context.Context, call *call) *Error {
 	var reached peer.Peer
 	ctx = withHeaders(ctx, call.token, call.sender)
 	if err := conn.Invoke(ctx, call.method, call.request, call.reply, grpc.Trailer(&trailer), grpc.Peer(&reached)); err != nil {
-		return n.failure(err, trailer, reached.Addr != nil)
+		return cmp.Or(checkEncoding(call.request), n.failure(err, trailer, reached.Addr != nil))
 	}
 	return nil
 }
@@ -116,6 +118,14 @@ func (n *node) batchFor(call *call) *batch {
 		n.batch = openBatch(n, call.token, call.sender)
 	}
 	return n.batch
+}
+
+// checkEncoding refuses a request that cannot be sent. gRPC reports that with the code of a broken connection.
+func checkEncoding(request proto.Message) *Error {
+	if _, err := proto.Marshal(request); err != nil {
+		return invalid("a path or a name is not UTF-8")
+	}
+	return nil
 }
 
 // failure converts an error of gRPC. With sent, the node may have received the request.
@@ -134,15 +144,12 @@ func (n *node) failure(err error, trailer metadata.MD, sent bool) *Error {
 	}
 	switch code {
 	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Unknown, codes.Internal:
-		if !strings.Contains(s.Message(), "error while marshaling") {
-			e := &Error{Code: ErrUnavailable, Message: n.address + " did not respond: " + s.Message(), uncertain: sent}
-			// gRPC keeps only the text of a tls.CertificateVerificationError.
-			if strings.Contains(s.Message(), "tls: failed to verify certificate") {
-				e.Subcode = untrusted
-			}
-			return e
+		e := &Error{Code: ErrUnavailable, Message: n.address + " did not respond: " + s.Message(), uncertain: sent}
+		// gRPC keeps only the text of a handshake's error.
+		if strings.Contains(s.Message(), errUntrusted.Error()) {
+			e.Subcode = untrusted
 		}
-		return invalid("a path or a name is not UTF-8")
+		return e
 	}
 	return &Error{Code: "refused", Message: s.Message()}
 }

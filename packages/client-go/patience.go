@@ -3,6 +3,9 @@ package strongroom
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
 	"io"
 	"net"
 	"sync"
@@ -61,6 +64,8 @@ func whileAlive(limit, longest time.Duration, isAlive func(context.Context) bool
 	return func() { first.Stop(); cancel() }
 }
 
+var errUntrusted = errors.New("the node is not trusted")
+
 // patientCredentials limit the time until a new connection's first bytes of HTTP/2, unless its node answers knocks.
 type patientCredentials struct {
 	credentials.TransportCredentials
@@ -73,6 +78,9 @@ func (p patientCredentials) ClientHandshake(ctx context.Context, authority strin
 	conn, info, err := p.current().ClientHandshake(ctx, authority, raw)
 	if err != nil {
 		stop()
+		if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+			err = fmt.Errorf("%w: %w", errUntrusted, err)
+		}
 		return nil, nil, err
 	}
 	return &awaitedConn{conn, sync.OnceFunc(stop)}, info, nil

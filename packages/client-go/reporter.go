@@ -5,12 +5,11 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
+	"encoding/json/jsontext"
 	"io"
 	"math/rand/v2"
 	"net/url"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 )
@@ -191,12 +190,9 @@ func (r *reporter) take() (paths []string, secrets []report, released []string) 
 	return paths, secrets, released
 }
 
-// digest returns the SHA-256 of a password as a JSON string.
+// digest returns the SHA-256 of a password as a JSON string, spelt as in RFC 8785.
 func digest(password string) string {
-	var text strings.Builder
-	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false)
-	encoder.Encode(password)
-	sum := sha256.Sum256([]byte(strings.TrimSuffix(text.String(), "\n")))
+	quoted, _ := jsontext.AppendQuote(nil, password) // A string of protobuf is UTF-8.
+	sum := sha256.Sum256(quoted)
 	return hex.EncodeToString(sum[:])
 }

@@ -2,6 +2,8 @@ package strongroom
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"log/slog"
 	"testing"
 	"testing/synctest"
@@ -23,4 +25,11 @@ func TestTheFirstReportDoesNotWait(t *testing.T) {
 			t.Error("the reporter has made no call")
 		}
 	})
+}
+
+func TestADigestEscapesOnlyWhatJSONRequires(t *testing.T) {
+	want := sha256.Sum256([]byte("\"<\u2028é" + `\"\n"`))
+	if got := digest("<\u2028é\"\n"); got != hex.EncodeToString(want[:]) {
+		t.Errorf("got %s", got)
+	}
 }

@@ -68,8 +68,14 @@ type watch struct {
 
 // run returns nil when yield has returned false.
 func (w watch) run(ctx context.Context, yield func(Event) bool) error {
+	request := func() *pb.WatchRequest {
+		return &pb.WatchRequest{Mount: w.mount, Path: w.path, After: w.after, Values: w.values}
+	}
+	if err := checkEncoding(request()); err != nil {
+		return err
+	}
 	open := func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[pb.WatchResponse], error) {
-		return pb.NewWatchServiceClient(conn).Watch(ctx, &pb.WatchRequest{Mount: w.mount, Path: w.path, After: w.after, Values: w.values})
+		return pb.NewWatchServiceClient(conn).Watch(ctx, request())
 	}
 	return stream[pb.WatchResponse]{w.c, w.mount, open, w.onDisconnect}.run(ctx, func(response *pb.WatchResponse) bool {
 		w.after = response.Revision
