@@ -70,15 +70,45 @@ finally:
 """
 
 GREENLETS = """
-import asyncio, gevent, strongroom
+import asyncio, gevent, pytest, strongroom
 
 def write(client):
     for _ in range(10):
         client.kv().put("a", {})
-        assert asyncio._get_running_loop() is None
+        with pytest.raises(RuntimeError, match="no running event loop"):
+            asyncio.get_running_loop()
 
 with strongroom.Client() as first, strongroom.Client() as second:
     gevent.joinall([gevent.spawn(write, client) for client in (first, second, first)], raise_error=True)
+"""
+
+LOGIN = """
+import gevent, strongroom
+
+def secret_id():
+    hubs.append(gevent.get_hub())
+    gevent.sleep(0.01)
+    raise LookupError("the source has failed")
+
+hubs = []
+try:
+    strongroom.Client(auth=strongroom.auth.approle("role", secret_id))
+except strongroom.OptionsError as error:
+    assert "the source has failed" in str(error)
+assert hubs == [gevent.get_hub()]
+"""
+
+CLOSING = """
+import gevent, os, strongroom
+
+def open_files():
+    with strongroom.Client() as client:
+        client.kv().put("a", {})
+        return len(os.listdir("/dev/fd"))
+
+counts = [open_files() for _ in range(20)]
+assert min(counts[10:]) <= max(counts[:3]), counts
+assert gevent.wait(timeout=60)
 """
 
 
@@ -104,6 +134,14 @@ def test_a_process_can_fork_while_its_threads_make_calls(node):
 def test_greenlets_share_clients_and_see_no_event_loop(node):
     run(PATCH + GREENLETS)
     assert len(set(node.keys)) == 30
+
+
+def test_the_source_of_a_login_runs_among_the_greenlets_of_the_application(node):
+    run(PATCH + LOGIN)
+
+
+def test_a_closed_client_leaves_no_file_or_greenlet_behind(node):
+    run(PATCH + CLOSING)
 
 
 def test_threads_of_eventlet_are_refused_by_name(node, monkeypatch):

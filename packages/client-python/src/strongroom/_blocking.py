@@ -33,7 +33,7 @@ class _Call(Generic[T]):
 
     def start(self, loop: asyncio.AbstractEventLoop) -> None:
         self._task = loop.create_task(self._work, context=self._context)
-        self._task.add_done_callback(lambda _: self._done.release())
+        self._task.add_done_callback(lambda _: _green.soon_in_hub(self._done.release))
 
     def cancel(self) -> None:
         self._task.cancel()
@@ -47,16 +47,27 @@ class _Call(Generic[T]):
         return self._task.result()
 
 
+class _Thread:
+    """Runs an event loop. Under gevent, `RealThread` takes its place."""
+
+    def __init__(self, serve: Callable[[asyncio.AbstractEventLoop], None]) -> None:
+        self.lock, self.loop = threading.Lock(), asyncio.new_event_loop()
+        self._thread = threading.Thread(target=serve, args=(self.loop,), name="strongroom", daemon=True)
+        self._thread.start()
+
+    def join(self) -> None:
+        self._thread.join()
+
+
 class _Loop:
     def __init__(self) -> None:
-        self.pid, self._green = os.getpid(), _green.prepare()
-        self._loop, self._stop = _green.new_loop() if self._green else asyncio.new_event_loop(), asyncio.Event()
-        #: Ensures that no coroutine is submitted after the loop was told to stop.
-        self._lock = threading.Lock()
+        self.pid, self._stop = os.getpid(), asyncio.Event()
         self._stopped = False
         self._submitted: list[_Call[Any]] = []
-        self._thread = threading.Thread(target=self._serve, name="strongroom", daemon=True)
-        self._thread.start()
+        self._thread = _green.RealThread(self._serve) if _green.prepare() else _Thread(self._serve)
+        self._loop = self._thread.loop
+        #: Ensures that no coroutine is submitted after the loop was told to stop.
+        self._lock = self._thread.lock
 
     @property
     def is_running(self) -> bool:
@@ -96,7 +107,7 @@ class _Loop:
         for call in calls:
             call.start(self._loop)
 
-    def _serve(self) -> None:
+    def _serve(self, loop: asyncio.AbstractEventLoop) -> None:
         async def serve() -> None:
             await self._stop.wait()
             self._start_submitted()
@@ -104,10 +115,7 @@ class _Loop:
             if running := asyncio.all_tasks() - {asyncio.current_task()}:
                 await asyncio.wait(running, timeout=1)
 
-        if self._green:
-            _green.own_greenlet()
-        with asyncio.Runner(loop_factory=lambda: self._loop) as runner:
-            runner.run(serve())
+        asyncio.run(serve(), loop_factory=lambda: loop)
 
 
 class _Blocking(Generic[A]):

@@ -48,7 +48,7 @@ class Outside:
 def _before() -> None:
     _forking.add(threading.get_ident())
     # The calls of an event loop cannot end while its own thread waits.
-    deadline = time.monotonic() + (0 if asyncio._get_running_loop() else _DRAIN_SECONDS)
+    deadline = time.monotonic() + (0 if _green.running_loop() else _DRAIN_SECONDS)
     while _calls and time.monotonic() < deadline:
         time.sleep(_POLL_SECONDS)
     if connected:

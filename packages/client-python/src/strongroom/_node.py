@@ -1,7 +1,8 @@
 """The connection to one node.
 
 It uses gRPC's blocking interface, whose threads report to the event loop. `grpc.aio` has one poller for the whole
-process, which neither survives a fork nor suits several event loops.
+process, which neither survives a fork nor suits several event loops. For gevent's sake, the loop uses gRPC's objects
+only through `in_hub` and `soon_in_hub`.
 """
 
 import asyncio
@@ -18,6 +19,7 @@ from typing import Any
 import grpc
 
 from . import _forks
+from ._green import in_hub, soon_in_hub
 from ._errors import StrongroomError, UnavailableError, no_response, refusal
 from ._patience import CONNECT_SECONDS, LONGEST_SECONDS, knock, while_alive
 from ._settings import Settings
@@ -103,17 +105,32 @@ class Node:
                 self._batch = _Batch(self.address, channel, headers)
             if self._batch.has_room and (response := await self._batch.call(method, request, timeout)) is not None:
                 return response
-        stub: Any = channel.unary_unary(f"/{method}")
-        call = stub.future(request, timeout=timeout, metadata=headers)
-        loop, done = asyncio.get_running_loop(), asyncio.Event()
-        call.add_done_callback(lambda _: post(loop, done.set))
+        return await self._call_alone(channel, method, request, headers, timeout)
+
+    async def _call_alone(
+        self, channel: grpc.Channel, method: str, request: bytes, headers: Headers, timeout: float
+    ) -> bytes:
+        loop = asyncio.get_running_loop()
+        outcomes: asyncio.Queue[bytes | StrongroomError] = asyncio.Queue()
+
+        def finish(call: Any) -> None:
+            outcome = bytes(call.result()) if call.code() == grpc.StatusCode.OK else self._failure(call)
+            post(loop, outcomes.put_nowait, outcome)
+
+        def start() -> Any:
+            stub: Any = channel.unary_unary(f"/{method}")
+            call = stub.future(request, timeout=timeout, metadata=headers)
+            call.add_done_callback(finish)
+            return call
+
+        call = in_hub(start)
         try:
-            await done.wait()
+            outcome = await outcomes.get()
         finally:
-            call.cancel()
-        if call.code() != grpc.StatusCode.OK:
-            raise self._failure(call)
-        return bytes(call.result())
+            soon_in_hub(call.cancel)
+        if isinstance(outcome, StrongroomError):
+            raise outcome
+        return outcome
 
     async def knock(self) -> bool:
         """Returns whether the node answers that handshakes wait. That extends the time for the connection."""
@@ -132,9 +149,9 @@ class Node:
                     channel = await self._connected(channel, LONGEST_SECONDS)
             except TimeoutError:
                 raise no_response(self.address, _NO_CONNECTION, sent=False) from None
-            stub: Any = channel.unary_stream(f"/{method}")
-            call = stub(request, metadata=headers)
-        loop, room = asyncio.get_running_loop(), threading.Semaphore(64)
+            stub: Any = in_hub(lambda: channel.unary_stream(f"/{method}"))
+            call = in_hub(lambda: stub(request, metadata=headers))
+        loop, room = asyncio.get_running_loop(), in_hub(lambda: threading.Semaphore(64))
         messages: asyncio.Queue[bytes | None] = asyncio.Queue()
 
         def deliver(message: bytes | None) -> None:
@@ -147,16 +164,16 @@ class Node:
             async with while_alive(_SILENCE_SECONDS, is_alive):
                 message = await messages.get()
             while message is not None:
-                room.release()
+                soon_in_hub(room.release)
                 yield message
                 async with asyncio.timeout(_SILENCE_SECONDS):
                     message = await messages.get()
         except TimeoutError:
             raise no_response(self.address, "the stream is silent", sent=True) from None
         finally:
-            call.cancel()
-            room.release(2)
-        raise self._failure(call)
+            soon_in_hub(call.cancel)
+            soon_in_hub(lambda: room.release(2))
+        raise in_hub(lambda: self._failure(call))
 
     def close(self) -> None:
         self._closed = True
@@ -167,9 +184,9 @@ class Node:
         _forks.connected.discard(self)
         channel, self._channel, self._batch = self._channel, None, None
         if channel is not None:
-            channel.close()
+            in_hub(channel.close)
         while self._retired:
-            self._retired.pop().close()
+            in_hub(self._retired.pop().close)
 
     def _current(self) -> grpc.Channel | None:
         """Returns no channel if its files have changed: a channel keeps the certificates that it was made with."""
@@ -186,14 +203,14 @@ class Node:
 
     def _close_retired(self, channel: grpc.Channel) -> None:
         self._retired.discard(channel)
-        channel.close()
+        in_hub(channel.close)
 
     async def _connected(self, channel: grpc.Channel, timeout: float) -> grpc.Channel:
         """Waits until the channel is connected or refused. Replaces it first if its attempt has taken too long."""
         start, state = time.monotonic(), _state_of(channel)
         if state not in (_IDLE, _READY) and self._heard is not None and start - self._heard > CONNECT_SECONDS:
             self._channel = self._batch = None
-            channel.close()
+            in_hub(channel.close)
             channel = await self._connect(timeout)
             state = _state_of(channel)
         if state == _IDLE or self._heard is None:
@@ -223,12 +240,12 @@ class Node:
             options: list[tuple[str, int | str]] = list(_OPTIONS.items())
             self._pair = settings.identity.current() if settings.identity else None
             if settings.insecure:
-                self._channel = grpc.insecure_channel(f"dns:///{self.address}", options)
+                self._channel = in_hub(lambda: grpc.insecure_channel(f"dns:///{self.address}", options))
             else:
                 options += [("grpc.ssl_target_name_override", settings.server_name)] if settings.server_name else []
                 cert, key = self._pair or (None, None)
                 trust = grpc.ssl_channel_credentials(ca, key, cert)
-                self._channel = grpc.secure_channel(f"dns:///{self.address}", trust, options)
+                self._channel = in_hub(lambda: grpc.secure_channel(f"dns:///{self.address}", trust, options))
         return self._channel
 
     def _pinned_ca(self, timeout: float) -> bytes:
@@ -239,13 +256,12 @@ class Node:
         host, _, port = self.address.rpartition(":")
         try:
             with context.wrap_socket(socket.create_connection((host.strip("[]"), int(port)), timeout)) as tls:
-                # The public method of this name exists only from Python 3.13 on.
-                chain: list[str] = [cert.public_bytes() for cert in tls._sslobj.get_unverified_chain()]  # type: ignore[attr-defined]
+                chain: list[bytes] = tls.get_unverified_chain()
         except OSError as error:
             raise no_response(self.address, str(error), sent=False) from error
-        for pem in chain:
-            if hashlib.sha256(ssl.PEM_cert_to_DER_cert(pem)).hexdigest() == self._settings.fingerprint:
-                return pem.encode()
+        for der in chain:
+            if hashlib.sha256(der).hexdigest() == self._settings.fingerprint:
+                return ssl.DER_cert_to_PEM_cert(der).encode()
         reason = "the certificate is not from the CA with the fingerprint in STRONGROOM_CA_FINGERPRINT"
         raise no_response(self.address, reason, sent=False, untrusted=True)
 
@@ -277,9 +293,9 @@ class _Batch:
         #: A call stays here until the server has answered it.
         self._pending: dict[int, asyncio.Future[bytes | None]] = {}
         self._next = batch_pb2.RunRequest()
-        self._outbox: queue.SimpleQueue[bytes | None] = queue.SimpleQueue()
-        run: Any = channel.stream_stream("/strongroom.v1.BatchService/Run")
-        self._stream = run(iter(self._outbox.get, None), metadata=headers)
+        self._outbox = in_hub(queue.SimpleQueue[bytes | None])
+        run: Any = in_hub(lambda: channel.stream_stream("/strongroom.v1.BatchService/Run"))
+        self._stream = in_hub(lambda: run(iter(self._outbox.get, None), metadata=headers))
         self._timer = self._loop.call_later(_BATCH_SECONDS, self._retire)
         _read_in_thread(self._stream, lambda message: post(self._loop, self._receive, message))
 
@@ -307,8 +323,11 @@ class _Batch:
 
     def _flush(self) -> None:
         if self._size:
-            self._outbox.put(self._next.SerializeToString())
+            self._send(self._next.SerializeToString())
             self._next, self._size = batch_pb2.RunRequest(), 0
+
+    def _send(self, message: bytes | None) -> None:
+        soon_in_hub(lambda: self._outbox.put(message))
 
     def _receive(self, message: bytes | None) -> None:
         if message is None:
@@ -328,16 +347,19 @@ class _Batch:
         self._retired = True
         idle = all(result.done() for result in self._pending.values())
         if idle:
-            self._outbox.put(None)
-        self._timer = self._loop.call_later(1, self._stream.cancel if idle else self._retire)
+            self._send(None)
+            self._timer = self._loop.call_later(1, soon_in_hub, self._stream.cancel)
+        else:
+            self._timer = self._loop.call_later(1, self._retire)
 
     def _end(self) -> None:
         self._retired = True
         self._timer.cancel()
-        self._outbox.put(None)
+        self._send(None)
+        code, details = in_hub(lambda: (self._stream.code(), self._stream.details()))
         for result in self._pending.values():
-            if self._stream.code() != grpc.StatusCode.OK:
-                self._fail(result, self._stream.details())
+            if code != grpc.StatusCode.OK:
+                self._fail(result, details)
             elif not result.done():
                 result.set_result(None)
 
@@ -352,7 +374,7 @@ def _state_of(channel: grpc.Channel, *, connect: bool = True) -> int | None:
     The public `subscribe` would start a thread that polls, and that fails if the channel is closed meanwhile.
     """
     try:
-        return int(channel._channel.check_connectivity_state(connect))  # type: ignore[attr-defined]
+        return int(in_hub(lambda: channel._channel.check_connectivity_state(connect)))  # type: ignore[attr-defined]
     except ValueError:
         return None
 
@@ -366,7 +388,7 @@ def _read_in_thread(stream: Iterator[bytes], deliver: Callable[[bytes | None], N
                 deliver(message)
         deliver(None)
 
-    threading.Thread(target=read, name="strongroom-stream", daemon=True).start()
+    soon_in_hub(lambda: threading.Thread(target=read, name="strongroom-stream", daemon=True).start())
 
 
 def post(loop: asyncio.AbstractEventLoop, callback: Callable[..., object], *args: object) -> None:

@@ -25,7 +25,7 @@ async def knock(address: str) -> bool:
         with contextlib.closing(writer):
             writer.write(_KNOCK)
             return await reader.readexactly(len(_BUSY)) == _BUSY
-    except (OSError, EOFError):
+    except OSError, EOFError:
         return False
 
 

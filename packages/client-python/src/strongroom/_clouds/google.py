@@ -37,7 +37,7 @@ def signed_with_key(claims: dict[str, Any], key_file: str) -> str:
         file = json.loads(key_file)
         account, header = file["client_email"], {"alg": "RS256", "typ": "JWT", "kid": file["private_key_id"]}
         key = serialization.load_pem_private_key(file["private_key"].encode(), None)
-    except (ValueError, KeyError, TypeError, AttributeError):
+    except ValueError, KeyError, TypeError, AttributeError:
         key = None
     if not isinstance(key, rsa.RSAPrivateKey):
         raise ValueError("the credentials must be the JSON key file of a service account")
