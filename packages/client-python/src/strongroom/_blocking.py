@@ -8,7 +8,7 @@ import functools
 import os
 import threading
 from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Iterator
-from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, Unpack
+from typing import Any, Concatenate, Self, Unpack
 
 from . import _green, aio
 from ._errors import FORKED, ForkError, OptionsError
@@ -16,13 +16,8 @@ from ._node import post
 from ._settings import Options, Settings
 from ._types import Credential, Event, Secret
 
-A = TypeVar("A")
-B = TypeVar("B")
-T = TypeVar("T")
-P = ParamSpec("P")
 
-
-class _Call(Generic[T]):
+class _Call[T]:
     """A coroutine for which a thread waits. It takes far less CPU time than a future of `concurrent.futures`."""
 
     __slots__ = ("_context", "_done", "_task", "_work")
@@ -73,7 +68,7 @@ class _Loop:
     def is_running(self) -> bool:
         return not self._stopped and self.pid == os.getpid()
 
-    def run(self, work: Coroutine[Any, Any, T]) -> T:
+    def run[T](self, work: Coroutine[Any, Any, T]) -> T:
         if self.pid != os.getpid():  # The lock may belong to a thread of the parent.
             work.close()
             raise ForkError(FORKED)
@@ -118,7 +113,7 @@ class _Loop:
         asyncio.run(serve(), loop_factory=lambda: loop)
 
 
-class _Blocking(Generic[A]):
+class _Blocking[A]:
     def __init__(self, bind: Callable[[], tuple[_Loop, A]]) -> None:
         self._bind, self._bound = bind, bind()
 
@@ -129,7 +124,9 @@ class _Blocking(Generic[A]):
         return self._bound
 
 
-def _blocking(method: Callable[Concatenate[A, P], Coroutine[Any, Any, T]]) -> Callable[Concatenate[_Blocking[A], P], T]:
+def _blocking[A, **P, T](
+    method: Callable[Concatenate[A, P], Coroutine[Any, Any, T]],
+) -> Callable[Concatenate[_Blocking[A], P], T]:
     """Returns a method that waits for the result of a coroutine method."""
 
     def call(self: _Blocking[A], /, *args: P.args, **kwargs: P.kwargs) -> T:
@@ -140,7 +137,7 @@ def _blocking(method: Callable[Concatenate[A, P], Coroutine[Any, Any, T]]) -> Ca
     return call
 
 
-def _wrapping(
+def _wrapping[A, **P, B, T](
     method: Callable[Concatenate[A, P], B], wrapper: Callable[[_Loop, B], T]
 ) -> Callable[Concatenate[_Blocking[A], P], T]:
     """Returns a method that wraps the result of another."""
@@ -153,7 +150,7 @@ def _wrapping(
     return call
 
 
-def _part(
+def _part[A, **P, B, T](
     method: Callable[Concatenate[A, P], B], cls: Callable[[Callable[[], tuple[_Loop, B]]], T]
 ) -> Callable[Concatenate[_Blocking[A], P], T]:
     """Returns a method for a part of the client, which follows the client into a forked process."""

@@ -10,11 +10,9 @@ import random
 import time
 from collections.abc import Awaitable, Callable, Coroutine
 from dataclasses import dataclass, field
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from ._errors import OptionsError, StrongroomError, without_frames
-
-T = TypeVar("T")
 
 log = logging.getLogger("strongroom")
 
@@ -58,7 +56,7 @@ class Tasks:
     def __init__(self) -> None:
         self._running: set[asyncio.Task[Any]] = set()
 
-    def start(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+    def start[T](self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         # An empty context keeps the time limit of the current call out of the task.
         task = asyncio.create_task(work, context=contextvars.Context())
         self._running.add(task)
@@ -83,7 +81,7 @@ class Signal:
 
 
 @dataclass(eq=False, repr=False)
-class Grant(Generic[T]):
+class Grant[T]:
     value: T
     #: In seconds. None if it never expires.
     ttl: float | None = None
@@ -95,7 +93,7 @@ class Grant(Generic[T]):
     revoked: Callable[[], Coroutine[Any, Any, None]] | None = None
 
 
-class Keeper(Generic[T]):
+class Keeper[T]:
     def __init__(
         self,
         kind: str,
@@ -177,7 +175,7 @@ class Keeper(Generic[T]):
             for task in (*waits, renewals):
                 task.cancel()
 
-    async def _renew(self, grant: Grant[T], start: float, due: "_Alarm") -> None:
+    async def _renew(self, grant: Grant[T], start: float, due: _Alarm) -> None:
         """Renews when about a third of the TTL is left, and sets the alarm to the time at which a successor is due.
 
         None may be available, so it goes on until one is in use, or the server says that the grant has ended.
@@ -198,7 +196,7 @@ class Keeper(Generic[T]):
             lifetime = await self._renew_once(grant.renew, start + ttl, due, shortened=ttl < full)
 
     async def _renew_once(
-        self, renew: Callable[[], Awaitable[float]], expiry: float, due: "_Alarm", *, shortened: bool
+        self, renew: Callable[[], Awaitable[float]], expiry: float, due: _Alarm, *, shortened: bool
     ) -> tuple[float, float] | None:
         """Tries until a renewal succeeds or the grant has ended. Returns the start and the seconds of the new TTL."""
         causes, failures = Causes(), 0

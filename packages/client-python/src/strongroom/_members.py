@@ -48,7 +48,7 @@ class Member(Node):
         self.probing: asyncio.Task[Body | None] | None = None
         self._causes = Causes()
 
-    def trial(self) -> "Member":
+    def trial(self) -> Member:
         """Returns the same member with a connection of its own."""
         trial = Member(self.address, self._settings, given=self.given)
         trial._causes = self._causes

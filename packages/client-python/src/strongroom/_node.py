@@ -19,8 +19,8 @@ from typing import Any
 import grpc
 
 from . import _forks
-from ._green import in_hub, soon_in_hub
 from ._errors import StrongroomError, UnavailableError, no_response, refusal
+from ._green import in_hub, soon_in_hub
 from ._patience import CONNECT_SECONDS, LONGEST_SECONDS, knock, while_alive
 from ._settings import Settings
 from .v1 import batch_pb2

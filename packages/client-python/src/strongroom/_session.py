@@ -9,7 +9,7 @@ import time
 import uuid
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from contextvars import ContextVar
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from google.protobuf.message import Message
 
@@ -39,8 +39,6 @@ from ._settings import Settings, checked_token
 from ._types import Response, encode
 from .v1 import logical_pb2, token_pb2
 
-M = TypeVar("M", bound=Message)
-
 #: These refusals also decide earlier attempts: one that had taken effect would have been answered from its key.
 _SETTLING = {"check_and_set_mismatch", "check_and_set_required", "invalid_request", "invalid_field"}
 #: The server might execute a repeated write to these paths twice.
@@ -65,7 +63,7 @@ def timeout(seconds: float) -> Iterator[None]:
 
 
 def idempotency_key() -> str:
-    """Returns a UUIDv7 (RFC 9562 §5.7)."""
+    """Returns a UUIDv7 (RFC 9562 §5.7). Those of `uuid.uuid7` stay ahead if the clock is set back, and are refused."""
     bits = time.time_ns() // 1_000_000 << 80 | int.from_bytes(os.urandom(10))
     return str(uuid.UUID(int=bits & ~(0xF << 76 | 0x3 << 62) | 0x7 << 76 | 0x2 << 62))
 
@@ -134,7 +132,7 @@ class Session:
             return False
         return self.settings.auth is not None or self.settings.reload_token() != held.value.text
 
-    async def call(self, method: str, request: Message, reply: type[M], *, token: str | None = None) -> M:
+    async def call[M: Message](self, method: str, request: Message, reply: type[M], *, token: str | None = None) -> M:
         """Calls a method such as "KvService/Get". If the client's token has ended, it logs in and calls again."""
         self.check_loop()
         try:
