@@ -2,7 +2,7 @@
 # Installs Django beside the environment of python.sh, and prints the folder for PYTHONPATH.
 set -- . 0
 . "$(dirname "$0")/lib.sh"
-version=5.2.20
+version=6.1.4
 python=$("$(dirname "$0")/python.sh")
 
 cached "django-$version" django \
