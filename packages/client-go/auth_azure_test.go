@@ -37,15 +37,3 @@ func TestTheAgentOfAzureArcGetsOnlyItsKeys(t *testing.T) {
 		}
 	}
 }
-
-// Programs for release 0.5.0 may have unkeyed literals, so these structs can get no further field.
-var _ = []any{
-	AppRole{"", nil, ""}, Azure{"", "", "", ""}, GCP{"", "", "", ""}, Kubernetes{"", nil, ""}, JWT{"", nil, ""}, Cert{"", ""},
-	CacheLimits{0, 0, 0}, Write{"", nil, nil}, Lease{"", 0, false},
-}
-
-func TestCloudLoginsStayComparable(t *testing.T) {
-	if (Azure{Role: "a"}) == (Azure{}) || (GCP{Role: "a"}) == (GCP{}) {
-		t.Error("a login with settings equals the empty one")
-	}
-}

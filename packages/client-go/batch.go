@@ -22,8 +22,8 @@ const (
 	batchBytes = 16 << 10
 )
 
-// A batch is one stream of BatchService. It takes no call until the server has responded on it, so a proxy or an old
-// server that cannot run it loses none.
+// A batch is one stream of BatchService. It takes no call until the server has responded on it, so a proxy that
+// cannot run it loses none.
 type batch struct {
 	node  *node
 	token string

@@ -7,7 +7,7 @@ import (
 )
 
 // A discovery keeps a client's members current. sys/health needs no token and has a digest of the list, so the audited
-// list is read only when it has changed, and never from a server that lacks it.
+// list is read only when it has changed.
 type discovery struct {
 	c           *Client
 	digest      string
@@ -66,7 +66,7 @@ func (d *discovery) list() (complete, unanswered bool) {
 		if !h.serves() || n.needsProof() {
 			continue
 		}
-		if h.Digest == "" || h.Digest == d.digest {
+		if h.Digest == d.digest {
 			return true, false
 		}
 		isMember, err := members.learnFrom(n, d.c.token.get().text)

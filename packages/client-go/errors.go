@@ -1,7 +1,6 @@
 package strongroom
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 )
@@ -74,10 +73,6 @@ func (e *Error) failsOver() bool {
 
 // refusal returns the error that a node has sent.
 func refusal(code, subcode, message, requestID string) *Error {
-	// Before 0.4.0, only the message shows that the token is invalid.
-	if Code(code) == ErrPermissionDenied && message == "permission denied" {
-		subcode = cmp.Or(subcode, "invalid_token")
-	}
 	inDoubt := recoveryOf(Code(code)) == uncertain
 	return &Error{Code: Code(code), Subcode: subcode, Message: message, RequestID: requestID, uncertain: inDoubt}
 }

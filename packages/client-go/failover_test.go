@@ -85,7 +85,7 @@ func TestAPathThatIsNotUTF8IsRefused(t *testing.T) {
 	}
 }
 
-func TestServerWithoutBatchesGetsEachCallOnce(t *testing.T) {
+func TestEachCallIsSentOnceIfBatchesAreRefused(t *testing.T) {
 	c, n := connectTo(t)
 	var calls sync.WaitGroup
 	for range 200 {

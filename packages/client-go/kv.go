@@ -141,7 +141,7 @@ func (kv *KV) put(ctx context.Context, path string, data any, cas *uint64) (Vers
 	return versionOf(response.GetVersion()), err
 }
 
-// PutMany writes up to 500 secrets, all or none, and returns their versions in order. It needs servers of 0.4.0.
+// PutMany writes up to 500 secrets, all or none, and returns their versions in order.
 func (kv *KV) PutMany(ctx context.Context, writes ...Write) ([]Version, error) {
 	if len(writes) == 0 {
 		return nil, nil

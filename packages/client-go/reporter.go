@@ -127,7 +127,7 @@ func (r *reporter) run(ctx context.Context) {
 	for {
 		select {
 		case <-r.wake:
-		case <-login: // A cluster of release 0.5.0 learns that the reads of the new token are this consumer's.
+		case <-login: // The previous token may have been unable to report.
 			login, r.refused = r.c.token.changed.next(), false
 			r.repeat()
 		case <-refresh:

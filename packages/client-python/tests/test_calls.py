@@ -60,7 +60,7 @@ def test_a_write_is_not_repeated_if_its_path_ignores_keys(node, path, code):
         assert code_of(client.write, path) == code
 
 
-def test_a_server_without_batches_gets_each_call_once(node):
+def test_each_call_is_sent_once_if_batches_are_refused(node):
     async def write():
         async with strongroom.aio.Client() as client:
             await asyncio.gather(*(client.kv().put("a", {}) for _ in range(100)))

@@ -101,9 +101,6 @@ def refusal(code: str, message: str, subcode: str = "", request_id: str = "") ->
     error = _CLASSES.get(code, StrongroomError)(message)
     error.code, error.subcode, error.request_id = code, subcode, request_id
     error._uncertain = error._recovery == "uncertain"
-    # Before 0.4.0, only the message shows that the token is invalid.
-    if code == "permission_denied" and message == "permission denied":
-        error.subcode = subcode or "invalid_token"
     return error
 
 

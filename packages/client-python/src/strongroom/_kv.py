@@ -63,7 +63,7 @@ class KV:
     async def put_many(
         self, secrets: Mapping[str, Body], *, cas: Mapping[str, int] | None = None
     ) -> dict[str, Version]:
-        """Writes up to 500 secrets, all or none. `cas` has the expected versions by path. It needs servers of 0.4.0."""
+        """Writes up to 500 secrets, all or none. `cas` has the expected versions by path."""
         cas = cas or {}
         if cas.keys() - secrets.keys():
             raise OptionsError("cas names a path that is not written")

@@ -1,8 +1,7 @@
 """The nodes that a client can call: those that it was given, and the members that it has learned.
 
 A learned member gets a token only while it serves, and shows the ID of the cluster that listed it. `sys/health` needs
-no token and has a digest of the list, so the audited list is read only when it has changed, and never from a server
-that lacks it.
+no token and has a digest of the list, so the audited list is read only when it has changed.
 """
 
 import asyncio
@@ -208,7 +207,7 @@ class Members:
                 return "failed"
             if health is None or not _serves(health) or node.needs_proof:
                 continue
-            if (digest := health.get("members_digest", self._digest)) == self._digest:
+            if (digest := health.get("members_digest", "")) == self._digest:
                 return "complete"
             if not token() or (body := await node.read("sys/members", token())) is None:
                 return "failed"

@@ -282,7 +282,7 @@ class Node:
 class _Batch:
     """One stream of BatchService.
 
-    It takes no call until the server has responded on it, so a proxy or an old server that cannot run it loses none.
+    It takes no call until the server has responded on it, so a proxy that cannot run it loses none.
     """
 
     def __init__(self, address: str, channel: grpc.Channel, headers: Headers) -> None:

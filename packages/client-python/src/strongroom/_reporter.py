@@ -29,7 +29,7 @@ class Reporter:
         self._due: set[str] = set()
         self._wake = asyncio.Event()
         self._period = 600.0
-        #: The cluster takes no reports, so only the next refresh tries again.
+        #: The cluster has refused a report, so only the next refresh or login tries again.
         self._refused = False
         self._started = False
         self._slot: ProcessSlot | None = None
@@ -94,7 +94,7 @@ class Reporter:
             await asyncio.sleep(self._period)
 
     async def _repeat_after_logins(self) -> None:
-        """Tells a cluster of release 0.5.0 that the reads of a new token are this consumer's."""
+        """Repeats the reports after each login, because the previous token may have been unable to report."""
         while await self._session.token.changed.next.wait():
             self._repeat()
 

@@ -89,7 +89,7 @@ export function mendingScenarios(world: World): void {
     }));
 }
 
-/** Ends one of two secret IDs of a role, on a server that counts each failed login against the role. */
+/** Ends one of two custom secret IDs of a role. The server counts each failed login with such an ID against the role. */
 export async function endOneSecretId(world: World, old: LocalCluster): Promise<void> {
   const post = async (path: string, body: object = {}) => {
     const { status, json } = await old.request(0, { method: "POST", path, body: JSON.stringify(body) });
@@ -101,8 +101,8 @@ export async function endOneSecretId(world: World, old: LocalCluster): Promise<v
   await world.each(async (library) => {
     const [role, path] = [library.name, `auth/approle/role/${library.name}`];
     await post(path, { role_id: role, token_ttl: 3, token_max_ttl: 3 });
-    const newSecretId = async () => String((await post(`${path}/secret-id`))?.data?.["secret_id"]);
-    const [ended, other] = [await newSecretId(), await newSecretId()];
+    const [ended, other] = [`${role}-ended`, `${role}-other`];
+    for (const id of [ended, other]) await post(`${path}/custom-secret-id`, { secret_id: id });
     const file = world.file(ended);
     const refusals = () => linesOf(library, "invalid role or secret ID").length;
     const before = refusals();

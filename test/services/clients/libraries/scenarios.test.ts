@@ -9,7 +9,7 @@ import { present } from "@strongroom/runtime";
 import fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { mountDatabase } from "../../../long/chaos/database-users.ts";
-import { hasCommit, installRelease, RELEASES } from "../../../long/upgrade/release.ts";
+import { findRelease, hasCommit, installRelease } from "../../../long/upgrade/release.ts";
 import { ALL_AWKWARD, awkwardMembers, jsonOf, valuesOf } from "../../../quick/clients/awkward-json.ts";
 import { portBlock } from "../../port-block.ts";
 import { busyScenarios } from "./busy-scenarios.ts";
@@ -23,17 +23,6 @@ import { rotatingScenarios } from "./rotating-scenarios.ts";
 import { changes, codeOf, SELF, startWatch, times, upTo } from "./steps.ts";
 import { GO_LIBRARY, go } from "./toolchains.ts";
 import { checkAtTheEnd, IS_FULL, POLICY, together, World } from "./world.ts";
-
-/** The cluster version of the first release with batch writes. */
-const BATCH_VERSION = 9;
-/** The cluster version of the last release that locks a role out for a generated secret ID. */
-const LOCKOUT_VERSION = 10;
-/** The libraries are tested with the newest release. The full run adds those that they treat differently. */
-const OLD_SERVERS = RELEASES.filter(
-  (release) =>
-    (IS_FULL && [BATCH_VERSION - 1, BATCH_VERSION, LOCKOUT_VERSION].includes(release.clusterVersion)) ||
-    release === RELEASES.at(-1),
-);
 
 const world = new World();
 const { postgres } = world;
@@ -294,8 +283,9 @@ describe("faults", () => {
   });
 });
 
-describe.each(OLD_SERVERS)("the libraries and release $name", { timeout: SERVICE_START_MS }, (release) => {
+describe("the libraries and the previous release", { timeout: SERVICE_START_MS }, () => {
   it("work with a server of that release", async ({ skip }) => {
+    const release = findRelease("newest");
     if (!(await hasCommit(release.commit))) skip();
     const launcher = await installRelease(release);
     const old = await LocalCluster.create({
@@ -309,7 +299,7 @@ describe.each(OLD_SERVERS)("the libraries and release $name", { timeout: SERVICE
     const post = async (path: string, body: object) =>
       (await old.request(0, { method: "POST", path, body: JSON.stringify(body) })).json;
     await post("sys/policies/acl/app", { policy: POLICY });
-    if (release.clusterVersion >= BATCH_VERSION) await mountDatabase({ cluster: old, postgres });
+    await mountDatabase({ cluster: old, postgres });
     await post("sys/auth/approle", { type: "approle" });
     await post("auth/approle/role/app", { role_id: "app", token_policies: "app" });
     const secret = String((await post("auth/approle/role/app/secret-id", {}))?.data?.["secret_id"]);
@@ -326,17 +316,13 @@ describe.each(OLD_SERVERS)("the libraries and release $name", { timeout: SERVICE
       const limited = (await post("auth/token/create", { policies: ["app"], num_uses: 2 }))?.auth?.["client_token"];
       const counted = await world.connect(library, { env: { ...env, VAULT_TOKEN: String(limited) } });
       expect(await counted.read(SELF)).toMatchObject({ num_uses: 1 });
-      if (release.clusterVersion >= BATCH_VERSION) {
-        await client.keep({ role: "reader", overlapMs: 0 });
-        const first = await client.credential();
-        await post("sys/leases/revoke", { lease_id: first.lease });
-        await expect.poll(() => client.credential()).not.toEqual(first);
-      }
-      const batch = client.putMany({ paths: [`app/many-${library.name}`], json: "{}", cas: 0 });
-      if (release.clusterVersion < BATCH_VERSION) expect(await codeOf(batch)).toMatch(/^(refused|bad_batch)$/);
-      else expect(await batch).toEqual([1]);
+      await client.keep({ role: "reader", overlapMs: 0 });
+      const first = await client.credential();
+      await post("sys/leases/revoke", { lease_id: first.lease });
+      await expect.poll(() => client.credential()).not.toEqual(first);
+      expect(await client.putMany({ paths: [`app/many-${library.name}`], json: "{}", cas: 0 })).toEqual([1]);
     });
-    if (release.clusterVersion >= LOCKOUT_VERSION) await endOneSecretId(world, old);
+    await endOneSecretId(world, old);
   });
 });
 
