@@ -8,19 +8,6 @@ files=(strongroom/v1/{batch,database,kv,lease,logical,token,transit,watch}.proto
 go=../packages/client-go
 python=../packages/client-python/src
 
-lacking=()
-python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null || lacking+=("Python 3.11 or newer")
-if command -v go >/dev/null; then
-  # From 1.21 on, Go fetches the newer toolchain that a module needs.
-  [[ ! $(go version) =~ go1\.(1?[0-9]|20)[.\ ] ]] || lacking+=("Go 1.26 in place of $(go version)")
-elif ! command -v micromamba >/dev/null; then
-  lacking+=("Go 1.26, or micromamba to install it")
-fi
-if [ ${#lacking[@]} -gt 0 ]; then
-  printf 'The stubs for Go and Python cannot be generated without %s.\n' "${lacking[@]}" >&2
-  exit 1
-fi
-
 messages=$(go_command protoc-gen-go google.golang.org/protobuf/cmd/protoc-gen-go v1.36.12)
 services=$(go_command protoc-gen-go-grpc google.golang.org/grpc/cmd/protoc-gen-go-grpc v1.6.2)
 interpreter=$(../test/programs/python.sh)

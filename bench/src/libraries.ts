@@ -90,9 +90,9 @@ export async function librariesBench(args: readonly string[]): Promise<void> {
 }
 
 function buildLoads(directory: string): (subject: Subject) => Run {
-  const tool = (name: string) => execFileSync(join(ROOT, `test/programs/${name}.sh`), { encoding: "utf8" }).trim();
-  const [binary, python] = [join(directory, "load"), tool("python")];
-  execFileSync(tool("go"), ["build", "-o", binary], { cwd: LOADS, env: { ...process.env, CGO_ENABLED: "0" } });
+  const binary = join(directory, "load");
+  const python = execFileSync(join(ROOT, "test/programs/python.sh"), { encoding: "utf8" }).trim();
+  execFileSync("go", ["build", "-o", binary], { cwd: LOADS, env: { ...process.env, CGO_ENABLED: "0" } });
   return ({ name, targets, ca, token }) => {
     const caFile = join(directory, `${name}.pem`);
     writeFileSync(caFile, ca);

@@ -3,7 +3,6 @@
 set -- . 0
 . "$(dirname "$0")/lib.sh"
 version=5.0.9
-need java openjdk-17-jre-headless
 
 cached "cassandra-$version" lib maven_jars "$cache/cassandra-$version" <<XML
 <project>

@@ -3,6 +3,5 @@
 arguments=("$@")
 set -- . 0
 . "$(dirname "$0")/lib.sh"
-need_go
 command -v gcc >/dev/null || need gcc gcc libc6-dev
 CGO_ENABLED=1 CC=gcc GOFLAGS="-race -buildvcs=false" GOGC=400 exec go "${arguments[@]}"

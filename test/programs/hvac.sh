@@ -4,8 +4,6 @@ set -- "$1" 0
 . "$(dirname "$0")/lib.sh"
 version=2.4.0
 need ip iproute2
-# The LDAP server of the tests runs on Java.
-need java default-jre-headless
 if [ "$(cat "$dir/installed" 2>/dev/null)" = $version ]; then exit; fi
 python3 -m venv --clear "$dir/venv"
 pip=("$dir/venv/bin/pip" -q --disable-pip-version-check)

@@ -3,7 +3,6 @@
 # because Debian and conda-forge have no package of it.
 . "$(dirname "$0")/lib.sh"
 version=26.4.7
-need java openjdk-17-jre-headless
 
 cached "keycloak-$version" lib maven_jars "$cache/keycloak-$version" <<XML
 <project>
@@ -32,5 +31,5 @@ mkdir -p "$dir/data/import"
 cp "$dir/realm.json" "$dir/data/import/"
 own nobody
 cd "$dir"
-export JAVA_OPTS="-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData"
+export JAVA_OPTS="-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData --add-opens=java.base/java.lang=ALL-UNNAMED"
 become nobody "$dir/bin/kc.sh" start-dev --import-realm --http-host=127.0.0.1 --http-port="$port" --log-level=warn

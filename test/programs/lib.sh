@@ -84,14 +84,6 @@ forge_install() {
   flock "$cache/micromamba.lock" micromamba create -y -q -p "$cache/$1" -c conda-forge "$@"
 }
 
-# need_go: puts Go from conda-forge on the path when the machine has none
-need_go() {
-  if ! command -v go >/dev/null; then
-    forge go go-nocgo
-    PATH=$bin:$PATH
-  fi
-}
-
 # go_command COMMAND PACKAGE VERSION: builds a command of a Go module once, and prints its path
 go_command() {
   cached "$1-$3" "$1" go_install "$cache/$1-$3" "$2@$3"
@@ -100,7 +92,6 @@ go_command() {
 
 # These commands run for milliseconds, so they are built without optimization. Equal flags let them share compiled packages.
 go_quickly() {
-  need_go
   CGO_ENABLED=0 GOGC=400 go "$1" -trimpath -gcflags='all=-N -l -dwarf=false' -ldflags='-s -w' "${@:2}"
 }
 

@@ -10,7 +10,5 @@ need chromium-headless-shell chromium-headless-shell
 need ssh-keygen openssh-client
 need git-filter-repo git git-filter-repo
 need zip zip
-need python3 python3
-need javac default-jdk-headless
 need ip iproute2
 need logger bsdutils

@@ -6,7 +6,10 @@ requirements=$(dirname "$0")/../../packages/client-python/requirements-dev.txt
 name=python-$(sha256sum <"$requirements" | cut -c1-12)
 
 install_environment() {
-  python3 -c 'import ensurepip' 2>/dev/null || need /usr/share/python-wheels python3-venv
+  if ! python3 -c 'import sys; sys.exit(sys.version_info < (3, 15))'; then
+    echo "python3 must be Python 3.15 or newer" >&2
+    exit 1
+  fi
   python3 -m venv "$cache/$name"
   "$cache/$name/bin/pip" install -q --disable-pip-version-check --no-compile -r "$requirements"
 }

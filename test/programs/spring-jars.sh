@@ -4,7 +4,6 @@ set -- . 0
 . "$(dirname "$0")/lib.sh"
 pom=$(dirname "$0")/../../docs/examples/spring-boot/pom.xml
 name=spring-$(sha256sum <"$pom" | cut -c1-12)
-need javac default-jdk-headless
 
 cached "$name" lib maven_jars "$cache/$name" <"$pom"
 echo "$cache/$name/lib"
