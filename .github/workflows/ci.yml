@@ -41,6 +41,19 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.27"
+          cache: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
+      # The builds of actions/setup-python are for Ubuntu, and need a newer C library than this image has.
+      - name: Install Python
+        run: |
+          micromamba create -y -q -p /opt/python -c conda-forge python=3.15 pip
+          ln -s /opt/python/bin/python3 /opt/python/bin/pip /usr/local/bin/
       - name: Let root use the checkout
         run: git config --system --add safe.directory '*'
       - run: ${{ matrix.command || format('.ci/run {0}', matrix.part) }}
