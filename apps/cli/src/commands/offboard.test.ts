@@ -8,8 +8,18 @@ const PLAN = {
   tokens: [token],
   leases: [],
   standing: [],
+  grants: [],
   secrets: [],
+  review: [],
+  readable: { count: 0, complete: true },
+  not_searched: [],
   problems: [],
+  verdict: { answer: "yes" },
+};
+const AWAY = {
+  clean: false,
+  problems: ["a node is away"],
+  verdict: { answer: "unknown", reasons: ["a node is away"] },
 };
 
 let harness: Harness;
@@ -18,7 +28,7 @@ const sent = (): string[] => harness.seen.map(({ method, url, body }) => `${meth
 beforeEach(async () => {
   harness = await startHarness({
     "GET /v1/sys/offboard/mia": [200, { data: PLAN }],
-    "PUT /v1/sys/offboard/mia": [200, { data: { ...PLAN, clean: false, problems: ["a node is away"] } }],
+    "PUT /v1/sys/offboard/mia": [200, { data: { ...PLAN, ...AWAY } }],
   });
 });
 
