@@ -1,4 +1,4 @@
-/** The secrets engines and auth methods that can be mounted. A new one declares its `clusterVersion`. */
+/** The secrets engines and auth methods that can be mounted. */
 import { createRequire } from "node:module";
 import {
   approleFactory,

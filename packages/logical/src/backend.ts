@@ -322,8 +322,6 @@ export interface BackendFactory {
   readonly type: string;
   /** Where it may be mounted: `auth` below `auth/`, `secret` elsewhere. */
   readonly category: "secret" | "auth";
-  /** The cluster version from which all members have this type. It cannot be mounted before. Absent: any version. */
-  readonly clusterVersion?: number;
   /**
    * Other names for the type at mount time, with the options that each implies: `kv-v2` is `kv` with version 2. A mount
    * keeps a name that implies none.

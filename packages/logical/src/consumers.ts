@@ -47,12 +47,6 @@ export interface ConsumerReport extends ConsumerName {
 /** `silent`: the report has expired. The consumer may be gone, or may still use the value. */
 export type ReportState = "live" | "silent" | "stopped";
 
-/** The cluster version from which all members know reports. */
-export const REPORTS_VERSION = 9;
-/** The cluster version from which reports name their process, and no member drops one that was not withdrawn. */
-export const LASTING_REPORTS_VERSION = 10;
-/** The cluster version from which reports have the members of format 3. */
-export const NAMED_READS_VERSION = 11;
 /** Names the consumer that makes a request: its host, instance and process, each percent-encoded, with slashes between them. */
 export const CONSUMER_HEADER = "strongroom-consumer";
 /** 10,000 consumers then write less than 17 times a second. */

@@ -46,20 +46,16 @@ export { checkBodyPath } from "./body-path.ts";
 export type { JobMemory } from "./budgets.ts";
 export type { ChangeKind, SecretChange, SecretVersion, Watchable } from "./change.ts";
 export type { ClientCertificates } from "./client-certificates.ts";
-export { hasClusterVersion, requireClusterVersion } from "./cluster-version.ts";
 export { coerceField } from "./coerce.ts";
 export type { ConsumerName, ConsumerReport, ReportState } from "./consumers.ts";
 export {
   CONSUMER_HEADER,
   consumerHeaderIn,
   isSameVersion,
-  LASTING_REPORTS_VERSION,
-  NAMED_READS_VERSION,
   REPORT_REFRESH_MS,
   REPORT_ROW,
   REPORTS_FOLDER,
   REPORTS_JOB,
-  REPORTS_VERSION,
   ReportPlace,
   shortHash,
   stateOfReport,

@@ -130,7 +130,7 @@ export interface RequestContext extends Mounted, Times {
   /** Names the credential in the audit record of the response, so that its end can be repeated after a restore. */
   readonly recordEnd?: ((ended: Ended) => void) | undefined;
   /** Returns the origin to store with a credential that the request makes. */
-  readonly origin?: () => Origin | undefined;
+  readonly origin?: () => Origin;
   /**
    * Delegates these policies of the request's token, or all of its permissions. Call it after the handler's questions to
    * `others`, and before it writes. Throws `LogicalError` for a policy that the token does not hold.

@@ -110,16 +110,7 @@ export interface FoundRequest {
 export interface SearchGap {
   /** Empty in a search of files. */
   readonly node: string;
-  readonly kind:
-    | "unreachable"
-    | "departed"
-    | "sealed"
-    | "old_release"
-    | "failed"
-    | "expired"
-    | "missing"
-    | "counted"
-    | "untraced";
+  readonly kind: "unreachable" | "departed" | "sealed" | "failed" | "expired" | "missing" | "counted" | "untraced";
   readonly message: string;
 }
 

@@ -9,8 +9,6 @@ import type { LogicalStorage } from "../storage.ts";
 export type RowFormat<T> = ({ readonly version: number } | { readonly format: number }) & {
   /** Converts the rows of earlier versions. */
   readonly older?: Readonly<Record<number, (stored: object) => T>>;
-  /** Chooses the version of each row, so that a node of an earlier release refuses only the rows that it would misread. */
-  readonly versionOf?: (row: T) => number;
   /** The values of members that a stored row lacks. */
   readonly defaults?: Partial<T>;
 };
@@ -32,7 +30,7 @@ export class JsonRow<T extends object> {
   }
 
   encode(row: T): Uint8Array {
-    return utf8(JSON.stringify({ [this.#member]: this.#format.versionOf?.(row) ?? this.#newest, ...row }));
+    return utf8(JSON.stringify({ [this.#member]: this.#newest, ...row }));
   }
 
   readonly decode = (bytes: Uint8Array): T => {
