@@ -116,7 +116,10 @@ export function scheduledRoot(
   });
   const rotateRoot = withSteps(credential.path, {
     update: (response, { storage }, fields) => {
-      if (!read(storage, nameOf(fields)).isPaused) return response;
+      const row = SCHEDULES.read(storage, nameOf(fields));
+      // A leader of the previous release may finish this rotation, and records it only in a row that exists.
+      if (row === undefined) SCHEDULES.write(storage, nameOf(fields), NONE);
+      if (row?.isPaused !== true) return response;
       throw refused("the rotation is paused: end the pause with paused=false, or with `strongroom cut-over`");
     },
   });
