@@ -1,4 +1,4 @@
-/** `lib/release.json`, which says what an installation is. A clone has none, and neither have 0.6.0 and earlier releases. */
+/** `lib/release.json`, which says what an installation is. A clone has none. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -11,6 +11,12 @@ export const SUPPORTED_VERSION = 12;
 /** The oldest release that can be a member beside this one, and the version that it supports. */
 export const PREVIOUS_RELEASE = { name: "0.7.0", clusterVersion: 12 } as const;
 
+/**
+ * The cluster version that each feature of this release waits for, such as `{ signedExports: 13 }`. Every check of the version names
+ * an entry. An entry goes, with its checks, once the previous release has reached its version.
+ */
+export const VERSION_OF = {} as const satisfies Record<string, number>;
+
 /** The version of data without the row. */
 const FIRST_VERSION = 1;
 const FORMAT = 1;

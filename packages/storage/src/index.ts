@@ -12,6 +12,7 @@ export {
   PREVIOUS_RELEASE,
   raiseClusterVersion,
   SUPPORTED_VERSION,
+  VERSION_OF,
 } from "./cluster-version-row.ts";
 export type { Command, CommandDraft, Guard, Mutation, ProposerId, Verdict } from "./command.ts";
 export {
@@ -76,7 +77,7 @@ export { localRow } from "./local-row.ts";
 export { MemoryTable } from "./memory-table.ts";
 export { BYTES_A_STEP, type Pacer, STEPS_OF_A_ROW, type TransactionPacer, UNPACED } from "./pacer.ts";
 export { makePrivateDirectory, syncDirectory, syncPath } from "./private-directory.ts";
-export { READ_LEASES_KEY, READ_LEASES_VALUE, READ_LEASES_VERSION } from "./read-leases-row.ts";
+export { READ_LEASES_KEY, READ_LEASES_VALUE } from "./read-leases-row.ts";
 export { isTracked, OutdatedReadError, type PendingWrites, ReadSet } from "./read-set.ts";
 export { decodeRemoval, encodeRemoval, removalTimes, removedNodeKey } from "./removed-node-row.ts";
 export type { Revision } from "./revision.ts";

@@ -7,5 +7,3 @@ import { KEY_KIND, makeKey } from "./keys.ts";
 export const READ_LEASES_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(4));
 /** The row's value is only its format. */
 export const READ_LEASES_VALUE: Uint8Array = Uint8Array.of(1);
-/** The cluster version from which on all members respect the row. */
-export const READ_LEASES_VERSION = 9;

@@ -47,12 +47,6 @@ export interface Listing {
   readonly refusal: string;
   /** `shares` counts those of all folders. */
   readonly found?: HolderBody & { readonly shares: number };
-  /** The approvers in the gates of release 0.5.0. A server of release 0.6.0 sends no such list. */
-  readonly former_approvers?: readonly {
-    readonly folder: string;
-    readonly policy: string;
-    readonly holders: readonly HolderBody[];
-  }[];
   readonly obstacles?: readonly string[];
   /** The policies that restrict the source of a move, and not its destination. */
   readonly left_policies?: readonly string[];
