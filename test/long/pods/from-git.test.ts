@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { VERSION } from "@strongroom/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { Machine, PREVIOUS_RELEASE, releaseFolder } from "./machine.ts";
+import { Machine, PREVIOUS_COMMIT, releaseFolder } from "./machine.ts";
 import { type Deployer, Repository } from "./repository.ts";
 import { IMAGE, PREPARED, procedure, SEAL, SERVERS, Shop, soon, UPGRADE } from "./shop.ts";
 
@@ -76,7 +76,7 @@ function testUpgrade(deployer: Deployer): void {
   deployWith(deployer);
 
   it("is installed", async () => {
-    const old = await releaseFolder(PREVIOUS_RELEASE);
+    const old = await releaseFolder(PREVIOUS_COMMIT);
     await machine.loadImage(`${IMAGE}:old`, old);
     repository.checkOut(old);
     await install("--set server.image.tag=old");

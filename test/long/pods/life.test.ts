@@ -12,7 +12,7 @@ import { SeededRandom } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { blocksOf, exampleOf } from "../../services/docs/guide.ts";
-import { Machine, PREVIOUS_RELEASE, releaseFolder } from "./machine.ts";
+import { Machine, PREVIOUS_COMMIT, releaseFolder } from "./machine.ts";
 import { Repository } from "./repository.ts";
 import {
   firstDay,
@@ -110,7 +110,7 @@ describe.each(["label", "annotation", "plain"] as const)("the %s life of a relea
   });
 
   it.skipIf(isSynced)("injects a pod with the previous release", async () => {
-    const old = await releaseFolder(PREVIOUS_RELEASE);
+    const old = await releaseFolder(PREVIOUS_COMMIT);
     await machine.loadImage(`${IMAGE}:old`, old);
     await shop.install({ chart: `${old}/packaging/helm/strongroom`, flags: "--set server.image.tag=old" });
     await shop.init();

@@ -138,7 +138,7 @@ export class Machine {
 }
 
 /** The commit of 0.7.0, the oldest release that upgrades while it serves. */
-export const PREVIOUS_RELEASE = "18ae0b05";
+export const PREVIOUS_COMMIT = "18ae0b05";
 
 /** Returns the folder of an earlier release, with its bundle and its chart. */
 export async function releaseFolder(commit: string): Promise<string> {

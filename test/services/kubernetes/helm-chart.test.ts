@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import * as monitoring from "@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1";
 import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
+import { PREVIOUS_RELEASE } from "@strongroom/storage";
 import * as admission from "kubernetes-models/admissionregistration.k8s.io/v1";
 import * as apps from "kubernetes-models/apps/v1";
 import * as batch from "kubernetes-models/batch/v1";
@@ -409,7 +410,7 @@ server:
     ["server: { sael: x }", "sael"],
     ["server: { ha: { raft: { config: x } } }", "raft"],
     ["server: { restore: { file: /a }, ha: { bootstrap: false } }", "needs server.ha.bootstrap"],
-    ["server: { image: { tag: v0.6.0-1 } }", "needs an image of 0.7.0 or later"],
+    ["server: { image: { tag: v0.6.0-1 } }", `needs an image of ${PREVIOUS_RELEASE.name} or later`],
     ["upgradeHook: true", "upgradeHook"],
     ["kms: { enabled: true }", "needs global.externalVaultAddr"],
     ["controller: { enabled: true, externalSecrets: { enabled: false } }", "would serve nothing"],
