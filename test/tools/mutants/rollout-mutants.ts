@@ -20,7 +20,7 @@ export const ROLLOUT_MUTANTS: readonly Mutant[] = [
     ["readers-of-followers-ignored", "a reader of a follower is missed", "followers.get(read.path)", "undefined"],
   ]),
   ...mutantsOf(inFleet("system/src/consumers/consumer-reports"), [
-    ["processes-share-report", "the last process of a name speaks for all", "...name, ...process,", "...name,"],
+    ["processes-share-report", "the last process of a name speaks for all", "...process,", ""],
   ]),
   ...mutantsOf(inFleet("logical/src/consumers"), [
     [
