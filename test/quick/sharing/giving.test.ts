@@ -1,5 +1,5 @@
 /** Giving never shortens other access, whoever gives and however their own access ends. */
-import { accessTo, SharingError, share, shareWithApplication, unshare } from "@strongroom/workflows/shares";
+import { type Api, accessTo, SharingError, share, shareWithApplication, unshare } from "@strongroom/workflows/shares";
 import { describe, expect, it } from "vitest";
 import { ALL, folder, type Office, rule } from "./office.ts";
 import { application, DB, editor, HOUR_MS, SHOP, viewer, withAnn } from "./shop.ts";
