@@ -83,8 +83,7 @@ export class HandshakeQueue {
 
   #enter(address: string, start: () => void): void {
     if (this.#isBusy) {
-      const line = this.#lines.get(address) ?? { starts: [], takesOldest: false };
-      this.#lines.set(address, line);
+      const line = this.#lines.getOrInsertComputed(address, () => ({ starts: [], takesOldest: false }));
       line.starts.push(start);
       return;
     }

@@ -452,12 +452,7 @@ export class AuditLog {
       this.#authsSealed = this.#salt.sealed;
       this.#auths = new WeakMap();
     }
-    let encoded = this.#auths.get(caller);
-    if (encoded === undefined) {
-      encoded = encodeAuth(make(), this.#options());
-      this.#auths.set(caller, encoded);
-    }
-    return encoded;
+    return this.#auths.getOrInsertComputed(caller, () => encodeAuth(make(), this.#options()));
   }
 
   #options(): { readonly salt: AuditSalt; readonly clearAccessors: boolean } {

@@ -36,11 +36,7 @@ export class RefusalMeter {
 
   count(subject: string, code: string): void {
     const name = this.#counted.has(subject) || this.#counted.size < SOURCES_MAX ? subject : OTHER_SUBJECTS;
-    let counts = this.#counted.get(name);
-    if (counts === undefined) {
-      counts = new Map();
-      this.#counted.set(name, counts);
-    }
+    const counts = this.#counted.getOrInsertComputed(name, () => new Map());
     const reason = counts.has(code) || counts.size < REASONS_MAX ? code : OTHER_REASONS;
     counts.set(reason, (counts.get(reason) ?? 0) + 1);
   }

@@ -154,11 +154,9 @@ export class SignedCheck {
   }
 
   #extend({ stream, seq, original }: ParsedLink, time: string, { file, line }: Place): Seen {
-    const isSegment = this.#files.get(file) ?? segmentsOf([basename(file)]).length > 0;
-    this.#files.set(file, isSegment);
-    const seen = this.#seen.get(stream) ?? { runs: new ConfirmedRuns() };
+    const isSegment = this.#files.getOrInsertComputed(file, () => segmentsOf([basename(file)]).length > 0);
+    const seen = this.#seen.getOrInsertComputed(stream, () => ({ runs: new ConfirmedRuns() }));
     seen.runs.add(seq);
-    this.#seen.set(stream, seen);
     const here = { file, line, seq, time };
     const kind = isSegment ? "own" : "copy";
     const extent = seen[kind] ?? { first: here, last: here };

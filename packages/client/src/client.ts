@@ -59,9 +59,7 @@ export class StrongroomClient {
   /** The KV engine at `mount`, such as `secret`. Makes no call. */
   kv(mount: string): Kv {
     const name = mount.replace(/\/$/, "");
-    const kv = this.#kvMounts.get(name) ?? this.#services.kv(name);
-    this.#kvMounts.set(name, kv);
-    return kv;
+    return this.#kvMounts.getOrInsertComputed(name, () => this.#services.kv(name));
   }
 
   /** The transit engine at `mount`. Makes no call. */

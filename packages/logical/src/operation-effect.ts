@@ -224,13 +224,10 @@ interface Member extends Omit<RelatedRoute, "isMutual"> {
 const members = new WeakMap<readonly EffectfulPath[], ReadonlyMap<string, readonly Member[]>>();
 
 function membersOf(routes: readonly EffectfulPath[]): ReadonlyMap<string, readonly Member[]> {
-  let byOwner = members.get(routes);
-  if (byOwner === undefined) {
+  return members.getOrInsertComputed(routes, () => {
     const all = routes.flatMap((route) => operationsOf(route).map((operation) => memberOf(route, operation)));
-    byOwner = Map.groupBy(all, ({ owner }) => owner);
-    members.set(routes, byOwner);
-  }
-  return byOwner;
+    return Map.groupBy(all, ({ owner }) => owner);
+  });
 }
 
 function memberOf(route: EffectfulPath, operation: Operation): Member {

@@ -20,11 +20,10 @@ const readBackByTable = new WeakMap<FieldSchemas, FieldSchemas | undefined>();
 
 /** Returns the fields of a table that read back, or undefined if it has none. */
 function readBackFields(schemas: FieldSchemas): FieldSchemas | undefined {
-  if (!readBackByTable.has(schemas)) {
+  return readBackByTable.getOrInsertComputed(schemas, () => {
     const entries = Object.entries(schemas).filter(([, field]) => field.readBack);
-    readBackByTable.set(schemas, entries.length === 0 ? undefined : Object.fromEntries(entries));
-  }
-  return readBackByTable.get(schemas);
+    return entries.length === 0 ? undefined : Object.fromEntries(entries);
+  });
 }
 
 /** Returns the values of `schemas` after a write, without those that are defaults. */

@@ -54,12 +54,11 @@ export class Router<T extends { readonly pattern: string }> {
 
 function treeOf(patterns: readonly string[]): Branch {
   const key = JSON.stringify(patterns);
-  let root = trees.get(key);
-  if (root === undefined) {
-    root = newBranch();
-    for (const [index, pattern] of patterns.entries()) add(root, pattern, index);
-    trees.set(key, root);
-  }
+  const root = trees.getOrInsertComputed(key, () => {
+    const tree = newBranch();
+    for (const [index, pattern] of patterns.entries()) add(tree, pattern, index);
+    return tree;
+  });
   return root;
 }
 
@@ -79,12 +78,7 @@ function add(root: Branch, pattern: string, index: number): void {
       branch = branch.param;
       continue;
     }
-    let next = branch.literals.get(segment);
-    if (next === undefined) {
-      next = newBranch();
-      branch.literals.set(segment, next);
-    }
-    branch = next;
+    branch = branch.literals.getOrInsertComputed(segment, newBranch);
   }
   assert(branch.end === undefined, `the pattern "${pattern}" is declared twice`);
   branch.end = { index, names };

@@ -37,16 +37,7 @@ export class BySpelling<T> {
 
   get(spelling: Spelling): T {
     const { prefix, respell } = spelling;
-    let byPrefix = this.#values.get(respell);
-    if (byPrefix === undefined) {
-      byPrefix = new Map();
-      this.#values.set(respell, byPrefix);
-    }
-    let value = byPrefix.get(prefix);
-    if (value === undefined) {
-      value = this.#create(spelling);
-      byPrefix.set(prefix, value);
-    }
-    return value;
+    const byPrefix = this.#values.getOrInsertComputed(respell, () => new Map());
+    return byPrefix.getOrInsertComputed(prefix, () => this.#create(spelling));
   }
 }

@@ -13,8 +13,7 @@ export function windowsLibrary<const T extends FunctionDefinitions>(
   name: "kernel32" | "advapi32",
   definitions: T,
 ): WrappedFunctionsFromDefinitions<T> {
-  const library = libraries.get(name) ?? loadFfi().dlopen(`${name}.dll`).lib;
-  libraries.set(name, library);
+  const library = libraries.getOrInsertComputed(name, () => loadFfi().dlopen(`${name}.dll`).lib);
   return library.getFunctions(definitions);
 }
 

@@ -172,10 +172,5 @@ interface Worker {
 const workers = new WeakMap<ReplicatedStore, Worker>();
 
 function workerOf(store: ReplicatedStore): Worker {
-  let worker = workers.get(store);
-  if (worker === undefined) {
-    worker = { queue: new ConflictQueue(store), claims: new Claims(store) };
-    workers.set(store, worker);
-  }
-  return worker;
+  return workers.getOrInsertComputed(store, () => ({ queue: new ConflictQueue(store), claims: new Claims(store) }));
 }

@@ -91,8 +91,7 @@ export function generateEcKey(size: number): KeyPair {
     CURVES.find((curve) => curve.size === size),
     "the size is that of a curve",
   );
-  const generator = generators.get(name) ?? createECDH(name);
-  generators.set(name, generator);
+  const generator = generators.getOrInsertComputed(name, () => createECDH(name));
   const scalar = chooseScalar(generator, size);
   const point = bits(generator.getPublicKey());
   // These are not allocated from a slab, because they are secret.

@@ -264,7 +264,7 @@ const CONSUMER_MUTANTS = [
     [
       "folder-shows-all-consumers",
       "a folder lists the consumers of a denied secret",
-      "return allowed.get(secret) === true;",
+      'return outcome === "allowed";',
       "return true;",
     ],
   ]),

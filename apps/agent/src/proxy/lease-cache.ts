@@ -101,9 +101,7 @@ export class LeaseCache {
   /** Asks the cluster about a token that has got a 403. If it has ended, its leases and children are dropped with it. */
   async check(token: string): Promise<void> {
     if (token === "" || !this.#all.some((entry) => entry.token === token || entry.owner === token)) return;
-    const check = this.#checks.get(token) ?? this.#check(token).finally(() => this.#checks.delete(token));
-    this.#checks.set(token, check);
-    await check;
+    await this.#checks.getOrInsertComputed(token, () => this.#check(token).finally(() => this.#checks.delete(token)));
   }
 
   /** Forgets entries without revoking them. */

@@ -5,9 +5,7 @@ export function tree(paths: readonly string[]): string {
     let folder = root;
     // A secret and a folder can have the same name, so folders keep their slash.
     for (const name of path.split(/(?<=\/)/)) {
-      const below = folder.get(name) ?? new Map();
-      folder.set(name, below);
-      folder = below;
+      folder = folder.getOrInsertComputed(name, () => new Map());
     }
   }
   return draw(root, "");

@@ -136,8 +136,7 @@ export class PodCluster {
   }
 
   async #unverified(pod: string, hasTls: boolean): Promise<Connection> {
-    const tunnel = this.#tunnels.get(pod) ?? this.release.tunnel(pod);
-    this.#tunnels.set(pod, tunnel);
+    const tunnel = this.#tunnels.getOrInsertComputed(pod, () => this.release.tunnel(pod));
     return {
       address: new URL(`${hasTls ? "https" : "http"}://127.0.0.1:${(await tunnel).port}`),
       caCertificates: [],

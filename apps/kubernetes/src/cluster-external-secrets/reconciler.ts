@@ -83,8 +83,7 @@ export class ClusterExternalSecrets implements Job {
       if (object !== undefined) await removeFinalizer(this.#shared.term, this.#informer.resource, object, FINALIZER);
       return;
     }
-    const agreed: Agreed = this.#agreed.get(key) ?? new Map();
-    this.#agreed.set(key, agreed);
+    const agreed = this.#agreed.getOrInsertComputed(key, () => new Map());
     let wanted: WantedObject[];
     try {
       wanted = wantedOf(object, this.#namespaces.values());

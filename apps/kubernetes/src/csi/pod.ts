@@ -108,8 +108,7 @@ export class Pod {
   #touch(path: string): Target {
     const { clock, timers, idleMs } = this.#parts;
     const nowMs = clock.monotonicMs();
-    const target = this.#targets.get(path) ?? { answers: 0, lastPollMs: nowMs };
-    this.#targets.set(path, target);
+    const target = this.#targets.getOrInsertComputed(path, () => ({ answers: 0, lastPollMs: nowMs }));
     this.#longestGapMs = Math.max(this.#longestGapMs, nowMs - target.lastPollMs);
     target.lastPollMs = nowMs;
     this.#cancelIdle?.();

@@ -132,9 +132,7 @@ export class Catalog {
 
   /** Throws `SetupError`. */
   check(object: Custom): Source {
-    const source = this.#checked.get(object) ?? sourceOf(object);
-    this.#checked.set(object, source);
-    return source;
+    return this.#checked.getOrInsertComputed(object, () => sourceOf(object));
   }
 
   #whySourceIsLeft({ kind, spec }: Custom): string | undefined {

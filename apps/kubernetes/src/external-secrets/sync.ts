@@ -110,14 +110,13 @@ export class Sync {
       await removeFinalizer(this.#parts.term, this.informer.resource, ours, FINALIZER);
     if (object === undefined) return;
     const { uid } = object.metadata;
-    const served = this.#served.get(key) ?? {
+    const served = this.#served.getOrInsertComputed(key, () => ({
       uid,
       feeds: new Feeds(() => this.queue.add(key)),
       renderer: new Renderer(),
       connections: [],
       data: this.#departed.get(key)?.data,
-    };
-    this.#served.set(key, served);
+    }));
     let outcome: Outcome | undefined;
     try {
       outcome = await this.#apply(object, served);

@@ -127,8 +127,12 @@ export class PushSecrets implements Job {
       return;
     }
     const { uid, deletionTimestamp } = object.metadata;
-    const served = this.#served.get(key) ?? { uid, renderer: new Renderer(), logins: new Set(), isReady: false };
-    this.#served.set(key, served);
+    const served = this.#served.getOrInsertComputed(key, () => ({
+      uid,
+      renderer: new Renderer(),
+      logins: new Set(),
+      isReady: false,
+    }));
     const run = { object, served, record: recordOf(object) };
     try {
       await (deletionTimestamp === undefined ? this.#apply(run) : this.#finish(run));

@@ -62,8 +62,7 @@ export class SealedSecretReconciler {
       this.#failing.delete(key);
       return;
     }
-    const unsealer = this.#unsealers.get(key) ?? new Unsealer(this.#keys);
-    this.#unsealers.set(key, unsealer);
+    const unsealer = this.#unsealers.getOrInsertComputed(key, () => new Unsealer(this.#keys));
     try {
       await this.#write(key, object, unsealer);
       this.#failing.delete(key);

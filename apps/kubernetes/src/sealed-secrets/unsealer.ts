@@ -55,8 +55,7 @@ export class Unsealer {
       const envelope = parseEnvelope(text);
       if (envelope === undefined) throw new UnsealError(`spec.encryptedData.${name} is not a sealed value in base64`);
       const id = `${envelope.wrappedKey.toString("base64")} ${scope.label}`;
-      const knowledge = this.#known.get(id) ?? earlier.get(id) ?? { failed: new Set<string>() };
-      this.#known.set(id, knowledge);
+      const knowledge = this.#known.getOrInsertComputed(id, () => earlier.get(id) ?? { failed: new Set<string>() });
       return { name, envelope, knowledge };
     });
     const values = new Map<string, Buffer>();

@@ -22,8 +22,7 @@ export class Inventory {
   }
 
   add(item: Item): void {
-    const items = this.#byKind.get(item.kind) ?? new Map<string, Item>();
-    this.#byKind.set(item.kind, items.set(keyOf(item.metadata), item));
+    this.#byKind.getOrInsertComputed(item.kind, () => new Map()).set(keyOf(item.metadata), item);
   }
 
   get<Found = Item>(kind: string, name: ObjectName): Found | undefined {

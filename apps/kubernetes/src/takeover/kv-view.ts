@@ -48,9 +48,7 @@ export class KvView {
 
   /** Returns the data at a path that describes the server, such as a role, or undefined if nothing is there. */
   describe(path: string): Promise<Readonly<Record<string, unknown>> | undefined> {
-    const answer = this.#answers.get(path) ?? this.#get(path);
-    this.#answers.set(path, answer);
-    return answer;
+    return this.#answers.getOrInsertComputed(path, () => this.#get(path));
   }
 
   /** Reads a transit key or decrypts with it. Any other request is refused, such as the one that rotates a due key. */

@@ -46,10 +46,10 @@ export class RehearsalApi extends KubeApi {
     const isWorkload = resource.apiVersion === "apps/v1";
     if (found !== undefined || isWorkload || (kind === "Secret" && this.targets.has(keyOf(target)))) return found;
     const title = `the ${kind} "${target.name}"`;
-    if (this.#cluster === undefined) throw new NotSeenError(`${title} is not among the manifests`);
+    const cluster = this.#cluster;
+    if (cluster === undefined) throw new NotSeenError(`${title} is not among the manifests`);
     const id = `${kind} ${keyOf(target)}`;
-    const fetched = this.#fetched.get(id) ?? this.#cluster.get(resource, target);
-    this.#fetched.set(id, fetched);
+    const fetched = this.#fetched.getOrInsertComputed(id, () => cluster.get(resource, target));
     return (fetched as Promise<Item | undefined>).catch((cause: unknown) => {
       throw new NotSeenError(`${title} cannot be read (status ${statusOf(cause) ?? "none"})`);
     });

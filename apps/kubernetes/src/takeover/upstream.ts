@@ -32,10 +32,9 @@ export class Upstream {
   }
 
   view(namespace?: string): KvView {
-    if (this.#connect === undefined) throw new UnreadError("there is no token for Strongroom");
-    const view = this.#views.get(namespace) ?? new KvView(this.#connect(namespace));
-    this.#views.set(namespace, view);
-    return view;
+    const connect = this.#connect;
+    if (connect === undefined) throw new UnreadError("there is no token for Strongroom");
+    return this.#views.getOrInsertComputed(namespace, () => new KvView(connect(namespace)));
   }
 
   async close(): Promise<void> {

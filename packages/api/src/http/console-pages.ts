@@ -92,10 +92,8 @@ export async function consolePage(
   const file = state.files.get(name);
   if (file === undefined) return MISSING[site];
   const encoding = TEXT_TYPES.has(extname(name)) ? preferredEncoding(acceptEncoding) : undefined;
-  const known = replies.get(file) ?? new Map<Encoding | undefined, Promise<Reply>>();
-  const reply = known.get(encoding) ?? fileReply(name, file, encoding);
-  replies.set(file, known.set(encoding, reply));
-  return await reply;
+  const known = replies.getOrInsertComputed(file, () => new Map());
+  return await known.getOrInsertComputed(encoding, () => fileReply(name, file, encoding));
 }
 
 /** Returns the name of the file for a path: a folder of the manual has an index, and the console has one for all its pages. */

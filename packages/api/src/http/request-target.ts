@@ -138,9 +138,7 @@ export function parseQuery(raw: string): Query {
     const equals = part.indexOf("=");
     const name = decodeParameter(equals < 0 ? part : part.slice(0, equals));
     const value = equals < 0 ? "" : decodeParameter(part.slice(equals + 1));
-    const values = parameters.get(name);
-    if (values === undefined) parameters.set(name, [value]);
-    else values.push(value);
+    parameters.getOrInsert(name, []).push(value);
   }
   return parameters;
 }

@@ -64,9 +64,8 @@ export class Coverage {
   }
 
   #add({ stream, seq }: { readonly stream: string; readonly seq: number }, time: string): void {
-    const runs = this.#streams.get(stream) ?? [];
+    const runs = this.#streams.getOrInsert(stream, []);
     const last = runs.at(-1);
-    if (last === undefined) this.#streams.set(stream, runs);
     if (last?.lastSeq === seq - 1) [last.lastSeq, last.lastTime] = [seq, time];
     else runs.push({ firstSeq: seq, firstTime: time, lastSeq: seq, lastTime: time });
   }

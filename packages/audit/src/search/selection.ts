@@ -152,13 +152,10 @@ export class Selection {
   }
 
   #admits(address: string): boolean {
-    let isAdmitted = this.#admitted.get(address);
-    if (isAdmitted === undefined) {
+    return this.#admitted.getOrInsertComputed(address, () => {
       if (this.#admitted.size >= ADDRESSES_CACHED) this.#admitted.clear();
-      isAdmitted = this.#networks.admit(address);
-      this.#admitted.set(address, isAdmitted);
-    }
-    return isAdmitted;
+      return this.#networks.admit(address);
+    });
   }
 }
 

@@ -80,9 +80,7 @@ export function storedCertificates(pem: string): readonly PeerCertificate[] {
 }
 
 export function certificatesOf(role: CertRole): readonly PeerCertificate[] {
-  const certificates = parsed.get(role) ?? storedCertificates(role.certificate);
-  parsed.set(role, certificates);
-  return certificates;
+  return parsed.getOrInsertComputed(role, () => storedCertificates(role.certificate));
 }
 
 /** A client's certificate that was stored with its chain must not admit the other clients of its CA. */

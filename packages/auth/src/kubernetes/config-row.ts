@@ -22,7 +22,5 @@ const parsedKeys = new WeakMap<ConfigRow, readonly KeyObject[]>();
 
 /** Parses `pemKeys` once for each decoded row, because that costs more than verifying a signature. */
 export function signingKeysOf(config: ConfigRow): readonly KeyObject[] {
-  const keys = parsedKeys.get(config) ?? config.pemKeys.flatMap(parsePublicKeys);
-  parsedKeys.set(config, keys);
-  return keys;
+  return parsedKeys.getOrInsertComputed(config, () => config.pemKeys.flatMap(parsePublicKeys));
 }

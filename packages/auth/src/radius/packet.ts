@@ -84,9 +84,7 @@ function attributesOf(packet: Buffer): ReadonlyMap<number, readonly Buffer[]> | 
   for (let at = HEADER_BYTES; at < packet.length; ) {
     const [type = 0, length = 0] = packet.subarray(at);
     if (length < 2 || at + length > packet.length) return undefined;
-    const values = attributes.get(type) ?? [];
-    values.push(packet.subarray(at + 2, at + length));
-    attributes.set(type, values);
+    attributes.getOrInsert(type, []).push(packet.subarray(at + 2, at + length));
     at += length;
   }
   return attributes;

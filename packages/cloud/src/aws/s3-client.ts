@@ -144,13 +144,11 @@ export class S3Client {
 
   async #apiOf(region: string): Promise<ProviderApi> {
     const { ProviderApi, S3 } = await import("@strongroom/network/provider");
-    const known = this.#apis.get(region);
-    if (known !== undefined) return known;
-    const { accessKey = "", secretKey = "", sessionToken = "" } = this.#bucket;
-    const credentials = awsSigner("s3", { region, accessKey, secretKey, sessionToken, mayUseLocalCredentials: true });
-    const api = new ProviderApi({ ...S3, name: "the S3 store", credentials, http });
-    this.#apis.set(region, api);
-    return api;
+    return this.#apis.getOrInsertComputed(region, () => {
+      const { accessKey = "", secretKey = "", sessionToken = "" } = this.#bucket;
+      const credentials = awsSigner("s3", { region, accessKey, secretKey, sessionToken, mayUseLocalCredentials: true });
+      return new ProviderApi({ ...S3, name: "the S3 store", credentials, http });
+    });
   }
 
   /** The time that the consumer takes between two chunks does not count as silence. */

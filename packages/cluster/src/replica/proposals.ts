@@ -172,9 +172,7 @@ export class Proposals {
       if (proposer.node !== this.#parts.id) continue;
       const worker = this.tracker.applied(proposer.incarnation, sequence);
       if (worker === undefined) continue;
-      const outcomes = byWorker.get(worker) ?? new VerdictMessages();
-      byWorker.set(worker, outcomes);
-      outcomes.add(sequence, verdict);
+      byWorker.getOrInsertComputed(worker, () => new VerdictMessages()).add(sequence, verdict);
     }
     for (const [worker, outcomes] of byWorker)
       for (const message of outcomes.messages()) this.#parts.workers.post(worker, message);

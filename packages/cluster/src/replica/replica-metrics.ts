@@ -72,14 +72,12 @@ export class ReplicaMetrics {
     const pingMs = this.#seenMembers.find(({ nodeId }) => nodeId === from)?.roundTripMs ?? 0;
     if (nowMs - sentMs < LEAST_TRIP_SHARE * pingMs - 1) return;
     this.#heartbeatsAtMs.delete(from);
-    let roundTrips = this.#roundTrips.get(from);
-    if (roundTrips === undefined) {
+    const roundTrips = this.#roundTrips.getOrInsertComputed(from, () => {
       const help = "Round-trip time of heartbeats, in milliseconds.";
-      roundTrips = this.#metrics.histogram("strongroom_raft_heartbeat_round_trip", help, TIME_BOUNDS, {
+      return this.#metrics.histogram("strongroom_raft_heartbeat_round_trip", help, TIME_BOUNDS, {
         peer: String(from),
       });
-      this.#roundTrips.set(from, roundTrips);
-    }
+    });
     roundTrips.observe(nowMs - sentMs);
   }
 

@@ -35,12 +35,10 @@ export class MemoryGenerations implements GenerationStore {
   }
 
   async open(name: string): Promise<Table> {
-    let content = this.#contents.get(name);
-    if (content === undefined) {
+    const content = this.#contents.getOrInsertComputed(name, () => {
       if (name !== INITIAL_GENERATION) throw new ReplicaFatalError(`There is no state ${name}.`);
-      content = new Content(this.#crashable);
-      this.#contents.set(name, content);
-    }
+      return new Content(this.#crashable);
+    });
     return new OpenTable(content);
   }
 

@@ -217,10 +217,8 @@ export class ClusterListener {
 
   #admitMember(accepted: Accepted & { readonly nodeId: NodeId }): void {
     const { socket, nodeId, protocol } = accepted;
-    const ofNode = this.#members.get(nodeId) ?? new Map<Protocol, TLSSocket[]>();
-    this.#members.set(nodeId, ofNode);
-    const sockets = ofNode.get(protocol) ?? [];
-    ofNode.set(protocol, sockets);
+    const ofNode = this.#members.getOrInsertComputed(nodeId, () => new Map());
+    const sockets = ofNode.getOrInsert(protocol, []);
     sockets.push(socket);
     socket.once("close", () => {
       sockets.splice(sockets.indexOf(socket), 1);

@@ -30,8 +30,7 @@ export class MemoryWalDisk implements WalDisk {
   }
 
   write(name: string, offset: number, bytes: Uint8Array): void {
-    const file = this.#files.get(name) ?? { bytes: new Uint8Array(0), unsynced: new Map<number, Uint8Array>() };
-    this.#files.set(name, file);
+    const file = this.#files.getOrInsertComputed(name, () => ({ bytes: new Uint8Array(0), unsynced: new Map() }));
     const room = this.capacity - this.#taken() + file.bytes.length - offset;
     if (bytes.length > room) {
       if (room > 0) this.write(name, offset, bytes.subarray(0, room - (room % SECTOR_BYTES)));

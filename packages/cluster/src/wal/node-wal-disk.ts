@@ -67,12 +67,9 @@ export class NodeWalDisk implements WalDisk {
   }
 
   #open(name: string): number {
-    let descriptor = this.#descriptors.get(name);
-    if (descriptor === undefined) {
-      descriptor = openSync(this.#path(name), constants.O_RDWR | constants.O_CREAT, 0o600);
-      this.#descriptors.set(name, descriptor);
-    }
-    return descriptor;
+    return this.#descriptors.getOrInsertComputed(name, () =>
+      openSync(this.#path(name), constants.O_RDWR | constants.O_CREAT, 0o600),
+    );
   }
 
   #forget(name: string): void {

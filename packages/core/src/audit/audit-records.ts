@@ -11,20 +11,15 @@ const mounts = new WeakMap<MountEntry, AuditMount>();
 
 /** Returns one object per entry, so that it is encoded only once. */
 export function auditMount(entry: MountEntry, version: string): AuditMount {
-  let mount = mounts.get(entry);
-  if (mount === undefined) {
-    mount = {
-      point: entry.path,
-      type: entry.type,
-      accessor: entry.accessor,
-      runningVersion: `v${version}+builtin`,
-      class: isAuthMount(entry) ? "auth" : "secret",
-      clearRequestKeys: new Set(entry.auditNonHmacRequestKeys),
-      clearResponseKeys: new Set(entry.auditNonHmacResponseKeys),
-    };
-    mounts.set(entry, mount);
-  }
-  return mount;
+  return mounts.getOrInsertComputed(entry, () => ({
+    point: entry.path,
+    type: entry.type,
+    accessor: entry.accessor,
+    runningVersion: `v${version}+builtin`,
+    class: isAuthMount(entry) ? "auth" : "secret",
+    clearRequestKeys: new Set(entry.auditNonHmacRequestKeys),
+    clearResponseKeys: new Set(entry.auditNonHmacResponseKeys),
+  }));
 }
 
 /** The token that came with a request. */

@@ -61,8 +61,7 @@ export class BackupKeeper implements BackgroundTask {
       const schedule = schedules.get(tx, name);
       if (schedule === undefined) continue;
       all.set(name, schedule);
-      const gauges = this.#reported.get(name) ?? backupMetrics(metrics, name);
-      this.#reported.set(name, gauges);
+      const gauges = this.#reported.getOrInsertComputed(name, () => backupMetrics(metrics, name));
       gauges.age.set(ageSeconds(schedule, store.logTimeMs()));
       gauges.interval.set(schedule.intervalSeconds);
       gauges.errors.set(schedule.errors);

@@ -62,10 +62,8 @@ export class LogArchiver {
   #ship(name: string, schedule: Schedule, leader: LeaderStore): void {
     const archive = archiveOf(schedule, this.#parts.schedules.ownerOf(name));
     if (archive?.start === undefined) return;
-    const shipment =
-      this.#shipments.get(name) ?? new Shipment(this.#parts, { name, schedule, leader, start: archive.start });
-    this.#shipments.set(name, shipment);
-    shipment.report(archive, leader);
+    const options = { name, schedule, leader, start: archive.start };
+    this.#shipments.getOrInsertComputed(name, () => new Shipment(this.#parts, options)).report(archive, leader);
   }
 
   #neededAfter(appliedIndex: number): number {

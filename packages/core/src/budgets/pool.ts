@@ -72,11 +72,7 @@ export class Pool {
 
   /** Counts an amount without a check: one that is already in use, or a negative one that is returned. */
   add({ tenant, client }: Account, amount: number): void {
-    let holdings = this.#tenants.get(tenant);
-    if (holdings === undefined) {
-      holdings = { total: 0, clients: new Map() };
-      this.#tenants.set(tenant, holdings);
-    }
+    const holdings = this.#tenants.getOrInsertComputed(tenant, () => ({ total: 0, clients: new Map() }));
     const held = (holdings.clients.get(client) ?? 0) + amount;
     if (held > 0) holdings.clients.set(client, held);
     else holdings.clients.delete(client);

@@ -66,9 +66,8 @@ export class Turns {
    * the promise directly, so that the work is charged before more is resumed.
    */
   wait({ tenant, client }: Account, onResume: () => void, progress: Progress = "new"): Promise<void> {
-    const clients: Queues = this.#waiting.get(tenant) ?? new Map();
-    const queue = clients.get(client) ?? { new: [], handler: [], response: [] };
-    this.#waiting.set(tenant, clients.set(client, queue));
+    const clients = this.#waiting.getOrInsertComputed(tenant, () => new Map());
+    const queue = clients.getOrInsertComputed(client, () => ({ new: [], handler: [], response: [] }));
     this.#waits.add();
     this.schedule();
     return new Promise((resolve, reject) => {

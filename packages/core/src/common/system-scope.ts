@@ -28,14 +28,11 @@ const scopes = new WeakMap<Namespace, NamespaceScopes>();
 
 /** The scopes of the rows that core itself keeps for a namespace. */
 export function scopesOf(namespace: Namespace): NamespaceScopes {
-  let known = scopes.get(namespace);
-  if (known === undefined) {
+  return scopes.getOrInsertComputed(namespace, () => {
     const owner = ownedBy(namespace);
     const identity = scopeOf({ ...owner, uuid: IDENTITY_MOUNT_UUID });
-    known = { system: { ...SYSTEM_SCOPE, namespaceId: identity.namespaceId }, identity };
-    scopes.set(namespace, known);
-  }
-  return known;
+    return { system: { ...SYSTEM_SCOPE, namespaceId: identity.namespaceId }, identity };
+  });
 }
 
 /** The scope with the rows of a namespace's own seal. */

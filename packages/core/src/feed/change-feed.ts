@@ -156,9 +156,9 @@ export class ChangeFeed {
 
   /** Resolves to the log time of the next renewal. */
   #renew(subject: string): Promise<number> {
-    const renewal = this.#renewals.get(subject) ?? this.#keep(subject).finally(() => this.#renewals.delete(subject));
-    this.#renewals.set(subject, renewal);
-    return renewal;
+    return this.#renewals.getOrInsertComputed(subject, () =>
+      this.#keep(subject).finally(() => this.#renewals.delete(subject)),
+    );
   }
 
   async #keep(subject: string): Promise<number> {

@@ -46,7 +46,7 @@ export class LaneHealth {
   /** Notes a lease that failed at some time. A lane that was unknown is probed at once. */
   found(lane: Lane, { mountUuid, path }: LeaseRef): FailingLane {
     const never = Number.NEGATIVE_INFINITY;
-    const failing = this.#failing.get(lane.name) ?? {
+    const failing = this.#failing.getOrInsertComputed(lane.name, () => ({
       lane,
       mountUuid,
       samples: new Set(),
@@ -54,8 +54,7 @@ export class LaneHealth {
       recoveredMs: never,
       isUsed: false,
       works: false,
-    };
-    this.#failing.set(lane.name, failing);
+    }));
     if (failing.samples.size < SAMPLES) failing.samples.add(path);
     return failing;
   }

@@ -68,14 +68,11 @@ const remembered = new WeakMap<MountTable, readonly Place[]>();
 
 /** Every current and former path of every mount, closing ones included. */
 function placesOf(table: MountTable): readonly Place[] {
-  let places = remembered.get(table);
-  if (places === undefined) {
+  return remembered.getOrInsertComputed(table, () => {
     const { mounts, closing } = table.state;
     const now = [...mounts, table.token.entry].map((entry) => ({ entry, path: entry.path }));
     const before = mounts.flatMap((entry) => entry.formerPaths.map((path) => ({ entry, path })));
     const gone = closing.flatMap((entry) => [entry.path, ...entry.formerPaths].map((path) => ({ entry, path })));
-    places = [...now, ...before, ...gone].filter(({ path }) => path !== "");
-    remembered.set(table, places);
-  }
-  return places;
+    return [...now, ...before, ...gone].filter(({ path }) => path !== "");
+  });
 }

@@ -55,12 +55,7 @@ export class ClusterMounts {
   }
 
   of(namespaceId: string): MountTable {
-    let table = this.#tables.get(namespaceId);
-    if (table === undefined) {
-      table = this.#tableOf(namespaceId);
-      this.#tables.set(namespaceId, table);
-    }
-    return table;
+    return this.#tables.getOrInsertComputed(namespaceId, () => this.#tableOf(namespaceId));
   }
 
   /** The enabled mount of any namespace that has this UUID. */

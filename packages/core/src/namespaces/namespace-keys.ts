@@ -98,13 +98,10 @@ export class NamespaceKeys implements BarrierViews {
 
   #key(tx: Transaction, { keyId }: NamespaceSeal): NamespaceKey {
     if (keyId === "") throw new NamespaceSealedError();
-    let key = this.#keys.get(keyId);
-    if (key === undefined) {
+    return this.#keys.getOrInsertComputed(keyId, () => {
       const secret = this.#secrets.get(keyId);
       if (secret === undefined) throw new KeyMissingError({ id: keyId, index: tx.appliedIndex });
-      key = this.#barrier.namespaceKey(secret);
-      this.#keys.set(keyId, key);
-    }
-    return key;
+      return this.#barrier.namespaceKey(secret);
+    });
   }
 }

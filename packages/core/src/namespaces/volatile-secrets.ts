@@ -65,12 +65,9 @@ export class VolatileSecrets {
   /** Gets the secret from another worker, unless this one has it. */
   async fetch(ref: SecretRef): Promise<FetchOutcome> {
     if (this.#held.has(ref.id)) return "held";
-    let outcome = this.#fetching.get(ref.id);
-    if (outcome === undefined) {
-      outcome = this.#request(ref).finally(() => this.#fetching.delete(ref.id));
-      this.#fetching.set(ref.id, outcome);
-    }
-    return outcome;
+    return this.#fetching.getOrInsertComputed(ref.id, () =>
+      this.#request(ref).finally(() => this.#fetching.delete(ref.id)),
+    );
   }
 
   /**

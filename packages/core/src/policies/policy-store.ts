@@ -401,12 +401,7 @@ async function* withBuiltIn(stored: AsyncIterable<readonly PolicyReach[]>): Asyn
 
 /** The cache key of a set of names. Names come from tokens and may be any text, so they are quoted. */
 function keyOf(names: readonly string[]): string {
-  let key = keys.get(names);
-  if (key === undefined) {
-    key = JSON.stringify([...new Set(names)].sort());
-    keys.set(names, key);
-  }
-  return key;
+  return keys.getOrInsertComputed(names, () => JSON.stringify([...new Set(names)].sort()));
 }
 
 /** By the array, which is one immutable object in the token's entry. */

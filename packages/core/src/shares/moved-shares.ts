@@ -198,13 +198,13 @@ export async function judgeMove(
   const [brought, there] = [gatesOf(arriving), gatesOf(awaiting)];
   for (const [folder, ids] of brought) {
     const own = there.get(folder) ?? ids;
-    if (!isSubset(own, ids) || !isSubset(ids, own))
+    if (!own.isSubsetOf(ids) || !ids.isSubsetOf(own))
       hold(`${pathOfFolder({ ...to, folder })} has approvers of its own.`);
   }
   // A gate that the move leaves is made up for only by one at the destination that has no further approver.
   const kept = [...brought, ...there].filter(([folder]) => to.folder.startsWith(folder));
   for (const [folder, ids] of gatesOf(shares.approvers(tx, from.mount))) {
-    if (folder === from.folder || !from.folder.startsWith(folder) || kept.some(([, own]) => isSubset(own, ids)))
+    if (folder === from.folder || !from.folder.startsWith(folder) || kept.some(([, own]) => own.isSubsetOf(ids)))
       continue;
     const after = kept.length === 0 ? "would not" : "would have other approvers";
     const path = pathOfFolder({ ...from, folder });
@@ -227,10 +227,6 @@ function gatesOf(shares: readonly Share[]): ReadonlyMap<string, ReadonlySet<stri
   for (const { role, folder, holder } of shares)
     if (role === "approver") gates.set(folder, (gates.get(folder) ?? new Set<string>()).add(holder.id));
   return gates;
-}
-
-function isSubset(some: ReadonlySet<string>, all: ReadonlySet<string>): boolean {
-  return [...some].every((each) => all.has(each));
 }
 
 function seesShares(acl: CompiledAcl, place: SharedFolder): boolean {

@@ -112,19 +112,14 @@ export class Authenticator {
 
 /** The part of a token's data that a backend may see. */
 export function callerOf({ entry, hash }: Pick<Bearer, "entry" | "hash">): Caller {
-  let caller = callers.get(entry);
-  if (caller === undefined) {
-    caller = {
-      accessor: entry.accessor,
-      displayName: entry.displayName,
-      policies: entry.policies,
-      entityId: entry.entityId,
-      metadata: new Map(Object.entries(entry.meta)),
-      tokenHash: hash,
-    };
-    callers.set(entry, caller);
-  }
-  return caller;
+  return callers.getOrInsertComputed(entry, () => ({
+    accessor: entry.accessor,
+    displayName: entry.displayName,
+    policies: entry.policies,
+    entityId: entry.entityId,
+    metadata: new Map(Object.entries(entry.meta)),
+    tokenHash: hash,
+  }));
 }
 
 /** By the entry, which the token store's cache keeps as one object. */
@@ -133,10 +128,8 @@ const parsed = new WeakMap<TokenEntry, Networks>();
 
 function mayComeFrom(entry: TokenEntry, remoteAddress: string): boolean {
   if (entry.boundCidrs.length === 0) return true;
-  let networks = parsed.get(entry);
-  if (networks === undefined) {
-    networks = present(Networks.parse(entry.boundCidrs), "a token's networks were read before it was made");
-    parsed.set(entry, networks);
-  }
+  const networks = parsed.getOrInsertComputed(entry, () =>
+    present(Networks.parse(entry.boundCidrs), "a token's networks were read before it was made"),
+  );
   return networks.admit(remoteAddress);
 }

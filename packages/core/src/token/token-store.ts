@@ -205,9 +205,7 @@ export class TokenStore {
       if (hash === undefined || distance > CHECKED_ANCESTORS) return false;
       if (known === undefined) return check(hash, distance);
       const id = mapKey(hash);
-      const ended = known.get(id) ?? check(hash, distance);
-      known.set(id, ended);
-      return ended;
+      return known.getOrInsertComputed(id, () => check(hash, distance));
     };
     const check = (hash: Uint8Array, distance: number): boolean => {
       const ancestor = this.lookup(tx, hash, "read");

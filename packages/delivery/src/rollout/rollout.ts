@@ -118,8 +118,10 @@ export class Rollout {
     if (starts.includes(true) && (checking !== undefined || !starts.includes(false))) return apply();
     if (checking !== undefined) await Promise.race([checking, aborted(change.signal)]);
     change.signal.throwIfAborted();
-    const turn = this.#turns.get(change.name) ?? this.start?.takeFailedTurn() ?? new Turn(this.#turnParts);
-    this.#turns.set(change.name, turn);
+    const turn = this.#turns.getOrInsertComputed(
+      change.name,
+      () => this.start?.takeFailedTurn() ?? new Turn(this.#turnParts),
+    );
     await this.#wait(turn, change);
     if (group === undefined) return apply();
     this.#begun.add(turn);

@@ -77,17 +77,15 @@ export class Start {
       this.adopt(new Map([[source, version]]));
       return version;
     };
-    const chosen = this.#chosen.get(source) ?? decide();
-    this.#chosen.set(source, chosen);
-    return chosen;
+    return this.#chosen.getOrInsertComputed(source, decide);
   }
 
   /** Returns the list of a folder for the first delivery. `present` finds its secrets that are not deleted. Throws like `choose`. */
   chooseNames(source: Source, newest: Version, present: () => Promise<readonly string[]>): Promise<Version> {
     const path = source.wanted.folder ?? "";
-    const chosen = this.#chosen.get(source) ?? present().then((names) => this.#decideNames(newest, { path, names }));
-    this.#chosen.set(source, chosen);
-    return chosen;
+    return this.#chosen.getOrInsertComputed(source, () =>
+      present().then((names) => this.#decideNames(newest, { path, names })),
+    );
   }
 
   /** Notes the versions that this instance takes. A target that is yet to start with another one renders again. */

@@ -113,11 +113,10 @@ export class StoredValues {
 }
 
 function addPlace(all: Places, text: string, secret: StoredSecret): void {
-  const places = all.get(text) ?? new Map<string, StoredSecret>();
+  const places = all.getOrInsertComputed(text, () => new Map());
   const id = `${secret.path}\0${secret.key}`;
   const { version, current } = places.get(id) ?? secret;
   places.set(id, { ...secret, version: Math.min(version, secret.version), current: current || secret.current });
-  all.set(text, places);
 }
 
 function textOf(data: unknown): string | undefined {

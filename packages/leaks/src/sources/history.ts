@@ -149,9 +149,8 @@ export async function listHistory(repository: Repository, options: HistoryOption
     else if ("submodule" in entry) submodules.add(entry.submodule);
     else {
       const { path, blob, before } = entry.change;
-      const ofFile = byPath.get(path) ?? new Map<string, Version>();
+      const ofFile = byPath.getOrInsertComputed(path, () => new Map());
       if (!ofFile.has(blob)) ofFile.set(blob, { object: blob, commit, path, isFile: true, before });
-      byPath.set(path, ofFile);
     }
   }
   const named =

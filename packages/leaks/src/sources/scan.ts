@@ -310,9 +310,7 @@ export class Scan {
   /** The key is a digest, because a slice of a text would keep the whole chunk in memory. */
   #idOf(value: string): number {
     const digest = hash("sha256", value, "base64");
-    const id = this.#valueIds.get(digest) ?? this.#valueIds.size;
-    this.#valueIds.set(digest, id);
-    return id;
+    return this.#valueIds.getOrInsert(digest, this.#valueIds.size);
   }
 
   /** The name of a file may be a secret too. */

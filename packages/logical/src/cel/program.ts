@@ -115,9 +115,9 @@ export class CelDialect<Result> {
   }
 
   #programOf(source: Internal): Evaluation {
-    const program = this.#compiled.get(source) ?? explained("invalid cel_program", () => this.#compile(source));
-    this.#compiled.set(source, program);
-    return program;
+    return this.#compiled.getOrInsertComputed(source, () =>
+      explained("invalid cel_program", () => this.#compile(source)),
+    );
   }
 
   #compile(source: Internal): Evaluation {

@@ -209,9 +209,7 @@ export class HolderList {
   }
 
   #mountsOf(home: Namespace): AuthMounts {
-    const mounts = this.#mounts.get(home) ?? authMountsOf(this.#review, home);
-    this.#mounts.set(home, mounts);
-    return mounts;
+    return this.#mounts.getOrInsertComputed(home, () => authMountsOf(this.#review, home));
   }
 
   /** Returns the path that revokes the token today. */

@@ -129,11 +129,10 @@ const shapes = new WeakMap<Policy, string | undefined>();
 
 /** Returns the patterns and capabilities of a policy's rules, or undefined if a decision depends on more than these. */
 function shapeOf(policy: Policy): string | undefined {
-  if (!shapes.has(policy)) {
+  return shapes.getOrInsertComputed(policy, () => {
     const parts = policy.rules.map(({ pattern, capabilities }) => [pattern, ...capabilities]);
-    shapes.set(policy, policy.rules.every(isPlain) ? JSON.stringify(parts) : undefined);
-  }
-  return shapes.get(policy);
+    return policy.rules.every(isPlain) ? JSON.stringify(parts) : undefined;
+  });
 }
 
 function isPlain(rule: PathRule): boolean {

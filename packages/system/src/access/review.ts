@@ -56,8 +56,7 @@ export async function queuedReview<T>(
   context: Context,
   run: (review: Review) => Promise<T>,
 ): Promise<T> {
-  const byTenant = queues.get(services.budgets) ?? new Map();
-  queues.set(services.budgets, byTenant);
+  const byTenant = queues.getOrInsertComputed(services.budgets, () => new Map());
   const tenant = context.token.namespaceId === undefined ? "" : (context.namespace.path.split("/")[0] ?? "");
   const queue = byTenant.get(tenant) ?? { last: Promise.resolve(), length: 0 };
   if (queue.length >= REVIEWS_OF_A_TENANT_MAX)

@@ -48,13 +48,10 @@ export class KnownPaths {
 
   /** A rule may name a secret by any path that the search takes. */
   #isKnown(path: string): boolean {
-    let isKnown = this.#known.get(path);
-    if (isKnown === undefined) {
+    return this.#known.getOrInsertComputed(path, () => {
       const secret = secretAt(this.#review, this.#within, path);
       const spellings = secret === undefined ? [path] : [path, secret.mount + secret.name];
-      isKnown = this.#asked.some((matches) => matches(path)) || spellings.some(this.#maySearch);
-      this.#known.set(path, isKnown);
-    }
-    return isKnown;
+      return this.#asked.some((matches) => matches(path)) || spellings.some(this.#maySearch);
+    });
   }
 }

@@ -110,8 +110,7 @@ class NameGroups {
       (section) => [prefix + mountPath + (hasSections ? section : ""), present.mount + section] as const,
     );
     const key = JSON.stringify([starts, isCopy]);
-    const group = this.#groups.get(key) ?? { starts, isCopy, periods: [] as OtherNames["periods"][number][] };
-    this.#groups.set(key, group);
+    const group = this.#groups.getOrInsertComputed(key, () => ({ starts, isCopy, periods: [] }));
     group.periods.push({
       name: path.slice(mountPath.length + (hasSections ? values.length : 0)),
       presentName: present.name,

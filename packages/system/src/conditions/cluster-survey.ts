@@ -14,11 +14,7 @@ export async function surveyRows(
   place: Place,
 ): Promise<readonly ConditionState[]> {
   const states = new Map<ConditionKind, { kind: ConditionKind; subjects: ConditionSubject[]; doubt?: string }>();
-  const stateOf = (kind: ConditionKind) => {
-    const state = states.get(kind) ?? { kind, subjects: [] };
-    states.set(kind, state);
-    return state;
-  };
+  const stateOf = (kind: ConditionKind) => states.getOrInsertComputed(kind, () => ({ kind, subjects: [] }));
   const survey: ConditionSurvey = {
     ...place,
     add: (kind, subject) => void stateOf(kind).subjects.push(subject),

@@ -33,14 +33,12 @@ export function consumersPath(services: Services, systems: () => readonly System
     const { transaction: tx, token, nowMs, request, pacer } = context;
     const operation = request.operation === "delete" ? "delete" : "read";
     const allowed = new Map<string, boolean>();
-    const isAllowed = (secret: string): boolean => {
-      if (!allowed.has(secret)) {
+    const isAllowed = (secret: string): boolean =>
+      allowed.getOrInsertComputed(secret, () => {
         const check = policyCheckOf(services, systems(), tx, { token, path: `sys/consumers/${secret}` });
         const { outcome } = check.acl.checkParameters({ ...check.asked, operation }, request.query);
-        allowed.set(secret, outcome === "allowed");
-      }
-      return allowed.get(secret) === true;
-    };
+        return outcome === "allowed";
+      });
     const asked = consumedAt(services, tx, path.slice(context.followedPrefix.length), nowMs);
     return { moment: { tx, nowMs, pacer }, asked, isAllowed };
   };

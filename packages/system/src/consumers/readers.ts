@@ -85,9 +85,7 @@ export class SecretReaders {
   }
 
   #index(key: string, report: ConsumerReport): void {
-    const known = this.#reports.get(key);
-    if (known === undefined) this.#reports.set(key, [report]);
-    else known.push(report);
+    this.#reports.getOrInsert(key, []).push(report);
   }
 
   /** False if the consumer's last read has given it a value about which its report says nothing. */

@@ -93,11 +93,8 @@ export async function survey(
   }
   const [holders, turnOf] = [[] as Holder[], turnFinder(services, moment, asked.namespace)];
   const bySecret = new Map<string, SecretReaders>();
-  const readersOf = (secret: Consumed): SecretReaders => {
-    const known = bySecret.get(pathOf(secret)) ?? new SecretReaders(secret, currentOf(secret));
-    bySecret.set(pathOf(secret), known);
-    return known;
-  };
+  const readersOf = (secret: Consumed): SecretReaders =>
+    bySecret.getOrInsertComputed(pathOf(secret), () => new SecretReaders(secret, currentOf(secret)));
   const addReport = (secret: Consumed, found: FoundReport & Pick<Holder, "formerPath">): void => {
     const [path, current] = [pathOf(secret), currentOf(secret)];
     if (searching !== undefined) readersOf(secret).addReport(found.report);
@@ -168,8 +165,9 @@ function turnFinder(
     return row?.groups.flatMap(({ turns }) => turns) ?? turnsIn(at.parent, identity);
   };
   return ({ place: { identity }, report: { host, instance, reportedMs } }) => {
-    const known = byIdentity.get(identity) ?? Map.groupBy(turnsIn(namespace, identity), ({ consumer }) => consumer);
-    byIdentity.set(identity, known);
+    const known = byIdentity.getOrInsertComputed(identity, () =>
+      Map.groupBy(turnsIn(namespace, identity), ({ consumer }) => consumer),
+    );
     const states = (known.get(`${host}/${instance}`) ?? []).flatMap((turn) => {
       const state = turnStateOf(turn, nowMs);
       // A report from before a running turn is about a value that the consumer has worked with.

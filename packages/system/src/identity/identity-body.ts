@@ -11,12 +11,10 @@ const byAccessor = new WeakMap<MountTable, ReadonlyMap<string, MountEntry>>();
 
 /** The auth method with this accessor, or undefined. */
 export function authMountOf(table: MountTable, accessor: string): MountEntry | undefined {
-  let found = byAccessor.get(table);
-  if (found === undefined) {
+  const found = byAccessor.getOrInsertComputed(table, () => {
     const entries = [table.token.entry, ...table.state.mounts.filter(isAuthMount)];
-    found = new Map(entries.map((entry) => [entry.accessor, entry]));
-    byAccessor.set(table, found);
-  }
+    return new Map(entries.map((entry) => [entry.accessor, entry]));
+  });
   return found.get(accessor);
 }
 

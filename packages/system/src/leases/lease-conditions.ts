@@ -27,8 +27,7 @@ export function leaseConditions(services: Services): ConditionSource {
       const { tx } = survey;
       const byMount = new Map<string, { readonly first: KeyedRow; count: number }>();
       const tally = (first: KeyedRow): void => {
-        const found = byMount.get(mountUuidOf(first.key)) ?? { first, count: 0 };
-        byMount.set(mountUuidOf(first.key), found);
+        const found = byMount.getOrInsertComputed(mountUuidOf(first.key), () => ({ first, count: 0 }));
         found.count++;
       };
       let isComplete = await visitRetried(services, survey, tally);

@@ -40,8 +40,7 @@ export async function readPlaces(review: Review, within: Namespace, reads: reado
     for (const { path: present, read } of await tracer.leadsOf(path, recorded)) {
       for (const place of tracer.placesOf(present)) {
         const key = `${place.mountUuid}/${place.path}`;
-        const entry = found.get(key) ?? { place, flows: tracer.flows, reads: new Map() };
-        found.set(key, entry);
+        const entry = found.getOrInsertComputed(key, () => ({ place, flows: tracer.flows, reads: new Map() }));
         // Of equal reads of one secret, the last stands for the earlier ones.
         entry.reads.set(JSON.stringify({ ...read, timeMs: 0 }), read);
       }
@@ -62,8 +61,7 @@ export async function pathsWithHistory(
     await pacer.step();
     const { namespace, path } = services.namespaces.tree(tx, "read").resolve(within, recorded);
     if (!isOpen(namespace)) continue;
-    const history = histories.get(namespace.id) ?? new SecretHistory(services, tx, namespace);
-    histories.set(namespace.id, history);
+    const history = histories.getOrInsertComputed(namespace.id, () => new SecretHistory(services, tx, namespace));
     if ((await history.placesOf(path, 0)).some((each) => each.path !== path)) found.add(recorded);
   }
   return found;

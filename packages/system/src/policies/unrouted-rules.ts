@@ -58,8 +58,7 @@ function mountOf({ services, systems, tx }: RuleCheck, key: string): Mounted | u
 
 /** A rule may name the folder of a list with or without its slash. Policies that came from Vault name its other routes too. */
 function isServed(backend: Backend, below: string): boolean {
-  const routes = routePatterns.get(backend.paths) ?? backend.paths.flatMap(patternsOf);
-  routePatterns.set(backend.paths, routes);
+  const routes = routePatterns.getOrInsertComputed(backend.paths, () => backend.paths.flatMap(patternsOf));
   const spellings = new Set([below, below.toLowerCase()]);
   const asked = [...spellings].flatMap((each) => (/[*/]$/.test(each) ? [each] : [each, `${each}/`])).map(parsePattern);
   const missing = (backend.missing ?? []).flatMap(({ paths }) => paths.map(parsePattern));

@@ -61,10 +61,5 @@ export class WatcherRights {
 }
 
 function digestOf(acl: CompiledAcl): string {
-  let digest = digests.get(acl);
-  if (digest === undefined) {
-    digest = createHash("sha256").update(acl.describe()).digest("hex").slice(0, 8);
-    digests.set(acl, digest);
-  }
-  return digest;
+  return digests.getOrInsertComputed(acl, () => createHash("sha256").update(acl.describe()).digest("hex").slice(0, 8));
 }

@@ -33,11 +33,7 @@ export const DATA_FUNCTIONS: Functions = {
     const [stop = 0n, start = 0n] = bounds.map(boundOf).reverse();
     return sequence({ start, stop, step: 1n }, budget);
   }),
-  scratch: fn([], (call) => {
-    const scratch = SCRATCHES.get(call) ?? new Scratch();
-    SCRATCHES.set(call, scratch);
-    return scratch;
-  }),
+  scratch: fn([], (call) => SCRATCHES.getOrInsertComputed(call, () => new Scratch())),
 };
 
 function has({ budget }: Call, whole: Value, part: Value): boolean {

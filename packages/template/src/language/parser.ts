@@ -40,8 +40,7 @@ class Scope {
   loops = 0;
 
   declare(name: string): Variable {
-    const slots = this.#slots.get(name) ?? [];
-    this.#slots.set(name, slots);
+    const slots = this.#slots.getOrInsert(name, []);
     this.#declared.push(name);
     slots.push(this.#count);
     return this.#count++;

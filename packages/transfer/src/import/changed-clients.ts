@@ -124,11 +124,10 @@ export class ChangedClients {
   }
 
   #isEqualPolicy(path: string): boolean {
-    if (!this.#equalPolicies.has(path)) {
+    return this.#equalPolicies.getOrInsertComputed(path, () => {
       const [there = "", here = ""] = [this.#models.source.textOf(path), this.#models.target.textOf(path)];
-      this.#equalPolicies.set(path, this.#copies.ids.inPolicy(there).trim() === here.trim());
-    }
-    return this.#equalPolicies.get(path) === true;
+      return this.#copies.ids.inPolicy(there).trim() === here.trim();
+    });
   }
 }
 

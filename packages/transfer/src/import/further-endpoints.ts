@@ -89,14 +89,12 @@ export class FurtherEndpoints {
 
   /** Returns the shapes of the source's routes for this type of mount. A source that does not show them has none. */
   #servedAt({ path, backend }: Mounted): Promise<ReadonlySet<string>> {
-    const served =
-      this.#served.get(backend) ??
+    return this.#served.getOrInsertComputed(backend, () =>
       this.#source.send({ method: "GET", path, query: { help: "1" } }).then(({ json }) => {
         const paths = Object.keys((json?.["openapi"] as Body | undefined)?.["paths"] ?? {});
         return new Set(paths.map((one) => shapeOf(one.replace(/^\/|\/$/g, ""))));
-      });
-    this.#served.set(backend, served);
-    return served;
+      }),
+    );
   }
 }
 

@@ -46,9 +46,7 @@ export function configurationOf(api: PacedApi): Promise<Body | undefined> {
     const { status, json } = await api.send({ method: "GET", path: "sys/config/state/sanitized", inRoot: true });
     return status === 200 ? (json?.data ?? {}) : undefined;
   };
-  const configuration = configurations.get(api) ?? read();
-  configurations.set(api, configuration);
-  return configuration;
+  return configurations.getOrInsertComputed(api, read);
 }
 
 /** The names of the settings that `inEffect` could not find out. */

@@ -54,9 +54,8 @@ class Neighbours {
     const own = this.#prefixes.get(path) ?? [];
     const isNear = (other: string): boolean =>
       own.some((prefix) => prefix.startsWith(other) || other.startsWith(prefix));
-    const found =
-      this.#found.get(path) ?? [...this.#prefixes].flatMap(([other, prefixes]) => (prefixes.some(isNear) ? other : []));
-    this.#found.set(path, found);
-    return found;
+    return this.#found.getOrInsertComputed(path, () =>
+      [...this.#prefixes].flatMap(([other, prefixes]) => (prefixes.some(isNear) ? other : [])),
+    );
   }
 }

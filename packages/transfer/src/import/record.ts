@@ -119,11 +119,10 @@ export class ImportRecord {
   set(path: string, imported: Imported | undefined): void {
     if (JSON.stringify(this.get(path)) === JSON.stringify(imported)) return;
     const name = shardOf(path);
-    const shard = this.#shards.get(name) ?? new Map<string, Imported>();
+    const shard = this.#shards.getOrInsertComputed(name, () => new Map());
     if (imported?.base !== undefined && !shard.has(path)) this.#added.add(path);
     if (imported === undefined) shard.delete(path);
     else shard.set(path, imported);
-    this.#shards.set(name, shard);
     this.#changed.add(name);
   }
 

@@ -22,8 +22,9 @@ const itemsByKind = new WeakMap<ImportRun["from"], ReadonlyMap<string, readonly 
 /** Returns the selected objects of the source whose kind has this path in the mount. */
 export function itemsIn({ from }: ImportRun, mount: SnapshotMount, kindPath: string): readonly Item[] {
   const selected = (): Item[] => [...from.items.values()].filter((item) => item.selected);
-  const groups = itemsByKind.get(from) ?? Map.groupBy(selected(), (item) => item.mount + item.kind.path);
-  itemsByKind.set(from, groups);
+  const groups = itemsByKind.getOrInsertComputed(from, () =>
+    Map.groupBy(selected(), (item) => item.mount + item.kind.path),
+  );
   return groups.get(mount.path + kindPath) ?? [];
 }
 

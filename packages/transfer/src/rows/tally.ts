@@ -66,16 +66,13 @@ export class Tally {
 
   #leave(kind: Pick<Left, "isGap" | "reason" | "what">, count: number): Left {
     const key = JSON.stringify(kind);
-    const left = this.reasons.get(key) ?? { ...kind, names: [], count: 0 };
-    this.reasons.set(key, left);
+    const left = this.reasons.getOrInsertComputed(key, () => ({ ...kind, names: [], count: 0 }));
     left.count += count;
     this.#of(kind.what).left += count;
     return left;
   }
 
   #of(what: string): Counts {
-    const counts = this.counts.get(what) ?? { proven: 0, copied: 0, left: 0 };
-    this.counts.set(what, counts);
-    return counts;
+    return this.counts.getOrInsertComputed(what, () => ({ proven: 0, copied: 0, left: 0 }));
   }
 }

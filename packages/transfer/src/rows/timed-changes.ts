@@ -83,9 +83,7 @@ export class TimedChanges {
 
   #revokedRows(mount: SnapshotMount): ReadonlySet<string> {
     const rowsOf = (lease: StoredJson): readonly string[] => REVOCATIONS[mount.type]?.(lease, mount.rows) ?? [];
-    const paths = this.#revoked.get(mount) ?? new Set(this.#ended().endedLeasesOf(mount).flatMap(rowsOf));
-    this.#revoked.set(mount, paths);
-    return paths;
+    return this.#revoked.getOrInsertComputed(mount, () => new Set(this.#ended().endedLeasesOf(mount).flatMap(rowsOf)));
   }
 
   /** It reads every token and lease, so it waits for the first change that needs it. */

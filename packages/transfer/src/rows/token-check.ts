@@ -87,15 +87,12 @@ export class TokenCheck {
 
   /** Returns the IDs of the entities by those that were merged into them. Throws `RowError`. */
   #mergesIn(namespace: SnapshotNamespace): ReadonlyMap<string, string> {
-    let merges = this.#merges.get(namespace);
-    if (merges === undefined) {
+    return this.#merges.getOrInsertComputed(namespace, () => {
       const identity = this.#context.snapshot.mounts.find(
         (mount) => mount.namespace === namespace && mount.type === "identity",
       );
       const entities = identity === undefined ? [] : [...entitiesOf(identity)];
-      merges = new Map(entities.flatMap((entity) => entity.texts(7).map((id) => [id, entity.text(2)] as const)));
-      this.#merges.set(namespace, merges);
-    }
-    return merges;
+      return new Map(entities.flatMap((entity) => entity.texts(7).map((id) => [id, entity.text(2)] as const)));
+    });
   }
 }

@@ -19,9 +19,7 @@ export class Message {
       const head = type === 0 || type === 2 ? varintAt(bytes, tag.end) : { value: type === 1 ? 8n : 4n, end: tag.end };
       at = head.end + (type === 0 ? 0 : Number(head.value));
       if (at > bytes.length) throw new RowError("its protobuf message ends early");
-      const values = this.#fields.get(number) ?? [];
-      values.push(type === 0 ? head.value : bytes.subarray(head.end, at));
-      this.#fields.set(number, values);
+      this.#fields.getOrInsert(number, []).push(type === 0 ? head.value : bytes.subarray(head.end, at));
     }
   }
 

@@ -83,10 +83,9 @@ export class PeerCertificate {
 
   /** Checks the issuer by name and signature, and only by a CA whose key may sign certificates. */
   isIssuedBy(issuer: PeerCertificate): boolean {
-    const issued =
-      this.#issuers.get(issuer) ??
-      (issuer.x509.ca && this.x509.checkIssued(issuer.x509) && isSignedBy(this.#der, issuer.publicKey));
-    this.#issuers.set(issuer, issued);
-    return issued;
+    return this.#issuers.getOrInsertComputed(
+      issuer,
+      () => issuer.x509.ca && this.x509.checkIssued(issuer.x509) && isSignedBy(this.#der, issuer.publicKey),
+    );
   }
 }

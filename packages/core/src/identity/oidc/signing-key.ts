@@ -180,12 +180,9 @@ function objectOf(part: string): Readonly<Record<string, unknown>> | undefined {
 const parsed = new WeakMap<PrivateKey, KeyObject>();
 
 function privateOf(stored: PrivateKey): KeyObject {
-  let key = parsed.get(stored);
-  if (key === undefined) {
-    key = createPrivateKey({ key: Buffer.from(stored.pkcs8, "base64"), format: "der", type: "pkcs8" });
-    parsed.set(stored, key);
-  }
-  return key;
+  return parsed.getOrInsertComputed(stored, () =>
+    createPrivateKey({ key: Buffer.from(stored.pkcs8, "base64"), format: "der", type: "pkcs8" }),
+  );
 }
 
 function publicOf(stored: PrivateKey): PublicKey {

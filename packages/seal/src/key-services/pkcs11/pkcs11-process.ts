@@ -10,8 +10,7 @@ export function servePkcs11(): void {
   const libraries = new Map<string, Promise<Pkcs11Library>>();
   const answer = async (request: Pkcs11Request): Promise<Uint8Array> => {
     const { settings, keyId } = request;
-    const library = libraries.get(settings.lib) ?? Pkcs11Library.load(settings.lib, nodeEntropy);
-    libraries.set(settings.lib, library);
+    const library = libraries.getOrInsertComputed(settings.lib, () => Pkcs11Library.load(settings.lib, nodeEntropy));
     const loaded = await library;
     if (request.type === "encrypt") return loaded.encrypt(settings, keyId, request.plaintext);
     return loaded.decrypt(settings, keyId, request.ciphertext);

@@ -98,8 +98,7 @@ function nextGroup(
       if (follower === undefined) continue;
       group.push(follower);
       for (const each of [place, ...placesOf(follower.reference.keys)]) {
-        const size = sizes.get(idOf(each)) ?? jsonAt(scope, each)?.length ?? 0;
-        sizes.set(idOf(each), size);
+        const size = sizes.getOrInsertComputed(idOf(each), () => jsonAt(scope, each)?.length ?? 0);
         bytes += size;
         await work.pacer.step();
       }

@@ -80,9 +80,7 @@ function hasNameRules(ca: Issuer): boolean {
 }
 
 function rulesOf(ca: Issuer): NameRules {
-  const rules = rulesByIssuer.get(ca) ?? nameRulesOf(extensionsOf(ca.der));
-  rulesByIssuer.set(ca, rules);
-  return rules;
+  return rulesByIssuer.getOrInsertComputed(ca, () => nameRulesOf(extensionsOf(ca.der)));
 }
 
 function described({ id, parts }: Issuer): string {

@@ -85,11 +85,7 @@ export function leafTemplate(context: SigningContext, order: LeafOrder, keyType:
 
 /** The extensions that do not depend on the request. Throws `LogicalError`. */
 export function roleExtensions(role: Role, keyType: KeyType): ExtensionList {
-  let known = extensionsByRole.get(role);
-  if (known === undefined) {
-    known = {};
-    extensionsByRole.set(role, known);
-  }
+  const known = extensionsByRole.getOrInsertComputed(role, () => ({}));
   known[keyType] ??= buildRoleExtensions(role, keyType);
   return known[keyType];
 }

@@ -91,14 +91,11 @@ export function allowsName(role: Role, given: string): boolean {
 }
 
 function domainsOf(role: Role): AllowedDomains {
-  let allowed = DOMAINS_BY_ROLE.get(role);
-  if (allowed === undefined) {
+  return DOMAINS_BY_ROLE.getOrInsertComputed(role, () => {
     const names = role.allowed_domains.map(canonicalName).filter((name) => name !== "");
     const globs = role.allow_glob_domains ? names.filter((name) => name.includes("*")) : [];
-    allowed = { domains: new Domains(names), globs };
-    DOMAINS_BY_ROLE.set(role, allowed);
-  }
-  return allowed;
+    return { domains: new Domains(names), globs };
+  });
 }
 
 export function allowsAddress(role: Role, address: string): boolean {

@@ -107,12 +107,7 @@ export class Encryption {
   }
 
   #version(version: number): VersionKey {
-    let key = this.#versions.get(version);
-    if (key === undefined) {
-      key = readVersion(this.#key.storage, this.#key.name, version);
-      this.#versions.set(version, key);
-    }
-    return key;
+    return this.#versions.getOrInsertComputed(version, () => readVersion(this.#key.storage, this.#key.name, version));
   }
 }
 

@@ -48,14 +48,11 @@ export function prepareRsaKey(
   purpose: string,
 ): Promise<PreparedRsaKey> {
   const id = `${mount.uuid}/${bits}/${purpose}`;
-  let key = pending.get(id);
-  if (key === undefined) {
-    key = newKeyPair("rsa", bits)
+  return pending.getOrInsertComputed(id, () =>
+    newKeyPair("rsa", bits)
       .then(({ privateKey }) => ({ purpose, bits, ...derMaterial(privateKey) }))
-      .finally(() => pending.delete(id));
-    pending.set(id, key);
-  }
-  return key;
+      .finally(() => pending.delete(id)),
+  );
 }
 
 interface MaterialSource {
