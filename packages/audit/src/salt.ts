@@ -45,13 +45,9 @@ export class AuditSalt {
       return undefined;
     }
     if (this.#key === undefined) {
-      const bytes = this.#source.auditKey();
-      try {
-        this.#key = new LeafHmac(bytes.expose());
-        this.#empty = HMAC_PREFIX + this.#key.hex("");
-      } finally {
-        bytes.wipe();
-      }
+      using bytes = this.#source.auditKey();
+      this.#key = new LeafHmac(bytes.expose());
+      this.#empty = HMAC_PREFIX + this.#key.hex("");
     }
     return this.#key;
   }

@@ -209,18 +209,14 @@ export class BarrierView {
   ): Promise<readonly T[]> {
     const { tx, scope, names } = this.#parts;
     const range = prefixRange(names.directoryKey(scope, segments));
-    const rows = tx.iterate(after === undefined ? range : { gte: keyAfter(after), lt: range.lt });
-    try {
-      const walked: T[] = [];
-      while (walked.length < limit) {
-        const page = await rows.next(limit - walked.length);
-        if (page.length === 0) break;
-        for (const { key, row } of page) walked.push(convert(key, row));
-      }
-      return walked;
-    } finally {
-      await rows.close();
+    await using rows = tx.iterate(after === undefined ? range : { gte: keyAfter(after), lt: range.lt });
+    const walked: T[] = [];
+    while (walked.length < limit) {
+      const page = await rows.next(limit - walked.length);
+      if (page.length === 0) break;
+      for (const { key, row } of page) walked.push(convert(key, row));
     }
+    return walked;
   }
 
   #walkedRow(directory: readonly string[], key: Uint8Array, row: Row): WalkedRow {

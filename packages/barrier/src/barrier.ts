@@ -146,17 +146,13 @@ export class Barrier {
    * new one. Otherwise as `open`.
    */
   refresh(keyringRecord: Uint8Array, newRootKey?: Uint8Array): void {
-    const rootKey = this.rootKey();
-    try {
-      this.open({
-        rootKey: newRootKey ?? rootKey.expose(),
-        barrierId: this.#keys.barrierId(),
-        clusterId: this.#keys.clusterId(),
-        keyringRecord,
-      });
-    } finally {
-      rootKey.wipe();
-    }
+    using rootKey = this.rootKey();
+    this.open({
+      rootKey: newRootKey ?? rootKey.expose(),
+      barrierId: this.#keys.barrierId(),
+      clusterId: this.#keys.clusterId(),
+      keyringRecord,
+    });
   }
 
   /** Zeroes the shared keys, for all threads at once, and forgets everything that this thread derived. */
@@ -328,14 +324,10 @@ export class Barrier {
   /** The record after `change`, whose result shares the bytes of the old keys. */
   /** The content of a keyring row, with its keys zeroed. */
   #withoutSecrets(keyringRecord: Uint8Array): KeyringState {
-    const rootKey = this.rootKey();
-    try {
-      const keyring = unwrapKeyring(this.#wrap, rootKey.expose(), this.barrierId, keyringRecord);
-      wipeKeyring(keyring);
-      return keyring;
-    } finally {
-      rootKey.wipe();
-    }
+    using rootKey = this.rootKey();
+    const keyring = unwrapKeyring(this.#wrap, rootKey.expose(), this.barrierId, keyringRecord);
+    wipeKeyring(keyring);
+    return keyring;
   }
 
   #changed(

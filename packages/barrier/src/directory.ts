@@ -43,23 +43,19 @@ export class Directory implements DirectorySource {
       if (names.size >= maxEntries) throw new ListTooLargeError(maxEntries);
       names.set(mapKey(row.key.subarray(directory.length, directory.length + SEGMENT_BYTES)), this.#nameOf(row));
     };
-    const rows = tx.iterate(prefixRange(directory));
-    try {
-      let batch = await rows.next(LEAVES_PER_READ);
-      while (batch.length > 0) {
-        const at = batch.findIndex(({ key }) => isDirectoryHash(key[directory.length] as number));
-        for (const row of at < 0 ? batch : batch.slice(0, at)) add(row);
-        if (at < 0) {
-          batch = await rows.next(LEAVES_PER_READ);
-          continue;
-        }
-        const first = present(batch[at], "found above");
-        add(first);
-        rows.seek(prefixRange(first.key.subarray(0, directory.length + SEGMENT_BYTES)).lt);
-        batch = await rows.next(1);
+    await using rows = tx.iterate(prefixRange(directory));
+    let batch = await rows.next(LEAVES_PER_READ);
+    while (batch.length > 0) {
+      const at = batch.findIndex(({ key }) => isDirectoryHash(key[directory.length] as number));
+      for (const row of at < 0 ? batch : batch.slice(0, at)) add(row);
+      if (at < 0) {
+        batch = await rows.next(LEAVES_PER_READ);
+        continue;
       }
-    } finally {
-      await rows.close();
+      const first = present(batch[at], "found above");
+      add(first);
+      rows.seek(prefixRange(first.key.subarray(0, directory.length + SEGMENT_BYTES)).lt);
+      batch = await rows.next(1);
     }
   }
 
@@ -73,13 +69,9 @@ export class Directory implements DirectorySource {
   }
 
   async #directoryBelow(key: Uint8Array): Promise<string | undefined> {
-    const rows = this.#parts.tx.iterate(prefixRange(key));
-    try {
-      const [first] = await rows.next(1);
-      return first === undefined ? undefined : this.#nameOf(first);
-    } finally {
-      await rows.close();
-    }
+    await using rows = this.#parts.tx.iterate(prefixRange(key));
+    const [first] = await rows.next(1);
+    return first === undefined ? undefined : this.#nameOf(first);
   }
 
   /** The child that the row is, or that it lies below. */

@@ -20,6 +20,10 @@ export class SecretBytes {
     this.#bytes = new Uint8Array(0);
   }
 
+  [Symbol.dispose](): void {
+    this.wipe();
+  }
+
   toString(): string {
     return "[redacted]";
   }

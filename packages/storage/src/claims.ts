@@ -128,13 +128,9 @@ export class Claims {
 
   /** The claims of transactions that could not release them. */
   async #lapsed(): Promise<readonly Uint8Array[]> {
-    const rows = this.#read((state) => state.iterate(ALL_CLAIMS));
-    try {
-      const nowMs = this.#store.logTimeMs();
-      return (await rows.next(SWEPT_PER_CLAIM)).filter(({ row }) => untilMsOf(row) <= nowMs).map(({ key }) => key);
-    } finally {
-      await rows.close();
-    }
+    await using rows = this.#read((state) => state.iterate(ALL_CLAIMS));
+    const nowMs = this.#store.logTimeMs();
+    return (await rows.next(SWEPT_PER_CLAIM)).filter(({ row }) => untilMsOf(row) <= nowMs).map(({ key }) => key);
   }
 
   async #commit(mutations: readonly Mutation[], wait: WaitOptions): Promise<void> {
@@ -151,12 +147,8 @@ export class Claims {
   }
 
   #read<T>(read: (state: SnapshotReader) => T): T {
-    const state = this.#store.localSnapshot();
-    try {
-      return read(state);
-    } finally {
-      state.release();
-    }
+    using state = this.#store.localSnapshot();
+    return read(state);
   }
 }
 

@@ -29,12 +29,8 @@ export function syncDirectory(directory: string): void {
 /** The same for a file's contents too, off this thread. */
 export async function syncPath(path: string): Promise<void> {
   if (!CAN_SYNC) return;
-  const handle = await open(path, "r");
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await using handle = await open(path, "r");
+  await handle.sync();
 }
 
 /** The directories that received an entry when everything from `first` down to `last` was created, deepest first. */

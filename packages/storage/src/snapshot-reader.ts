@@ -45,6 +45,10 @@ class TableSnapshotReader implements SnapshotReader {
     assert(this.#count > 0, "a snapshot is released as often as it was retained");
     if (--this.#count === 0) this.#snapshot.close();
   }
+
+  [Symbol.dispose](): void {
+    this.release();
+  }
 }
 
 class TableRowIterator implements RowIterator {
@@ -69,6 +73,10 @@ class TableRowIterator implements RowIterator {
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   async #close(): Promise<void> {

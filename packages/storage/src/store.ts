@@ -15,7 +15,7 @@ import type { ClusterTimings } from "./time-limit.ts";
  * An immutable state of this node, with a reference count: release it once for each time that it was obtained or
  * retained.
  */
-export interface SnapshotReader {
+export interface SnapshotReader extends Disposable {
   /** The index of the last entry that it includes. */
   readonly appliedIndex: number;
   /** Synchronous. The value is a view that never changes. */
@@ -23,6 +23,7 @@ export interface SnapshotReader {
   /** Keeps the snapshot open until the iterator is closed. */
   iterate(range: KeyRange, timer?: WorkTimer): RowIterator;
   retain(): void;
+  /** Disposal does the same. */
   release(): void;
 }
 
@@ -32,11 +33,12 @@ export interface KeyedRow {
 }
 
 /** Iterates over a range upwards. Calls must not overlap. */
-export interface RowIterator {
+export interface RowIterator extends AsyncDisposable {
   /** The next rows: at most `count`, and fewer if they are large. Only an empty result means the end of the range. */
   next(count: number): Promise<readonly KeyedRow[]>;
   /** Continues, forwards or backwards, at the first key at or above `key` within the range. */
   seek(key: Uint8Array): void;
+  /** Disposal does the same. */
   close(): Promise<void>;
 }
 

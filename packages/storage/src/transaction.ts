@@ -256,17 +256,13 @@ export class Transaction {
 
   /** Yields the rows of `iterate` one at a time, and pauses after each. */
   async *rows(range: KeyRange): AsyncGenerator<KeyedRow> {
-    const iterator = this.iterate(range);
-    try {
-      for (let page = await iterator.next(ROWS_A_PAGE); page.length > 0; page = await iterator.next(ROWS_A_PAGE)) {
-        for (const row of page) {
-          yield row;
-          const turn = this.pacer.step();
-          if (turn !== undefined) await turn;
-        }
+    await using iterator = this.iterate(range);
+    for (let page = await iterator.next(ROWS_A_PAGE); page.length > 0; page = await iterator.next(ROWS_A_PAGE)) {
+      for (const row of page) {
+        yield row;
+        const turn = this.pacer.step();
+        if (turn !== undefined) await turn;
       }
-    } finally {
-      await iterator.close();
     }
   }
 
@@ -415,6 +411,10 @@ class MergedIterator implements RowIterator {
   async close(): Promise<void> {
     this.#onClosed(this);
     await this.#base.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   /** The remaining writes in this range, the next one last. */

@@ -216,6 +216,7 @@ function copyOf(table: SimulatedTable): SnapshotReader {
     iterate: () => ({}) as RowIterator,
     retain: () => {},
     release: () => {},
+    [Symbol.dispose]: () => {},
   };
 }
 

@@ -34,6 +34,7 @@ export class SimulatedTable {
       iterate: () => violated("the simulation is synchronous", "a client iterates over rows"),
       retain: () => {},
       release: () => {},
+      [Symbol.dispose]: () => {},
     };
   }
 

@@ -96,15 +96,11 @@ export function completeFiles({ files }: Rendering): Promise<OutputFile[]> {
 
 /** Reads a regular file. A pipe or a device could block forever or never end. */
 export async function readInput(path: string, flags = 0): Promise<string> {
-  const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK | flags);
-  try {
-    const status = await file.stat();
-    if (!status.isFile() || status.size > MAX_FILE_BYTES)
-      throw new FunctionError("it is not a regular file of at most 16 MiB");
-    return textOf(await file.readFile());
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK | flags);
+  const status = await file.stat();
+  if (!status.isFile() || status.size > MAX_FILE_BYTES)
+    throw new FunctionError("it is not a regular file of at most 16 MiB");
+  return textOf(await file.readFile());
 }
 
 /** Returns the path to open. Throws if it leads out of the sandbox, directly or through a link. */

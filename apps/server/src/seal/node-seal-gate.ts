@@ -138,29 +138,25 @@ export class NodeSealGate implements SealGate {
         `this node must join its cluster, and init would create a second one: ${sign}. "strongroom status" says why it has not joined. If you want a separate cluster, run "strongroom operator init -force"`,
       );
     }
-    const snapshot = store.localSnapshot();
-    try {
-      const tx = new Transaction(snapshot);
-      if (tx.get(SEAL_RECORD_KEY) !== undefined) throw new AlreadyInitializedError();
-      const clusterId = entropy.bytes(CLUSTER_ID_BYTES);
-      const clusterCa = createClusterCa({ clusterId: toUuid(clusterId), entropy });
-      const made = Barrier.initialize({ entropy, clock, clusterCa, clusterName, clusterId });
-      clusterCa.privateKeyPkcs8.fill(0);
-      const seal = await this.#createSeal(options, made);
-      for (const mutation of made.mutations)
-        if (mutation.kind === "put") tx.put(mutation.key, mutation.term, mutation.value);
-      tx.put(SEAL_RECORD_KEY, 0, seal.record);
-      // This node is the only member.
-      tx.put(CLUSTER_VERSION_KEY, 0, encodeClusterVersion(SUPPORTED_VERSION));
-      tx.put(nodeKey(store.nodeId), 0, encodeNodeRecord(self));
-      this.#prepareRows(options, tx, made);
-      const verdict = await store.commitUnsigned(tx.draft(), { deadlineMs: options.deadlineMs });
-      if (verdict.outcome === "applied") return { keys: seal.shares };
-      for (const share of seal.shares) share.wipe();
-      throw new AlreadyInitializedError();
-    } finally {
-      snapshot.release();
-    }
+    using snapshot = store.localSnapshot();
+    const tx = new Transaction(snapshot);
+    if (tx.get(SEAL_RECORD_KEY) !== undefined) throw new AlreadyInitializedError();
+    const clusterId = entropy.bytes(CLUSTER_ID_BYTES);
+    const clusterCa = createClusterCa({ clusterId: toUuid(clusterId), entropy });
+    const made = Barrier.initialize({ entropy, clock, clusterCa, clusterName, clusterId });
+    clusterCa.privateKeyPkcs8.fill(0);
+    const seal = await this.#createSeal(options, made);
+    for (const mutation of made.mutations)
+      if (mutation.kind === "put") tx.put(mutation.key, mutation.term, mutation.value);
+    tx.put(SEAL_RECORD_KEY, 0, seal.record);
+    // This node is the only member.
+    tx.put(CLUSTER_VERSION_KEY, 0, encodeClusterVersion(SUPPORTED_VERSION));
+    tx.put(nodeKey(store.nodeId), 0, encodeNodeRecord(self));
+    this.#prepareRows(options, tx, made);
+    const verdict = await store.commitUnsigned(tx.draft(), { deadlineMs: options.deadlineMs });
+    if (verdict.outcome === "applied") return { keys: seal.shares };
+    for (const share of seal.shares) share.wipe();
+    throw new AlreadyInitializedError();
   }
 
   async submitShare(share: Uint8Array, client: string, migrate = false): Promise<SealStatus> {
@@ -227,35 +223,31 @@ export class NodeSealGate implements SealGate {
   /** The status from this node's own state. */
   #recorded(): SealStatus {
     const { store, barrier } = this.#parts;
-    const snapshot = store.localSnapshot();
-    try {
-      const record = snapshot.get(SEAL_RECORD_KEY);
-      const sealed = barrier.sealed;
-      // A node that has just joined belongs to an initialised cluster, although it has no state yet.
-      const initialized = this.#parts.isMember();
-      if (record === undefined) {
-        const [first] = this.#parts.keyServices.enabled;
-        const type = first?.type ?? "shamir";
-        return { type, recoverySeal: first !== undefined, initialized, sealed, t: 0, n: 0, progress: 0, nonce: "" };
-      }
-      const seal = decodeSealRecord(record.value);
-      const cluster = snapshot.get(CLUSTER_KEY);
-      const named = cluster === undefined ? undefined : decodeClusterRecord(cluster.value);
-      return {
-        type: seal.type === "auto" ? (seal.sealedKeys[0]?.type ?? seal.type) : seal.type,
-        recoverySeal: seal.type === "auto",
-        initialized: true,
-        sealed,
-        migration: this.#parts.keyServices.differsFrom(seal),
-        t: seal.threshold,
-        n: seal.shares,
-        progress: 0,
-        nonce: "",
-        ...(named === undefined ? {} : { clusterName: named.name, clusterId: toUuid(named.clusterId) }),
-      };
-    } finally {
-      snapshot.release();
+    using snapshot = store.localSnapshot();
+    const record = snapshot.get(SEAL_RECORD_KEY);
+    const sealed = barrier.sealed;
+    // A node that has just joined belongs to an initialised cluster, although it has no state yet.
+    const initialized = this.#parts.isMember();
+    if (record === undefined) {
+      const [first] = this.#parts.keyServices.enabled;
+      const type = first?.type ?? "shamir";
+      return { type, recoverySeal: first !== undefined, initialized, sealed, t: 0, n: 0, progress: 0, nonce: "" };
     }
+    const seal = decodeSealRecord(record.value);
+    const cluster = snapshot.get(CLUSTER_KEY);
+    const named = cluster === undefined ? undefined : decodeClusterRecord(cluster.value);
+    return {
+      type: seal.type === "auto" ? (seal.sealedKeys[0]?.type ?? seal.type) : seal.type,
+      recoverySeal: seal.type === "auto",
+      initialized: true,
+      sealed,
+      migration: this.#parts.keyServices.differsFrom(seal),
+      t: seal.threshold,
+      n: seal.shares,
+      progress: 0,
+      nonce: "",
+      ...(named === undefined ? {} : { clusterName: named.name, clusterId: toUuid(named.clusterId) }),
+    };
   }
 
   /** Throws `KeyServiceError` if a key service does not encrypt the unseal key. */

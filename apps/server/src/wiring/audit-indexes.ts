@@ -66,10 +66,6 @@ export class AuditIndexes {
  * `sys/audit-hash` computes HMACs with it for clients.
  */
 export function indexKey(barrier: SaltSource): Uint8Array {
-  const auditKey = barrier.auditKey();
-  try {
-    return new Uint8Array(hkdfSync("sha256", auditKey.expose(), KEY_SALT, "", KEY_BYTES));
-  } finally {
-    auditKey.wipe();
-  }
+  using auditKey = barrier.auditKey();
+  return new Uint8Array(hkdfSync("sha256", auditKey.expose(), KEY_SALT, "", KEY_BYTES));
 }

@@ -74,16 +74,12 @@ export class FolderStore implements BackupStore {
   async *read(name: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     const disk = <T>(work: Promise<T>): Promise<T> => this.#explained(`read ${name}`, work);
     const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-    const file = await disk(open(join(this.#folder, name), flags));
-    try {
-      for (;;) {
-        signal.throwIfAborted();
-        const { buffer, bytesRead } = await disk(file.read(Buffer.allocUnsafe(READ_BYTES), 0, READ_BYTES));
-        if (bytesRead === 0) return;
-        yield buffer.subarray(0, bytesRead);
-      }
-    } finally {
-      await file.close();
+    await using file = await disk(open(join(this.#folder, name), flags));
+    for (;;) {
+      signal.throwIfAborted();
+      const { buffer, bytesRead } = await disk(file.read(Buffer.allocUnsafe(READ_BYTES), 0, READ_BYTES));
+      if (bytesRead === 0) return;
+      yield buffer.subarray(0, bytesRead);
     }
   }
 

@@ -77,15 +77,11 @@ export class CheckpointKeeper extends PeriodicDuty {
 
   /** True if this node's state has passed a milestone after its newest checkpoint. */
   #hasUnsigned(): boolean {
-    const snapshot = this.#parts.store.localSnapshot();
-    try {
-      const isAhead = (): boolean => snapshot.appliedIndex >= this.#signedIndex + this.#milestoneEvery;
-      const row = isAhead() ? snapshot.get(CHECKPOINT_KEY) : undefined;
-      if (row !== undefined) this.#signedIndex = Math.max(this.#signedIndex, decodeCheckpoint(row.value)?.index ?? 0);
-      return isAhead();
-    } finally {
-      snapshot.release();
-    }
+    using snapshot = this.#parts.store.localSnapshot();
+    const isAhead = (): boolean => snapshot.appliedIndex >= this.#signedIndex + this.#milestoneEvery;
+    const row = isAhead() ? snapshot.get(CHECKPOINT_KEY) : undefined;
+    if (row !== undefined) this.#signedIndex = Math.max(this.#signedIndex, decodeCheckpoint(row.value)?.index ?? 0);
+    return isAhead();
   }
 
   async #sign(milestone: Milestone): Promise<void> {

@@ -58,13 +58,9 @@ export class VersionKeeper extends PeriodicDuty {
   }
 
   #read(): { readonly version: number; readonly membership: Revision | undefined } {
-    const snapshot = this.#parts.store.localSnapshot();
-    try {
-      const version = decodeClusterVersion(snapshot.get(CLUSTER_VERSION_KEY)?.value);
-      return { version, membership: snapshot.get(MEMBERSHIP_KEY)?.revision };
-    } finally {
-      snapshot.release();
-    }
+    using snapshot = this.#parts.store.localSnapshot();
+    const version = decodeClusterVersion(snapshot.get(CLUSTER_VERSION_KEY)?.value);
+    return { version, membership: snapshot.get(MEMBERSHIP_KEY)?.revision };
   }
 
   async #raise(version: number, asked: Revision | undefined): Promise<void> {

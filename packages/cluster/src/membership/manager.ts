@@ -226,17 +226,13 @@ export class MembershipManager {
     nodeId: number,
     options: WaitOptions,
   ): Promise<{ removed: boolean; record: NodeRecord | undefined; revision: Revision | undefined }> {
-    const snapshot = await this.#parts.store.linearizableSnapshot(options);
-    try {
-      const row = snapshot.get(nodeKey(nodeId));
-      return {
-        removed: snapshot.get(removedNodeKey(nodeId)) !== undefined,
-        record: row === undefined ? undefined : decodeNodeRecord(row.value),
-        revision: row?.revision,
-      };
-    } finally {
-      snapshot.release();
-    }
+    using snapshot = await this.#parts.store.linearizableSnapshot(options);
+    const row = snapshot.get(nodeKey(nodeId));
+    return {
+      removed: snapshot.get(removedNodeKey(nodeId)) !== undefined,
+      record: row === undefined ? undefined : decodeNodeRecord(row.value),
+      revision: row?.revision,
+    };
   }
 }
 

@@ -56,16 +56,12 @@ export class VersionFloor {
   /** The command that raises the version; undefined if none is needed. */
   #raising(): CommandDraft | undefined {
     if (this.#isReached) return undefined;
-    const snapshot = this.#parts.localSnapshot();
-    try {
-      const version = decodeClusterVersion(snapshot.get(CLUSTER_VERSION_KEY)?.value);
-      this.#isReached = version >= PREVIOUS_RELEASE.clusterVersion;
-      if (this.#isReached) return undefined;
-      const tx = new Transaction(snapshot);
-      raiseClusterVersion(tx, PREVIOUS_RELEASE.clusterVersion);
-      return tx.draft();
-    } finally {
-      snapshot.release();
-    }
+    using snapshot = this.#parts.localSnapshot();
+    const version = decodeClusterVersion(snapshot.get(CLUSTER_VERSION_KEY)?.value);
+    this.#isReached = version >= PREVIOUS_RELEASE.clusterVersion;
+    if (this.#isReached) return undefined;
+    const tx = new Transaction(snapshot);
+    raiseClusterVersion(tx, PREVIOUS_RELEASE.clusterVersion);
+    return tx.draft();
   }
 }

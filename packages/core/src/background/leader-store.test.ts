@@ -35,6 +35,7 @@ class AskedStore extends MemoryStore {
       iterate,
       retain: () => snapshot.retain(),
       release: () => snapshot.release(),
+      [Symbol.dispose]: () => snapshot.release(),
     };
   }
 

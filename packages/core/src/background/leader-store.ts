@@ -138,23 +138,18 @@ export class LeaderStore {
     const filled = new Set<KeyRange>();
     const [first, last] = [ordered[0], ordered.at(-1)];
     if (first === undefined || last === undefined) return filled;
-    const snapshot = await this.#store.linearizableSnapshot(this.#wait());
-    const rows = snapshot.iterate({ gte: first.gte, lt: last.lt });
-    try {
-      let next: Uint8Array | undefined;
-      for (const range of ordered) {
-        if (next === undefined || compareKeys(next, range.gte) < 0) {
-          rows.seek(range.gte);
-          next = (await rows.next(1))[0]?.key;
-          if (next === undefined) break;
-        }
-        if (compareKeys(next, range.lt) < 0) filled.add(range);
+    using snapshot = await this.#store.linearizableSnapshot(this.#wait());
+    await using rows = snapshot.iterate({ gte: first.gte, lt: last.lt });
+    let next: Uint8Array | undefined;
+    for (const range of ordered) {
+      if (next === undefined || compareKeys(next, range.gte) < 0) {
+        rows.seek(range.gte);
+        next = (await rows.next(1))[0]?.key;
+        if (next === undefined) break;
       }
-      return filled;
-    } finally {
-      await rows.close();
-      snapshot.release();
+      if (compareKeys(next, range.lt) < 0) filled.add(range);
     }
+    return filled;
   }
 
   /** Returns an object that stays the same as long as the state that `localRows` reads. */

@@ -70,10 +70,13 @@ export class FetchedRows implements SnapshotReader {
         from = compareKeys(key, gte) < 0 ? gte : key;
       },
       close: async () => {},
+      [Symbol.asyncDispose]: async () => {},
     };
   }
 
   retain(): void {}
 
   release(): void {}
+
+  [Symbol.dispose](): void {}
 }

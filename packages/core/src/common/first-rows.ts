@@ -6,14 +6,7 @@ export async function firstRows(
   range: KeyRange,
   count: number,
 ): Promise<readonly KeyedRow[]> {
-  try {
-    const iterator = snapshot.iterate(range);
-    try {
-      return await iterator.next(count);
-    } finally {
-      await iterator.close();
-    }
-  } finally {
-    snapshot.release();
-  }
+  using owned = snapshot;
+  await using iterator = owned.iterate(range);
+  return await iterator.next(count);
 }

@@ -195,20 +195,16 @@ export class CeremonyCollector {
     current: OpenCeremony,
     keyOfShares: SecretBytes | undefined,
   ): Promise<{ readonly opened: number[]; readonly failed: number[] } | Refused> {
-    const rootKey = keyOfShares ?? (await this.#rootKeyOf(current.approval.record));
-    try {
-      let refusal = await this.#openOwn(rootKey);
-      if (refusal === "unseal-failed") return refused(refusal);
-      const { given: opened, failed } = await this.#members.distribute(current, rootKey.expose(), "deliver");
-      // A member that is unsealed by now may attest what this node could not prove by itself.
-      if (refusal === "state-unproven" && opened.length > 0) refusal = await this.#openOwn(rootKey);
-      const { nodeId } = this.#parts;
-      if (refusal === undefined) return { opened: [nodeId, ...opened], failed };
-      if (opened.length === 0) return refused(refusal);
-      return { opened, failed: [nodeId, ...failed] };
-    } finally {
-      rootKey.wipe();
-    }
+    using rootKey = keyOfShares ?? (await this.#rootKeyOf(current.approval.record));
+    let refusal = await this.#openOwn(rootKey);
+    if (refusal === "unseal-failed") return refused(refusal);
+    const { given: opened, failed } = await this.#members.distribute(current, rootKey.expose(), "deliver");
+    // A member that is unsealed by now may attest what this node could not prove by itself.
+    if (refusal === "state-unproven" && opened.length > 0) refusal = await this.#openOwn(rootKey);
+    const { nodeId } = this.#parts;
+    if (refusal === undefined) return { opened: [nodeId, ...opened], failed };
+    if (opened.length === 0) return refused(refusal);
+    return { opened, failed: [nodeId, ...failed] };
   }
 
   /** For shares that only authorise operations. An unsealed node needs no key service to unseal others. */

@@ -51,21 +51,17 @@ async function join(
   { nodeName: name, keyServices, entropy }: JoinClientParts,
 ): Promise<string> {
   const { period, sealedSecrets } = readChallenge(await ask("challenge", {}));
-  const secret = await keyServices.decrypt(sealedSecrets);
-  try {
-    const recipient = createEphemeralKey(entropy);
-    const { publicKey } = recipient;
-    const mac = answerMac(secret.expose(), { period, name, publicKey });
-    const admission = await ask("answer", { period, name, public_key: toBase64(publicKey), mac: toBase64(mac) });
-    const sealed = bytes(admission["token"]);
-    const expected = admissionMac(secret.expose(), publicKey, sealed);
-    const given = bytes(admission["mac"]);
-    if (given.length !== expected.length || !timingSafeEqual(given, expected))
-      throw new KeyServiceError("denied", "the join token does not come from a cluster with this node's key services");
-    return fromUtf8(openSealed({ recipient, context: admissionContext(publicKey), sealed }));
-  } finally {
-    secret.wipe();
-  }
+  using secret = await keyServices.decrypt(sealedSecrets);
+  const recipient = createEphemeralKey(entropy);
+  const { publicKey } = recipient;
+  const mac = answerMac(secret.expose(), { period, name, publicKey });
+  const admission = await ask("answer", { period, name, public_key: toBase64(publicKey), mac: toBase64(mac) });
+  const sealed = bytes(admission["token"]);
+  const expected = admissionMac(secret.expose(), publicKey, sealed);
+  const given = bytes(admission["mac"]);
+  if (given.length !== expected.length || !timingSafeEqual(given, expected))
+    throw new KeyServiceError("denied", "the join token does not come from a cluster with this node's key services");
+  return fromUtf8(openSealed({ recipient, context: admissionContext(publicKey), sealed }));
 }
 
 function readChallenge({ period, seals }: Json): JoinChallenge {

@@ -73,18 +73,14 @@ export class JoinVoucher {
     const isProof = mac.length === expected.length && timingSafeEqual(mac, expected);
     if (!isProof || (age !== 0 && age !== 1) || publicKey.length !== PUBLIC_KEY_BYTES)
       throw new CeremonyRefusedError("the node did not prove that it can use the cluster's key services");
-    const token = await this.#parts.createJoinToken(name);
-    try {
-      const message = {
-        recipientPublicKey: publicKey,
-        context: admissionContext(publicKey),
-        plaintext: token.expose(),
-      };
-      const sealedToken = sealTo(message, this.#parts.entropy);
-      return { sealedToken, mac: admissionMac(secret, publicKey, sealedToken) };
-    } finally {
-      token.wipe();
-    }
+    using token = await this.#parts.createJoinToken(name);
+    const message = {
+      recipientPublicKey: publicKey,
+      context: admissionContext(publicKey),
+      plaintext: token.expose(),
+    };
+    const sealedToken = sealTo(message, this.#parts.entropy);
+    return { sealedToken, mac: admissionMac(secret, publicKey, sealedToken) };
   }
 
   async #encrypt(period: number, secret: Uint8Array): Promise<JoinChallenge> {

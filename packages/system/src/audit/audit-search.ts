@@ -183,10 +183,6 @@ async function reviewed<T>(
   const { account, request, nowMs } = context;
   const deadlineMs = Math.max(request.deadlineMs, clock.monotonicMs() + NAMING_MS);
   const pacer = services.budgets.pacer(account, { deadlineMs, signal: request.signal });
-  const snapshot = store.localSnapshot();
-  try {
-    return await readSnapshot(snapshot, (transaction) => read(reviewOf(services, { transaction, nowMs })), pacer);
-  } finally {
-    snapshot.release();
-  }
+  using snapshot = store.localSnapshot();
+  return await readSnapshot(snapshot, (transaction) => read(reviewOf(services, { transaction, nowMs })), pacer);
 }

@@ -68,14 +68,10 @@ export function batchReadPath(services: Pick<CoreServices, "budgets" | "dependen
           if (bearer.useLimited) throw invalid("a token with a limited number of uses cannot read a batch");
           if (request.wrapTtlSeconds !== undefined) throw invalid("a batch cannot be wrapped");
           const reads = readsOf(fields.get("paths") ?? [], fields.get("versions"));
-          const snapshot = await services.dependencies.store.linearizableSnapshot(request);
-          try {
-            const read = (): Promise<JsonValue[]> => new BatchRead(services, request, snapshot).of(reads, account);
-            const results = await services.budgets.fanOut(account, MAX_DATA_BYTES, request.signal, read);
-            return { kind: "data", data: { results } };
-          } finally {
-            snapshot.release();
-          }
+          using snapshot = await services.dependencies.store.linearizableSnapshot(request);
+          const read = (): Promise<JsonValue[]> => new BatchRead(services, request, snapshot).of(reads, account);
+          const results = await services.budgets.fanOut(account, MAX_DATA_BYTES, request.signal, read);
+          return { kind: "data", data: { results } };
         },
       },
     },

@@ -19,14 +19,10 @@ export function setupStatusPath({ dependencies }: Pick<CoreServices, "dependenci
         handler: async () => {
           const { members, nodeId, leaderId } = await cluster.status();
           const voter = members.some((member) => member.nodeId === nodeId && member.voter);
-          const snapshot = store.localSnapshot();
-          try {
-            const empty = await isEmpty(snapshot);
-            const unused = empty && members.length <= 1;
-            return { kind: "data", data: { empty, unused, has_leader: leaderId !== 0, voter } };
-          } finally {
-            snapshot.release();
-          }
+          using snapshot = store.localSnapshot();
+          const empty = await isEmpty(snapshot);
+          const unused = empty && members.length <= 1;
+          return { kind: "data", data: { empty, unused, has_leader: leaderId !== 0, voter } };
         },
       },
     },
@@ -39,15 +35,11 @@ export function setupStatusPath({ dependencies }: Pick<CoreServices, "dependenci
 async function isEmpty(snapshot: SnapshotReader): Promise<boolean> {
   const initIndex = snapshot.get(KEYRING_KEY)?.revision.index;
   for (const kind of WITNESSES) {
-    const iterator = snapshot.iterate(prefixRange(makeKey(kind)));
-    try {
-      const first = [...(await iterator.next(1)), ...(await iterator.next(1)), ...(await iterator.next(1))];
-      // The leader raises this epoch by itself, when it splits the table. A change of a mount raises others too.
-      const rows = first.filter(({ key }) => mapKey(key) !== MOUNTS_EPOCH);
-      if (rows.length !== 1 || rows[0]?.row.revision.index !== initIndex) return false;
-    } finally {
-      await iterator.close();
-    }
+    await using iterator = snapshot.iterate(prefixRange(makeKey(kind)));
+    const first = [...(await iterator.next(1)), ...(await iterator.next(1)), ...(await iterator.next(1))];
+    // The leader raises this epoch by itself, when it splits the table. A change of a mount raises others too.
+    const rows = first.filter(({ key }) => mapKey(key) !== MOUNTS_EPOCH);
+    if (rows.length !== 1 || rows[0]?.row.revision.index !== initIndex) return false;
   }
   return true;
 }
