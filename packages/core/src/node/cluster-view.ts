@@ -76,8 +76,6 @@ export interface ClusterSummary {
   readonly appliedIndex: number;
   /** The rows on this node's disk differ from those it applied. */
   readonly dataDamaged?: boolean;
-  /** The version that all members support; it rises with upgrades. */
-  readonly clusterVersion?: number;
   /** This node's disk is nearly full. */
   readonly diskLow?: boolean;
   /** The nodes that hold a read lease. Only the leader knows of others than itself. */

@@ -123,7 +123,6 @@ export class MemoryCluster {
 
   /** Raises the cluster version as the leader does after an upgrade, for tests of what the next release adds. */
   async raiseVersion(clusterVersion: number): Promise<void> {
-    for (const { cluster } of this.nodes) cluster.summary = { ...cluster.summary, clusterVersion };
     const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
     await runTransaction(this.store, (tx) => raiseClusterVersion(tx, clusterVersion), wait);
   }

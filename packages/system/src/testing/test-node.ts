@@ -18,7 +18,6 @@ import {
 } from "@strongroom/logical";
 import { MetricsRegistry, present, SecretBytes, silentLogger, utf8 } from "@strongroom/runtime";
 import { SeededRandom } from "@strongroom/runtime/testing";
-import { SUPPORTED_VERSION } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { ENDPOINTS } from "../index.ts";
 import { inEitherTime } from "./either-time.ts";
@@ -39,7 +38,6 @@ export class TestClusterView implements ClusterView {
     commitIndex: 7,
     appliedIndex: 7,
     configurationIndex: 1,
-    clusterVersion: SUPPORTED_VERSION,
     members: [
       {
         nodeId: 1,

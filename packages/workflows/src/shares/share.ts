@@ -37,7 +37,7 @@ export interface HolderBody {
 
 type ShareBody = Pick<StoredShare, "folder" | "role" | "expiration"> & {
   readonly holder: HolderBody;
-  readonly end_time?: string;
+  readonly end_time: string;
 };
 
 export interface Listing {
@@ -95,7 +95,7 @@ export async function listShares(
     folder: at,
     role,
     expiration,
-    end: end_time ?? expiration,
+    end: end_time,
     to: recipientOf(holder),
     state: holder.state,
   }));
