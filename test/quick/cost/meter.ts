@@ -11,7 +11,7 @@ import type { Kind } from "./counts.ts";
 
 const ROOT = new URL("../../../", import.meta.url).href;
 /** The measurement's own code, and the stand-in for the network. */
-const NOT_COUNTED = /^test\/|\/testing\/|\/memory-peer-transport\.ts$/;
+const NOT_COUNTED = /^test\/|\/testing\//;
 const GET = "packages/storage/src/level-table.ts getSync";
 
 export interface Reading {

@@ -20,7 +20,6 @@ import {
   Generations,
   INITIAL_GENERATION,
   joinCluster,
-  type MemoryNetwork,
   NodeIdentity,
   NodeWalDisk,
   openThreadWal,
@@ -31,7 +30,7 @@ import {
   SUPPORTED_VERSION,
   timingsFor,
 } from "@strongroom/cluster";
-import { endlessSpace } from "@strongroom/cluster/testing";
+import { endlessSpace, type MemoryNetwork } from "@strongroom/cluster/testing";
 import { type NodeId, toNodeId } from "@strongroom/raft";
 import { fromHex, MetricsRegistry, present, silentLogger } from "@strongroom/runtime";
 import { SeededRandom, type VirtualTime } from "@strongroom/runtime/testing";

@@ -1,6 +1,6 @@
 /** Three nodes, and the operations whose cost is counted. Each begins at a fixed time, so periodic work keeps its place. */
 import assert from "node:assert/strict";
-import { MemoryNetwork } from "@strongroom/cluster";
+import { MemoryNetwork } from "@strongroom/cluster/testing";
 import { present } from "@strongroom/runtime";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import type { Body, Connection } from "./connection.ts";

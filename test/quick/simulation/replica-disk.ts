@@ -2,7 +2,8 @@
  * A log's disk with realistic faults: it fills up, fails to sync, loses unsynced data, and stops in the middle of an
  * operation. A fault is an exception, as from a real disk; the log must end its process on any.
  */
-import { MemoryWalDisk, type WalDisk } from "@strongroom/cluster";
+import type { WalDisk } from "@strongroom/cluster";
+import { MemoryWalDisk } from "@strongroom/cluster/testing";
 import type { Choices } from "./choices.ts";
 import type { Tally } from "./tally.ts";
 

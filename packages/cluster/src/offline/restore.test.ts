@@ -34,14 +34,14 @@ import { type Authenticity, sealedAuthenticator } from "../state/authenticator.t
 import { CHECKPOINT_KEY } from "../state/checkpoint.ts";
 import { CLUSTER_VERSION_KEY, encodeClusterVersion, SUPPORTED_VERSION } from "../state/cluster-version.ts";
 import { MEMBERSHIP_KEY, MILESTONES_KEY, PROPOSER_INDEX_KEY, proposerKey, REPLICA_STATE_KEY } from "../state/keys.ts";
-import { MemoryGenerations } from "../state/memory-generations.ts";
 import { decodeNodeRecord, encodeNodeRecord, nodeKey } from "../state/node-record.ts";
 import { encodeProposerIndex, encodeProposerRow } from "../state/proposer-rows.ts";
 import { encodeReplicaState } from "../state/replica-state.ts";
 import { hashRow, RowDigest } from "../state/row-digest.ts";
 import { StateMachine } from "../state/state-machine.ts";
-import { MemoryWalDisk } from "../wal/memory-wal-disk.ts";
+import { MemoryGenerations } from "../state/testing/memory-generations.ts";
 import { recoverWal } from "../wal/recovery.ts";
+import { MemoryWalDisk } from "../wal/testing/memory-wal-disk.ts";
 import { type RestoreOptions, restoreSnapshot } from "./restore.ts";
 import { beginRestore, endRestore, refuseUnfinishedRestore } from "./restore-directory.ts";
 

@@ -37,12 +37,12 @@ import type { Authenticity, CommandAuthenticator, CommandSigner } from "../state
 import { CLUSTER_VERSION_KEY, encodeClusterVersion, SUPPORTED_VERSION } from "../state/cluster-version.ts";
 import { type GenerationStore, INITIAL_GENERATION } from "../state/generation-store.ts";
 import { Generations } from "../state/generations.ts";
-import { MemoryGenerations } from "../state/memory-generations.ts";
-import { MemoryNetwork } from "../transport/memory-peer-transport.ts";
+import { MemoryGenerations } from "../state/testing/memory-generations.ts";
+import { MemoryNetwork } from "../transport/testing/memory-peer-transport.ts";
 import { openInlineWal } from "../wal/inline-wal.ts";
-import { MemoryWalDisk } from "../wal/memory-wal-disk.ts";
 import { NodeWalDisk } from "../wal/node-wal-disk.ts";
 import { createWal, recoverWal } from "../wal/recovery.ts";
+import { MemoryWalDisk } from "../wal/testing/memory-wal-disk.ts";
 import type { WalDisk } from "../wal/wal-disk.ts";
 
 /** One key that every unsealed node knows. */

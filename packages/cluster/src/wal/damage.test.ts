@@ -1,6 +1,5 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { MemoryWalDisk } from "./memory-wal-disk.ts";
 import { createWal, recoverWal } from "./recovery.ts";
 import {
   copyOf,
@@ -17,6 +16,7 @@ import {
   segmentsOf,
   written,
 } from "./testing/log-model.ts";
+import { MemoryWalDisk } from "./testing/memory-wal-disk.ts";
 
 describe("a damaged log", () => {
   it("is an earlier state if its last segment is truncated, and reported as damaged if another one is", () => {

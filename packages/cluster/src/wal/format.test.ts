@@ -4,9 +4,9 @@ import { type Entry, type HardState, toIndex, toNodeId, toTerm } from "@strongro
 import { fromHex, toHex } from "@strongroom/runtime";
 import { describe, expect, it } from "vitest";
 import { openInlineWal } from "./inline-wal.ts";
-import { MemoryWalDisk } from "./memory-wal-disk.ts";
 import { createWal, recoverWal } from "./recovery.ts";
 import { segmentName } from "./segment.ts";
+import { MemoryWalDisk } from "./testing/memory-wal-disk.ts";
 import type { WalContents, WalGroup } from "./types.ts";
 
 interface Vectors {

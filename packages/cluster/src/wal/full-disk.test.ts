@@ -2,8 +2,8 @@ import { type Entry, toIndex, toNodeId, toTerm } from "@strongroom/raft";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { openInlineWal } from "./inline-wal.ts";
-import { MemoryWalDisk } from "./memory-wal-disk.ts";
 import { createWal, recoverWal } from "./recovery.ts";
+import { MemoryWalDisk } from "./testing/memory-wal-disk.ts";
 import type { WalContents } from "./types.ts";
 
 const identity = { nodeId: toNodeId(7), clusterId: new Uint8Array(0) };

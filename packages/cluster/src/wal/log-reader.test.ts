@@ -4,9 +4,9 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { openInlineWal } from "./inline-wal.ts";
 import { readCommitted } from "./log-reader.ts";
-import { MemoryWalDisk } from "./memory-wal-disk.ts";
 import { createWal } from "./recovery.ts";
 import { segmentName } from "./segment.ts";
+import { MemoryWalDisk } from "./testing/memory-wal-disk.ts";
 import type { WalHandle } from "./types.ts";
 
 const identity = { nodeId: toNodeId(7), clusterId: new Uint8Array(0) };

@@ -3,7 +3,6 @@ import { SeededRandom } from "@strongroom/runtime/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { openInlineWal } from "./inline-wal.ts";
-import { MemoryWalDisk } from "./memory-wal-disk.ts";
 import { executeOperations } from "./operations.ts";
 import { createWal, recoverWal } from "./recovery.ts";
 import { TermMap } from "./term-map.ts";
@@ -23,6 +22,7 @@ import {
   SEGMENT_BYTES,
   seen,
 } from "./testing/log-model.ts";
+import { MemoryWalDisk } from "./testing/memory-wal-disk.ts";
 import type { WalContents, WalGroup, WalHandle } from "./types.ts";
 import { type WalBatch, WalWriter } from "./writer.ts";
 

@@ -6,12 +6,11 @@ import {
   createWal,
   executeOperations,
   HostedWal,
-  MemoryWalDisk,
   recoverWal,
   type WalBatch,
   type WalContents,
 } from "@strongroom/cluster";
-import { TestCluster, type TestNode } from "@strongroom/cluster/testing";
+import { MemoryWalDisk, TestCluster, type TestNode } from "@strongroom/cluster/testing";
 import { type Entry, toIndex, toNodeId, toTerm } from "@strongroom/raft";
 import { utf8 } from "@strongroom/runtime";
 import { encodeRow, KEY_KIND, makeKey } from "@strongroom/storage";

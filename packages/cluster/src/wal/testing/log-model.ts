@@ -2,10 +2,10 @@
 import { type ConfState, type Entry, type HardState, toIndex, toNodeId, toTerm } from "@strongroom/raft";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { openInlineWal } from "../inline-wal.ts";
-import { MemoryWalDisk } from "../memory-wal-disk.ts";
 import { createWal, recoverWal } from "../recovery.ts";
 import { segmentName } from "../segment.ts";
 import type { WalContents, WalGroup, WalHandle, WalIdentity } from "../types.ts";
+import { MemoryWalDisk } from "./memory-wal-disk.ts";
 
 export const SEGMENT_BYTES: number = 1024;
 export const identity: WalIdentity = { nodeId: toNodeId(7), clusterId: new Uint8Array([1, 2, 3]) };

@@ -13,8 +13,8 @@ import {
   type TableOp,
   type TableSnapshot,
 } from "@strongroom/storage";
-import { ReplicaFatalError } from "./errors.ts";
-import { type GenerationBuild, type GenerationStore, INITIAL_GENERATION } from "./generation-store.ts";
+import { ReplicaFatalError } from "../errors.ts";
+import { type GenerationBuild, type GenerationStore, INITIAL_GENERATION } from "../generation-store.ts";
 
 export interface MemoryGenerationsOptions {
   /** Tracks unflushed writes, so that `crash` can lose them. Every write is then stored twice. */

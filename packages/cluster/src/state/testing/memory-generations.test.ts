@@ -1,7 +1,7 @@
 import { utf8 } from "@strongroom/runtime";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { INITIAL_GENERATION } from "./generation-store.ts";
+import { INITIAL_GENERATION } from "../generation-store.ts";
 import { MemoryGenerations } from "./memory-generations.ts";
 
 const key = (i: number) => utf8(`key ${String(i).padStart(3, "0")}`);

@@ -7,9 +7,9 @@ import { PassThrough, type Writable } from "node:stream";
 import type { NodeId } from "@strongroom/raft";
 import type { Clock, Random, Timers } from "@strongroom/runtime";
 import { asError, assert, ByteWriter, copyBytes, StrongroomError } from "@strongroom/runtime";
-import { decodeMessages, encodeMessage } from "./codec.ts";
-import { ControlError } from "./control-server.ts";
-import type { PeerMessage } from "./message.ts";
+import { decodeMessages, encodeMessage } from "../codec.ts";
+import { ControlError } from "../control-server.ts";
+import type { PeerMessage } from "../message.ts";
 import {
   type CallOptions,
   type ControlHandler,
@@ -18,7 +18,7 @@ import {
   type PeerTransport,
   type PeerTransportEvents,
   type PinnedAddress,
-} from "./transport.ts";
+} from "../transport.ts";
 
 export interface MemoryNetworkOptions {
   /** A batch takes a random time between the two; with 0 for both, it is delivered when this turn's input was read. */

@@ -4,10 +4,10 @@ import type { NodeId } from "@strongroom/raft";
 import { utf8 } from "@strongroom/runtime";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
+import type { PeerMessage } from "../message.ts";
+import type { PeerTransport } from "../transport.ts";
 import { MemoryNetwork, type MemoryNetworkOptions } from "./memory-peer-transport.ts";
-import type { PeerMessage } from "./message.ts";
-import { heartbeat } from "./testing/messages.ts";
-import type { PeerTransport } from "./transport.ts";
+import { heartbeat } from "./messages.ts";
 
 const A = 1 as NodeId;
 const B = 2 as NodeId;

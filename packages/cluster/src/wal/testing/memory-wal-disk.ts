@@ -4,7 +4,7 @@
  */
 
 import { copyBytes, type Random } from "@strongroom/runtime";
-import type { WalDisk } from "./wal-disk.ts";
+import type { WalDisk } from "../wal-disk.ts";
 
 const SECTOR_BYTES = 512;
 const EMPTY_SECTOR = new Uint8Array(SECTOR_BYTES);
