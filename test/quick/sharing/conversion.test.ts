@@ -141,7 +141,7 @@ describe("the shares of release 0.5.0", () => {
     const before = await rights(office, token);
     await forgetMigrations(office.cluster.leader);
     let terms = 0;
-    for (; terms < 20 && (await left(office)).length > 1; terms++) {
+    for (; terms < 20 && String(await left(office)) !== COPY; terms++) {
       const stop = store.onInvalidation(() => store.setLeadership({ leader: true, raftTerm: store.raftTerm() + 1 }));
       await office.cluster.runTasks("migrations").catch(() => undefined);
       stop();
