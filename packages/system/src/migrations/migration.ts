@@ -32,7 +32,7 @@ export interface MigrationWork {
    * alone, so it holds a storage key or a number, and never a name. Throws like `LeaderStore.write`, and if the namespace
    * was sealed, locked or deleted.
    */
-  commit<T>(body: (tx: Transaction) => Promise<T> | T, cursor?: string): Promise<T>;
+  readonly commit: <T>(body: (tx: Transaction) => Promise<T> | T, cursor?: string) => Promise<T>;
 }
 
 /** Returns the number of the last step that may run at a cluster version. The first step has the number 1. */

@@ -9,7 +9,7 @@ import { fromUtf8, utf8 } from "@strongroom/runtime";
  * const { token } = await storedWithout(["lineage"], () => cluster.createToken({}));
  */
 export async function storedWithout<T>(members: readonly string[], write: () => Promise<T>): Promise<T> {
-  const { encode } = JsonRow.prototype;
+  const encode = Reflect.get(JsonRow.prototype, "encode") as JsonRow<object>["encode"];
   const omit = (name: string, value: unknown): unknown => (members.includes(name) ? undefined : value);
   JsonRow.prototype.encode = function (this: JsonRow<object>, row: object): Uint8Array {
     return utf8(JSON.stringify(JSON.parse(fromUtf8(encode.call(this, row))), omit));
