@@ -32,7 +32,7 @@ import { Identities } from "./identity/identities.ts";
 import { IdentityRows } from "./identity/identity-rows.ts";
 import { keyRotationJobs } from "./identity/oidc/key-rotation.ts";
 import { TIMED_CHANGE_JOBS } from "./identity/timed-changes.ts";
-import { moveSettler } from "./import/import-settler.ts";
+import { importSettler } from "./import/import-settler.ts";
 import type { CoreJobKind } from "./jobs/job-owner.ts";
 import { JobPlanner } from "./jobs/job-planner.ts";
 import { JobRows } from "./jobs/job-rows.ts";
@@ -206,7 +206,7 @@ export function createServices(
     new VersionRecorder({ barrier, program: dependencies }),
     keyRotation(barrier, logger),
     ...leases.background,
-    moveSettler({ ...scheduled, leaseQuotas }),
+    importSettler({ ...scheduled, leaseQuotas }),
     ...(configuredAuditDevices.length === 0
       ? []
       : [new ConfiguredAuditDevices(configuredAuditDevices, { table: auditTable, entropy })]),

@@ -13,7 +13,7 @@ import type { ExposureHooks } from "./exposure.ts";
 import type { FieldSchemas, Fields } from "./field.ts";
 import type { FormHints } from "./form.ts";
 import type { HeldLease, HeldLogin, LeaseGrant, TokenGrant } from "./grant.ts";
-import type { MovedLeaseHooks, MovedLogin, MovedSecretIdHooks, VaultLogin } from "./imported.ts";
+import type { ImportedLeaseHooks, ImportedLogin, ImportedSecretIdHooks, VaultLogin } from "./imported.ts";
 import type { CredentialHooks } from "./issued-credential.ts";
 import type { JobKind, RowReader } from "./job.ts";
 import type { MissingOperations } from "./missing-operation.ts";
@@ -22,7 +22,7 @@ import type { Operation } from "./operation.ts";
 import { type DeclaredEffect, faultOfEffects, type ObjectKind } from "./operation-effect.ts";
 import type { PasswordHooks } from "./password-hooks.ts";
 import type { PrepareContext } from "./prepare.ts";
-import type { JsonObject, LogicalRequest, MountInfo, MoveState, RequestContext } from "./request.ts";
+import type { ImportState, JsonObject, LogicalRequest, MountInfo, RequestContext } from "./request.ts";
 import type { LogicalResponse, NeedResponse } from "./response.ts";
 import { captureNames } from "./router.ts";
 import type { StandingHooks, StandingScope } from "./standing.ts";
@@ -164,7 +164,7 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
    * The path takes what another server has issued, and works only while a complete move is in this state. It needs the sudo
    * capability, and a token of the root namespace.
    */
-  readonly move?: MoveState;
+  readonly move?: ImportState;
   /** Turns an `update` of something absent into a `create` before the policy check. Receives the captures only. */
   existence?(context: RequestContext, request: LogicalRequest, fields: Fields<S>): boolean;
 }
@@ -263,11 +263,11 @@ export interface Backend {
   /** True if an imported object has the key that its import lacked. For keys that arrive at another path than their object's. */
   isMended?(storage: RowReader, path: string): boolean;
   /** Translates a login that a complete move brings. Without this hook, a method with `renewLogin` cannot renew its token. */
-  movedLogin?(storage: RowReader, login: VaultLogin): MovedLogin;
+  importedLogin?(storage: RowReader, login: VaultLogin): ImportedLogin;
   /** Set by an auth method whose secret IDs a complete move brings. */
-  readonly movedSecretIds?: MovedSecretIdHooks;
+  readonly importedSecretIds?: ImportedSecretIdHooks;
   /** Set by an engine whose leases a complete move brings. */
-  readonly movedLeases?: MovedLeaseHooks;
+  readonly importedLeases?: ImportedLeaseHooks;
   /** The grant for renewing a lease; without this hook, the lease's own. */
   renew?(context: RequestContext, lease: HeldLease): LeaseGrant | Promise<LeaseGrant>;
   /**

@@ -42,21 +42,21 @@ export interface VaultLogin {
   readonly data: VaultData;
 }
 
-export interface MovedLogin extends Pick<TokenGrant, "role" | "rolePath"> {
+export interface ImportedLogin extends Pick<TokenGrant, "role" | "rolePath"> {
   /** The data for `renewLogin`. Undefined if Vault has stored too little for a renewal here. */
   readonly internal: Internal | undefined;
 }
 
 export interface VaultLease {
   readonly data: VaultData;
-  /** The ID of the move, for `RequestContext.moveState`. */
+  /** The ID of the move, for `RequestContext.importState`. */
   readonly move: string;
   /** The token that it belongs to, if that has moved. */
   readonly holder: Pick<Caller, "entityId" | "tokenHash"> | undefined;
 }
 
 /** Neither hook calls another system. */
-export interface MovedLeaseHooks {
+export interface ImportedLeaseHooks {
   /**
    * Returns the data for `renew` and `revoke`, and writes the rows that the lease stands for. Throws `LogicalError`, before
    * any write, for a lease that the mount could not revoke.
@@ -88,7 +88,7 @@ export interface VaultSecretId {
   readonly tokenBoundCidrs: readonly string[];
 }
 
-export interface MovedSecretIdHooks {
+export interface ImportedSecretIdHooks {
   /** Stores or updates one. Returns undefined if it was destroyed here. Throws `LogicalError` before any write. */
   put(storage: LogicalStorage, secretId: VaultSecretId, move: string): CredentialHandle | undefined;
   exists(storage: LogicalStorage, handle: CredentialHandle): boolean;
@@ -97,15 +97,15 @@ export interface MovedSecretIdHooks {
 
 /** Throws `LogicalError` if `move` has brought the thing, and the old server still spends or ends it. */
 export function requireCutOver(
-  context: Pick<RequestContext, "moveState">,
+  context: Pick<RequestContext, "importState">,
   move: string | undefined,
   what: string,
 ): void {
   if (awaitsCutOver(context, move)) throw refused(beforeCutOver(what));
 }
 
-export function awaitsCutOver({ moveState }: Pick<RequestContext, "moveState">, move: string | undefined): boolean {
-  return move !== undefined && moveState?.(move) !== "cut-over";
+export function awaitsCutOver({ importState }: Pick<RequestContext, "importState">, move: string | undefined): boolean {
+  return move !== undefined && importState?.(move) !== "cut-over";
 }
 
 /** The reason for which a moved thing is refused. `what` says what the old server does, such as "renews this lease". */

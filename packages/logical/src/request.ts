@@ -106,7 +106,7 @@ export interface Ended {
 }
 
 /** While a complete move is `open`, the old server revokes, rotates and spends counted uses. */
-export type MoveState = "open" | "cut-over";
+export type ImportState = "open" | "cut-over";
 
 export interface RequestContext extends Mounted, Times {
   readonly entropy: Entropy;
@@ -122,7 +122,7 @@ export interface RequestContext extends Mounted, Times {
   /** Returns the version that all members of the cluster support, for a new row that the previous release cannot read. */
   readonly clusterVersion?: () => number;
   /** Returns the state of a complete move, or undefined if it was abandoned. The default is the move of the mount's namespace. */
-  readonly moveState?: (id?: string) => MoveState | undefined;
+  readonly importState?: (id?: string) => ImportState | undefined;
   /** The client that the request's token belongs to, or the job that writes. */
   readonly client?: Pick<Caller, "displayName" | "entityId"> | undefined;
   /** Absent where no request runs. */

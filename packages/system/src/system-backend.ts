@@ -40,10 +40,10 @@ import { expiringPath } from "./expiring/expiring.ts";
 import { standingPaths } from "./expiring/standing.ts";
 import { identityPaths } from "./identity/identity-backend.ts";
 import { mfaValidatePath } from "./identity/mfa-validate.ts";
-import { movePaths } from "./import/complete-import.ts";
+import { completeImportPaths } from "./import/complete-import.ts";
 import { gapPaths } from "./import/gaps.ts";
 import { importRecordPaths } from "./import/import-record.ts";
-import { movedPaths } from "./import/imported.ts";
+import { importedItemPaths } from "./import/imported.ts";
 import { bridgeOpenPaths } from "./import/open.ts";
 import { bridgeStatusPaths } from "./import/status.ts";
 import { leasesCountPath, leasesPath, leasesTidyPath } from "./leases/leases-irrevocable.ts";
@@ -174,7 +174,7 @@ const SYSTEM_PATHS = [
   decodeTokenPath,
   generateRootAttemptPaths,
   bridgeOpenPaths,
-  movePaths,
+  completeImportPaths,
   generateRootUpdatePaths,
   haStatusPath,
   healthPath,
@@ -237,7 +237,7 @@ const NAMESPACE_PATHS = [
   hashPaths,
   importRecordPaths,
   gapPaths,
-  movedPaths,
+  importedItemPaths,
   importStampPath,
   internalUiMountPath,
   internalUiMountsPath,

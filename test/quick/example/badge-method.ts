@@ -113,7 +113,7 @@ const backend = defineBackend({
     if (badge === undefined) throw refused("the badge is deleted: log in again");
     return withSamePolicies(login, grantFor(number, badge.token));
   },
-  movedLogin: (_storage, { metadata }) => ({ rolePath: BADGES.path(metadata.get("number") ?? ""), internal: {} }),
+  importedLogin: (_storage, { metadata }) => ({ rolePath: BADGES.path(metadata.get("number") ?? ""), internal: {} }),
   lockedNames,
   unlock: ({ storage }, number) => unlock(storage, number),
 });

@@ -1,7 +1,7 @@
 /** The features that span backends work for two that no other module names. */
 import { transferApi } from "@strongroom/cli/testing";
 import { wrapOf } from "@strongroom/system/testing";
-import { move, moveReport, planMove, Selection } from "@strongroom/transfer";
+import { importReport, move, planImport, Selection } from "@strongroom/transfer";
 import { describe, expect, it } from "vitest";
 import { catalogueOf } from "../../../packaging/reference/catalogue.ts";
 import { addExamples, type ExampleServer, exampleServer, WITH_EXAMPLES } from "./example-server.ts";
@@ -28,8 +28,8 @@ async function imported(from: ExampleServer, to: ExampleServer, only: string[] =
   const apiOf = ({ address, node }: ExampleServer) =>
     transferApi({ ...PLAIN_HTTP, address: new URL(address), token: node.rootToken }, 0);
   const options = { source: apiOf(from), target: apiOf(to), replace: false, deletes: false, keepIds: false };
-  const plan = await planMove({ ...options, catalogue: await catalogueOf(WITH_EXAMPLES) }, new Selection(only));
-  const { report, ...verdict } = moveReport(
+  const plan = await planImport({ ...options, catalogue: await catalogueOf(WITH_EXAMPLES) }, new Selection(only));
+  const { report, ...verdict } = importReport(
     plan,
     await move(plan, () => ({ add: () => undefined, end: () => undefined })),
   );

@@ -1,16 +1,16 @@
 /** The secret IDs and the logins that a complete move brings. The real Vault's are in `test/services/transfer/complete-tokens.test.ts`. */
 import { createHmac, randomUUID } from "node:crypto";
 import * as methods from "@strongroom/auth";
-import { authOf, MoveClient, oldId, tokenWorks } from "@strongroom/system/testing";
+import { authOf, ImportClient, oldId, tokenWorks } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
 const AUTH_FACTORIES = Object.values(methods);
 const ROLE = "auth/approle/role/app";
 const KEY = "6f0e1c52-7a3b-4d19-8c55-0b9d2e4f6a71";
 
-let move: MoveClient;
+let move: ImportClient;
 beforeEach(async () => {
-  move = await MoveClient.open(AUTH_FACTORIES);
+  move = await ImportClient.open(AUTH_FACTORIES);
   await move.write("sys/auth/approle", { type: "approle" });
   await move.write(ROLE, {
     role_id: "app",
@@ -157,8 +157,8 @@ describe("the token of a moved login", () => {
 
   it("can be translated by each method that checks renewals", () => {
     const backends = AUTH_FACTORIES.map((factory) => factory.create({ type: factory.type, options: new Map() }));
-    expect(backends.filter((each) => "renewLogin" in each && !("movedLogin" in each)).map(({ type }) => type)).toEqual(
-      [],
-    );
+    expect(
+      backends.filter((each) => "renewLogin" in each && !("importedLogin" in each)).map(({ type }) => type),
+    ).toEqual([]);
   });
 });

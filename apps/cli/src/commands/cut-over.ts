@@ -7,7 +7,7 @@ import { EXIT, LocalError, RemoteError } from "../errors.ts";
 import { FORMAT_FLAG } from "../output/format.ts";
 import { print } from "../output/output.ts";
 import { EXIT_INCOMPLETE } from "../output/verdict.ts";
-import { checkOrder, type MoveStatus } from "./bridge/move-order.ts";
+import { checkOrder, type ImportStatus } from "./bridge/move-order.ts";
 import { type BridgeReport, dependenceText, hazardsOf, storedReport } from "./bridge/report.ts";
 import { type Command, defineApiCommand } from "./common/api-command.ts";
 import { transferApi } from "./common/transfer-api.ts";
@@ -97,8 +97,9 @@ Exit codes, also of -plan: 0 if nothing stands in the way, 3 if something does o
 });
 
 /** Returns the open move, if the cut-over concerns it. Throws `LocalError` if it concerns only a part. */
-async function openMove(api: PacedApi, selection: Selection): Promise<MoveStatus | undefined> {
-  const move = (await api.call({ method: "GET", path: "sys/move", inRoot: true })).json?.data as unknown as MoveStatus;
+async function openMove(api: PacedApi, selection: Selection): Promise<ImportStatus | undefined> {
+  const move = (await api.call({ method: "GET", path: "sys/move", inRoot: true })).json
+    ?.data as unknown as ImportStatus;
   const own = api.inNamespace ? `${api.namespace}/` : "";
   const places = selection.isEverything ? [own] : selection.places.map((place) => own + place);
   if (places.some((place) => move.namespace.startsWith(place))) return move;
@@ -108,13 +109,13 @@ async function openMove(api: PacedApi, selection: Selection): Promise<MoveStatus
 }
 
 /** Returns the move that was cut over, if the token may see it. */
-async function endedMove(api: PacedApi): Promise<MoveStatus | undefined> {
+async function endedMove(api: PacedApi): Promise<ImportStatus | undefined> {
   const { json } = await api.call({ method: "GET", path: "sys/move", inRoot: true }, [403, 404]);
-  return json?.data?.["state"] === "cut-over" ? (json.data as unknown as MoveStatus) : undefined;
+  return json?.data?.["state"] === "cut-over" ? (json.data as unknown as ImportStatus) : undefined;
 }
 
 /** True if the old server may have given the static role a credential that the last import has not seen. */
-function isDue({ namespace, proof, cut_over_time: end }: MoveStatus, api: PacedApi, path: string): boolean {
+function isDue({ namespace, proof, cut_over_time: end }: ImportStatus, api: PacedApi, path: string): boolean {
   const whole = api.inNamespace ? `${api.namespace}/${path}` : path;
   const time = whole.startsWith(namespace) ? proof?.rotations[whole.slice(namespace.length)] : undefined;
   return time !== undefined && Date.parse(time) <= (end ? Date.parse(end) : nodeClock.wallMs());

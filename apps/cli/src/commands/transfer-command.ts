@@ -6,14 +6,14 @@ import {
   ExportFileTarget,
   type FileKeys,
   foresee,
-  type MoveOptions,
+  type ImportOptions,
+  importPlanReport,
+  importReport,
   move,
-  movePlanReport,
-  moveReport,
   type PacedApi,
   type Progress,
   planFile,
-  planMove,
+  planImport,
   readForExport,
   Selection,
   withdrawProof,
@@ -162,7 +162,7 @@ export function transferCommand(kind: Kind): Command {
   });
 }
 
-type Ends = Pick<MoveOptions, "complete" | "exported" | "source" | "target">;
+type Ends = Pick<ImportOptions, "complete" | "exported" | "source" | "target">;
 
 interface Invocation {
   readonly context: Context;
@@ -196,7 +196,7 @@ async function runImport({ context, kind, flags, progress }: Invocation, given: 
   const isWhole = given.complete !== undefined;
   const options = { replace: isWhole || flags.replace || flags.delete, keepIds: isWhole || flags["keep-ids"] };
   const selection = given.exported?.selection ?? new Selection(flags.only);
-  const plan = await planMove({ ...given, ...options, deletes: flags.delete, accepted: flags.accept }, selection);
+  const plan = await planImport({ ...given, ...options, deletes: flags.delete, accepted: flags.accept }, selection);
   const confirms = flags.delete && !flags.yes;
   // The report of a complete move begins with its verdict, so no preview precedes it.
   const previews = format === "table" && !isWhole;
@@ -204,7 +204,7 @@ async function runImport({ context, kind, flags, progress }: Invocation, given: 
     flags.plan || previews || (isWhole && confirms) ? await foresee(plan, { findsGaps: flags.plan }) : undefined;
   const doomed = deletionsText(plan, foreseen);
   if (foreseen && (flags.plan || previews)) {
-    const planned = movePlanReport(plan, foreseen, table);
+    const planned = importPlanReport(plan, foreseen, table);
     if (flags.plan) return printReport(context, flags, { ...foreseen, report: planned, findings: planned.findings });
     context.terminal.out(`${planned.preview()}\n`);
   } else if (confirms || format !== "table") context.terminal.error(doomed);
@@ -212,7 +212,7 @@ async function runImport({ context, kind, flags, progress }: Invocation, given: 
   for (const notice of plan.administrators.notices) context.terminal.error(`${notice}\n`);
   if (doomed !== "" && !flags.yes) await confirm(context.terminal, { question: "Delete these here?" });
   const outcome = await move(plan, progress);
-  const { report, findings, complete, gained, failed } = moveReport(plan, outcome);
+  const { report, findings, complete, gained, failed } = importReport(plan, outcome);
   await printReport(context, flags, { ...outcome, report, findings });
   // Scheduled exports rely on the exit code, so what an export never contains does not change it.
   if (kind === "export") return failed ? EXIT.remote : EXIT.ok;

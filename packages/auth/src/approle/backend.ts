@@ -5,7 +5,7 @@ import { bridged } from "@strongroom/logical/bridge";
 import { lockedNames, unlock } from "../common/lockout.ts";
 import { movedRoleLogin, renewedBy, roleHooks } from "../common/login-roles.ts";
 import { APPROLE_BRIDGE } from "./bridge.ts";
-import { MOVED_SECRET_IDS } from "./imported-secret-ids.ts";
+import { IMPORTED_SECRET_IDS } from "./imported-secret-ids.ts";
 import { SECRET_IDS } from "./issued-secret-ids.ts";
 import { pathLogin } from "./path-login.ts";
 import { pathRole, pathRoleId, pathRoleList } from "./path-role.ts";
@@ -45,8 +45,8 @@ const approle: Backend = defineBackend({
   ),
   ...bridged(APPROLE_BRIDGE),
   credentials: SECRET_IDS,
-  movedSecretIds: MOVED_SECRET_IDS,
-  movedLogin(storage, { data, metadata }) {
+  importedSecretIds: IMPORTED_SECRET_IDS,
+  importedLogin(storage, { data, metadata }) {
     const name = (data.text("role_name") || (metadata.get("role_name") ?? "")).toLowerCase();
     return movedRoleLogin("role/", name, () => ({ name, number: ROLES.read(storage, name)?.number ?? "" }));
   },

@@ -3,7 +3,7 @@
  * those names, and the role keeps that key.
  */
 import { createHmac } from "node:crypto";
-import { type CredentialHandle, type LogicalStorage, type MovedSecretIdHooks, refused } from "@strongroom/logical";
+import { type CredentialHandle, type ImportedSecretIdHooks, type LogicalStorage, refused } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import {
@@ -19,7 +19,7 @@ import { isSettled, settle } from "./settled-row.ts";
 
 type Handle = { readonly role: string; readonly number: string; readonly accessor: string };
 
-export const MOVED_SECRET_IDS: MovedSecretIdHooks = {
+export const IMPORTED_SECRET_IDS: ImportedSecretIdHooks = {
   put(storage, { role: given, key, hmac, ...secretId }, move) {
     const name = given.toLowerCase();
     const role = ROLES.require(storage, name);

@@ -61,7 +61,7 @@ export const pathLogin: PathDefinition = loginPath({
   description: "The client signs a request for its own identity, and STS verifies it.",
 });
 
-export const RENEWAL_HOOKS: Pick<Backend, "movedLogin" | "prepareRenewal" | "renewLogin"> = {
+export const RENEWAL_HOOKS: Pick<Backend, "importedLogin" | "prepareRenewal" | "renewLogin"> = {
   /**
    * Asks IAM whether a principal that the role binds by its unique ID still exists. For other bindings the method may have no
    * access to the caller's account.
@@ -82,7 +82,7 @@ export const RENEWAL_HOOKS: Pick<Backend, "movedLogin" | "prepareRenewal" | "ren
     return withSamePolicies(held, grantFor(storage, admittingRole(storage, login), login));
   },
   /** Older releases of Vault have the caller only in the token's metadata. */
-  movedLogin(_storage, { data, metadata }) {
+  importedLogin(_storage, { data, metadata }) {
     const fact = (name: string): string => data.text(name) || (metadata.get(name) ?? "");
     const [roleName, arn, uniqueId] = [fact("role_name").toLowerCase(), fact("client_arn"), fact("client_user_id")];
     const principal = parsePrincipal(arn);

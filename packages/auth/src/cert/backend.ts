@@ -39,7 +39,7 @@ function create(): Backend {
     ],
     prepareRenewal: (context, login) => checkBinding(context, ocsp, login),
     ...roleHooks(ROLES, "certs/", ({ metadata }) => metadata.get("cert_name")),
-    movedLogin(_storage, { metadata }) {
+    importedLogin(_storage, { metadata }) {
       const name = metadata.get("cert_name")?.toLowerCase() ?? "";
       return movedRoleLogin("certs/", name, () => ({ name }));
     },

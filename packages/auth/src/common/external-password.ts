@@ -4,11 +4,11 @@ import {
   type AuthResponse,
   type Backend,
   type HeldLogin,
+  type ImportedLogin,
   invalid,
   type JsonNode,
   type LogicalRequest,
   type LogicalResponse,
-  type MovedLogin,
   NEEDS_PREPARE,
   type PrepareContext,
   type RequestContext,
@@ -44,7 +44,7 @@ interface PasswordMethod<Config extends object, Prepared> {
 
 export interface PasswordLogin {
   readonly handler: (context: RequestContext, request: LogicalRequest) => LogicalResponse;
-  readonly hooks: Pick<Backend, "lockedNames" | "movedLogin" | "prepareRenewal" | "renewLogin" | "unlock">;
+  readonly hooks: Pick<Backend, "lockedNames" | "importedLogin" | "prepareRenewal" | "renewLogin" | "unlock">;
 }
 
 /** Returns the handler of a login that its path has prepared, and the hooks of the backend that belong to it. */
@@ -64,7 +64,7 @@ export function passwordLogin<Config extends object, Prepared extends { config: 
       return granted ?? { kind: "refusal", error: invalid(method.refusalOf(prepared)) };
     },
     hooks: {
-      movedLogin,
+      importedLogin,
       prepareRenewal: (context, { internal }) => method.reverify(context, internal as Credentials),
       renewLogin: (context, login) =>
         isStale(method.config, context)
@@ -105,7 +105,7 @@ function concludeRenewal(login: HeldLogin, grant: TokenGrant | undefined): Token
 }
 
 /** Vault stores the password with the token's lease too. */
-function movedLogin(_storage: unknown, { metadata, data }: VaultLogin): MovedLogin {
+function importedLogin(_storage: unknown, { metadata, data }: VaultLogin): ImportedLogin {
   const credentials: Credentials = { username: metadata.get("username") ?? "", password: data.text("password") };
   return { internal: credentials.username && credentials.password ? credentials : undefined };
 }

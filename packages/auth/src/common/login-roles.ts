@@ -2,10 +2,10 @@
 import {
   type Backend,
   type HeldLogin,
+  type ImportedLogin,
   type Internal,
   type LogicalStorage,
   type LoginRole,
-  type MovedLogin,
   type NamedRows,
   type PastLogin,
   refused,
@@ -62,6 +62,6 @@ export function renewedBy(
 }
 
 /** Describes a login at Vault through the role `name` in `folder`. One without a name cannot be renewed. */
-export function movedRoleLogin(folder: string, name: string, internal: () => Internal | undefined): MovedLogin {
+export function movedRoleLogin(folder: string, name: string, internal: () => Internal | undefined): ImportedLogin {
   return name === "" ? { internal: undefined } : { role: name, rolePath: folder + name, internal: internal() };
 }

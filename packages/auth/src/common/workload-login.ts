@@ -61,7 +61,7 @@ interface WorkloadMethod<Config, Role extends object, Subject, S extends FieldSc
   movedSubject?(metadata: ReadonlyMap<string, string>): Subject | undefined;
 }
 
-type LoginHooks = RoleHooks & Pick<Backend, "movedLogin" | "prepareRenewal" | "renewLogin" | "roleOfLogin">;
+type LoginHooks = RoleHooks & Pick<Backend, "importedLogin" | "prepareRenewal" | "renewLogin" | "roleOfLogin">;
 
 /** Returns the path `login`, and the hooks of the backend that belong to it. */
 export function workloadLogin<
@@ -117,7 +117,7 @@ export function workloadLogin<
   const hooks: LoginHooks = {
     ...roleHooks(roles, "role/", ({ metadata }) => metadata.get("role")),
     roleOfLogin: (_storage, body) => (body.get("role")?.asString() ?? body.get("role")?.asNumberText())?.toLowerCase(),
-    movedLogin(_storage, { data, metadata }) {
+    importedLogin(_storage, { data, metadata }) {
       const role = (data.text("role") || (metadata.get("role") ?? "")).toLowerCase();
       const subject = method.movedSubject === undefined ? null : method.movedSubject(metadata);
       return movedRoleLogin("role/", role, () => (subject === undefined ? undefined : { role, subject }));

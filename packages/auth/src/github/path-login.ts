@@ -38,9 +38,11 @@ export function pathLogin(github: Github): PathDefinition {
   });
 }
 
-export function renewalHooks(github: Github): Pick<Backend, "movedLogin" | "prepareRenewal" | "renewLogin"> {
+export function renewalHooks(github: Github): Pick<Backend, "importedLogin" | "prepareRenewal" | "renewLogin"> {
   return {
-    movedLogin: (_storage, { data }) => ({ internal: data.text("token") ? { token: data.text("token") } : undefined }),
+    importedLogin: (_storage, { data }) => ({
+      internal: data.text("token") ? { token: data.text("token") } : undefined,
+    }),
     prepareRenewal: (context, { internal }) => verify(github, context, internal["token"] as string),
     renewLogin: (context, login) =>
       isStale(CONFIG, context) ? NEEDS_PREPARE : withSamePolicies(login, grantFor(context)),

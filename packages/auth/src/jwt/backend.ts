@@ -66,7 +66,7 @@ function create({ type }: { readonly type: string }): Backend {
     ],
     initialize: createStateKey,
     ...ROLE_HOOKS,
-    movedLogin(_storage, { data }) {
+    importedLogin(_storage, { data }) {
       const role = data.text("role").toLowerCase();
       return movedRoleLogin("role/", role, () => ({ role }));
     },

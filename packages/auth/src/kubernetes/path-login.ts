@@ -77,7 +77,7 @@ export const pathLogin: PathDefinition = loginPath({
   description: "The API server reviews the token at each login. A renewal asks it again.",
 });
 
-export const RENEWAL_HOOKS: Pick<Backend, "movedLogin" | "prepareRenewal" | "renewLogin"> = {
+export const RENEWAL_HOOKS: Pick<Backend, "importedLogin" | "prepareRenewal" | "renewLogin"> = {
   /**
    * Repeats the review of the login's token while that is valid, which also notices a deleted pod. Afterwards it asks for the
    * account itself.
@@ -104,7 +104,7 @@ export const RENEWAL_HOOKS: Pick<Backend, "movedLogin" | "prepareRenewal" | "ren
     if (!isDeepStrictEqual(rules, readRules(storage, login.roleName))) return NEEDS_PREPARE;
     return withSamePolicies(held, grantFor(rules.role, login));
   },
-  movedLogin(_storage, { data, metadata }) {
+  importedLogin(_storage, { data, metadata }) {
     const fact = (name: string): string => metadata.get(`service_account_${name}`) ?? "";
     const roleName = data.text("role").toLowerCase();
     const account = {

@@ -24,7 +24,7 @@ const userpass: Backend = defineBackend({
     (_user, name) => ({ alias: { name, metadata: new Map() } }),
   ),
   ...bridged(USERPASS_BRIDGE),
-  movedLogin(_storage, { metadata }) {
+  importedLogin(_storage, { metadata }) {
     const name = metadata.get("username")?.toLowerCase();
     return name ? { rolePath: `users/${name}`, internal: { name } } : { internal: undefined };
   },

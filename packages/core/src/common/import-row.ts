@@ -1,14 +1,14 @@
 /** The state of a complete move from another server (docs/formats/import-record.md). A cluster has one move at a time. */
-import { JsonRow, type MoveState } from "@strongroom/logical";
+import { type ImportState, JsonRow } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { namespaceOf } from "./namespace.ts";
 import { type BarrierViews, SYSTEM_SCOPE } from "./system-scope.ts";
 
-export interface Move {
+export interface ImportRow {
   /** Random. It stays the same while imports repeat. */
   readonly id: string;
   /** While the move is `open`, the old server revokes, rotates and spends counted uses. */
-  readonly state: MoveState;
+  readonly state: ImportState;
   /** The old server's cluster ID, a slash, and its namespace. */
   readonly source: string;
   /** The addresses of the old server's nodes, and their CA in PEM. The cut-over asks each for its seal. */
@@ -21,41 +21,41 @@ export interface Move {
   readonly cutOverMs: number;
 }
 
-type Finished = Pick<Move, "id" | "namespace" | "source">;
+type Finished = Pick<ImportRow, "id" | "namespace" | "source">;
 
 type Views = Pick<BarrierViews, "view">;
 
 const PATH = "core/move";
-const ROW = new JsonRow<Move>("the state of a move", { version: 1 });
+const ROW = new JsonRow<ImportRow>("the state of a move", { version: 1 });
 const FINISHED_PATH = "core/moves-cut-over";
 const FINISHED = new JsonRow<{ readonly moves: readonly Finished[] }>("the moves that were cut over", { version: 1 });
 
 /** Returns the state of a move, also of an earlier one. Undefined if it was abandoned. */
-export function stateOfMove(views: Views, tx: Transaction, id: string): MoveState | undefined {
-  if (finishedMoves(views, tx).some((move) => move.id === id)) return "cut-over";
-  return findMove(views, tx)?.id === id ? "open" : undefined;
+export function stateOfImport(views: Views, tx: Transaction, id: string): ImportState | undefined {
+  if (finishedImports(views, tx).some((move) => move.id === id)) return "cut-over";
+  return findImport(views, tx)?.id === id ? "open" : undefined;
 }
 
-export function finishedMoves(views: Views, tx: Transaction): readonly Finished[] {
+export function finishedImports(views: Views, tx: Transaction): readonly Finished[] {
   return FINISHED.read(views.view(tx, SYSTEM_SCOPE), FINISHED_PATH)?.moves ?? [];
 }
 
 /** Returns the move that covers the transaction's namespace. The transaction then conflicts with the cut-over. */
-export function moveHere(views: Views, tx: Transaction): Move | undefined {
-  const move = findMove(views, tx);
+export function importHere(views: Views, tx: Transaction): ImportRow | undefined {
+  const move = findImport(views, tx);
   return move !== undefined && namespaceOf(tx).path.startsWith(move.namespace) ? move : undefined;
 }
 
-export function findMove(views: Views, tx: Transaction): Move | undefined {
+export function findImport(views: Views, tx: Transaction): ImportRow | undefined {
   return ROW.read(views.view(tx, SYSTEM_SCOPE), PATH);
 }
 
 /** Deletes the row if `move` is undefined. */
-export function writeMove(views: Views, tx: Transaction, move: Move | undefined): void {
+export function writeImport(views: Views, tx: Transaction, move: ImportRow | undefined): void {
   const view = views.view(tx, SYSTEM_SCOPE);
   if (move === undefined) view.delete(PATH);
   else ROW.write(view, PATH, move);
   if (move?.state !== "cut-over") return;
   const { id, source, namespace } = move;
-  FINISHED.write(view, FINISHED_PATH, { moves: [...finishedMoves(views, tx), { id, source, namespace }] });
+  FINISHED.write(view, FINISHED_PATH, { moves: [...finishedImports(views, tx), { id, source, namespace }] });
 }

@@ -4,7 +4,7 @@ export { randomBase62, randomUuid } from "./base62.ts";
 export { MOUNTS_EPOCH } from "./epochs.ts";
 export { firstRows } from "./first-rows.ts";
 export { GapRows, type StoredGap } from "./gap-rows.ts";
-export { findMove, finishedMoves, type Move, moveHere, stateOfMove, writeMove } from "./import-row.ts";
+export { findImport, finishedImports, type ImportRow, importHere, stateOfImport, writeImport } from "./import-row.ts";
 export {
   enclosingOwner,
   enterNamespace,

@@ -5,7 +5,7 @@ import type { LeaseEntry } from "../lease/lease-entry.ts";
 import { awake } from "../lease/lease-manager.ts";
 import type { LeaseRef } from "../lease/lease-rows.ts";
 import { adjustLeaseCount } from "../quotas/lease-counts.ts";
-import type { MoveScope } from "./imported-kind.ts";
+import type { ImportScope } from "./imported-kind.ts";
 
 type Terms = Pick<LeaseEntry, "expireTimeMs" | "issueTimeMs" | "lastRenewalMs" | "renewable" | "tokenHash">;
 
@@ -16,7 +16,11 @@ interface NewDormantLease extends Terms, Pick<LeaseEntry, "kind" | "loginRole"> 
 }
 
 /** A quota counts the lease, but cannot refuse a credential that exists already. */
-export function addDormantLease(scope: MoveScope, ref: LeaseRef, { path, internal, ...lease }: NewDormantLease): void {
+export function addDormantLease(
+  scope: ImportScope,
+  ref: LeaseRef,
+  { path, internal, ...lease }: NewDormantLease,
+): void {
   const { services, tx, move } = scope;
   const { leases, leaseQuotas, mounts } = services;
   const quotaId = leaseQuotas.find(tx, mounts.table(tx, "read"), path, lease.loginRole)?.id;
@@ -40,7 +44,12 @@ export function addDormantLease(scope: MoveScope, ref: LeaseRef, { path, interna
 }
 
 /** `before` is the guarded entry of a live lease. */
-export function updateDormantLease({ services, tx }: MoveScope, ref: LeaseRef, before: LeaseEntry, terms: Terms): void {
+export function updateDormantLease(
+  { services, tx }: ImportScope,
+  ref: LeaseRef,
+  before: LeaseEntry,
+  terms: Terms,
+): void {
   const { rows } = services.leases;
   const after = { ...before, ...terms, dueMs: terms.expireTimeMs };
   if (equalBytes(before.tokenHash ?? NO_TOKEN, after.tokenHash ?? NO_TOKEN)) {
@@ -52,7 +61,7 @@ export function updateDormantLease({ services, tx }: MoveScope, ref: LeaseRef, b
   rows.add(tx, ref, after);
 }
 
-export function wakeLease({ services, tx }: MoveScope, ref: LeaseRef): void {
+export function wakeLease({ services, tx }: ImportScope, ref: LeaseRef): void {
   const before = services.leases.rows.get(tx, ref);
   if (before?.isDormant) services.leases.rows.replace(tx, ref, { before, after: awake(before) });
 }

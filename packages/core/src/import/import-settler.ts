@@ -5,19 +5,19 @@
  */
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
-import { stateOfMove } from "../common/import-row.ts";
-import type { MoveServices } from "./imported-kind.ts";
+import { stateOfImport } from "../common/import-row.ts";
+import type { ImportServices } from "./imported-kind.ts";
 import { KIND_NAMES, type KindName } from "./imported-kinds.ts";
 import { Ledger, ledgersOf } from "./ledger.ts";
 
 const ROWS_PER_COMMAND = 256;
 
-interface ClosedMove {
+interface ClosedImport {
   readonly move: string;
   readonly isCutOver: boolean;
 }
 
-export function moveSettler(services: MoveServices): BackgroundTask {
+export function importSettler(services: ImportServices): BackgroundTask {
   return {
     name: "move-settle",
     everyMs: 2_000,
@@ -26,7 +26,7 @@ export function moveSettler(services: MoveServices): BackgroundTask {
       // A move has no way back from either end, so a local state that shows one is right.
       const closed = await store.readLocally((tx) =>
         ledgersOf(services, tx).flatMap((move) => {
-          const state = stateOfMove(barrier, tx, move);
+          const state = stateOfImport(barrier, tx, move);
           return state === "open" ? [] : [{ move, isCutOver: state === "cut-over" }];
         }),
       );
@@ -41,9 +41,9 @@ export function moveSettler(services: MoveServices): BackgroundTask {
 
 /** Returns false if rows are left. */
 async function settle(
-  services: MoveServices,
+  services: ImportServices,
   store: LeaderStore,
-  closed: ClosedMove,
+  closed: ClosedImport,
   kind: KindName,
 ): Promise<boolean> {
   const options = { move: closed.move, nowMs: store.nowMs() };

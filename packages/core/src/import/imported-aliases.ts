@@ -4,7 +4,7 @@
  */
 import { refused } from "@strongroom/logical";
 import type { Entity } from "../identity/entity.ts";
-import type { MovedKind, MoveScope } from "./imported-kind.ts";
+import type { ImportedKind, ImportScope } from "./imported-kind.ts";
 
 interface OldAliases {
   readonly entityId: string;
@@ -16,10 +16,10 @@ interface OldAliases {
 
 type AliasesPlace = Pick<OldAliases, "entityId" | "groupIds">;
 
-export const ALIASES: MovedKind<OldAliases, AliasesPlace> = {
+export const ALIASES: ImportedKind<OldAliases, AliasesPlace> = {
   withoutNamespace: "absent",
   // The entity and its passwords stay, and would otherwise lose the denies and second factors of its groups.
-  outlastsMove: true,
+  outlastsImport: true,
   /** A login here may have changed the groups since, and the old server's count until the cut-over. */
   presence(scope, { entityId, groupIds }) {
     const entity = scope.services.identities.entities.get(scope.tx, entityId);
@@ -48,10 +48,10 @@ export const ALIASES: MovedKind<OldAliases, AliasesPlace> = {
   },
 };
 
-function isExternal({ services, tx }: MoveScope, groupId: string): boolean {
+function isExternal({ services, tx }: ImportScope, groupId: string): boolean {
   return services.identities.groups.get(tx, groupId)?.type === "external";
 }
 
-function save({ services, tx }: MoveScope, before: Entity, changes: Partial<Entity>): void {
+function save({ services, tx }: ImportScope, before: Entity, changes: Partial<Entity>): void {
   services.identities.entities.save(tx, before, { ...before, ...changes });
 }

@@ -4,7 +4,7 @@ import { refused } from "@strongroom/logical";
 import { fromHex, toHex } from "@strongroom/runtime";
 import { namespaceOf, ownedBy, ownerId } from "../common/namespace.ts";
 import { cubbyholeScope } from "../token/token-keys.ts";
-import type { MovedKind, MoveScope } from "./imported-kind.ts";
+import type { ImportedKind, ImportScope } from "./imported-kind.ts";
 
 interface OldValue {
   /** The name of its token in the ledger. */
@@ -23,7 +23,7 @@ interface ValuePlace {
 /** A row has 1 MiB, which also holds its name and its authentication tags. */
 const VALUE_BYTES_MAX = 1_000_000;
 
-export const CUBBYHOLES: MovedKind<OldValue, ValuePlace> = {
+export const CUBBYHOLES: ImportedKind<OldValue, ValuePlace> = {
   withoutNamespace: "ended",
   presence: (scope, { hash, path }) => (viewOf(scope, fromHex(hash)).exists(path) ? "here" : "ended"),
   put(scope, { token, path, value }) {
@@ -37,6 +37,6 @@ export const CUBBYHOLES: MovedKind<OldValue, ValuePlace> = {
   remove: (scope, { hash, path }) => viewOf(scope, fromHex(hash)).delete(path),
 };
 
-function viewOf({ services, tx }: MoveScope, hash: Uint8Array): BarrierView {
+function viewOf({ services, tx }: ImportScope, hash: Uint8Array): BarrierView {
   return services.namespaceKeys.viewFor(tx, cubbyholeScope(hash), ownedBy(namespaceOf(tx)));
 }

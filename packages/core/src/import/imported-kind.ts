@@ -14,7 +14,7 @@ import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
 import type { TokenServices } from "../token/token-services.ts";
 
-export interface MoveServices {
+export interface ImportServices {
   readonly dependencies: {
     readonly barrier: Barrier;
     readonly entropy: Entropy;
@@ -31,17 +31,17 @@ export interface MoveServices {
 }
 
 /** The transaction is bound to the namespace of the thing. */
-export interface MoveScope {
-  readonly services: MoveServices;
+export interface ImportScope {
+  readonly services: ImportServices;
   readonly tx: Transaction;
   /** The ID of the move. */
   readonly move: string;
   readonly nowMs: number;
   /** Finds a token by its name in the ledger. Returns undefined if it has ended here. Throws `LogicalError` if it never came. */
-  token(name: string): MovedToken | undefined;
+  token(name: string): ImportedToken | undefined;
 }
 
-export interface MovedToken {
+export interface ImportedToken {
   readonly hash: Uint8Array;
   readonly entry: TokenEntry;
 }
@@ -50,25 +50,25 @@ export interface MovedToken {
 export type Presence = "here" | "ended" | "absent";
 
 /** `Place` is plain JSON without a secret, by which the ledger finds the thing again. */
-export interface MovedKind<Item, Place> {
+export interface ImportedKind<Item, Place> {
   /** The presence of a thing whose namespace was deleted. */
   readonly withoutNamespace: Presence;
   /** It stays when the move is abandoned. */
-  readonly outlastsMove?: true;
-  presence(scope: MoveScope, place: Place): Presence;
+  readonly outlastsImport?: true;
+  presence(scope: ImportScope, place: Place): Presence;
   /**
    * Writes the thing, or updates the one at `earlier`. Returns undefined if it must count as ended here. Throws
    * `LogicalError` before any write.
    */
-  put(scope: MoveScope, item: Item, earlier: Place | undefined): Place | undefined;
+  put(scope: ImportScope, item: Item, earlier: Place | undefined): Place | undefined;
   /** Takes it away without any effect outside. It may be gone already. */
-  remove(scope: MoveScope, place: Place): void;
+  remove(scope: ImportScope, place: Place): void;
   /** Runs after the cut-over, also in a sealed namespace. */
-  wake?(scope: MoveScope, place: Place): void;
+  wake?(scope: ImportScope, place: Place): void;
 }
 
 /** Throws `LogicalError` unless a mount serves the path. */
-export function mountOf({ services, tx }: MoveScope, path: string): Mount {
+export function mountOf({ services, tx }: ImportScope, path: string): Mount {
   const mount = findMount(services.mounts.table(tx, "read"), path);
   if (mount === undefined) throw refused("its mount is not here");
   services.mounts.guard(tx, mount.entry.uuid);
@@ -76,6 +76,6 @@ export function mountOf({ services, tx }: MoveScope, path: string): Mount {
 }
 
 /** Returns undefined if the mount was disabled. */
-export function enabledMount({ services: { mounts }, tx }: MoveScope, uuid: string): Mount | undefined {
+export function enabledMount({ services: { mounts }, tx }: ImportScope, uuid: string): Mount | undefined {
   return mounts.isEnabled(tx, uuid) ? mounts.table(tx, "read").byUuid.get(uuid) : undefined;
 }

@@ -1,7 +1,7 @@
 /** The kinds of the ledger, by the names of their endpoints. */
 import { ALIASES } from "./imported-aliases.ts";
 import { CUBBYHOLES } from "./imported-cubbyholes.ts";
-import type { MovedKind } from "./imported-kind.ts";
+import type { ImportedKind } from "./imported-kind.ts";
 import { LEASES } from "./imported-leases.ts";
 import { SECRET_IDS } from "./imported-secret-ids.ts";
 import { TOKENS } from "./imported-tokens.ts";
@@ -29,6 +29,6 @@ const KINDS: Kinds = {
 /** The kinds are listed in the order in which a closed move settles them. */
 export const KIND_NAMES = Object.keys(KINDS) as readonly KindName[];
 
-export function kindOf(name: KindName): MovedKind<unknown, unknown> {
+export function kindOf(name: KindName): ImportedKind<unknown, unknown> {
   return KINDS[name];
 }

@@ -7,7 +7,7 @@ import { leaseOwner, leaseSuffix } from "../lease/lease-paths.ts";
 import type { LeaseRef } from "../lease/lease-rows.ts";
 import type { Mount } from "../mounts/mount-table.ts";
 import { addDormantLease, updateDormantLease, wakeLease } from "./dormant-lease.ts";
-import { enabledMount, type MovedKind, type MovedToken, type MoveScope, mountOf } from "./imported-kind.ts";
+import { enabledMount, type ImportedKind, type ImportedToken, type ImportScope, mountOf } from "./imported-kind.ts";
 
 export interface OldLease {
   readonly id: string;
@@ -20,7 +20,7 @@ export interface OldLease {
   readonly data: VaultData;
 }
 
-export const LEASES: MovedKind<OldLease, LeaseRef> = {
+export const LEASES: ImportedKind<OldLease, LeaseRef> = {
   // A mount that is disabled here revokes none of them, so they are still the old server's.
   withoutNamespace: "absent",
   presence(scope, ref) {
@@ -51,7 +51,7 @@ export const LEASES: MovedKind<OldLease, LeaseRef> = {
     const [entry, mount] = [rows.get(tx, ref), enabledMount(scope, ref.mountUuid)];
     if (entry === undefined) return;
     if (mount !== undefined) {
-      mount.backend.movedLeases?.remove?.(
+      mount.backend.importedLeases?.remove?.(
         services.mounts.storage(tx, mount),
         internals.decrypt(tx, ref, entry.internal),
       );
@@ -62,7 +62,7 @@ export const LEASES: MovedKind<OldLease, LeaseRef> = {
 };
 
 /** The row's name ends with the suffix of its namespace, like that of any lease. Clients need not send it. */
-function newRef({ services, tx }: MoveScope, mount: Mount, id: string): LeaseRef {
+function newRef({ services, tx }: ImportScope, mount: Mount, id: string): LeaseRef {
   const namespace = namespaceOf(tx);
   const below = id.slice(mount.entry.path.length);
   const isAmbiguous = namespace === ROOT_NAMESPACE && leaseOwner(id).namespaceId !== undefined;
@@ -73,12 +73,12 @@ function newRef({ services, tx }: MoveScope, mount: Mount, id: string): LeaseRef
 }
 
 function internalOf(
-  { services, tx, move, nowMs }: MoveScope,
+  { services, tx, move, nowMs }: ImportScope,
   mount: Mount,
   data: VaultData,
-  holder: MovedToken | undefined,
+  holder: ImportedToken | undefined,
 ): Internal {
-  const hooks = mount.backend.movedLeases;
+  const hooks = mount.backend.importedLeases;
   if (hooks === undefined) throw refused(`a mount of the type ${mount.entry.type} has no leases here`);
   const { entropy, store } = services.dependencies;
   const presentMs = (): number => presentAt(store, nowMs);

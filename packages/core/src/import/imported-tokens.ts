@@ -1,6 +1,6 @@
 /** The service tokens that a complete move brings, with their IDs, accessors, parents and ends. */
 import { accessorRowKey } from "@strongroom/barrier";
-import { type MovedLogin, type Origin, refused, type VaultData } from "@strongroom/logical";
+import { type ImportedLogin, type Origin, refused, type VaultData } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 import { equalBytes, fromHex, Networks, toHex, utf8 } from "@strongroom/runtime";
 import { namespaceOf, ownedBy, ownerId, ROOT_NAMESPACE } from "../common/namespace.ts";
@@ -12,7 +12,7 @@ import { PLAIN_TOKEN, type TokenEntry } from "../token/token-entry.ts";
 import { isBatchId } from "../token/token-id.ts";
 import { creatorsWith, gatesOfChild } from "../token/token-origin.ts";
 import { addDormantLease, updateDormantLease, wakeLease } from "./dormant-lease.ts";
-import { type MovedKind, type MovedToken, type MoveScope, mountOf } from "./imported-kind.ts";
+import { type ImportedKind, type ImportedToken, type ImportScope, mountOf } from "./imported-kind.ts";
 
 type Copied = Pick<
   TokenEntry,
@@ -54,14 +54,14 @@ export interface TokenPlace {
 interface Issuer {
   readonly mount: MountEntry;
   readonly path: string;
-  readonly login?: MovedLogin;
+  readonly login?: ImportedLogin;
 }
 
 /** JSON escapes none of these characters. */
 const ID = /^[!#-[\]-~]{1,512}$/;
 const ACCESSOR = /^[\w.-]{1,64}$/;
 
-export const TOKENS: MovedKind<OldToken, TokenPlace> = {
+export const TOKENS: ImportedKind<OldToken, TokenPlace> = {
   withoutNamespace: "ended",
   /** A moved token that expires keeps its rows until the cut-over, because the old server may have renewed it. */
   presence({ services, tx }, { hash, lease }) {
@@ -104,7 +104,7 @@ export const TOKENS: MovedKind<OldToken, TokenPlace> = {
 };
 
 /** Throws `LogicalError` for a token that cannot exist here. */
-function checkedHash({ services, tx }: MoveScope, token: OldToken, earlier: TokenPlace | undefined): Uint8Array {
+function checkedHash({ services, tx }: ImportScope, token: OldToken, earlier: TokenPlace | undefined): Uint8Array {
   const { store } = services.tokens;
   const id = utf8(token.id);
   if (!ID.test(token.id) || isBatchId(id) || !ACCESSOR.test(token.accessor)) {
@@ -131,7 +131,7 @@ function checkedHash({ services, tx }: MoveScope, token: OldToken, earlier: Toke
 }
 
 /** A token gets a parent later if that is a root token, which moves only on request. */
-function requireNoCycle({ services, tx }: MoveScope, { hash, entry }: MovedToken, parent: MovedToken): void {
+function requireNoCycle({ services, tx }: ImportScope, { hash, entry }: ImportedToken, parent: ImportedToken): void {
   if (entry.parentHash !== undefined && equalBytes(entry.parentHash, parent.hash)) return;
   for (let at: Uint8Array | undefined = parent.hash; at !== undefined; ) {
     if (equalBytes(at, hash)) throw refused("it would descend from itself");
@@ -139,7 +139,7 @@ function requireNoCycle({ services, tx }: MoveScope, { hash, entry }: MovedToken
   }
 }
 
-function issuerOf(scope: MoveScope, { policies, path, meta, data }: OldToken): Issuer {
+function issuerOf(scope: ImportScope, { policies, path, meta, data }: OldToken): Issuer {
   const { services, tx } = scope;
   const own = services.mounts.table(tx, "read").token.entry;
   if (policies[0] === WRAPPING_POLICY) return { mount: own, path: WRAPPING_LEASE_PATH };
@@ -147,14 +147,14 @@ function issuerOf(scope: MoveScope, { policies, path, meta, data }: OldToken): I
   const mount = mountOf(scope, path);
   if (!isAuthMount(mount.entry)) throw refused("its path belongs to no auth method");
   const { backend } = mount;
-  const login = backend.movedLogin?.(services.mounts.storage(tx, mount), {
+  const login = backend.importedLogin?.(services.mounts.storage(tx, mount), {
     metadata: new Map(Object.entries(meta)),
     data,
   });
   return { mount: mount.entry, path, login: login ?? { internal: backend.renewLogin === undefined ? {} : undefined } };
 }
 
-function leaseOf({ services, tx }: MoveScope, { mount, path }: Issuer, hash: Uint8Array): LeaseRef {
+function leaseOf({ services, tx }: ImportScope, { mount, path }: Issuer, hash: Uint8Array): LeaseRef {
   const id = `${path.replace(/\/$/, "")}/h${toHex(hash)}${leaseSuffix(namespaceOf(tx))}`;
   const ref = { mountUuid: mount.uuid, path: id.slice(mount.path.length) };
   if (services.leases.rows.get(tx, ref) !== undefined) throw refused("another token has its lease here");
@@ -164,11 +164,11 @@ function leaseOf({ services, tx }: MoveScope, { mount, path }: Issuer, hash: Uin
 interface Relations {
   readonly issuer: Issuer;
   readonly lease: LeaseRef | undefined;
-  readonly parent: MovedToken | undefined;
+  readonly parent: ImportedToken | undefined;
   readonly before: TokenEntry | undefined;
 }
 
-function entryOf(scope: MoveScope, token: OldToken, { issuer, lease, parent, before }: Relations): TokenEntry {
+function entryOf(scope: ImportScope, token: OldToken, { issuer, lease, parent, before }: Relations): TokenEntry {
   const { id: _id, parent: _parent, data: _data, ...copied } = token;
   const { login, mount } = issuer;
   const isRenewedHere = before !== undefined && before.issueTimeMs > token.issueTimeMs;
@@ -190,7 +190,7 @@ function entryOf(scope: MoveScope, token: OldToken, { issuer, lease, parent, bef
 
 /** The origin is the one that the token would have got here. The operator who imports it is no creator. */
 function originOf(
-  { tx }: MoveScope,
+  { tx }: ImportScope,
   token: OldToken,
   { mount, login }: Issuer,
   parent: TokenEntry | undefined,
@@ -206,7 +206,7 @@ function originOf(
   };
 }
 
-function writeLease(scope: MoveScope, ref: LeaseRef, { hash, entry }: MovedToken, { path, login }: Issuer): void {
+function writeLease(scope: ImportScope, ref: LeaseRef, { hash, entry }: ImportedToken, { path, login }: Issuer): void {
   const { creationTimeMs, issueTimeMs, expireTimeMs, renewable } = entry;
   const lastRenewalMs = issueTimeMs > creationTimeMs ? issueTimeMs : 0;
   const terms = { issueTimeMs: creationTimeMs, lastRenewalMs, expireTimeMs, renewable, tokenHash: hash };

@@ -1,5 +1,5 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
-export type { MoveServices } from "./imported-kind.ts";
+export type { ImportServices } from "./imported-kind.ts";
 export { type ItemOf, KIND_NAMES, type KindName } from "./imported-kinds.ts";
 export { type Brought, Ledger } from "./ledger.ts";

@@ -10,7 +10,7 @@ import { fromHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { inNamespace, type Namespace, namespaceOf, type Owned, ownedBy } from "../common/namespace.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
-import type { MovedToken, MoveScope, MoveServices, Presence } from "./imported-kind.ts";
+import type { ImportedToken, ImportScope, ImportServices, Presence } from "./imported-kind.ts";
 import { type ItemOf, type KindName, kindOf } from "./imported-kinds.ts";
 import type { TokenPlace } from "./imported-tokens.ts";
 
@@ -35,16 +35,16 @@ const HEADS = new JsonRow<{ readonly moves: Heads }>("the ledgers of moves", { v
 const ENTRY = new JsonRow<Entry>("an entry of a move's ledger", { version: 1 });
 
 /** Returns the IDs of the moves that have a ledger. */
-export function ledgersOf({ dependencies }: MoveServices, tx: Transaction): readonly string[] {
+export function ledgersOf({ dependencies }: ImportServices, tx: Transaction): readonly string[] {
   return Object.keys(headsOf(dependencies.barrier.view(tx, SYSTEM_SCOPE)));
 }
 
 /** The ledger of one move, within one transaction. */
 export class Ledger {
-  readonly #scope: MoveScope;
+  readonly #scope: ImportScope;
   readonly #view: BarrierView;
 
-  constructor(services: MoveServices, tx: Transaction, { move, nowMs }: Pick<MoveScope, "move" | "nowMs">) {
+  constructor(services: ImportServices, tx: Transaction, { move, nowMs }: Pick<ImportScope, "move" | "nowMs">) {
     this.#scope = { services, tx, move, nowMs, token: (name) => this.#token(name) };
     this.#view = services.dependencies.barrier.view(tx, SYSTEM_SCOPE);
   }
@@ -115,7 +115,7 @@ export class Ledger {
     const entry = ENTRY.read(this.#view, path);
     if (entry === undefined) return true;
     if (isCutOver) kindOf(kind).wake?.(this.#scope, entry.place);
-    else if (!kindOf(kind).outlastsMove && !this.#remove(kind, entry)) return false;
+    else if (!kindOf(kind).outlastsImport && !this.#remove(kind, entry)) return false;
     this.#view.delete(path);
     return true;
   }
@@ -147,7 +147,7 @@ export class Ledger {
     return services.namespaceKeys.isOpen(home) ? home : "sealed";
   }
 
-  #token(name: string): MovedToken | undefined {
+  #token(name: string): ImportedToken | undefined {
     const known = ENTRY.read(this.#view, this.#pathOf("tokens", name));
     if (known === undefined) throw refused("the token that it depends on is not here");
     const hash = fromHex((known.place as TokenPlace).hash);

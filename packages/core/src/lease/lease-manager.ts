@@ -8,7 +8,7 @@ import { assert, type Entropy, fromUtf8, present, toHex } from "@strongroom/runt
 import type { Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { randomBase62 } from "../common/base62.ts";
-import { stateOfMove } from "../common/import-row.ts";
+import { stateOfImport } from "../common/import-row.ts";
 import { namespaceOf, ownerId } from "../common/namespace.ts";
 import { rangePages } from "../common/pages.ts";
 import type { Bounds } from "../identity/bounds.ts";
@@ -192,7 +192,7 @@ export class LeaseManager implements LeaseStore {
 
   /** True if a move has brought the lease, and the old server still renews and revokes it. Guarded. */
   awaitsCutOver(tx: Transaction, { isDormant, move = "" }: LeaseEntry): boolean {
-    return isDormant === true && stateOfMove(this.#parts.barrier, tx, move) !== "cut-over";
+    return isDormant === true && stateOfImport(this.#parts.barrier, tx, move) !== "cut-over";
   }
 
   /** The id that the old server has given to a lease lacks the suffix of its namespace here. */

@@ -248,7 +248,7 @@ export class LeaseRevoker {
       // It was forced before the cut-over, and stays the old server's.
       if (mount !== undefined && obstacle !== "discarded") {
         const internal = this.#parts.internals.decrypt(tx, ref, entry.internal);
-        mount.backend.movedLeases?.remove?.(mounts.storage(tx, mount), internal);
+        mount.backend.importedLeases?.remove?.(mounts.storage(tx, mount), internal);
       }
       rows.remove(tx, ref, entry);
       return "dropped";

@@ -4,7 +4,7 @@ import { UNPACED } from "@strongroom/storage";
 import { type MemoryCluster, openCluster } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { GapRows } from "../common/gap-rows.ts";
-import { writeMove } from "../common/import-row.ts";
+import { writeImport } from "../common/import-row.ts";
 import { ROOT_NAMESPACE } from "../common/namespace.ts";
 import { timedChanges } from "../identity/timed-changes.ts";
 import { requestCommands } from "./request-commands.ts";
@@ -75,7 +75,7 @@ describe("a request", () => {
     const send = (by?: string) => world.code("update", "a/identity/import/totp", { token: by, body: {} });
     const move = { id: "1", source: "", addresses: [], caCertificate: "", namespace: "", openedMs: 0, cutOverMs: 0 };
     const reach = (state: "open" | "cut-over") =>
-      commands().write((tx) => writeMove(world.node.barrier, tx, { ...move, state }));
+      commands().write((tx) => writeImport(world.node.barrier, tx, { ...move, state }));
     expect(await send()).toContain("no move is open");
     await reach("open");
     expect(await send()).not.toMatch(/works only|denied/);

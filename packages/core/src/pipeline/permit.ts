@@ -14,7 +14,7 @@ import { type Approval, permissionIn } from "../policies/permission.ts";
 import { PermissionDeniedError } from "../request/errors.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import { Authorization } from "./authorize.ts";
-import { requireMove } from "./import-route.ts";
+import { requireImport } from "./import-route.ts";
 import { type Attempt, takesBody } from "./request-state.ts";
 import type { SnapshotUse } from "./snapshot-request.ts";
 
@@ -65,7 +65,7 @@ export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Q
   if (!recovers) trail.operation = operation;
   if (target?.kind !== "system" || target.declared?.omitsAuditedBody !== true) trail.body = body;
   trail.grantedBy = authorization?.grantedBy ?? [];
-  requireMove(attempt);
+  requireImport(attempt);
   const allowed = { ...asked, operation, body };
   const isTimed = authorization !== undefined && (bearer?.identity.endMs ?? bearer?.entry.origin?.gates) !== undefined;
   state.grounds = isTimed

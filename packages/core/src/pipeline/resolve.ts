@@ -10,7 +10,7 @@ import {
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { clusterVersionOf } from "@strongroom/storage";
-import { moveHere, stateOfMove } from "../common/import-row.ts";
+import { importHere, stateOfImport } from "../common/import-row.ts";
 import { SystemContext } from "../endpoint/system-context.ts";
 import type { EngineTarget, SystemTarget } from "../endpoint/target.ts";
 import { renderFor } from "../identity/identities.ts";
@@ -105,8 +105,8 @@ function engineContext(attempt: Attempt, target: EngineTarget): RequestContext {
     delegate: (names) => delegate(services, tx, present(entry, "a login delegates nothing"), originOf(attempt), names),
     mandateOf: (delegation) => mandateOf(services, tx, delegation, "read"),
     clusterVersion: () => clusterVersionOf(tx),
-    moveState: (id) =>
-      id === undefined ? moveHere(services.namespaceKeys, tx)?.state : stateOfMove(services.namespaceKeys, tx, id),
+    importState: (id) =>
+      id === undefined ? importHere(services.namespaceKeys, tx)?.state : stateOfImport(services.namespaceKeys, tx, id),
   };
   return state.prepared === undefined ? context : { ...context, prepared: state.prepared.value };
 }

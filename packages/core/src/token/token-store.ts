@@ -15,7 +15,7 @@ import {
   type Transaction,
 } from "@strongroom/storage";
 import { noteEnd } from "../common/access-end.ts";
-import { stateOfMove } from "../common/import-row.ts";
+import { stateOfImport } from "../common/import-row.ts";
 import { namespaceOf, ownerId } from "../common/namespace.ts";
 import { RangeCache, type RangeRow } from "../common/range-cache.ts";
 import { StateCache } from "../common/state-cache.ts";
@@ -115,7 +115,7 @@ export class TokenStore {
 
   /** True if a move has brought the token, and the old server still counts its uses. Guarded. */
   awaitsCutOver(tx: Transaction, { move, numUses }: TokenEntry): boolean {
-    return numUses > 0 && move !== undefined && stateOfMove(this.#barrier, tx, move) !== "cut-over";
+    return numUses > 0 && move !== undefined && stateOfImport(this.#barrier, tx, move) !== "cut-over";
   }
 
   /** Decodes a token's row, for a walk that must not push the tokens in use out of the cache. */

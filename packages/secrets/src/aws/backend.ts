@@ -34,7 +34,7 @@ const aws: Backend = defineBackend({
     pathStaticCreds,
     pathRotateRole,
   ],
-  movedLeases: MOVED_USERS,
+  importedLeases: MOVED_USERS,
   renew: configuredGrant,
   revoke: revokeUser,
   jobs: [rotation.job, RETIRED.job, root.job, staticRoleJob, exposureJob(EXPOSED_KEY)],

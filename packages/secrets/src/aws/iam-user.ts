@@ -5,7 +5,7 @@ import {
   boundedWait,
   type EffectResponse,
   type HeldLease,
-  type MovedLeaseHooks,
+  type ImportedLeaseHooks,
   type PrepareContext,
   type RequestContext,
 } from "@strongroom/logical";
@@ -46,7 +46,7 @@ export function userEffect(request: RequestContext, user: NewUser): EffectRespon
   };
 }
 
-export const MOVED_USERS: MovedLeaseHooks = {
+export const MOVED_USERS: ImportedLeaseHooks = {
   add: (_context, { data }) => (data.flag("is_sts") ? {} : { username: data.required("username") }),
 };
 

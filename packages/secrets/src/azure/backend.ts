@@ -36,7 +36,7 @@ function create(): Backend {
       pathImport(persisted),
       pathCreds(connect),
     ],
-    movedLeases: MOVED_CREDENTIALS,
+    importedLeases: MOVED_CREDENTIALS,
     renew: renewCredential,
     revoke: (context, lease) => revokeCredential(context, lease, connect),
     jobs: [rotation.job, persisted.job, RETIRED.job, root.job],

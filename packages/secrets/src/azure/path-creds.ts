@@ -4,9 +4,9 @@ import {
   definePath,
   type EffectResponse,
   type HeldLease,
+  type ImportedLeaseHooks,
   type LeaseGrant,
   LogicalError,
-  type MovedLeaseHooks,
   OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type RequestContext,
@@ -58,7 +58,7 @@ export function pathCreds(connect: Connect): PathDefinition {
   });
 }
 
-export const MOVED_CREDENTIALS: MovedLeaseHooks = {
+export const MOVED_CREDENTIALS: ImportedLeaseHooks = {
   add(_context, { data }): Leased {
     const objectId = data.required("app_object_id");
     const keyId = data.text("key_id");

@@ -45,7 +45,7 @@ function createBackend(): Backend {
       dataPrefix: "static-creds/",
       endpointPrefix: (operation) => (operation === "rotate" ? "rotate-role/" : "static-roles/"),
     },
-    movedLeases: MOVED_USERS,
+    importedLeases: MOVED_USERS,
     renew: renewGrant,
     extend: (context, lease) => extendUser(context, lease, connections),
     revoke: (context, lease) => revokeUser(context, lease, connections),

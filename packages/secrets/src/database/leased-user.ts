@@ -5,8 +5,8 @@ import {
   boundedWait,
   type EngineTransactions,
   type HeldLease,
+  type ImportedLeaseHooks,
   type LeaseGrant,
-  type MovedLeaseHooks,
   type RequestContext,
   type RevokeContext,
   refused,
@@ -50,7 +50,7 @@ export function grantOf(
 }
 
 /** Vault's lease has the role's connection and statements too, unless an old Vault has made it. */
-export const MOVED_USERS: MovedLeaseHooks = {
+export const MOVED_USERS: ImportedLeaseHooks = {
   add({ storage }, { data }): LeasedUser {
     const name = data.required("role");
     const stored = ROLES.read(storage, name);

@@ -40,7 +40,7 @@ function create(): Backend {
       ...tokenPaths(connect),
       ...keyPaths(connect),
     ],
-    movedLeases: MOVED_KEYS,
+    importedLeases: MOVED_KEYS,
     renew: renewKey,
     revoke: (context, lease) => revokeKey(context, lease, connect),
     jobs: [rotation.job, rolesets.job, staticAccounts.job, RETIRED.job, root.job],

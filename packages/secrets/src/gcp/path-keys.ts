@@ -4,9 +4,9 @@ import { serviceAccountOf } from "@strongroom/cloud/providers";
 import {
   definePath,
   type HeldLease,
+  type ImportedLeaseHooks,
   invalidField,
   type LeaseGrant,
-  type MovedLeaseHooks,
   type NamedRows,
   type OperationDefinition,
   OUTSIDE_LIMIT_MS,
@@ -51,7 +51,7 @@ export function keyPaths(connect: Connect): readonly PathDefinition[] {
   ];
 }
 
-export const MOVED_KEYS: MovedLeaseHooks = {
+export const MOVED_KEYS: ImportedLeaseHooks = {
   add(_context, { data }): LeasedKey {
     const [, project, email, keyId] =
       /^projects\/([^/]+)\/serviceAccounts\/([^/]+)\/keys\/([^/]+)$/.exec(data.required("key_name")) ?? [];

@@ -17,7 +17,7 @@ const kubernetes: Backend = defineBackend({
   title: "Kubernetes tokens",
   help: "This backend creates tokens of Kubernetes service accounts for clients.",
   paths: [pathConfig, pathCheck, pathRoleList, pathRoles, pathCreds],
-  movedLeases: MOVED_OBJECTS,
+  importedLeases: MOVED_OBJECTS,
   revoke: revokeObjects,
   jobs: [RETIRED.job],
 });

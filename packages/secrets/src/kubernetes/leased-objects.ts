@@ -5,9 +5,9 @@ import { type ApiServer, KubernetesError } from "@strongroom/cloud/kubernetes";
 import {
   boundedWait,
   type HeldLease,
+  type ImportedLeaseHooks,
   JsonRow,
   type LogicalStorage,
-  type MovedLeaseHooks,
   type RevokeContext,
   refused,
 } from "@strongroom/logical";
@@ -40,7 +40,7 @@ const OWNER_ANNOTATION = "strongroom/owner";
 
 const UIDS = new JsonRow<Uids>("the row of object IDs", { format: 1 });
 
-export const MOVED_OBJECTS: MovedLeaseHooks = {
+export const MOVED_OBJECTS: ImportedLeaseHooks = {
   add(_context, { data }): LeasedObjects {
     const created: readonly (readonly [Kind, string])[] = [
       ["ServiceAccount", data.text("created_service_account")],

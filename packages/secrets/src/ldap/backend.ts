@@ -6,7 +6,7 @@ import { CONFIG } from "./config-row.ts";
 import { revokeUser, type UserLease, userGrant } from "./dynamic/leased-user.ts";
 import { pathCreds } from "./dynamic/path-creds.ts";
 import { pathRole } from "./dynamic/path-role.ts";
-import { MOVED_LEASES } from "./imported-leases.ts";
+import { IMPORTED_LEASES } from "./imported-leases.ts";
 import { isLent, type LoanLease, loanGrant, revokeLoan } from "./library/loan.ts";
 import { pathCheckIn } from "./library/path-check-in.ts";
 import { pathCheckOut } from "./library/path-check-out.ts";
@@ -50,7 +50,7 @@ function createBackend(): Backend {
       dataPrefix: "static-cred/",
       endpointPrefix: (operation) => (operation === "rotate" ? "rotate-role/" : "static-role/"),
     },
-    movedLeases: MOVED_LEASES,
+    importedLeases: IMPORTED_LEASES,
     renew: ({ storage }, { internal }) => {
       const lease = internal as UserLease | LoanLease;
       return lease.kind === "user" ? userGrant(storage, lease) : loanGrant(storage, lease);

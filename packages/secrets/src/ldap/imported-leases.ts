@@ -1,5 +1,5 @@
 /** The leases of dynamic users and of check-outs that a complete move brings. */
-import { type MovedLeaseHooks, type RequestContext, refused, type VaultLease } from "@strongroom/logical";
+import { type ImportedLeaseHooks, type RequestContext, refused, type VaultLease } from "@strongroom/logical";
 import { ACCOUNTS } from "./account-row.ts";
 import type { UserLease } from "./dynamic/leased-user.ts";
 import { renderLdif } from "./dynamic/user-plan.ts";
@@ -15,8 +15,9 @@ const TEMPLATE_FIELDS = [
   "ExpirationTimeSeconds",
 ];
 
-export const MOVED_LEASES: MovedLeaseHooks = {
-  add: (context, lease) => (lease.data.text("set_name") === "" ? movedUser(context, lease) : movedLoan(context, lease)),
+export const IMPORTED_LEASES: ImportedLeaseHooks = {
+  add: (context, lease) =>
+    lease.data.text("set_name") === "" ? importedUser(context, lease) : importedLoan(context, lease),
   remove(storage, internal) {
     const lease = internal as UserLease | LoanLease;
     const account = lease.kind === "loan" ? ACCOUNTS.read(storage, lease.accountId) : undefined;
@@ -27,7 +28,7 @@ export const MOVED_LEASES: MovedLeaseHooks = {
 };
 
 /** Vault stores the template of the deletion with its values, and fills it in at the revocation. */
-function movedUser({ nowMs, entropy }: RequestContext, { data }: VaultLease): UserLease {
+function importedUser({ nowMs, entropy }: RequestContext, { data }: VaultLease): UserLease {
   const value = (name: string): string => data.text("template_data", name);
   const fields = Object.fromEntries(TEMPLATE_FIELDS.map((name) => [name, value(name)]));
   const input = { roleName: value("RoleName"), displayName: value("DisplayName"), fields, nowMs, entropy };
@@ -38,7 +39,7 @@ function movedUser({ nowMs, entropy }: RequestContext, { data }: VaultLease): Us
   return { kind: "user", role: data.required("name").toLowerCase(), deletion };
 }
 
-function movedLoan(context: RequestContext, { data, holder, move }: VaultLease): LoanLease {
+function importedLoan(context: RequestContext, { data, holder, move }: VaultLease): LoanLease {
   const { storage } = context;
   const [set, username] = [data.required("set_name").toLowerCase(), data.required("service_account_name")];
   const member = membersOf(storage, SETS.require(storage, set)).find(({ account }) => account.username === username);

@@ -93,7 +93,7 @@ function createBackend(): Backend {
         instead: "Write the policy as a program at cel/roles.",
       },
     ],
-    movedLeases: MOVED_CERTIFICATES,
+    importedLeases: MOVED_CERTIFICATES,
     forget: revokeLeased,
     jobs: [CRL_ROTATION, TIDY, ...acmeJobs],
     release: () => crls.clear(),

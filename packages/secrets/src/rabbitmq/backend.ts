@@ -17,7 +17,7 @@ const rabbitmq: Backend = defineBackend({
   title: "RabbitMQ users",
   help: "This backend creates users of a RabbitMQ server for clients.",
   paths: [pathConnection, pathLease, pathRoleList, pathRoles, pathCreds],
-  movedLeases: { add: (_context, { data }) => ({ username: data.required("username") }) },
+  importedLeases: { add: (_context, { data }) => ({ username: data.required("username") }) },
   renew: configuredGrant,
   revoke: revokeUser,
   jobs: [RETIRED.job],

@@ -40,7 +40,7 @@ const backend: Backend = defineBackend({
     pathVerify,
     pathTidy,
   ],
-  movedLeases: MOVED_OTPS,
+  importedLeases: MOVED_OTPS,
   forget(storage, { internal }) {
     const { otp } = internal as LeasedOtp;
     deleteOtp(storage, otp);

@@ -1,6 +1,6 @@
 /** One-time passwords, `otp/HASH`. A password has 122 random bits, so its hash needs no salt. */
 
-import { JsonRow, type LogicalStorage, type MovedLeaseHooks } from "@strongroom/logical";
+import { type ImportedLeaseHooks, JsonRow, type LogicalStorage } from "@strongroom/logical";
 import { sha256Hex } from "@strongroom/runtime/node";
 
 export interface Otp {
@@ -32,7 +32,7 @@ export function deleteOtp(storage: LogicalStorage, hash: string): void {
 }
 
 /** The import adds the `ip`, `username` and `role_name` of Vault's row to the data of the lease. */
-export const MOVED_OTPS: MovedLeaseHooks = {
+export const MOVED_OTPS: ImportedLeaseHooks = {
   add({ storage }, { data, move }): LeasedOtp {
     const otp = sha256Hex(data.required("otp"));
     const row = {

@@ -65,7 +65,7 @@ export class EffectMount extends TestMount {
   moveLease(data: object): TestLease {
     const context = { ...testContext({ nowMs: this.nowMs }), storage: this.storage };
     const old = { data: new VaultData(parseJson(utf8(JSON.stringify(data))).object()), move: "m", holder: undefined };
-    const internal = present(this.backend.movedLeases, "the engine takes moved leases").add(context, old);
+    const internal = present(this.backend.importedLeases, "the engine takes moved leases").add(context, old);
     this.leases.set(this.lease.leaseId, { ...this.lease, internal });
     return this.lease;
   }

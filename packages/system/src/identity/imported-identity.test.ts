@@ -8,7 +8,7 @@ import { authOf } from "../testing/test-node.ts";
 
 const ID = "0f6a82bc-9afb-a2d8-96e7-d14860383bca";
 
-async function duringMove(): Promise<MemoryCluster> {
+async function duringImport(): Promise<MemoryCluster> {
   const world = await identityScene();
   await world.write("sys/move", { source: "old/", addresses: ["http://127.0.0.1:1"] });
   return world;
@@ -22,7 +22,7 @@ const jwk = (kid: string) => ({
 
 describe("imported_id", () => {
   it("is kept for a mount unless a mount of any namespace has it", async () => {
-    const world = await duringMove();
+    const world = await duringImport();
     await world.write("sys/namespaces/team", {});
     const accessorAt = async (path: string, imported_id: string) => {
       await world.write(path, { type: "userpass", imported_id });
@@ -40,7 +40,7 @@ describe("imported_id", () => {
     ["team/", ["update", "sudo"], false],
     ["", ["update", "sudo"], true],
   ])("is open to a token of the namespace %j with %j: %s", async (namespace, capabilities, isOpen) => {
-    const world = await duringMove();
+    const world = await duringImport();
     await world.write("sys/namespaces/team", {});
     await world.write("team/sys/auth/userpass", { type: "userpass" });
     const alias = { name: "ada", mount_accessor: (await world.read("team/sys/auth/userpass"))?.["accessor"] };
@@ -62,7 +62,7 @@ describe("imported_id", () => {
   });
 
   it("replaces the ID of an application, but not with that of another", async () => {
-    const world = await duringMove();
+    const world = await duringImport();
     const write = (name: string, body: Record<string, string>) => world.write(`identity/oidc/client/${name}`, body);
     await write("wiki", { imported_id: "first", imported_secret: "a" });
     await expect(write("shop", { imported_id: "first", imported_secret: "b" })).rejects.toThrow("has this client ID");
@@ -78,7 +78,7 @@ describe("imported_id", () => {
 
 describe("identity/import/totp", () => {
   it("checks codes with the settings of the enrolment, and leaves a secret alone that was made here", async () => {
-    const world = await duringMove();
+    const world = await duringImport();
     const [alice, bob] = [(await world.logInAs("alice")).entityId, (await world.logInAs("bob")).entityId];
     await world.write("identity/mfa/method/totp", { issuer: "Shop", imported_id: ID });
     await world.write("identity/mfa/method/totp/admin-generate", { method_id: ID, entity_id: bob });
@@ -115,7 +115,7 @@ describe("identity/import/totp", () => {
 
 describe("identity/import/oidc-key", () => {
   it("replaces a key only while it is paused, and only from its source", async () => {
-    const world = await duringMove();
+    const world = await duringImport();
     const send = (body: object) =>
       world.write("identity/import/oidc-key/apps", {
         imported_from: "old/identity/",
@@ -141,7 +141,7 @@ describe("identity/import/oidc-key", () => {
 
 describe("sys/import-record-stamp", () => {
   it("changes with a secret that no read shows, and with nothing else", async () => {
-    const world = await duringMove();
+    const world = await duringImport();
     const stampOf = async (path: string) => (await world.write("sys/import-record-stamp", { path }))?.["stamp"];
     const before = await stampOf("auth/userpass/users/alice");
     await world.write("auth/userpass/users/bob/password", { password: "other" });

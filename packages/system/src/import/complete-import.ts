@@ -1,5 +1,5 @@
 /** `sys/move`: opens a complete move, records its proof, and cuts over. Only the root namespace has these endpoints. */
-import { findMove, finishedMoves, type Move, SYSTEM_SCOPE, writeMove } from "@strongroom/core/common";
+import { findImport, finishedImports, type ImportRow, SYSTEM_SCOPE, writeImport } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { formatTimestamp, invalid, JsonRow, type JsonValue, publicAddress, refused } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
@@ -22,7 +22,7 @@ interface Proof {
 const PROOF_PATH = "core/move-proof";
 const PROOF = new JsonRow<Proof>("the proof of a move", { version: 1 });
 
-export function movePaths(services: Services): readonly SystemPath[] {
+export function completeImportPaths(services: Services): readonly SystemPath[] {
   return [statePath(services), proofPath(services), cutOverPath(services)];
 }
 
@@ -34,7 +34,7 @@ function statePath({ namespaceKeys }: Services): SystemPath {
     conditions: {
       kinds: [MOVE_OPEN],
       search({ tx, add }) {
-        const move = findMove(namespaceKeys, tx);
+        const move = findImport(namespaceKeys, tx);
         if (move?.state === "open") add(MOVE_OPEN, { name: move.addresses[0] ?? "", sinceMs: move.openedMs });
       },
     },
@@ -52,7 +52,7 @@ function statePath({ namespaceKeys }: Services): SystemPath {
       read: {
         summary: "Show the state of the move, and what was proven.",
         handler({ transaction: tx }) {
-          const move = findMove(namespaceKeys, tx);
+          const move = findImport(namespaceKeys, tx);
           if (move === undefined) return { kind: "not-found" };
           const proof = PROOF.read(namespaceKeys.view(tx, SYSTEM_SCOPE), PROOF_PATH);
           return { kind: "data", data: describe(move, proof) };
@@ -65,15 +65,17 @@ function statePath({ namespaceKeys }: Services): SystemPath {
           if (source === "" || addresses.length === 0) throw invalid("missing source or addresses");
           if (!addresses.every(isPlainAddress)) throw invalid("an address must be like https://old-vault:8200");
           const namespace = withSlash(fields.get("namespace"));
-          const earlier = findMove(namespaceKeys, tx);
+          const earlier = findImport(namespaceKeys, tx);
           const isSame = earlier?.source === source && earlier.namespace === namespace;
           if (earlier?.state === "open" && !isSame) {
             throw refused(`a move from ${earlier.addresses[0]} is open: cut over, or delete sys/move to abandon it`);
           }
-          if (finishedMoves(namespaceKeys, tx).some((move) => move.source === source && move.namespace === namespace)) {
+          if (
+            finishedImports(namespaceKeys, tx).some((move) => move.source === source && move.namespace === namespace)
+          ) {
             throw refused("the move from this source was cut over, and its snapshot would bring back outdated state");
           }
-          writeMove(namespaceKeys, tx, {
+          writeImport(namespaceKeys, tx, {
             id: isSame ? earlier.id : toHex(entropy.bytes(8)),
             state: "open",
             source,
@@ -90,8 +92,8 @@ function statePath({ namespaceKeys }: Services): SystemPath {
       delete: {
         summary: "Abandon the move.",
         handler({ transaction: tx }) {
-          if (findMove(namespaceKeys, tx)?.state === "cut-over") throw refused("the move was cut over");
-          writeMove(namespaceKeys, tx, undefined);
+          if (findImport(namespaceKeys, tx)?.state === "cut-over") throw refused("the move was cut over");
+          writeImport(namespaceKeys, tx, undefined);
           namespaceKeys.view(tx, SYSTEM_SCOPE).delete(PROOF_PATH);
           return { kind: "empty" };
         },
@@ -133,7 +135,7 @@ function proofPath({ namespaceKeys }: Services): SystemPath {
           if (Object.values(rotations).some((time) => Number.isNaN(Date.parse(time)))) {
             throw invalid("each value of rotations must be a time of RFC 3339");
           }
-          if (requireMove(namespaceKeys, tx).state !== "open") throw refused("the move was cut over");
+          if (requireImport(namespaceKeys, tx).state !== "open") throw refused("the move was cut over");
           PROOF.write(namespaceKeys.view(tx, SYSTEM_SCOPE), PROOF_PATH, {
             snapshotIndex: fields.get("snapshot_index"),
             snapshotMs,
@@ -159,12 +161,12 @@ function cutOverPath({ namespaceKeys }: Services): SystemPath {
       update: {
         summary: "End the move.",
         handler({ transaction: tx, nowMs }) {
-          const move = requireMove(namespaceKeys, tx);
+          const move = requireImport(namespaceKeys, tx);
           if (move.state === "cut-over") return { kind: "empty" };
           if (PROOF.read(namespaceKeys.view(tx, SYSTEM_SCOPE), PROOF_PATH) === undefined) {
             throw refused("the last import has not reached its end: repeat `strongroom import -complete`");
           }
-          writeMove(namespaceKeys, tx, { ...move, state: "cut-over", cutOverMs: Math.floor(nowMs) });
+          writeImport(namespaceKeys, tx, { ...move, state: "cut-over", cutOverMs: Math.floor(nowMs) });
           return { kind: "empty" };
         },
       },
@@ -174,8 +176,8 @@ function cutOverPath({ namespaceKeys }: Services): SystemPath {
   });
 }
 
-function requireMove(views: Services["namespaceKeys"], tx: Transaction): Move {
-  const move = findMove(views, tx);
+function requireImport(views: Services["namespaceKeys"], tx: Transaction): ImportRow {
+  const move = findImport(views, tx);
   if (move === undefined) throw refused("no move is open: `strongroom import -complete` opens one");
   return move;
 }
@@ -185,7 +187,7 @@ function isPlainAddress(address: string): boolean {
   return url !== null && /^https?:$/.test(url.protocol) && url.href === url.origin + url.pathname;
 }
 
-function describe(move: Move, proof: Proof | undefined): Record<string, JsonValue> {
+function describe(move: ImportRow, proof: Proof | undefined): Record<string, JsonValue> {
   return {
     id: move.id,
     state: move.state,

@@ -1,15 +1,15 @@
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import { MoveClient, oldId } from "../testing/import-client.ts";
+import { ImportClient, oldId } from "../testing/import-client.ts";
 import { leaseEngine, OutsideWorld } from "../testing/lease-engine.ts";
 import { bodyOf, type CallOptions } from "../testing/test-node.ts";
 
 const HOUR_MS = 3_600_000;
 
-let move: MoveClient;
+let move: ImportClient;
 let outside: OutsideWorld;
 beforeEach(async () => {
   outside = new OutsideWorld();
-  move = await MoveClient.open([leaseEngine(outside)]);
+  move = await ImportClient.open([leaseEngine(outside)]);
   await move.write("sys/mounts/db", { type: "lease-test" });
 });
 

@@ -1,17 +1,17 @@
 import { KEY_KIND } from "@strongroom/storage";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import { longForm, MoveClient, oldId } from "../testing/import-client.ts";
+import { ImportClient, longForm, oldId } from "../testing/import-client.ts";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
 import { rowCensus, tokenWorks } from "../testing/scenes/tokens.ts";
 import { authOf, bodyOf } from "../testing/test-node.ts";
 
 const HOUR_MS = 3_600_000;
 
-let move: MoveClient;
+let move: ImportClient;
 let world: MemoryCluster;
 beforeEach(async () => {
-  move = await MoveClient.open([]);
+  move = await ImportClient.open([]);
   ({ world } = move);
 });
 

@@ -1,13 +1,13 @@
 /** The `sys/move/` endpoints that take another server's tokens, secret IDs and leases, and keep their ledger (ADR 84). */
-import { moveHere } from "@strongroom/core/common";
+import { importHere } from "@strongroom/core/common";
 import { defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import {
   type Brought,
+  type ImportServices,
   type ItemOf,
   KIND_NAMES,
   type KindName,
   Ledger,
-  type MoveServices,
 } from "@strongroom/core/import";
 import {
   type FieldSchemas,
@@ -54,7 +54,7 @@ const FORMS: { readonly [K in KindName]: ItemForm<K> } = {
   "secret-ids": SECRET_ID_FORM,
 };
 
-export function movedPaths(services: MoveServices): readonly SystemPath[] {
+export function importedItemPaths(services: ImportServices): readonly SystemPath[] {
   return [
     itemsPath(services, "aliases"),
     itemsPath(services, "tokens", mayBring),
@@ -67,7 +67,7 @@ export function movedPaths(services: MoveServices): readonly SystemPath[] {
 }
 
 function itemsPath<K extends KindName>(
-  services: MoveServices,
+  services: ImportServices,
   kind: K,
   check?: (context: SystemContext, item: ItemOf<K>) => void,
 ): SystemPath {
@@ -128,7 +128,7 @@ function itemsPath<K extends KindName>(
   });
 }
 
-function ledgerPath(services: MoveServices): SystemPath {
+function ledgerPath(services: ImportServices): SystemPath {
   return defineSystemPath({
     ...ENDPOINT,
     pattern: "move/ledger",
@@ -159,7 +159,7 @@ function ledgerPath(services: MoveServices): SystemPath {
   });
 }
 
-function endPath(services: MoveServices): SystemPath {
+function endPath(services: ImportServices): SystemPath {
   return defineSystemPath({
     ...ENDPOINT,
     pattern: "move/end",
@@ -195,9 +195,9 @@ function endPath(services: MoveServices): SystemPath {
 }
 
 /** `isWhole`: the request reaches the items of all namespaces, so it must be made in the outermost one. */
-function ledgerOf(services: MoveServices, context: SystemContext, { isWhole = false } = {}): Ledger {
+function ledgerOf(services: ImportServices, context: SystemContext, { isWhole = false } = {}): Ledger {
   const { transaction: tx, namespace, nowMs } = context;
-  const move = present(moveHere(services.namespaceKeys, tx), "the route needs an open move");
+  const move = present(importHere(services.namespaceKeys, tx), "the route needs an open move");
   if (isWhole && namespace.path !== move.namespace) throw refused("send this to the namespace that is imported into");
   return new Ledger(services, tx, { move: move.id, nowMs });
 }

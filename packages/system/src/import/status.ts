@@ -1,5 +1,5 @@
 /** `sys/bridge` and `sys/bridge/sync`: what still depends on the old server, in a namespace and below it. */
-import { findMove } from "@strongroom/core/common";
+import { findImport } from "@strongroom/core/common";
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { requestCommands } from "@strongroom/core/pipeline";
 import { formatTimestamp, type JsonValue, type LogicalResponse } from "@strongroom/logical";
@@ -55,7 +55,7 @@ function status(services: Services, { namespace, request, pacer }: Context): Pro
       for (const { mount, name, entityId, methodId } of found.unenrolled)
         totp.push({ mount: prefix + mount.path, name, entity_id: entityId, method_id: methodId });
     });
-    const move = findMove(services.namespaceKeys, tx);
+    const move = findImport(services.namespaceKeys, tx);
     const isMoving =
       move?.state === "open" &&
       (move.namespace.startsWith(namespace.path) || namespace.path.startsWith(move.namespace));

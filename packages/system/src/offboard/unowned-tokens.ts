@@ -2,7 +2,7 @@
  * The tokens that may be any client's: the orphans and wrapped responses of a complete move, and the logins with a secret ID that had
  * no owner. Such a token counts after its end too, while something that descends from it works.
  */
-import { findMove, finishedMoves, isBehindSeal, ownerId } from "@strongroom/core/common";
+import { findImport, finishedImports, isBehindSeal, ownerId } from "@strongroom/core/common";
 import { hasExpired, type TokenEntry } from "@strongroom/core/token";
 import { formatTimestamp, type Origin } from "@strongroom/logical";
 import type { Client } from "../access/client.ts";
@@ -24,7 +24,7 @@ export async function reportUnownedTokens(run: Offboarding, review: Review, scop
 /** Returns a description of each, by its accessor or the ID of its record of batch tokens. */
 async function unownedTokens({ within }: Offboarding, review: Review, { namespaces, client }: Scope) {
   const { services, tx } = review;
-  const hasMoved = Boolean(findMove(services.namespaceKeys, tx) ?? finishedMoves(services.namespaceKeys, tx)[0]);
+  const hasMoved = Boolean(findImport(services.namespaceKeys, tx) ?? finishedImports(services.namespaceKeys, tx)[0]);
   const open = namespaces.filter((each) => !isBehindSeal(each));
   const roles = open.flatMap((each) => [...authMountsOf(review, each).values()]).filter((at) => at.backend.credentials);
   const secretIds = new Map<string, Origin | undefined>();

@@ -7,7 +7,7 @@ import type { CallOptions } from "./test-node.ts";
 
 type Body = Readonly<Record<string, unknown>>;
 
-interface MoveAnswer {
+interface ImportAnswer {
   readonly ended: readonly string[];
   readonly refused: Readonly<Record<string, string>>;
 }
@@ -27,7 +27,7 @@ export function longForm(id: string, counters: readonly number[] = []): string {
   return `hvs.${Buffer.concat([Buffer.of(0x08, 1, 0x12, 32), mac, Buffer.of(0x1a, token.length), token]).toString("base64url")}`;
 }
 
-export class MoveClient {
+export class ImportClient {
   readonly world: MemoryCluster;
   /** The index of the snapshot that the requests name. */
   snapshotIndex = 100;
@@ -37,8 +37,8 @@ export class MoveClient {
   }
 
   /** Opens a move in a new cluster. Its requests go to a node that follows. */
-  static async open(backends: readonly BackendFactory[]): Promise<MoveClient> {
-    const move = new MoveClient(await tokenScene({ backends, role: "follower" }));
+  static async open(backends: readonly BackendFactory[]): Promise<ImportClient> {
+    const move = new ImportClient(await tokenScene({ backends, role: "follower" }));
     await move.begin();
     return move;
   }
@@ -87,7 +87,7 @@ export class MoveClient {
     };
   }
 
-  put(kind: string, items: readonly Body[], options: CallOptions = {}): Promise<MoveAnswer> {
+  put(kind: string, items: readonly Body[], options: CallOptions = {}): Promise<ImportAnswer> {
     const digested = items.map((item) => ({ digest: "d", ...item }));
     return this.write(`sys/move/${kind}`, { snapshot_index: this.snapshotIndex, items: digested }, options);
   }

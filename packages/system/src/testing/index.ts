@@ -8,7 +8,7 @@ export { echoEngine } from "./echo-engine.ts";
 export { type CopyOptions, fillCopies } from "./fill-copies.ts";
 export type { FillOptions } from "./fill-leases.ts";
 export { fillLeases, fillLog } from "./fill-leases.ts";
-export { longForm, MoveClient, oldId } from "./import-client.ts";
+export { ImportClient, longForm, oldId } from "./import-client.ts";
 export { leaseEngine, OutsideWorld } from "./lease-engine.ts";
 export { LeaseParts } from "./lease-parts.ts";
 export { memoryBackups } from "./memory-backups.ts";

@@ -117,7 +117,7 @@ export function leaseEngine(world: OutsideWorld): BackendFactory {
         help: "Credentials with leases.",
         paths: [role, creds, rotationPath],
         jobs: [rotationJobs(world)],
-        movedLeases: { add: (_context, { data }) => ({ credential: data.required("credential") }) },
+        importedLeases: { add: (_context, { data }) => ({ credential: data.required("credential") }) },
         ...(options.get("effect") === "none"
           ? {}
           : {

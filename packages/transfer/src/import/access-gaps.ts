@@ -1,13 +1,13 @@
 /** Turns whatever may give a client more access here into gaps, so that the cut-over waits for the operator's decision. */
 import type { AccessReport } from "./compare-access.ts";
 import type { Item } from "./kind.ts";
-import type { MoveOutcome } from "./outcome.ts";
-import type { MovePlan } from "./plan.ts";
+import type { ImportOutcome } from "./outcome.ts";
+import type { ImportPlan } from "./plan.ts";
 
 /** Returns each object of the source with such a finding. An object that `-accept` names has none. */
 export function accessFindings(
-  { run, affected, accepted }: MovePlan,
-  { copier, exposed, access }: MoveOutcome & { readonly access: AccessReport },
+  { run, affected, accepted }: ImportPlan,
+  { copier, exposed, access }: ImportOutcome & { readonly access: AccessReport },
 ): readonly { readonly item: Item; readonly reason: string }[] {
   const grants = copier.localGrants();
   const withGrant = ([path, reason]: readonly [string, string]): readonly [string, string] => {

@@ -9,8 +9,8 @@ import type { ImportRun } from "./import-run.ts";
 import { mountPathOf } from "./inventory.ts";
 import { type Item, secretsOf } from "./kind.ts";
 import { ISSUERS } from "./mount-kinds.ts";
-import type { MoveOutcome } from "./outcome.ts";
-import type { MovePlan } from "./plan.ts";
+import type { ImportOutcome } from "./outcome.ts";
+import type { ImportPlan } from "./plan.ts";
 import { TRANSIT_KEYS } from "./transit-keys.ts";
 
 export interface FoundGap extends Gap {
@@ -24,8 +24,8 @@ const NAMES_SHOWN = 3;
 
 /** Returns the gaps, and the paths of the credentials that have come from the snapshot. */
 export async function findGaps(
-  plan: MovePlan,
-  outcome: MoveOutcome & { readonly access: AccessReport },
+  plan: ImportPlan,
+  outcome: ImportOutcome & { readonly access: AccessReport },
 ): Promise<{ readonly open: readonly FoundGap[]; readonly mended: readonly string[] }> {
   const { run, copier } = outcome;
   const open: FoundGap[] = [];
@@ -60,8 +60,8 @@ export async function findGaps(
  * lose the source's last writes, or bring back what the source has deleted.
  */
 export function findDivergences(
-  { run, deletions }: MovePlan,
-  { copier, deleter, secrets }: MoveOutcome,
+  { run, deletions }: ImportPlan,
+  { copier, deleter, secrets }: ImportOutcome,
 ): readonly Gap[] {
   const reported = new Set(run.gaps.reported.map(({ path }) => path));
   const settings = [...run.from.items.values()].flatMap((item) => {
@@ -95,7 +95,7 @@ export function lostSettings(item: Item, { keepIds }: ImportRun, copier: Copier)
 }
 
 /** `isCovered`: if the object is left out, another gap stands for it, or it has come from the snapshot. */
-function gapsOf(item: Item, { run, copier, disabled }: MoveOutcome, isCovered: boolean): readonly FoundGap[] {
+function gapsOf(item: Item, { run, copier, disabled }: ImportOutcome, isCovered: boolean): readonly FoundGap[] {
   const path = nameOf(item, copier);
   const { state, reason = "" } = copier.results.get(item.path) ?? {};
   if (state === "left out") {
@@ -114,7 +114,7 @@ function gapsOf(item: Item, { run, copier, disabled }: MoveOutcome, isCovered: b
 }
 
 /** A mount may have a million secrets or certificates, so one gap stands for all that failed. */
-function gapsInContents(plan: MovePlan, { secrets, certificates }: MoveOutcome): readonly Gap[] {
+function gapsInContents(plan: ImportPlan, { secrets, certificates }: ImportOutcome): readonly Gap[] {
   const mounts = [...plan.run.from.kvMounts.map(({ path }) => path), ...plan.certificates.map(({ mount }) => mount)];
   const failed = [...secrets.failed.keys(), ...certificates.failed.keys()];
   const lossy = secrets.lost.flatMap(({ names }) => names);

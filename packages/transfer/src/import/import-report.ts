@@ -15,8 +15,8 @@ import { LIFETIMES, unknownSettings } from "./inherited.ts";
 import { mountPathOf } from "./inventory.ts";
 import type { Item } from "./kind.ts";
 import type { Affected } from "./other-effects.ts";
-import type { MoveOutcome } from "./outcome.ts";
-import type { MovePlan } from "./plan.ts";
+import type { ImportOutcome } from "./outcome.ts";
+import type { ImportPlan } from "./plan.ts";
 import { command, isSet } from "./settings.ts";
 import { AUTH_MOUNTS } from "./system-kinds.ts";
 
@@ -28,9 +28,9 @@ const GAPS = "Gaps, which hold up the cut-over until they are mended or dismisse
 const KEEP_SOURCE = `\nKeep the old server until \`${command("bridge", "status")}\` lists no gap.\n`;
 
 /** `outcome` is the one that `foresee` has returned. */
-export function movePlanReport(
-  plan: MovePlan,
-  outcome: MoveOutcome,
+export function importPlanReport(
+  plan: ImportPlan,
+  outcome: ImportOutcome,
   table: Table,
 ): PlanReport & { readonly findings: Findings } {
   const [{ secrets, certificates }, { run, copier }] = [plan, outcome];
@@ -62,7 +62,7 @@ export function movePlanReport(
     listed("Different, and will be kept", reasonLines(kept), max) +
     shared.text(max) +
     effects.text(max) +
-    (outcome.completeMove === undefined
+    (outcome.completeImport === undefined
       ? listed(GAPS, reasonLines(run.gaps.open)) + listed("This cluster's administrators", plan.administrators.notices)
       : "");
   const findings = {
@@ -82,7 +82,7 @@ export function movePlanReport(
 }
 
 /** Lists all that the import will delete or overwrite. Empty if that is nothing. */
-export function deletionsText({ deletions, run }: MovePlan, foreseen?: MoveOutcome): string {
+export function deletionsText({ deletions, run }: ImportPlan, foreseen?: ImportOutcome): string {
   const doomed = deletions.filter(({ kept }) => run.deletes && kept === undefined);
   return (
     listed("Will delete, as the source has", doomed.map(deletionLine), ALL) +
@@ -96,14 +96,14 @@ function deletionLine({ item, path, kept }: Deletion): string {
   return labelOf(item, path) + note;
 }
 
-export function moveReport(
-  movePlan: MovePlan,
-  done: MoveOutcome & { readonly access: AccessReport },
+export function importReport(
+  importPlan: ImportPlan,
+  done: ImportOutcome & { readonly access: AccessReport },
 ): { readonly report: Report; readonly findings: Findings } & Record<"complete" | "failed" | "gained", boolean> {
-  const { copier, secrets, certificates, deleter, bridge, access, disabled, exposed, completeMove } = done;
-  const shared = sharedSections(movePlan, done, access.doubts);
+  const { copier, secrets, certificates, deleter, bridge, access, disabled, exposed, completeImport } = done;
+  const shared = sharedSections(importPlan, done, access.doubts);
   const { withheld, kept, effects, removed, uncompared, credentials } = shared;
-  const { run, secrets: secretsPlan } = movePlan;
+  const { run, secrets: secretsPlan } = importPlan;
   const plan = withSettings(
     { ...secretsPlan, leftOut: [...secretsPlan.leftOut, ...certificates.leftOut] },
     run,
@@ -144,7 +144,7 @@ export function moveReport(
     plans: false,
     count: outcome.verified,
     gaps: run.gaps.open,
-    notices: movePlan.administrators.notices,
+    notices: importPlan.administrators.notices,
     remarks: {
       "with more access": gains.length,
       "with less access": access.losses.length,
@@ -156,7 +156,7 @@ export function moveReport(
   };
   // In a complete move, all that is missing or grants more is a gap until an operator dismisses it.
   const complete =
-    completeMove === undefined
+    completeImport === undefined
       ? isComplete(plan, outcome) && open === 0 && !gained && !hidesLifetimes
       : run.gaps.open.size === 0;
   const base = outcomeReport(plan, outcome, complete, kept);
@@ -183,7 +183,7 @@ export function moveReport(
   };
   const subjects = access.by_source + access.by_evaluator;
   const scope = verdict.answer === "yes" ? "" : " in what was compared";
-  const noGain = gained || movePlan.affected.length > 0 ? "" : ` None gained access${scope}.`;
+  const noGain = gained || importPlan.affected.length > 0 ? "" : ` None gained access${scope}.`;
   const table = (max?: number): string =>
     [
       base.table(max),
@@ -205,7 +205,7 @@ export function moveReport(
       listed("Access lost", access.losses.map(differenceLine), max),
       listed("ERROR: access gained", access.gains.map(differenceLine), max),
       listed("ERROR: logins and issuers that work here without a restriction of the source", reasonLines(usable), max),
-      run.addsOnly || completeMove || run.gaps.open.size + credentials.size + plan.leftOut.length === 0
+      run.addsOnly || completeImport || run.gaps.open.size + credentials.size + plan.leftOut.length === 0
         ? ""
         : KEEP_SOURCE,
     ].join("");
@@ -218,7 +218,7 @@ function differenceLine({ subject, path, capabilities, without: condition }: Dif
 }
 
 /** The parts that a plan and a result have in common. */
-function sharedSections(plan: MovePlan, outcome: MoveOutcome, doubts = {}) {
+function sharedSections(plan: ImportPlan, outcome: ImportOutcome, doubts = {}) {
   const { run, copier, deleter, disabled, accepted, secrets } = outcome;
   const named = [...disabled].map(([path, reason]) => [labelOf(run.from.items.get(path), path), reason] as const);
   const withheld = new Map([...named, ...reasons(run, copier, "withheld")]);
@@ -259,7 +259,7 @@ function sharedSections(plan: MovePlan, outcome: MoveOutcome, doubts = {}) {
 }
 
 /** Sorts the objects that have another effect here into those that the operator has accepted, and the open ones. */
-function effectsReport({ run, affected, accepted }: MovePlan) {
+function effectsReport({ run, affected, accepted }: ImportPlan) {
   const isAccepted = ({ path }: Affected): boolean => accepted.includes(path);
   const linesOf = (some: readonly Affected[]): string[] =>
     some.map(({ path, reason }) => `${labelOf(run.from.items.get(path), path)}: ${reason}`);

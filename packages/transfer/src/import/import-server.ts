@@ -1,7 +1,7 @@
 import { copySecrets, type Progress } from "../copy-secrets.ts";
 import { Failures } from "../failures.ts";
 import { predictedRefusal } from "../refusals.ts";
-import { CompleteMove } from "../rows/complete-move.ts";
+import { CompleteImport } from "../rows/complete-move.ts";
 import { ServerSource } from "../server-source.ts";
 import { ServerTarget } from "../server-target.ts";
 import { AccessCheck } from "./access-check.ts";
@@ -16,8 +16,8 @@ import { inventoryOf, mountItemPath } from "./inventory.ts";
 import { type Body, type Item, pick, put, type Stage } from "./kind.ts";
 import { makeRoom } from "./make-room.ts";
 import { ISSUERS } from "./mount-kinds.ts";
-import type { MoveOutcome } from "./outcome.ts";
-import type { MovePlan } from "./plan.ts";
+import type { ImportOutcome } from "./outcome.ts";
+import type { ImportPlan } from "./plan.ts";
 import { RecordedTarget } from "./recorded-target.ts";
 import { itemsInStage } from "./stages.ts";
 import { markUnfinished, storeGaps } from "./store-gaps.ts";
@@ -27,24 +27,27 @@ const WITHHELD = "It would grant more than at the source: ";
 
 /** Throws the error that ended the work early. After that, the same command continues. */
 export async function move(
-  plan: MovePlan,
+  plan: ImportPlan,
   progress: Progress,
-): Promise<MoveOutcome & { readonly access: AccessReport }> {
+): Promise<ImportOutcome & { readonly access: AccessReport }> {
   const outcome = await runStages(plan, progress);
   const access = await compareAccess(plan.run, outcome.copier, outcome.accepted);
-  await outcome.completeMove?.finish(plan.secrets, outcome.secrets);
+  await outcome.completeImport?.finish(plan.secrets, outcome.secrets);
   await storeGaps(plan, { ...outcome, access });
-  await outcome.completeMove?.prove();
+  await outcome.completeImport?.prove();
   return { ...outcome, access };
 }
 
 /** Returns the outcome of `move` if every write succeeds. Without `findsGaps`, it skips the snapshot's rows. */
-export async function foresee(given: MovePlan, { findsGaps }: { readonly findsGaps: boolean }): Promise<MoveOutcome> {
+export async function foresee(
+  given: ImportPlan,
+  { findsGaps }: { readonly findsGaps: boolean },
+): Promise<ImportOutcome> {
   const { to, record } = given.run;
   const drafts = { to: { ...to, items: new Map(to.items) }, record: record.draft(), gaps: new Gaps(), plans: true };
   const plan = { ...given, run: { ...given.run, ...drafts }, complete: findsGaps ? given.complete : undefined };
   const outcome = await runStages(plan, () => ({ add: () => undefined, end: () => undefined }));
-  await outcome.completeMove?.finish(plan.secrets, outcome.secrets);
+  await outcome.completeImport?.finish(plan.secrets, outcome.secrets);
   if (findsGaps) {
     const access = await compareAccess(plan.run, outcome.copier, outcome.accepted);
     await storeGaps(plan, { ...outcome, access });
@@ -52,13 +55,13 @@ export async function foresee(given: MovePlan, { findsGaps }: { readonly findsGa
   return outcome;
 }
 
-async function runStages(plan: MovePlan, progress: Progress): Promise<MoveOutcome> {
+async function runStages(plan: ImportPlan, progress: Progress): Promise<ImportOutcome> {
   const { run, selection } = plan;
   const { record, plans } = run;
   const deletions = run.deletes ? plan.deletions : [];
   const copier = new Copier(run);
-  const completeMove = plan.complete && new CompleteMove(plan.complete, { run, copier, plans, progress });
-  if (!plans) await completeMove?.open();
+  const completeImport = plan.complete && new CompleteImport(plan.complete, { run, copier, plans, progress });
+  if (!plans) await completeImport?.open();
   await markUnfinished(plan);
   if (!plans) await makeRoom(run, plan.administrators);
   const total = run.from.items.size - itemsInStage(run, "last").length + deletions.filter(({ kept }) => !kept).length;
@@ -87,7 +90,7 @@ async function runStages(plan: MovePlan, progress: Progress): Promise<MoveOutcom
   // A complete move serves no client yet, and a new object may need the name of a deleted one.
   await deleter.run(run.snapshot === undefined ? comesFirst : () => true, bar);
   await copyStage("mount");
-  await completeMove?.after("mount");
+  await completeImport?.after("mount");
   // An entity that an earlier run disabled stays so until the access check has judged it.
   const staysDisabled = (item: Item): boolean => item.kind === ENTITIES && record.get(item.path)?.partial === true;
   await copyStage("identity", (item) =>
@@ -96,16 +99,16 @@ async function runStages(plan: MovePlan, progress: Progress): Promise<MoveOutcom
 
   const accessCheck = new AccessCheck(run, copier);
   const disabled = await disableEntities(run, copier, accessCheck);
-  await completeMove?.after("identity", accessCheck);
+  await completeImport?.after("identity", accessCheck);
   await copyStage("alias");
-  await completeMove?.copyMemberships(accessCheck);
-  await completeMove?.after("alias", accessCheck);
+  await completeImport?.copyMemberships(accessCheck);
+  await completeImport?.after("alias", accessCheck);
   await accessCheck.closeLoopholes();
   await copyStage("setting", async (item) => {
     await copier.copy(item, { override: isSilent(item, run, copier) ? silenced(item) : undefined });
     accessCheck.note(item);
   });
-  await completeMove?.after("setting", accessCheck);
+  await completeImport?.after("setting", accessCheck);
   const unreserved = plans ? [] : await reserveKeys(run, copier);
   if (!plans) await keepCaseOfNames(run, copier);
   const [exposed, accepted] = [new Map<string, string>(), new Map<string, string>()];
@@ -126,7 +129,7 @@ async function runStages(plan: MovePlan, progress: Progress): Promise<MoveOutcom
   });
   await deleter.run(() => true, bar);
   bar.end();
-  await completeMove?.after("login", accessCheck);
+  await completeImport?.after("login", accessCheck);
 
   const certificates = await copyCertificates(run, copier, plan.certificates, progress);
   for (const issuer of itemsInStage(run, "setting").filter(({ kind }) => kind === ISSUERS)) {
@@ -140,17 +143,17 @@ async function runStages(plan: MovePlan, progress: Progress): Promise<MoveOutcom
   await record.save();
   const secrets = await moveSecrets(plan, copier, progress);
   await record.save();
-  await completeMove?.after("secrets", accessCheck);
+  await completeImport?.after("secrets", accessCheck);
   await copyStage("last", async (item) => {
     const objection = await accessCheck.objectionToShare(item);
     await copier.copy(item, { withhold: objection && WITHHELD + objection });
   });
   const bridge = new Map([...unreserved, ...(plans || run.addsOnly ? [] : await syncBridge(run))]);
-  return { run, copier, secrets, bridge, certificates, deleter, disabled, exposed, accepted, completeMove };
+  return { run, copier, secrets, bridge, certificates, deleter, disabled, exposed, accepted, completeImport };
 }
 
 /** A plan reads the values only from a snapshot, for its gaps or for `-delete`. The gap of a mount that has failed stands for its secrets. */
-async function moveSecrets(plan: MovePlan, copier: Copier, progress: Progress): Promise<MoveOutcome["secrets"]> {
+async function moveSecrets(plan: ImportPlan, copier: Copier, progress: Progress): Promise<ImportOutcome["secrets"]> {
   const { run, originals, secrets, complete } = plan;
   const mounts = secrets.mounts.filter(({ mount }) => copier.results.get(mountItemPath(mount))?.state !== "failed");
   const recorded = originals instanceof ServerSource && !run.addsOnly ? new RecordedTarget(run, originals) : undefined;

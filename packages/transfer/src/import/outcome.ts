@@ -1,11 +1,11 @@
 import type { Outcome } from "../copy-secrets.ts";
-import type { CompleteMove } from "../rows/complete-move.ts";
+import type { CompleteImport } from "../rows/complete-move.ts";
 import type { CertificatesOutcome } from "./certificates.ts";
 import type { Copier } from "./copier.ts";
 import type { Deleter } from "./deletions.ts";
 import type { ImportRun } from "./import-run.ts";
 
-export interface MoveOutcome {
+export interface ImportOutcome {
   readonly run: ImportRun;
   readonly copier: Copier;
   /** `overwritten` has the paths of the copies whose changes `-delete` has destroyed. */
@@ -21,5 +21,5 @@ export interface MoveOutcome {
   /** The logins of a file that arrived only because of `-accept`, with the reasons. */
   readonly accepted: ReadonlyMap<string, string>;
   /** What a complete move has proven, copied and left. */
-  readonly completeMove: CompleteMove | undefined;
+  readonly completeImport: CompleteImport | undefined;
 }

@@ -35,7 +35,7 @@ export interface Exported extends Pick<Plan, "leftOut" | "notExported" | "unread
   readonly secrets: Source;
 }
 
-export interface MoveOptions extends Pick<ImportRun, "source" | "target" | "replace" | "deletes" | "keepIds"> {
+export interface ImportOptions extends Pick<ImportRun, "source" | "target" | "replace" | "deletes" | "keepIds"> {
   readonly exported?: Exported;
   /** The backends of the destination. The default is those of this release. */
   readonly catalogue?: Catalogue;
@@ -45,7 +45,7 @@ export interface MoveOptions extends Pick<ImportRun, "source" | "target" | "repl
   readonly complete?: CompleteOptions | undefined;
 }
 
-export interface MovePlan {
+export interface ImportPlan {
   readonly run: ImportRun;
   readonly selection: Selection;
   /** Reads the secrets. */
@@ -65,10 +65,10 @@ export interface MovePlan {
 }
 
 /** Throws `LocalError` if a selected part does not exist. */
-export async function planMove(
-  { accepted = [], exported, ...options }: MoveOptions,
+export async function planImport(
+  { accepted = [], exported, ...options }: ImportOptions,
   selection: Selection,
-): Promise<MovePlan> {
+): Promise<ImportPlan> {
   const { source, target, catalogue = CATALOGUE } = options;
   const addsOnly = exported !== undefined;
   const from = exported?.from ?? (await inventoryOf(source, selection, undefined, catalogue));

@@ -7,8 +7,8 @@ import { type FoundGap, findDivergences, findGaps } from "./find-gaps.ts";
 import type { ImportRun } from "./import-run.ts";
 import { mountPathOf } from "./inventory.ts";
 import { put } from "./kind.ts";
-import type { MoveOutcome } from "./outcome.ts";
-import type { MovePlan } from "./plan.ts";
+import type { ImportOutcome } from "./outcome.ts";
+import type { ImportPlan } from "./plan.ts";
 
 /** The last segment of the gap that stands for an import which has begun. It concerns everything beside it. */
 export const UNFINISHED = "unfinished-import";
@@ -27,7 +27,7 @@ interface Stored {
 }
 
 /** An import that is interrupted stores no other gap, so this one precedes its first write. */
-export function markUnfinished({ run, selection }: MovePlan): Promise<void> {
+export function markUnfinished({ run, selection }: ImportPlan): Promise<void> {
   const reason = "An import has not reached its end: repeat it";
   const places = selection.isEverything ? [""] : selection.places.map((place) => `${trimEnd(place, "/")}/`);
   const open = places.map((place) => ({ path: place + UNFINISHED, reason }));
@@ -35,7 +35,7 @@ export function markUnfinished({ run, selection }: MovePlan): Promise<void> {
 }
 
 /** Opens the gaps that the import has found, and withdraws those that it no longer finds in the places that it covers. */
-export function storeGaps(plan: MovePlan, outcome: MoveOutcome & { readonly access: AccessReport }): Promise<void> {
+export function storeGaps(plan: ImportPlan, outcome: ImportOutcome & { readonly access: AccessReport }): Promise<void> {
   const { run } = plan;
   return attempt(run, async () => {
     const listed = (await put(run.target, `${GAPS}/list`, {}))["gaps"] as readonly Stored[];
@@ -79,7 +79,7 @@ function merged(gaps: readonly FoundGap[]): readonly FoundGap[] {
   }));
 }
 
-function coverage({ run, selection }: MovePlan): (path: string) => boolean {
+function coverage({ run, selection }: ImportPlan): (path: string) => boolean {
   if (selection.isEverything) return () => true;
   const mounts = [...run.from.items.values()].filter(({ kind, selected }) => selected && kind.stage === "mount");
   const places = [OUTDATED, ...selection.places, ...mounts.map(mountPathOf), ...run.from.covered];

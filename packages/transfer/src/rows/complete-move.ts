@@ -55,7 +55,7 @@ export function checkSnapshot(
   return { ...options, snapshot, isEverything, secrets: new SnapshotSource(source, snapshot, from.kvMounts) };
 }
 
-export class CompleteMove {
+export class CompleteImport {
   /** The key is the path of the mount. */
   readonly tallies: Map<string, Tally> = new Map();
   /** Says why this import cannot be the last one. */

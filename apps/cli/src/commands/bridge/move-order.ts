@@ -3,7 +3,7 @@ import { HttpClient, type HttpRequest } from "@strongroom/network/http";
 import { asError, fromUtf8, trimEnd, type Verdict, verdictOf } from "@strongroom/runtime";
 
 /** The response of `sys/move`. */
-export interface MoveStatus {
+export interface ImportStatus {
   readonly source: string;
   readonly addresses: readonly string[];
   readonly ca_cert: string;
@@ -31,7 +31,7 @@ const TIMEOUT_MS = 5000;
 
 /** Says whether this cluster may take the leases, and what was seen at each node of the source. */
 export async function checkOrder(
-  move: MoveStatus,
+  move: ImportStatus,
   { nowMs, assumeStopped, acceptOldSnapshot }: Options,
 ): Promise<{ readonly verdict: Verdict; readonly seen: readonly string[] }> {
   const nodes = await Promise.all(move.addresses.map((address) => nodeState(address, move)));
@@ -55,7 +55,7 @@ export async function checkOrder(
 }
 
 /** An answer under a certificate that cannot be verified proves no seal, but is reason enough to refuse. It is sent no token. */
-async function nodeState(address: string, { source, ca_cert: ca }: MoveStatus): Promise<NodeState> {
+async function nodeState(address: string, { source, ca_cert: ca }: ImportStatus): Promise<NodeState> {
   const verified = await stateOf(address, source, ca === "" ? undefined : { ca });
   if (verified.state !== "unknown" || !address.startsWith("https:")) return verified;
   const unverified = await stateOf(address, source, { insecure: true });

@@ -5,7 +5,7 @@ import { temporaryDirectory } from "@strongroom/os";
 import { asError } from "@strongroom/runtime";
 import {
   type Findings,
-  type MoveOutcome,
+  type ImportOutcome,
   notesOf,
   outsideStorage,
   type Report,
@@ -16,7 +16,7 @@ import type { Context } from "../../input/context.ts";
 import { formatFrom } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 
-interface Reported extends Pick<MoveOutcome, "completeMove" | "run"> {
+interface Reported extends Pick<ImportOutcome, "completeImport" | "run"> {
   readonly report: Report;
   readonly findings: Findings;
 }
@@ -24,13 +24,13 @@ interface Reported extends Pick<MoveOutcome, "completeMove" | "run"> {
 export async function printReport(
   context: Context,
   flags: Readonly<Record<"format" | "report", string | undefined>>,
-  { run, completeMove, report, findings }: Reported,
+  { run, completeImport, report, findings }: Reported,
 ): Promise<number> {
   const format = formatFrom(context, flags.format);
-  if (completeMove === undefined) return print(context, format, report);
-  const details = withMounts(report, completeMove, { table, plans: findings.plans });
+  if (completeImport === undefined) return print(context, format, report);
+  const details = withMounts(report, completeImport, { table, plans: findings.plans });
   const outside = await outsideStorage(run);
-  const checklist = [...outside, ...notesOf(completeMove.tallies)];
+  const checklist = [...outside, ...notesOf(completeImport.tallies)];
   const whole = (): string => `${summaryText(findings, checklist, true)}\n${details.table(Number.POSITIVE_INFINITY)}`;
   const file = format === "table" || flags.report !== undefined ? save(context, whole(), flags.report) : undefined;
   return print(context, format, {

@@ -1,8 +1,8 @@
 /** Revokes certificates: stored ones, those that a client presents, and those of leases. */
 import {
   type HeldLease,
+  type ImportedLeaseHooks,
   type LogicalStorage,
-  type MovedLeaseHooks,
   type RowReader,
   refused,
   type Times,
@@ -50,7 +50,7 @@ export function revokeLeased(storage: LogicalStorage, { internal }: HeldLease, t
     recordRevocation({ ...times, storage }, facts);
 }
 
-export const MOVED_CERTIFICATES: MovedLeaseHooks = {
+export const MOVED_CERTIFICATES: ImportedLeaseHooks = {
   add({ storage }, { data }) {
     const serial = parseSerial(data.required("serial_number"));
     const certificate = serial === undefined ? undefined : readCertificate(storage, serial);
