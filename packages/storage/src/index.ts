@@ -74,7 +74,6 @@ export type { LevelTableOptions } from "./level-table.ts";
 export { LevelTable } from "./level-table.ts";
 export { LIMITS } from "./limits.ts";
 export { localRow } from "./local-row.ts";
-export { MemoryTable } from "./memory-table.ts";
 export { BYTES_A_STEP, type Pacer, STEPS_OF_A_ROW, type TransactionPacer, UNPACED } from "./pacer.ts";
 export { makePrivateDirectory, syncDirectory, syncPath } from "./private-directory.ts";
 export { READ_LEASES_KEY, READ_LEASES_VALUE } from "./read-leases-row.ts";

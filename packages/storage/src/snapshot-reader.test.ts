@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { CorruptRowError } from "./errors.ts";
-import { MemoryTable } from "./memory-table.ts";
 import { encodeRow } from "./row.ts";
 import { openSnapshotReader } from "./snapshot-reader.ts";
+import { MemoryTable } from "./testing/memory-table.ts";
 
 const A = Uint8Array.of(0x20, 1);
 const ALL = { gte: Uint8Array.of(0x20), lt: Uint8Array.of(0x21) };

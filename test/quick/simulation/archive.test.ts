@@ -12,7 +12,7 @@ import { inspectSnapshot, positionAfter, type Replay, ReplayError, replayedSnaps
 import type { Entry } from "@strongroom/raft";
 import { toHex, toUuid } from "@strongroom/runtime";
 import { findRestorePoint, replayInto } from "@strongroom/server/testing";
-import { MemoryTable } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import { beforeAll, describe, expect, it } from "vitest";
 import { ArchiveScene, CLUSTER_ID, OWNER } from "./archive-scene.ts";
 

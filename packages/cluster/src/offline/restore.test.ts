@@ -13,7 +13,6 @@ import {
   HOLD_KEY,
   KEY_KIND,
   KEYRING_KEY,
-  MemoryTable,
   makeKey,
   OLD_MEMBERS_KEY,
   OLD_NAMES_KEY,
@@ -23,6 +22,7 @@ import {
   type Table,
   type TableOp,
 } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { encodeJoinTokenRow, joinTokenKey } from "../membership/join-token.ts";
 import { proveState } from "../proof/state-proof.ts";

@@ -10,10 +10,10 @@ import {
   encodeRow,
   isMalformed,
   KEY_KIND,
-  MemoryTable,
   makeKey,
   SUPPORTED_VERSION,
 } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import { describe, expect, it } from "vitest";
 import { bootstrapTable } from "../replica/recovered.ts";
 import { REGISTRATION_SEQUENCE } from "../state/registration.ts";

@@ -5,7 +5,6 @@ import { toIndex } from "@strongroom/raft";
 import {
   LevelTable,
   localRow,
-  MemoryTable,
   prefixRange,
   readSnapshot,
   type SnapshotReader,
@@ -13,6 +12,7 @@ import {
   UNPACED,
   UnavailableError,
 } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { REPLICA_STATE_KEY } from "../state/keys.ts";
 import { encodeReplicaState, initialReplicaState } from "../state/replica-state.ts";

@@ -2,7 +2,8 @@
 
 import { type ConfChangeV2, encodeConfChangeV2, toIndex, toNodeId, toTerm } from "@strongroom/raft";
 import { utf8 } from "@strongroom/runtime";
-import { decodeEntryBody, KEYRING_KEY, MemoryTable, SEAL_RECORD_KEY, SUPPORTED_VERSION } from "@strongroom/storage";
+import { decodeEntryBody, KEYRING_KEY, SEAL_RECORD_KEY, SUPPORTED_VERSION } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import { describe, expect, it } from "vitest";
 import { CHECKPOINT_KEY, encodeCheckpoint } from "../state/checkpoint.ts";
 import { REPLICA_STATE_KEY } from "../state/keys.ts";

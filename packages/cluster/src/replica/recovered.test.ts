@@ -1,4 +1,4 @@
-import { MemoryTable } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import { describe, expect, it, vi } from "vitest";
 import { readRemoved } from "./recovered.ts";
 

@@ -5,7 +5,6 @@ import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import {
   encodeRow,
   KEY_KIND,
-  MemoryTable,
   makeKey,
   type Table,
   type TableImage,
@@ -13,6 +12,7 @@ import {
   TableOpenError,
   TableReadError,
 } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { CHAIN_START } from "../state/entry-chain.ts";

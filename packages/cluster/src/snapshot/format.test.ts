@@ -2,7 +2,8 @@
 import { readFileSync } from "node:fs";
 import { type ConfState, type Entry, toIndex, toNodeId, toTerm } from "@strongroom/raft";
 import { concatBytes, fromHex, toHex } from "@strongroom/runtime";
-import { MemoryTable, type Verdict } from "@strongroom/storage";
+import type { Verdict } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import { describe, expect, it } from "vitest";
 import { inspectSnapshot } from "../offline/inspect.ts";
 import { checkpointMacInput, decodeCheckpoint, encodeCheckpoint } from "../state/checkpoint.ts";

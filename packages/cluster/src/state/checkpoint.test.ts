@@ -1,5 +1,6 @@
 import { EMPTY_CONF_STATE, type Entry, toIndex, toTerm } from "@strongroom/raft";
-import { encodeCommand, encodeEntryBody, MemoryTable, type Mutation } from "@strongroom/storage";
+import { encodeCommand, encodeEntryBody, type Mutation } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import { describe, expect, it } from "vitest";
 import { CHECKPOINT_KEY, encodeCheckpoint } from "./checkpoint.ts";
 import { keepMilestones } from "./milestones.ts";

@@ -1,5 +1,6 @@
 import { utf8 } from "@strongroom/runtime";
-import { encodeRow, KEY_KIND, MemoryTable, makeKey } from "@strongroom/storage";
+import { encodeRow, KEY_KIND, makeKey } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { KeyFilter } from "./key-filter.ts";

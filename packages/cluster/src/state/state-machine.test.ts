@@ -21,12 +21,12 @@ import {
   type Guard,
   KEY_KIND,
   KEYRING_KEY,
-  MemoryTable,
   type Mutation,
   prefixRange,
   removedNodeKey,
   SEAL_RECORD_KEY,
 } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Authenticity } from "./authenticator.ts";

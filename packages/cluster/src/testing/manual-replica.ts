@@ -13,7 +13,8 @@ import {
   toNodeId,
   toTerm,
 } from "@strongroom/raft";
-import { type Command, encodeCommand, encodeEntryBody, MemoryTable, SUPPORTED_VERSION } from "@strongroom/storage";
+import { type Command, encodeCommand, encodeEntryBody, SUPPORTED_VERSION } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import { AuthenticatorGate } from "../replica/authenticator-gate.ts";
 import type { Effect } from "../replica/effects.ts";
 import type { LogTailLimits } from "../replica/log-tail.ts";

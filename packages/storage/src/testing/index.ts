@@ -5,5 +5,6 @@ export { DistantStore } from "./distant-store.ts";
 export { LaggingStore } from "./lagging-store.ts";
 export type { CommitFailure } from "./memory-store.ts";
 export { MemoryStore } from "./memory-store.ts";
+export { MemoryTable } from "./memory-table.ts";
 export type { OpenTable, TableClaim } from "./table-suite.ts";
 export { TABLE_CLAIMS } from "./table-suite.ts";

@@ -11,12 +11,12 @@ import type { CommandDraft, Verdict } from "../command.ts";
 import { decodeCommand, encodeCommand, isMalformed } from "../command-codec.ts";
 import { NotCommittedError, OutcomeUnknownError, UnavailableError } from "../errors.ts";
 import { KEY_KIND } from "../keys.ts";
-import { MemoryTable } from "../memory-table.ts";
 import { decodeRow, type Row } from "../row.ts";
 import { openSnapshotReader } from "../snapshot-reader.ts";
 import type { Invalidation, KeyedRow, ReplicatedStore, SnapshotReader, WaitOptions } from "../store.ts";
 import type { TableImage, TableSnapshot } from "../table.ts";
 import type { ClusterTimings } from "../time-limit.ts";
+import { MemoryTable } from "./memory-table.ts";
 
 /**
  * How a commit can fail: every leader drops it; its response is lost, with or without its effect; or there is no

@@ -5,14 +5,8 @@
 
 import type { Index } from "@strongroom/raft";
 import { copyBytes, type Random } from "@strongroom/runtime";
-import {
-  MemoryTable,
-  mapKey,
-  type Table,
-  type TableImage,
-  type TableOp,
-  type TableSnapshot,
-} from "@strongroom/storage";
+import { mapKey, type Table, type TableImage, type TableOp, type TableSnapshot } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import { ReplicaFatalError } from "../errors.ts";
 import { type GenerationBuild, type GenerationStore, INITIAL_GENERATION } from "../generation-store.ts";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { encodeReplicaState, REPLICA_STATE_KEY, SnapshotSource } from "@strongroom/cluster";
 import { EMPTY_CONF_STATE, toIndex, toNodeId, toTerm } from "@strongroom/raft";
-import { MemoryTable } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { run } from "../../../testing/harness.ts";
 

@@ -9,7 +9,7 @@ import { text } from "node:stream/consumers";
 import { encodeReplicaState, proposerKey, REPLICA_STATE_KEY, SnapshotSource } from "@strongroom/cluster";
 import { EMPTY_CONF_STATE, toIndex, toNodeId, toTerm } from "@strongroom/raft";
 import { concatBytes } from "@strongroom/runtime";
-import { MemoryTable } from "@strongroom/storage";
+import { MemoryTable } from "@strongroom/storage/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { type Harness, startHarness } from "../../../testing/harness.ts";
 

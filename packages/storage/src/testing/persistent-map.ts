@@ -4,8 +4,8 @@
  * expected. Priorities are a hash of the key, so a map's shape depends only on its content.
  */
 import { compareBytes } from "@strongroom/runtime";
-import type { KeyRange } from "./keys.ts";
-import { PAGE_BYTES, type TableEntry } from "./table.ts";
+import type { KeyRange } from "../keys.ts";
+import { PAGE_BYTES, type TableEntry } from "../table.ts";
 
 interface MapNode extends TableEntry {
   readonly priority: number;

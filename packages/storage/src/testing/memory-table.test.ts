@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { MemoryTable } from "./memory-table.ts";
-import { TABLE_CLAIMS } from "./testing/table-suite.ts";
+import { TABLE_CLAIMS } from "./table-suite.ts";
 
 describe("MemoryTable", () => {
   for (const { claim, check } of TABLE_CLAIMS) it(claim, () => check(async () => new MemoryTable()));

@@ -1,8 +1,8 @@
 /** A table in memory, for tests, simulations and the development server. `flush` does nothing. */
 import { assert, compareBytes, copyBytes } from "@strongroom/runtime";
-import { type KeyRange, keyAfter } from "./keys.ts";
+import { type KeyRange, keyAfter } from "../keys.ts";
+import type { Table, TableEntry, TableImage, TableIterator, TableOp, TableSnapshot } from "../table.ts";
 import { mapGet, mapPut, mapRemove, mapSlice, type PersistentMap } from "./persistent-map.ts";
-import type { Table, TableEntry, TableImage, TableIterator, TableOp, TableSnapshot } from "./table.ts";
 
 export class MemoryTable implements Table {
   #map: PersistentMap;
