@@ -62,12 +62,8 @@ export class FolderStore implements BackupStore {
     } finally {
       await file.close();
     }
-    const directory = await disk(open(folder, "r"));
-    try {
-      await disk(directory.sync());
-    } finally {
-      await directory.close();
-    }
+    await using directory = await disk(open(folder, "r"));
+    await disk(directory.sync());
     return bytes;
   }
 

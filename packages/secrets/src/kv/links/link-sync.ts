@@ -11,7 +11,6 @@ import {
   type Outcome,
   type Progress,
   QUEUE,
-  type Queued,
   type Report,
   SECRETS,
   STATES,
@@ -118,8 +117,7 @@ export class LinkSync {
     const { work, link } = this.#run;
     const push = this.#direction;
     if (!(push instanceof Push)) return false;
-    const queued: (readonly [string, Queued])[] = [];
-    for await (const row of this.#rowsOf(QUEUE, ROWS_PER_READ)) queued.push(row);
+    const queued = await Array.fromAsync(this.#rowsOf(QUEUE, ROWS_PER_READ));
     for (let at = 0; at < queued.length; at += BATCH) {
       const batch = queued.slice(at, at + BATCH);
       const { counts, problems } = await this.#syncBatch(

@@ -57,9 +57,7 @@ export function followerAt(scope: Scope, place: Place, source: Place): Following
 
 /** Returns the places of `directFollowers`. */
 async function followerPlaces(scope: Scope, source: Place): Promise<Place[]> {
-  const places: Place[] = [];
-  for await (const { mountUuid, name } of directFollowers(scope, source)) places.push({ mountUuid, name });
-  return places;
+  return await Array.fromAsync(directFollowers(scope, source), ({ mountUuid, name }) => ({ mountUuid, name }));
 }
 
 /** Finds the followers of the selected secrets, and theirs. */

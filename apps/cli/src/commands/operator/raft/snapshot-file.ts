@@ -33,12 +33,8 @@ export async function saveSnapshot(
   if (target.kind === "file") return saveFile(stream, target.path);
   try {
     if (target.kind === "stdout") return await inspectSnapshot(passedOn(stream, toStdout));
-    const handle = await open(target.path, constants.O_WRONLY);
-    try {
-      return await inspectSnapshot(passedOn(stream, (bytes) => handle.writeFile(bytes)));
-    } finally {
-      await handle.close();
-    }
+    await using handle = await open(target.path, constants.O_WRONLY);
+    return await inspectSnapshot(passedOn(stream, (bytes) => handle.writeFile(bytes)));
   } catch (error) {
     throw error instanceof StrongroomError ? error : unwritable(target.path, error);
   }
