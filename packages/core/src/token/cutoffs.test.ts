@@ -230,6 +230,7 @@ describe("the records of batch logins", () => {
     Core.open(world.node.dependencies, {
       identityJobs: () => [],
       background: () => [],
+      requireAliasSpellings: () => {},
       gatekeeper: world.node.services.gatekeeper,
       expiring: () => [],
       consumerVerdict: async () => ({ answer: "yes" }),

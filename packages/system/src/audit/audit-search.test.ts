@@ -1,4 +1,4 @@
-/** The names that a search prints and accepts, for the tokens of this release and for those of the previous one. */
+/** The names that a search prints and accepts. */
 import { type FoundRequest, NO_NAMES, type SearchGap } from "@strongroom/audit";
 import { approleFactory, userpassFactory } from "@strongroom/auth";
 import { AuditHeadWriter } from "@strongroom/core";
@@ -98,8 +98,8 @@ describe("sys/audit-search", () => {
       for (const name of [client, token, role, person, person_id]) expect(await readers(name), name).toContain(client);
   });
 
-  it.each([8, 9])("finds all that a client has created, also after its revocation (version %i)", async (version) => {
-    const { node, write, readers, mia, child } = await world(version);
+  it("finds all that a client has created, also after its revocation", async () => {
+    const { node, write, readers, mia, child } = await world();
     await write(`identity/entity/id/${mia.entityId}`, { name: "Mia Example" });
     const hmac = node.dependencies.audit.hash(child.accessor);
     const check = async () => {

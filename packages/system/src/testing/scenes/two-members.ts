@@ -24,7 +24,7 @@ export class TwoMembers {
     this.setMembers({}, {});
   }
 
-  static async open(options: ClusterOptions): Promise<TwoMembers> {
+  static async open(options: ClusterOptions = {}): Promise<TwoMembers> {
     return new TwoMembers(await openCluster({ ...options, role: "leader" }));
   }
 
