@@ -7,6 +7,7 @@ import { scopeKey } from "@strongroom/barrier";
 import { ownedBy, ROOT_NAMESPACE, scopeOf } from "@strongroom/core/common";
 import { backfillIdOf } from "@strongroom/core/jobs";
 import { IDENTITY_MOUNT } from "@strongroom/core/mounts";
+import { fromHex, toHex } from "@strongroom/runtime";
 import { KEY_KIND, makeKey, prefixRange, type Transaction } from "@strongroom/storage";
 import type { Migration } from "./migration.ts";
 
@@ -18,23 +19,29 @@ const MOUNTS_PER_COMMAND = 256;
 
 export const JOB_INDEX: Migration = {
   name: "job-index",
-  async run({ services: { namespaces, mounts, jobs }, namespace, store, commit }) {
+  async run({ services: { namespaces, mounts, jobs }, namespace, store, cursor, commit }) {
     if (namespace.parent !== undefined || (await store.read(hasCompleteJobIndex))) return;
-    await commit((tx) => tx.put(SWITCH_KEY, 0, Uint8Array.of(SWITCH.begun)));
+    if (cursor === undefined) await commit((tx) => tx.put(SWITCH_KEY, 0, Uint8Array.of(SWITCH.begun)), "");
     const owners = await store.read((tx) => [
       ...[ROOT_NAMESPACE, ...namespaces.tree(tx, "read").all].map((each) => ({ ...IDENTITY_MOUNT, ...ownedBy(each) })),
       ...mounts.all(tx, "read").entries.parts.flatMap(({ state }) => state.mounts),
     ]);
     const scopes = new Map(owners.map(scopeOf).map((scope) => [prefixRange(scopeKey(scope)), scope]));
     const filled = await store.filled([...scopes.keys()]);
-    const ids = [...scopes].filter(([range]) => filled.has(range)).map(([, scope]) => backfillIdOf(scope));
+    // The cursor is the last ID, because a backfill that has finished leaves no row.
+    const ids = [...scopes]
+      .filter(([range]) => filled.has(range))
+      .map(([, scope]) => toHex(backfillIdOf(scope)))
+      .filter((id) => id > (cursor ?? ""))
+      .sort();
     for (let at = 0; at < ids.length; at += MOUNTS_PER_COMMAND) {
+      const batch = ids.slice(at, at + MOUNTS_PER_COMMAND);
       await commit(async (tx) => {
-        for (const id of ids.slice(at, at + MOUNTS_PER_COMMAND)) {
+        for (const id of batch.map(fromHex)) {
           if (jobs.get(tx, id) === undefined) jobs.put(tx, id, { dueMs: store.nowMs(), plannedMs: 0, failures: 0 });
           await tx.pacer.step();
         }
-      });
+      }, batch.at(-1));
     }
   },
 };
