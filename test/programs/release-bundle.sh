@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# release-bundle.sh COMMIT: builds the bundle of an earlier release from git's history, with the tools of this checkout, and
+# release-bundle.sh COMMIT: builds the bundle of a release from git's history, with the tools of its own lock file, and
 # prints its folder. That also has the release's chart and Dockerfile.
 repository=$(realpath "$(dirname "$0")/../..")
 commit=$(git -C "$repository" rev-parse --verify "$1^{commit}") || exit
@@ -11,8 +11,7 @@ build_bundle() {
   mkdir "$folder"
   cd "$folder"
   git -C "$repository" archive "$commit" | tar -x
-  # The links to the workspaces are relative, so they lead to the release's own sources.
-  cp -al "$repository/node_modules" . 2>/dev/null || { rm -rf node_modules && cp -a "$repository/node_modules" .; }
+  npm ci --prefer-offline
   STRONGROOM_COMMIT=${commit:0:8} npm run package -- code
   rm -rf node_modules
 }
