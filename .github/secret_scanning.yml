@@ -1,0 +1,3 @@
+# The frozen releases have throw-away keys and tokens.
+paths-ignore:
+  - "test/releases/**"
