@@ -39,10 +39,16 @@ export const RUNS: Readonly<Record<string, Run>> = {
     command: program("quick/cost/main"),
   },
   upgrade: {
-    summary: "rolling upgrades and snapshots of all releases; or oldest, newest, COMMIT",
+    summary: "a rolling upgrade from the previous release under load; or a full stop from an older COMMIT",
     needs: "git's history",
-    takes: "15 min",
+    takes: "3 min",
     command: program("long/upgrade/main"),
+  },
+  freeze: {
+    summary: "saves data of the release COMMIT in test/releases, for npm test",
+    needs: "git's history",
+    takes: "1 min",
+    command: program("long/upgrade/freeze"),
   },
   install: {
     summary: "installs each package, and runs a cluster from it",

@@ -15,6 +15,10 @@ export class ClientLoad {
     this.#running = Array.from({ length: PROGRAMS }, (_, i) => this.#run(kv, `${name}/${i}`));
   }
 
+  get calls(): number {
+    return this.#calls;
+  }
+
   /** Waits for enough further calls after everything so far. */
   async more(calls = 10 * PROGRAMS): Promise<void> {
     const target = this.#calls + calls;

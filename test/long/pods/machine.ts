@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { until } from "@strongroom/runtime/testing";
+import { previousRelease } from "../../quick/releases/frozen-release.ts";
 import { shellEnvironment } from "../../services/docs/guide.ts";
 import { tool } from "../../services/kubernetes/kubernetes-clients.ts";
 
@@ -137,8 +138,8 @@ export class Machine {
   }
 }
 
-/** The commit of 0.7.0, the oldest release that upgrades while it serves. */
-export const PREVIOUS_COMMIT = "18ae0b05";
+/** The commit of the only release that upgrades while it serves. */
+export const PREVIOUS_COMMIT: string = previousRelease().commit;
 
 /** Returns the folder of an earlier release, with its bundle and its chart. */
 export async function releaseFolder(commit: string): Promise<string> {

@@ -1,12 +1,10 @@
-/** Cluster version 9 and access: approvals, timed memberships, versions and expiry of policies, and ended batch tokens. */
-import { partialDeepStrictEqual, rejects, strictEqual } from "node:assert";
-import type { Api } from "./api.ts";
-import type { StoredData } from "./stored-data.ts";
+/** Approvals, timed memberships, versions and expiry of policies, and ended batch tokens. */
+import type { Reply, Writer, Writes } from "./writer.ts";
 
 const reading = (name: string, more = ""): string =>
   `path "secret/data/${name}" {\ncapabilities = ["read"]\n${more}\n}`;
 const GATE = 'control_group = { factor "two" { identity {\ngroup_names = ["security"]\napprovals = 2\n} } }';
-const WRITES: readonly (readonly [string, object])[] = [
+const WRITES: Writes = [
   ["secret/data/gated", { data: { password: "gated" } }],
   ["secret/data/prod", { data: { password: "prod" } }],
   ["sys/policies/acl/people", { policy: reading("gated") }],
@@ -15,66 +13,67 @@ const WRITES: readonly (readonly [string, object])[] = [
   ["sys/policies/acl/prod", { policy: reading("prod"), ttl: "24h" }],
   ["auth/token/roles/people", { allowed_policies: "people", allowed_entity_aliases: "*" }],
 ];
+const DENIED = { status: 403 };
 
-export async function storeAccessData({ send, call, readAll, hold }: Api): Promise<StoredData> {
-  for (const [path, body] of WRITES) await call(0, path, body);
+const readProd = ({ client_token: token }: Reply["auth"]) => ({ path: "secret/data/prod", token });
+const approve = (accessor: unknown, { client_token: token }: Reply["auth"]) => ({
+  path: "sys/control-group/authorize",
+  body: { accessor },
+  token,
+});
+
+export async function storeAccessData(writer: Writer): Promise<void> {
+  await writer.store(WRITES);
   const logIn = async (name: string, type = "service") =>
-    (await call(0, "auth/token/create/people", { entity_alias: name, type })).auth;
+    (await writer.call("auth/token/create/people", { entity_alias: name, type })).auth;
   const [ann, bob, cy, dee] = [await logIn("ann"), await logIn("bob"), await logIn("cy"), await logIn("dee")];
-  const group = async (body: object) => String((await call(0, "identity/group", body)).data["id"]);
+  const group = async (body: object) => String((await writer.call("identity/group", body)).data["id"]);
   const security = await group({
     name: "security",
     policies: ["approver"],
     member_entity_ids: [bob.entity_id, cy.entity_id],
   });
   const prod = await group({ name: "prod", policies: ["prod"], approver_group_ids: [security], max_access_ttl: "8h" });
-  const membership = `identity/membership/${prod}/${ann.entity_id}`;
-  await call(0, membership, { ttl: "8h" });
+  await writer.call(`identity/membership/${prod}/${ann.entity_id}`, { ttl: "8h" });
 
-  const held = await hold("secret/data/gated", ann.client_token);
-  const approve = (node: number, accessor: unknown, { client_token }: typeof bob) =>
-    call(node, "sys/control-group/authorize", { accessor }, client_token);
-  await approve(0, held.accessor, bob);
-  const asked = await call(0, "sys/approvals/access", { group: "prod", ttl: "2h", reason: "outage" }, dee.client_token);
+  const held = (await writer.call("secret/data/gated", undefined, ann.client_token)).wrap_info;
+  await writer.call("sys/control-group/authorize", { accessor: held.accessor }, bob.client_token);
+  const wish = { group: "prod", ttl: "2h", reason: "outage" };
+  const asked = (await writer.call("sys/approvals/access", wish, dee.client_token)).data["id"];
 
+  const revokeBatch = { path: "auth/token/revoke-batch", body: { entity_id: ann.entity_id } };
   const ended = await logIn("ann", "batch");
-  await call(0, "auth/token/revoke-batch", { entity_id: ann.entity_id });
+  await writer.call(revokeBatch.path, revokeBatch.body);
   const batch = await logIn("ann", "batch");
 
-  const paths = [
-    ...WRITES.map(([path]) => path),
-    "sys/policies/acl/people?version=1",
-    "sys/policies/acl/people?history=true",
-    "identity/group/name/prod",
-  ];
-  const read = async (node: number) => ({
-    ...(await readAll(node, paths)),
-    requests: (await call(node, "sys/approvals", undefined, cy.client_token)).data["requests"] as readonly object[],
-  });
-  const before = await read(0);
-  strictEqual(before.requests.length, 2);
-  const statusOf = async (node: number, { client_token }: typeof ann) =>
-    (await send(node, "secret/data/prod", undefined, client_token)).status;
-
-  return {
-    async verify(node) {
-      partialDeepStrictEqual(await read(node), before);
-      for (const member of [ann, batch]) strictEqual(await statusOf(node, member), 200);
-      for (const other of [ended, dee]) strictEqual(await statusOf(node, other), 403);
-      partialDeepStrictEqual(await send(node, "sys/wrapping/unwrap", {}, held.token), { status: 400 });
-    },
-    async consume(node, isRestored) {
-      if (isRestored) {
-        for (const id of [held.accessor, asked.data["id"]]) await rejects(approve(node, id, cy), /was restored/);
-      } else {
-        await approve(node, held.accessor, cy);
-        const { data } = await call(node, "sys/wrapping/unwrap", {}, held.token);
-        partialDeepStrictEqual(data, { data: { password: "gated" } });
-        await approve(node, asked.data["id"], bob);
-      }
-      strictEqual(await statusOf(node, dee), isRestored ? 403 : 200);
-      await call(node, "auth/token/revoke-batch", { entity_id: ann.entity_id });
-      strictEqual(await statusOf(node, batch), 403);
-    },
-  };
+  const unwrap = { path: "sys/wrapping/unwrap", body: {}, token: held.token };
+  writer.keep("sys/policies/acl/people?version=1", "sys/policies/acl/people?history=true", "identity/group/name/prod");
+  writer.keep({ path: "sys/approvals", token: cy.client_token });
+  writer.expect(
+    "lasting",
+    { path: "sys/approvals", token: cy.client_token, returns: { data: { requests: [{}, {}] } } },
+    readProd(ann),
+    readProd(batch),
+    { ...readProd(ended), ...DENIED },
+    { ...readProd(dee), ...DENIED },
+    { ...unwrap, status: 400 },
+  );
+  const restored = { only: "backup", status: 400, mentions: "was restored" } as const;
+  writer.expect(
+    "once",
+    { ...approve(held.accessor, cy), only: "directory" },
+    { ...unwrap, only: "directory", returns: { data: { data: { password: "gated" } } } },
+    { ...approve(asked, bob), only: "directory" },
+    { ...readProd(dee), only: "directory" },
+    { ...approve(held.accessor, cy), ...restored },
+    { ...approve(asked, cy), ...restored },
+    { ...readProd(dee), only: "backup", ...DENIED },
+    revokeBatch,
+    { ...readProd(batch), ...DENIED },
+  );
+  writer.expect(
+    "nextDay",
+    { ...readProd(ann), ...DENIED },
+    { path: "sys/policies/acl/prod", status: 404, waits: true },
+  );
 }

@@ -1,19 +1,18 @@
-/** The engines, auth methods and databases that came with cluster version 9, with the providers' test servers. */
-import { deepStrictEqual, ok, partialDeepStrictEqual } from "node:assert";
+/** The engines and auth methods of cloud providers, with their test servers, and two kinds of databases. */
+import { deepStrictEqual, ok } from "node:assert";
 import { AzureGraph, GithubServer, GoogleIam, OktaServer } from "@strongroom/cloud/testing";
 import { present } from "@strongroom/runtime";
 import { eventually } from "@strongroom/runtime/testing";
-import type { Api } from "./api.ts";
-import type { StoredData } from "./stored-data.ts";
+import type { Writer, Writes } from "./writer.ts";
 
-export async function storeCloudData({ call, readAll }: Api): Promise<StoredData> {
+export async function storeCloudData(writer: Writer): Promise<void> {
   const [google, azure, github, okta] = [new GoogleIam(), new AzureGraph(), new GithubServer(), new OktaServer()];
   const servers = [google, azure, github, okta];
   for (const server of servers) await server.listen();
   github.addMember("ada-token", "ada", ["Platform"]);
   // No database runs, so these connections are stored without a login.
   const unverified = { username: "admin", password: "first", verify_connection: false };
-  const writes: readonly (readonly [string, object])[] = [
+  const writes: Writes = [
     ...["gcp", "azure", "database"].map((type) => [`sys/mounts/${type}`, { type }] as const),
     ...["gcp", "azure", "github", "okta"].map((type) => [`sys/auth/${type}`, { type }] as const),
     ["gcp/config", google.fields()],
@@ -35,42 +34,39 @@ export async function storeCloudData({ call, readAll }: Api): Promise<StoredData
     ],
     ["database/config/cassandra", { ...unverified, plugin_name: "cassandra-database-plugin", hosts: "127.0.0.1:1" }],
   ];
-  for (const [path, body] of writes) await call(0, path, body);
+  await writer.store(writes);
   const objects = (): string[] => [...google.objects(), ...azure.objects()];
   const issue = async () => {
     const objectsBefore = objects();
-    const issued = [await call(0, "gcp/static-account/web/key"), await call(0, "azure/creds/app")];
+    const issued = [await writer.call("gcp/static-account/web/key"), await writer.call("azure/creds/app")];
     ok(objects().length > objectsBefore.length);
     return { objectsBefore, leases: issued.map(({ lease_id }) => lease_id) };
   };
   // A restore does not bring back what the clouds have deleted, so each revocation needs leases of its own.
   const rounds = [await issue(), await issue()];
-  const logIn = async (node: number): Promise<readonly string[]> =>
+  const logIn = async (): Promise<readonly string[]> =>
     [
-      await call(node, "auth/github/login", { token: "ada-token" }),
-      await call(node, "auth/okta/login/ada", { password: okta.user.password }),
+      await writer.call("auth/github/login", { token: "ada-token" }),
+      await writer.call("auth/okta/login/ada", { password: okta.user.password }),
     ].map(({ auth }) => auth.client_token);
-  const tokens = await logIn(0);
-  const paths = writes.map(([path]) => path);
-  const before = await readAll(0, paths);
+  const tokens = await logIn();
 
-  return {
-    async verify(node) {
-      partialDeepStrictEqual(await readAll(node, paths), before);
-      for (const lease_id of rounds.flatMap(({ leases }) => leases)) {
-        await call(node, "sys/leases/lookup", { lease_id });
-      }
+  for (const lease_id of rounds.flatMap(({ leases }) => leases))
+    writer.keep({ path: "sys/leases/lookup", body: { lease_id } });
+  for (const token of tokens) writer.expect("lasting", { path: "secret/data/app", token });
+  writer.liveChecks.push({
+    async verify() {
       // A renewal asks the provider again, with the credentials that the token's lease has stored.
-      for (const token of tokens) await call(node, "auth/token/renew-self", {}, token);
-      for (const token of await logIn(node)) await call(node, "secret/data/app", undefined, token);
+      for (const token of tokens) await writer.call("auth/token/renew-self", {}, token);
+      for (const token of await logIn()) await writer.call("secret/data/app", undefined, token);
     },
-    async consume(node) {
+    async consume() {
       const { objectsBefore, leases } = present(rounds.pop(), "data is consumed twice");
-      for (const lease_id of leases) await call(node, "sys/leases/revoke", { lease_id });
+      for (const lease_id of leases) await writer.call("sys/leases/revoke", { lease_id });
       await eventually(() => deepStrictEqual(objects(), objectsBefore), { timeoutMs: 30_000 });
     },
     async close() {
       for (const server of servers) await server.close();
     },
-  };
+  });
 }

@@ -1,24 +1,19 @@
 /**
- * `npm run long -- upgrade [--skip-missing] [RELEASE…]` upgrades a cluster of each release to this checkout, and restores
- * its snapshot. A release is a commit in the changelog, `oldest` or `newest`. Without one, all releases are checked.
+ * `npm run long -- upgrade` upgrades three nodes of the previous release to this checkout while they serve.
+ * `npm run long -- upgrade COMMIT` does it by a full stop for an older release, from 0.5.0 on.
  */
 import { ok } from "node:assert";
 import { parseArgs } from "node:util";
-import { findRelease, hasCommit, RELEASES } from "./release.ts";
-import { checkUpgrade } from "./upgrade.ts";
+import { PREVIOUS_RELEASE } from "@strongroom/storage";
+import { previousRelease } from "../../quick/releases/frozen-release.ts";
+import { upgradeByFullStop } from "./full-stop.ts";
+import { hasCommit, releaseAt } from "./release.ts";
+import { upgradeWhileServing } from "./rolling.ts";
+import { Upgrade } from "./upgrade.ts";
 
-const { values, positionals } = parseArgs({ allowPositionals: true, options: { "skip-missing": { type: "boolean" } } });
-const releases = positionals.length === 0 ? RELEASES : positionals.map(findRelease);
-
-const missing: string[] = [];
-for (const { commit } of releases) if (!(await hasCommit(commit))) missing.push(commit);
-ok(
-  missing.length === 0 || values["skip-missing"],
-  `this clone lacks the releases ${missing.join(", ")}: run git fetch --unshallow`,
-);
-
-for (const release of releases) {
-  process.stdout.write(`Release ${release.name}, commit ${release.commit}\n`);
-  if (missing.includes(release.commit)) process.stdout.write("SKIPPED, this clone does not have the commit\n");
-  else await checkUpgrade(release);
-}
+const [commit = previousRelease().commit] = parseArgs({ allowPositionals: true }).positionals;
+ok(await hasCommit(commit), `this clone lacks the commit ${commit}: run git fetch --unshallow`);
+const release = await releaseAt(commit);
+process.stdout.write(`Release ${release.version}, commit ${release.commit}\n`);
+const isPrevious = release.clusterVersion >= PREVIOUS_RELEASE.clusterVersion;
+await Upgrade.run(release, isPrevious ? upgradeWhileServing : upgradeByFullStop);

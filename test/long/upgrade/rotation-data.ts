@@ -1,31 +1,33 @@
-/** The data that came with cluster version 8: rotations of KV secrets, with a webhook, and due dates. */
-import { notStrictEqual, ok, partialDeepStrictEqual } from "node:assert";
+/** Rotations of KV secrets, with and without a webhook, and due dates. */
+import { notStrictEqual, ok } from "node:assert";
 import { startApi } from "@strongroom/cloud/testing";
-import type { Api } from "./api.ts";
-import type { StoredData } from "./stored-data.ts";
+import type { Writer } from "./writer.ts";
 
-export async function storeRotationData({ call, readAll }: Api): Promise<StoredData> {
+export async function storeRotationData(writer: Writer): Promise<void> {
   let lastCall = "";
   const webhook = await startApi(({ body }) => {
     lastCall = body;
     return Promise.resolve({ status: 200, json: {} });
   });
-  for (const name of ["rotated", "due"]) await call(0, `secret/data/${name}`, { data: { password: "first" } });
-  await call(0, "secret/rotation/due", { period: "2160h" });
-  await call(0, "secret/rotation/rotated", { period: "720h", key: "password", webhook_url: webhook.url });
-  const before = await readAll(0, ["secret/rotation/due"]);
-  const password = async (node: number) =>
-    ((await call(node, "secret/data/rotated")).data["data"] as { readonly password: string }).password;
-
-  return {
-    async verify(node) {
-      partialDeepStrictEqual(await readAll(node, ["secret/rotation/due"]), before);
-      const previous = await password(node);
-      await call(node, "secret/rotate/rotated", {});
-      const current = await password(node);
+  writer.liveChecks.push({
+    async verify() {
+      const password = async () =>
+        ((await writer.call("secret/data/rotated")).data["data"] as { readonly password: string }).password;
+      const previous = await password();
+      await writer.call("secret/rotate/rotated", {});
+      const current = await password();
       notStrictEqual(current, previous);
       ok(lastCall.includes(current), "the webhook has received the new value");
     },
     close: webhook.close,
-  };
+  });
+  for (const name of ["rotated", "due", "daily"])
+    await writer.call(`secret/data/${name}`, { data: { password: "first" } });
+  await writer.call("secret/rotation/rotated", { period: "720h", key: "password", webhook_url: webhook.url });
+  await writer.store([
+    ["secret/rotation/due", { period: "2160h" }],
+    ["secret/rotation/daily", { period: "24h", key: "password" }],
+  ]);
+  writer.expect("lasting", { path: "secret/rotation/rotated", mentions: webhook.url });
+  writer.expect("nextDay", { path: "secret/data/daily", returns: { data: { metadata: { version: 2 } } }, waits: true });
 }

@@ -1,11 +1,12 @@
 /**
- * Shares and a protection, which the release's own commands make. Releases store them in different forms, so the checks
- * ask only who can read and write.
+ * Shares and a protection, which the release's own commands make. Releases store them in different forms, so the answers
+ * say only who can read and write.
  */
-import { deepStrictEqual, partialDeepStrictEqual, rejects } from "node:assert";
-import { eventually } from "@strongroom/runtime/testing";
-import type { Api } from "./api.ts";
-import type { StoredData } from "./stored-data.ts";
+import type { RequestAnswer } from "../../quick/releases/answers.ts";
+import type { Writer } from "./writer.ts";
+
+/** What each client can do at each of the paths. */
+type Access = Readonly<Record<string, readonly string[]>>;
 
 const PROTECTED = "secret/data/shop/prod/db";
 /** A held write runs only if its secret has not changed meanwhile. */
@@ -19,8 +20,7 @@ const COMMANDS = [
   "kv share team/plain/notes vera editor",
   "kv protect secret/shop/prod pia",
 ];
-/** What each client can do at each of the paths. */
-const ACCESS = {
+const ACCESS: Access = {
   vera: ["read", "read", "", "read write"],
   ed: ["read write", "read ask", "", ""],
   gus: ["read", "read", "", ""],
@@ -28,61 +28,69 @@ const ACCESS = {
   otto: ["", "", "", ""],
   web: ["read", "read", "", ""],
 };
+const ACCESS_AFTERWARDS: Access = {
+  ...ACCESS,
+  vera: ["", "", "", "read write"],
+  ed: ["read write", "read write", "", ""],
+  tim: ["", "read write", "", ""],
+  web: ["", "", "", ""],
+};
+const DENIED = { status: 403 };
 
-export async function storeSharingData({ send, call, hold, person, command }: Api): Promise<StoredData> {
-  for (const path of [...PATHS, HELD]) await call(0, path, { data: { password: "first" } });
-  const [gus, ed, pia] = [await person("gus"), await person("ed"), await person("pia")];
+export async function storeSharingData(writer: Writer): Promise<void> {
+  for (const path of [...PATHS, HELD]) await writer.call(path, { data: { password: "first" } });
+  const [gus, ed, pia] = [await writer.person("gus"), await writer.person("ed"), await writer.person("pia")];
   const tokens = new Map([
     ["gus", gus.client_token],
     ["ed", ed.client_token],
   ]);
-  for (const name of ["vera", "tim", "otto"]) tokens.set(name, (await person(name)).client_token);
-  await call(0, "identity/group", { name: "support", member_entity_ids: [gus.entity_id] });
-  const run = (line: string) => command(line.split(" "));
-  for (const line of COMMANDS) await run(line);
-  tokens.set("web", (await run("kv share -app=token -field=token secret/shop web viewer")).trim());
-  const held = await hold(HELD, ed.client_token, { data: { password: "approved" } });
+  for (const name of ["vera", "tim", "otto"]) tokens.set(name, (await writer.person(name)).client_token);
+  await writer.call("identity/group", { name: "support", member_entity_ids: [gus.entity_id] });
+  for (const line of COMMANDS) await writer.command(line);
+  tokens.set("web", (await writer.command("kv share -app=token -field=token secret/shop web viewer")).trim());
+  const held = (await writer.call(HELD, { data: { password: "approved" } }, ed.client_token)).wrap_info;
 
-  const accessTo = async (node: number, path: string, token: string): Promise<string> => {
-    const read = await send(node, path, undefined, token);
-    const write = await send(node, path, { data: { password: "next" } }, token);
-    const may = { read: read.status === 200, write: write.status < 300, ask: write.subcode === "approval_required" };
-    return Object.entries(may)
-      .flatMap(([name, isAllowed]) => (isAllowed ? name : []))
-      .join(" ");
-  };
-  const accessAt = async (node: number): Promise<object> => {
-    const found: Record<string, string[]> = {};
-    for (const [name, token] of tokens)
-      found[name] = await Promise.all(PATHS.map((path) => accessTo(node, path, token)));
-    return found;
-  };
-  deepStrictEqual(await accessAt(0), ACCESS);
+  const unwrap = { path: "sys/wrapping/unwrap", body: {}, token: held.token };
+  const heldHas = (password: string) => ({ path: HELD, returns: { data: { data: { password } } } });
+  writer.expect("lasting", ...answersFor(ACCESS, tokens));
+  writer.expect(
+    "once",
+    { path: "sys/control-group/authorize", body: { accessor: held.accessor }, token: pia.client_token },
+    { ...unwrap, only: "directory" },
+    { ...heldHas("approved"), only: "directory" },
+    { ...unwrap, only: "backup", status: 400, mentions: "was restored" },
+    { ...heldHas("first"), only: "backup" },
+    // The commands find a share only once the leader has converted it.
+    { command: "kv unshare secret/shop vera", waits: true },
+    { command: "kv unshare secret/shop web", waits: true },
+    { command: "kv unprotect secret/shop/prod", waits: true },
+    ...answersFor(ACCESS_AFTERWARDS, tokens),
+  );
+  writer.expect(
+    "nextDay",
+    { path: PROTECTED, token: tokens.get("tim"), ...DENIED },
+    { path: PROTECTED, token: tokens.get("gus") },
+  );
+}
 
-  return {
-    async verify(node) {
-      deepStrictEqual(await accessAt(node), ACCESS);
-    },
-    async consume(node, isRestored) {
-      await call(node, "sys/control-group/authorize", { accessor: held.accessor }, pia.client_token);
-      const unwrapped = call(node, "sys/wrapping/unwrap", {}, held.token);
-      await (isRestored ? rejects(unwrapped, /was restored/) : unwrapped);
-      partialDeepStrictEqual((await call(node, HELD)).data, { data: { password: isRestored ? "first" : "approved" } });
-      // The checkout's commands find a share only once the leader has converted it.
-      for (const line of [
-        "kv unshare secret/shop vera",
-        "kv unshare secret/shop web",
-        "kv unprotect secret/shop/prod",
-      ]) {
-        await eventually(() => run(line), { timeoutMs: 60_000 });
-      }
-      deepStrictEqual(await accessAt(node), {
-        ...ACCESS,
-        vera: ["", "", "", "read write"],
-        ed: ["read write", "read write", "", ""],
-        tim: ["", "read write", "", ""],
-        web: ACCESS.otto,
-      });
-    },
-  };
+/** Shares a folder of the mount `team/plain`. */
+export async function storeOneShare(writer: Writer): Promise<void> {
+  await writer.call("team/plain/notes/first", { text: "shared" });
+  const read = { path: "team/plain/notes/first", token: (await writer.person("vera")).client_token };
+  await writer.command("kv share team/plain/notes vera viewer");
+  writer.expect("lasting", read, { ...read, body: { text: "changed" }, ...DENIED });
+  writer.expect("once", { command: "kv unshare team/plain/notes vera", waits: true }, { ...read, ...DENIED });
+}
+
+function answersFor(access: Access, tokens: ReadonlyMap<string, string>): RequestAnswer[] {
+  return [...tokens].flatMap(([name, token]) =>
+    PATHS.flatMap((path, i) => {
+      const may = access[name]?.[i]?.split(" ") ?? [];
+      const refusal = may.includes("ask") ? { ...DENIED, subcode: "approval_required" } : DENIED;
+      return [
+        { path, token, ...(!may.includes("read") && DENIED) },
+        { path, token, body: { data: { password: "next" } }, ...(!may.includes("write") && refusal) },
+      ];
+    }),
+  );
 }

@@ -1,57 +1,53 @@
-/** The data that came with cluster version 6: namespaces, identities, quotas and the engines with keys. */
-import { partialDeepStrictEqual, strictEqual } from "node:assert";
-import type { Api } from "./api.ts";
-import type { StoredData } from "./stored-data.ts";
+/** Two namespaces with the rows that migrations convert. One has a seal of its own, and stays sealed. */
+import { present } from "@strongroom/runtime";
+import { eventually } from "@strongroom/runtime/testing";
+import { storeRotatingKeys } from "./engine-data.ts";
+import { storeIdentityData } from "./identity-data.ts";
+import { storeOneShare } from "./sharing-data.ts";
+import { Writer } from "./writer.ts";
 
-const PLAINTEXT = "Y2FyZA==";
-/** Each check rewrites this policy, which raises its version. */
-const NOTES = { policy: 'path "kv/note" { capabilities = ["create", "read", "update"] }' };
-const MOUNTS = ["kv", "transit", "pki", "ssh", "totp"];
-const WRITES: readonly (readonly [string, object])[] = [
-  ["sys/quotas/rate-limit/shop", { path: "shop/", rate: 10_000 }],
-  ["shop/sys/auth/userpass", { type: "userpass" }],
-  ["shop/sys/policies/acl/staff", { policy: 'path "kv/app" { capabilities = ["read"] }' }],
-  ["shop/auth/userpass/users/ada", { password: "lovelace" }],
-  ["shop/kv/app", { password: "tenant" }],
-  ["shop/transit/keys/cards", { auto_rotate_period: "24h" }],
-  ["shop/pki/roles/web", { allow_any_name: true, key_type: "ec", ttl: "1h" }],
-  ["shop/ssh/config/ca", { key_type: "ed25519" }],
-  ["shop/totp/keys/ada", { key: "JBSWY3DPEHPK3PXP" }],
-  ["shop/identity/oidc/key/main", { algorithm: "ES256" }],
-];
+const SHARES_VERSION = 10;
+const NOTES = "sys/policies/acl/notes";
+const notesWith = (capabilities: string) => ({ policy: `path "team/plain/note" { capabilities = [${capabilities}] }` });
 
-export async function storeTenantData({ send, call, readAll }: Api): Promise<StoredData> {
-  await call(0, "sys/namespaces/shop", {});
-  for (const type of MOUNTS) await call(0, `shop/sys/mounts/${type}`, { type });
-  for (const [path, body] of WRITES) await call(0, path, body);
-  await call(0, "shop/pki/root/generate/internal", { common_name: "Shop", key_type: "ec", ttl: "48h" });
-  const { ciphertext } = (await call(0, "shop/transit/encrypt/cards", { plaintext: PLAINTEXT })).data;
-  const logIn = async (node: number) =>
-    (await call(node, "shop/auth/userpass/login/ada", { password: "lovelace" })).auth;
-  const { client_token: token, entity_id: entityId } = await logIn(0);
-  await call(0, "shop/sys/policies/acl/notes", NOTES);
-  await call(0, "shop/identity/group/name/staff", { policies: ["staff", "notes"], member_entity_ids: [entityId] });
-  const paths = [...WRITES.map(([path]) => path), "shop/identity/group/name/staff"];
-  const before = await readAll(0, paths);
+export async function storeTenantData(writer: Writer, clusterVersion: number): Promise<void> {
+  await writer.call("sys/namespaces/shop", {});
+  await writer.store([["sys/quotas/rate-limit/shop", { path: "shop/", rate: 10_000 }]]);
+  const shop = await fill(new Writer(writer.cluster, "shop/"), clusterVersion);
+  for (const list of ["lasting", "once", "nextDay"] as const) writer.expect(list, ...shop.answers[list]);
 
-  return {
-    async verify(node) {
-      partialDeepStrictEqual(await readAll(node, paths), before);
-      strictEqual((await logIn(node)).entity_id, entityId);
-      strictEqual((await call(node, "shop/transit/decrypt/cards", { ciphertext })).data["plaintext"], PLAINTEXT);
-      const { serial_number } = (await call(node, "shop/pki/issue/web", { common_name: "shop.test" })).data;
-      await call(node, "shop/pki/revoke", { serial_number });
-      await call(node, "shop/kv/app", undefined, token);
-      // A policy that another node withdraws stops the next write here, whichever release either runs.
-      const other = (node + 1) % 3;
-      await call(node, "shop/kv/note", { node }, token);
-      await call(other, "shop/sys/policies/acl/notes", { policy: 'path "kv/*" { capabilities = ["read"] }' });
-      strictEqual((await send(node, "shop/kv/note", { node }, token)).status, 403);
-      await call(other, "shop/sys/policies/acl/notes", NOTES);
-    },
-    async consume(node) {
-      await call(node, "shop/sys/leases/revoke-prefix/auth/userpass/login/ada", {});
-      strictEqual((await send(node, "shop/kv/app", undefined, token)).status, 403);
-    },
-  };
+  const seal = 'seal "shamir" {\nshares = 1\nthreshold = 1\n}';
+  const { key_shares } = (await writer.call("sys/namespaces/bank", { seal })).data;
+  const key = present((key_shares as readonly string[])[0], "the namespace has a share");
+  const unseal = { path: "sys/namespaces/bank/unseal", body: { key } };
+  await writer.call(unseal.path, unseal.body);
+  await eventually(() => writer.call("bank/sys/mounts"));
+  const bank = await fill(new Writer(writer.cluster, "bank/"), clusterVersion);
+  await writer.call("sys/namespaces/bank/seal", {});
+
+  const read = { path: "bank/team/plain/app" };
+  writer.keep("sys/namespaces/shop");
+  writer.expect("lasting", { path: "sys/namespaces/bank/seal-status", returns: { data: { sealed: true } } });
+  writer.expect("once", unseal, { ...read, waits: true }, ...bank.answers.lasting, ...bank.answers.once);
+  writer.expect("nextDay", unseal, { ...read, waits: true }, ...bank.answers.nextDay);
+}
+
+async function fill(tenant: Writer, clusterVersion: number): Promise<Writer> {
+  await tenant.call("sys/mounts/transit", { type: "transit" });
+  await tenant.store([
+    ["sys/mounts/team/plain", { type: "kv" }],
+    ["team/plain/app", { password: tenant.namespace }],
+  ]);
+  await storeRotatingKeys(tenant);
+  await storeIdentityData(tenant);
+  if (clusterVersion >= SHARES_VERSION) await storeOneShare(tenant);
+
+  // An upgrade run sends each request to another node, which must follow the policy whichever release it runs.
+  const writable = { path: NOTES, body: notesWith('"create", "update"') };
+  await tenant.call(writable.path, writable.body);
+  const token = (await tenant.call("auth/token/create", { policies: ["notes"] })).auth.client_token;
+  const note = { path: "team/plain/note", body: { text: "any" }, token };
+  tenant.expect("lasting", note, { path: NOTES, body: notesWith('"read"') }, { ...note, status: 403 }, writable);
+  await tenant.record();
+  return tenant;
 }

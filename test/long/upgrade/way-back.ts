@@ -6,16 +6,16 @@ import { join, resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { SUPPORTED_VERSION } from "@strongroom/cluster";
 import { present } from "@strongroom/runtime";
+import { previousRelease } from "../../quick/releases/frozen-release.ts";
 import { exampleOf } from "../../services/docs/guide.ts";
 import type { Machine } from "../install/machine.ts";
 import { onNetwork } from "../install/setup-trials.ts";
 import { unpackReleases } from "../year/releases.ts";
 import { Site, soon } from "../year/site.ts";
 import { STEPS } from "../year/steps.ts";
-import { findRelease } from "./release.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
-const last = findRelease("newest");
+const last = previousRelease();
 const OLD_FOLDER = { "/opt/strongroom-OLD-linux-x64": "/opt/share/old" };
 /** The first two trials of the members' listeners end in this time. */
 const TRIALS_MS = 15_000;
@@ -83,13 +83,13 @@ async function goBackToSnapshot(site: Site): Promise<void> {
 const folder = await mkdtemp(join(tmpdir(), "strongroom-way-back-"));
 try {
   const summary = await onNetwork(root, join(folder, "machines"), async (network) => {
-    await unpackReleases(root, join(folder, "machines/share"), last.commit);
+    await unpackReleases(root, join(folder, "machines/share"), last);
     const site = new Site(network);
     for (const step of [present(STEPS["setup"], "the year begins with it"), goBackWithData, goBackToSnapshot]) {
       await step(site);
       process.stdout.write(`✓ ${step.name}\n`);
     }
-    return `way back: both ways lead to ${last.name}\n`;
+    return `way back: both ways lead to ${last.version}\n`;
   });
   process.stdout.write(summary);
 } finally {

@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { run } from "../install/command.ts";
 import { onNetwork } from "../install/setup-trials.ts";
+import { releaseAt } from "../upgrade/release.ts";
 import { unpackReleases } from "./releases.ts";
 import { Site } from "./site.ts";
 import { STEPS } from "./steps.ts";
@@ -23,7 +24,11 @@ const folder = await mkdtemp(join(tmpdir(), "strongroom-year-"));
 try {
   await run(join(root, "test/programs/install.sh"), ["faketime", "faketime"]);
   const summary = await onNetwork(root, join(folder, "machines"), async (network) => {
-    await unpackReleases(root, join(folder, "machines/share"), names.includes("upgrade") ? "0497c5c6" : undefined);
+    await unpackReleases(
+      root,
+      join(folder, "machines/share"),
+      names.includes("upgrade") ? await releaseAt("0497c5c6") : undefined,
+    );
     const site = new Site(network);
     if (!names.includes("upgrade")) site.release = "new";
     for (const [name, step] of Object.entries(STEPS).filter(([each]) => names.includes(each))) {

@@ -37,19 +37,23 @@ export const STEPS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
       assert.match(await site.run(machine, "strongroom setup"), /^Updated .*restart and unseal it/s);
       assert.equal(await machine.shell("systemctl show -P TimeoutStartUSec strongroom"), "infinity\n");
       await machine.shell("grep -qF /var/log/strongroom/audit.log /etc/logrotate.d/strongroom");
-      await machine.shell("mount -t tmpfs tmpfs /opt/share/old; systemctl restart strongroom");
+    }
+    for (const machine of site.machines) await machine.shell("systemctl stop strongroom");
+    for (const machine of site.machines)
+      await machine.shell("mount -t tmpfs tmpfs /opt/share/old; systemctl start strongroom");
+    for (const machine of site.machines) {
       await site.unseal(machine);
       assert.equal(
         (await site.status(machine)).strongroom_commit,
         found(/(?<=commit )\w+/, await machine.shell("strongroom version")),
       );
-      await soon(async () =>
-        assert.equal(
-          (await site.run(machine, "strongroom operator raft list-peers")).match(/ true +false /g)?.length,
-          3,
-        ),
-      );
     }
+    await soon(async () =>
+      assert.equal(
+        (await site.run(site.first, "strongroom operator raft list-peers")).match(/ true +false /g)?.length,
+        3,
+      ),
+    );
     await site.expect([]);
     await soon(() =>
       site.run(site.first, `strongroom write sys/plan voters=3 shared_backups=true tls_names=${BALANCER}`),

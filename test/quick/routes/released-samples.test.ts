@@ -1,10 +1,14 @@
-/** What a release accepted stays accepted: the sample writes of its own walks, from git's history, run against this code. */
+/**
+ * What the previous release accepted stays accepted: the sample writes of its own walks, from git's history, run against this
+ * code. Frozen data has only those that store an object, because the others are functions.
+ */
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { temporaryDirectory } from "@strongroom/network/testing";
 import { expect, it, onTestFinished } from "vitest";
-import { hasCommit, RELEASES } from "../../long/upgrade/release.ts";
+import { hasCommit } from "../../long/upgrade/release.ts";
+import { previousRelease } from "../releases/frozen-release.ts";
 import { cutOffNetwork } from "./no-network.ts";
 import { MOUNT_PATHS, pathOf, RouteTable } from "./route-table.ts";
 import type { SAMPLE_CHANGES } from "./sample-changes.ts";
@@ -58,13 +62,13 @@ async function refusalsBelow(mount: string, samples: Samples): Promise<readonly 
   return refusals;
 }
 
-it.for(RELEASES.filter(({ clusterVersion }) => clusterVersion >= 9))(
-  "the sample writes of $name succeed, unless a later entry of the changelog says: `ROUTE` refuses …, because …",
-  async ({ name, commit }, { skip }) => {
+it.for([previousRelease()])(
+  "the sample writes of $version succeed, unless a later entry of the changelog says: `ROUTE` refuses …, because …",
+  async ({ version, commit }, { skip }) => {
     if (!(await hasCommit(commit))) skip();
     onTestFinished(cutOffNetwork());
     const samples = await samplesOf(commit);
-    const later = CHANGELOG.slice(0, CHANGELOG.indexOf(`\n## ${name}`)).split("\n- ");
+    const later = CHANGELOG.slice(0, CHANGELOG.indexOf(`\n## ${version}`)).split("\n- ");
     const isExplained = (route: string): boolean =>
       later.some((entry) => entry.includes(`\`${route}\` refuses`) && entry.includes("because"));
     const refusals = [];

@@ -10,3 +10,5 @@ export { type NodeSettings, resolveSettings } from "../settings/settings.ts";
 export { SharedLog } from "../shared-log.ts";
 export { prepareAuditDirectory } from "../wiring/audit-directory.ts";
 export { BACKENDS } from "./backends.ts";
+export { InlineNode } from "./inline-node.ts";
+export { configText, settingsOf } from "./node-config.ts";

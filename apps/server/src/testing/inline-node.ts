@@ -29,6 +29,8 @@ export class InlineNode {
   /** The messages of the errors that would end the process. */
   readonly fatal: string[] = [];
   token = "";
+  /** Changes or drops what the worker sends to the replica. */
+  intercept: ((message: WorkerToReplica) => WorkerToReplica | undefined) | undefined;
   #replica: ReplicaHost | undefined;
   #worker: WorkerHost | undefined;
 
@@ -50,6 +52,9 @@ export class InlineNode {
     });
     this.#replica = replica;
     const [channel, replicaEnd] = localChannelPair<readonly WorkerToReplica[], readonly ReplicaToWorker[]>(nodeTimers);
+    const post = channel.post.bind(channel);
+    channel.post = (messages) =>
+      post(messages.flatMap((each) => (this.intercept ? (this.intercept(each) ?? []) : each)));
     replica.attach(replicaEnd);
     prepareAuditDirectory(settings, common);
     const turnover = WorkerTurnover.create();

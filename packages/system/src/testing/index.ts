@@ -4,6 +4,7 @@ export type { BarrierViews } from "@strongroom/core/common";
 export { StateCache } from "@strongroom/core/common";
 export { PolicyStore } from "@strongroom/core/policies";
 export { withoutMount } from "../common/mount-change.ts";
+export { PROGRESS_UUID } from "../migrations/progress-rows.ts";
 export { echoEngine } from "./echo-engine.ts";
 export { type CopyOptions, fillCopies } from "./fill-copies.ts";
 export type { FillOptions } from "./fill-leases.ts";

@@ -9,8 +9,9 @@ import { present } from "@strongroom/runtime";
 import fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { mountDatabase } from "../../../long/chaos/database-users.ts";
-import { findRelease, hasCommit, installRelease } from "../../../long/upgrade/release.ts";
+import { hasCommit, installRelease } from "../../../long/upgrade/release.ts";
 import { ALL_AWKWARD, awkwardMembers, jsonOf, valuesOf } from "../../../quick/clients/awkward-json.ts";
+import { previousRelease } from "../../../quick/releases/frozen-release.ts";
 import { portBlock } from "../../port-block.ts";
 import { busyScenarios } from "./busy-scenarios.ts";
 import { addressesOfNodeFromGit, runFirstProgram } from "./first-programs.ts";
@@ -285,7 +286,7 @@ describe("faults", () => {
 
 describe("the libraries and the previous release", { timeout: SERVICE_START_MS }, () => {
   it("work with a server of that release", async ({ skip }) => {
-    const release = findRelease("newest");
+    const release = previousRelease();
     if (!(await hasCommit(release.commit))) skip();
     const launcher = await installRelease(release);
     const old = await LocalCluster.create({
