@@ -6,6 +6,7 @@ import { DISTANCE_DRILLS } from "./distance-drills.ts";
 import type { Drill } from "./drill.ts";
 import { ENGINE_DRILLS } from "./engine-drills.ts";
 import { MEMBER_DRILLS } from "./member-drills.ts";
+import { MIGRATION_DRILLS } from "./migration-drills.ts";
 import { MOVE_DRILLS } from "./move-drills.ts";
 import { PLAN_DRILLS } from "./plan-drills.ts";
 import { SET_UP_DRILLS } from "./set-up-drills.ts";
@@ -23,4 +24,5 @@ export const DRILLS: readonly Drill[] = [
   ...BACKUP_DRILLS,
   ...ARCHIVE_DRILLS,
   ...PLAN_DRILLS,
+  ...MIGRATION_DRILLS,
 ];

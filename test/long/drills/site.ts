@@ -43,6 +43,8 @@ const OTHER_FILES_BYTES = 16 * 1024 * 1024;
 export class Site {
   readonly cluster: LocalCluster;
   readonly directory: string;
+  /** Replaces the token from the initialization, on a site that has restored the data of another cluster. */
+  rootToken: string | undefined;
   readonly #disks: SmallDisk[] = [];
   readonly #closers: (() => unknown)[] = [];
   #prometheus: Prometheus | undefined;
@@ -129,7 +131,7 @@ export class Site {
 
   /** Writes through the first node, and returns the data or the token of the response. Throws unless it succeeds. */
   async write(path: string, body: object = {}): Promise<Data> {
-    const request = { method: "PUT", path, body: JSON.stringify(body) } as const;
+    const request = { method: "PUT", path, body: JSON.stringify(body), ...this.#asRoot } as const;
     const { status, text, json } = await this.cluster.request(0, request);
     if (status >= 300) throw new Error(`${path}: ${status} ${text}`);
     return (json?.auth ?? json?.data ?? {}) as Data;
@@ -137,7 +139,11 @@ export class Site {
 
   /** Asks a node whether it has a condition, and does not wait for Prometheus. */
   async reports(index: number, kind: string): Promise<boolean> {
-    const { json } = await this.cluster.request(index, { method: "GET", path: "sys/conditions" });
+    const { json } = await this.cluster.request(index, {
+      method: "GET",
+      path: "sys/conditions",
+      token: this.rootToken,
+    });
     const { conditions = [] } = (json?.data ?? {}) as Partial<ConditionReport>;
     return conditions.some((each) => each.kind === kind && each.state === "open" && !each.member);
   }
@@ -188,13 +194,18 @@ export class Site {
     await started;
   }
 
+  get #asRoot(): { readonly token?: string } {
+    return this.rootToken === undefined ? {} : { token: this.rootToken };
+  }
+
   get #tokenFile(): string {
     return join(this.directory, "scrape-token");
   }
 
   /** One drill takes the address out of the certificate. */
   #environment(index: number): Record<string, string> {
-    return { ...environmentAt(this.cluster, index), VAULT_TLS_SERVER_NAME: "localhost" };
+    const { rootToken: VAULT_TOKEN = this.cluster.rootToken } = this;
+    return { ...environmentAt(this.cluster, index), VAULT_TOKEN, VAULT_TLS_SERVER_NAME: "localhost" };
   }
 
   #equip(index: number, storage: Data | undefined): void {
