@@ -28,7 +28,7 @@ it("calls the same values equal, whether they were scanned or parsed", () => {
   const leaves = fc.constantFrom("1", "1.0", "9007199254740993", "9007199254740992", '"1"', '"\\u0031"', "null");
   const objects = fc
     .uniqueArray(fc.tuple(fc.constantFrom("2", "10"), leaves), { selector: ([key]) => key })
-    .map((members) => `{${members.map(([key, value]) => `"${key}":${value}`)}}`);
+    .map((members) => `{${members.map(([key, value]) => `"${key}":${value}`).join()}}`);
   const texts = fc.oneof(leaves, objects);
   const property = fc.property(texts, texts, (first, second) => {
     expect(ofScanned(first) === ofScanned(second)).toBe(ofParsed(first) === ofParsed(second));

@@ -23,7 +23,7 @@ export interface Stay {
 }
 
 /** How a secret relates to the one that was asked about. */
-export type Relation =
+type Relation =
   | { readonly kind: "itself" }
   /** Copies lie between the two, which had the same versions until `partedMs`. */
   | { readonly kind: "copy"; readonly partedMs: number }

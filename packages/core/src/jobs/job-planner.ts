@@ -45,7 +45,7 @@ export class JobPlanner {
   }
 }
 
-export function idOf({ scope, view }: OwnerRows, job: NamedJob<JobRule>): JobId {
+function idOf({ scope, view }: OwnerRows, job: NamedJob<JobRule>): JobId {
   return jobIdOf(scope, view.storageKey(pathOf(job)));
 }
 

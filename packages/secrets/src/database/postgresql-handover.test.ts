@@ -195,8 +195,9 @@ describe("a user that cannot log in", () => {
     expect(await single.rotate()).toBe("");
     const { node, role, rotate, user, blue, green } = await world();
     await role({ rotation_period: "1h", alternate_username: green });
-    await rewriteRow(node, { mount: "db/", path: "static-roles/app" }, ({ verifiesLogin: _, ...row }) => ({
+    await rewriteRow(node, { mount: "db/", path: "static-roles/app" }, (row) => ({
       ...row,
+      verifiesLogin: undefined,
       format: 2,
       requests: 0,
     }));

@@ -1,7 +1,9 @@
 /** Plays the sending side of a member whose greeting states no version, so that a test chooses the one that it reports. */
+
 import { once } from "node:events";
 import { connect } from "node:tls";
 import { ByteWriter } from "@strongroom/runtime";
+import { nodeClock } from "@strongroom/runtime/node";
 import type { NodeIdentity } from "../../identity/identity.ts";
 import { parseHostPort } from "../address.ts";
 import { encodeMessage } from "../codec.ts";
@@ -22,7 +24,7 @@ export async function playMember(identity: NodeIdentity, peer: Peer): Promise<Pl
   const route = { from: tls.nodeId, to: peer.id };
   const socket = connect({ ...clientTlsOptions(tls, ALPN.peer), ...parseHostPort(peer.address) });
   await once(socket, "secureConnect");
-  const write = (kind: FrameKind, payload: Uint8Array) => socket.write(encodeFrame(kind, Date.now(), payload));
+  const write = (kind: FrameKind, payload: Uint8Array) => socket.write(encodeFrame(kind, nodeClock.wallMs(), payload));
   write("hello", encodeHello({ clusterId: tls.clusterId, ...route, newestVersion: 1 }));
   return {
     async send(messages) {
