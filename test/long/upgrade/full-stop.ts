@@ -32,7 +32,7 @@ async function tryOneNode(upgrade: Upgrade): Promise<void> {
   cluster.launchFrom(STRONGROOM);
   await local.restart(0);
   const { logFile } = present(local.nodes[0], "the cluster has a node");
-  await eventually(() => match(readFileSync(logFile, "utf8"), /member_too_old/));
+  await eventually(() => match(readFileSync(logFile, "utf8"), /refusing a member .*Stop all nodes/));
   // A sealed node gives `status` an exit code other than 0, and the error has its output.
   const status = await cluster.command(["status"]).catch(String);
   match(status.replaceAll(/\s+/g, " "), /member_too_old.*Stop all nodes.*Upgrade by a full stop/);

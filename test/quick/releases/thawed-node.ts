@@ -38,6 +38,7 @@ export class ThawedNode implements Server {
       token: release.rootToken,
       caCertificates: [],
       skipVerify: false,
+      keepAlive: true,
     });
     this.#clockShiftMs = Date.parse(release.frozenAt) - Date.now();
   }
