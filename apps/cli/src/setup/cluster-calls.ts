@@ -117,7 +117,7 @@ export async function mountKv(api: Caller): Promise<boolean> {
 
 /** The plan is empty if the cluster has none, or if the token may not read it. */
 export async function readClusterPlan(api: Caller): Promise<ClusterPlan> {
-  return (await api.call({ method: "GET", path: "sys/plan" }, [403])).json?.data ?? {};
+  return (await api.call({ method: "GET", path: "sys/plan" }, [403, 404])).json?.data ?? {};
 }
 
 /** Changes the given fields. */
