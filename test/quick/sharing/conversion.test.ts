@@ -92,7 +92,7 @@ describe("the shares of release 0.5.0", () => {
     expect([await rights(office, token), await left(office)]).toEqual([before, [nameOf("ann"), nameOf("bob"), COPY]]);
     expect(await office.condition("share_unconverted")).toContain(reason);
     expect(JSON.stringify((await unshare(office.api, viewer("ann"))).verdict)).toContain(`the policy ${nameOf("ann")}`);
-    for (const who of ["ann", "bob"]) await office.write(`sys/former-shares/${nameOf(who)}`, {});
+    await office.write(`sys/former-shares/${nameOf("ann")}`, {});
     expect([await left(office), await office.tries("ann", "update", DB)]).toEqual([[COPY], "allowed"]);
   });
 
@@ -121,10 +121,21 @@ describe("the shares of release 0.5.0", () => {
     await endApproval(office.api, { folder: PROD });
     expect(await office.tries("ann", "update", PROD_DB)).toBe("gated");
     await requireApproval(office.api, { folder: PROD, approvers: ["carl"] });
-    for (const who of ["ann", "bob"]) await office.write(`sys/former-shares/${nameOf(who)}`, {});
+    await office.write(`sys/former-shares/${nameOf("ann")}`, {});
     const { approvers } = await accessTo(office.api, PROD);
     expect(approvers.map(({ label }) => label)).toEqual(["carl"]);
     expect(await office.tries("ann", "update", PROD_DB)).toBe("gated");
+  });
+
+  it("finish the conversion of an approver when the last gate that names him is ended", async () => {
+    const [office] = await formerOffice();
+    await office.policy("own", rule(DB, ["read"]));
+    await office.group("own", ["own"], "ann");
+    await upgrade(office);
+    expect(await left(office)).toContain(nameOf("bob"));
+    await office.api.send({ operation: "delete", path: `sys/former-shares/${nameOf("ann")}` });
+    expect(await left(office)).toEqual([COPY]);
+    expect((await accessTo(office.api, PROD)).approvers.map(({ label }) => label)).toEqual(["bob"]);
   });
 
   it("keep a folder protected whose approver is deleted", async () => {

@@ -3,7 +3,7 @@
 import { namespaceOf } from "@strongroom/core/common";
 import { defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type Share, whyUnshareable } from "@strongroom/core/shares";
-import { canonicalPolicyName, refused } from "@strongroom/logical";
+import { canonicalPolicyName, LogicalError, refused } from "@strongroom/logical";
 import type { ShareHolder } from "@strongroom/policy";
 import type { Review } from "../access/review.ts";
 import { HeldRequests } from "../approvals/held-requests.ts";
@@ -75,7 +75,7 @@ export function formerSharesPath(services: MigrationServices): SystemPath {
           const [conversion, former] = open(context, fields.get("name"));
           const origin = context.origin("sudo");
           const shares = (await sharesFor(conversion, former)).map((share) => ({ ...share, origin }));
-          if (await convert(conversion, former, shares)) return { kind: "empty" };
+          if (await convert(conversion, former, shares)) return releaseApprovers(conversion, former);
           noteFormerShare(conversion, { name: former.policy.name, reason: STILL_NAMED });
           return { kind: "empty", warnings: [`The approver is stored, but the policy stays, because ${STILL_NAMED}.`] };
         },
@@ -83,8 +83,9 @@ export function formerSharesPath(services: MigrationServices): SystemPath {
       delete: {
         summary: "End such a share or a copy of rights: delete its policy and its group.",
         handler: (context, fields) => {
-          remove(...open(context, fields.get("name")));
-          return { kind: "empty" };
+          const [conversion, former] = open(context, fields.get("name"));
+          remove(conversion, former);
+          return releaseApprovers(conversion, former);
         },
       },
     },
@@ -162,6 +163,20 @@ export async function convert(conversion: Conversion, former: FormerShare, share
   return true;
 }
 
+/** Finishes the conversion of the approvers whose policies stayed only for the gate of a share that is now gone. */
+async function releaseApprovers(conversion: Conversion, gone: FormerShare): Promise<{ readonly kind: "empty" }> {
+  for (const approver of approversOf(conversion, gone)) {
+    if (noteOf(conversion, approver.policy.name)?.reason !== STILL_NAMED) continue;
+    const shares = await sharesFor(conversion, approver).catch((error: unknown) => {
+      // An approver that was changed since then stays for the operator.
+      if (error instanceof LogicalError && error.code === "invalid_request") return undefined;
+      throw error;
+    });
+    if (shares !== undefined) await convert(conversion, approver, shares);
+  }
+  return { kind: "empty" };
+}
+
 /** A group that an operator has put to another use only loses the policy. */
 function remove(conversion: Conversion, { policy: { name } }: FormerShare): void {
   const { services, tx, nowMs } = conversion;
@@ -178,16 +193,19 @@ function remove(conversion: Conversion, { policy: { name } }: FormerShare): void
 }
 
 /** An editor must not lose its gate because it is converted before the folder's approvers. */
-function requireProtected(scope: Scope, { policy }: FormerShare): void {
+function requireProtected(scope: Scope, former: FormerShare): void {
   const { services, tx } = scope;
-  for (const name of new Set(
-    policy.rules.flatMap(({ gate }) => gate?.factors ?? []).flatMap(({ groupNames }) => groupNames),
-  )) {
-    const approver = formerShareOf(services.policies.get(tx, name));
-    const place = approver && folderAt(scope, approver.folder);
+  for (const approver of approversOf(scope, former)) {
+    const place = folderAt(scope, approver.folder);
     if (place && !services.shares.approvers(tx, place.mount).some(({ folder }) => folder === place.folder))
-      throw refused(`its gate names the approver ${name}: convert or end that one first`);
+      throw refused(`its gate names the approver ${approver.policy.name}: convert or end that one first`);
   }
+}
+
+/** Returns the former shares whose groups the gates of this one name. */
+function approversOf({ services, tx }: Scope, { policy }: FormerShare): readonly FormerShare[] {
+  const names = policy.rules.flatMap(({ gate }) => gate?.factors ?? []).flatMap(({ groupNames }) => groupNames);
+  return [...new Set(names)].flatMap((name) => formerShareOf(services.policies.get(tx, name)) ?? []);
 }
 
 async function isNamedByGate({ services, tx }: Scope, group: string): Promise<boolean> {

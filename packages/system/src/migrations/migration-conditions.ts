@@ -19,5 +19,6 @@ export const SHARE_UNCONVERTED: ConditionKind = defineCondition({
     "Shares of release 0.5.0, or the copies of rights that they made, are still policies, which can override other rules and keep their own approvers.",
   remedy:
     "Accept what the detail says and convert one with `strongroom write -f SUBJECT`, or end it with `strongroom delete SUBJECT`. " +
+    "Either way, the holder's other policies then apply in the folder. An approver is converted with the last editor whose gate names it. " +
     "`strongroom list -detailed sys/former-shares` names all.",
 });
