@@ -47,8 +47,13 @@ export class VersionKeeper extends PeriodicDuty {
     const { version, membership } = this.#read();
     const supported = Math.max(PREVIOUS_RELEASE.clusterVersion, supportedByAll(await client.status()));
     if (supported <= version) return;
-    await this.#raise(supported, membership);
-    logger.info("raised the cluster's version", { version: supported });
+    try {
+      await this.#raise(supported, membership);
+      logger.info("raised the cluster's version", { version: supported });
+    } catch (error) {
+      // After a full stop, a worker's first write raises it too.
+      if (this.#read().version < supported) throw error;
+    }
   }
 
   protected override failed(error: Error): void {
