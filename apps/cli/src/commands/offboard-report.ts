@@ -48,10 +48,11 @@ function replaceLines(report: Report): readonly string[] {
   const names = new Map(report.secrets.map(({ path, name }) => [path, name]));
   const nameOf = (path: string): string => names.get(path) ?? path;
   const rows = report.secrets.map((each) => [nameOf(each.path), each.state, secretDetail(each, each.via?.map(nameOf))]);
-  const list =
-    rows.length === 0
-      ? ["Replace: the records show no read of a current value."]
-      : ["Replace:", escapedTable(["Secret", "State", "Detail"], rows).trimEnd()];
+  const none =
+    report.not_searched.length === 0
+      ? "Replace: the records show no read of a current value."
+      : "Replace: none found, but not all records were searched.";
+  const list = rows.length === 0 ? [none] : ["Replace:", escapedTable(["Secret", "State", "Detail"], rows).trimEnd()];
   return [...list, ...coverageLines(report).map(withoutControls)];
 }
 

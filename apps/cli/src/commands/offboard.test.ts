@@ -60,6 +60,15 @@ describe("offboard", () => {
     expect([code, JSON.parse(out).data.problems]).toEqual([3, ["a node is away"]]);
   });
 
+  it("does not call the list of secrets empty if the audit trail was not searched", async () => {
+    await harness.close();
+    const data = { ...PLAN, secrets: [], not_searched: ["the audit trail"], problems: [], verdict: { answer: "yes" } };
+    harness = await startHarness({ "PUT /v1/sys/offboard/mia": [200, { data }] });
+    expect((await harness.run(["offboard", "mia"])).out).toContain(
+      "Replace: none found, but not all records were searched.\nNot searched: the audit trail.",
+    );
+  });
+
   it.each([
     [{ answer: "yes" }, [], 0, "Ended: mia cannot log in, and nothing with its origin works.\n"],
     [{ answer: "unknown", reasons: ["away"] }, ["away"], 3, "Not ended:\n  - away\n"],

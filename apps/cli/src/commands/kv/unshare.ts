@@ -84,7 +84,11 @@ function waysText({ from, verdict, review }: Unshared, path: string): string {
 function readsText({ names, verdict }: Reads, whom: string): string {
   const read = listed(`Replace, because ${whom} has read these:`, names);
   const gaps = verdict.answer === "yes" ? [] : verdict.reasons.map((reason) => `Not searched: ${reason}.`);
-  return linesOf([...(read.length > 0 ? read : [`Replace: the records show no read by ${whom} here.`]), ...gaps]);
+  const none =
+    gaps.length === 0
+      ? `Replace: the records show no read by ${whom} here.`
+      : "Replace: none found, but not all records were searched.";
+  return linesOf([...(read.length > 0 ? read : [none]), ...gaps]);
 }
 
 function listed(heading: string, items: readonly string[]): readonly string[] {
