@@ -45,7 +45,7 @@ it("compile the documented examples under tsc --strict, and know each of the ser
     strict: true,
     noEmit: true,
     module: "nodenext",
-    target: "es2024",
+    target: "esnext",
     types: ["node"],
     customConditions: ["source"],
     allowImportingTsExtensions: true,

@@ -18,6 +18,8 @@ const NOT_CACHES = [
   "packages/core/src/identity/group-store.ts: earlier",
   "packages/core/src/identity/group-store.ts: mustRunFirst",
   "packages/core/src/pipeline/pipeline.ts: dirty",
+  "packages/system/src/migrations/runner.ts: dirty",
+  "packages/system/src/migrations/runner.ts: dirty",
 ];
 
 const sources = execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard", "packages", "apps"], {

@@ -16,7 +16,6 @@ const MECHANISM = [
   "packages/cluster/src/state/cluster-version.ts",
   "packages/cluster/src/state/state-machine.ts",
   "packages/cluster/src/transport/older-members.ts",
-  "packages/core/src/node/cluster-view.ts",
   "packages/core/src/pipeline/resolve.ts",
   "packages/core/src/pipeline/stored-object.ts",
   "packages/logical/src/dispatch.ts",
