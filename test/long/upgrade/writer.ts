@@ -121,13 +121,13 @@ export class Writer {
 
   /**
    * Checks the lasting answers with the release, and adds those of `keep`. It reads twice, and leaves out what has changed
-   * meanwhile, such as a remaining lifetime. It also leaves out texts with the node's address.
+   * meanwhile, such as a remaining lifetime. It also leaves out texts with a node's address.
    */
   async record(): Promise<void> {
     const kept = this.#kept.splice(0);
-    const address = String(this.cluster.local.nodes[0]?.apiAddress);
+    const { nodes } = this.cluster.local;
     const withoutAddress = (_: string, value: unknown) =>
-      typeof value === "string" && value.includes(address) ? undefined : value;
+      typeof value === "string" && nodes.some(({ apiAddress }) => value.includes(apiAddress)) ? undefined : value;
     const readAll = async (): Promise<unknown[]> => {
       await checkAnswers(this.cluster, this.answers.lasting);
       const all = [];
