@@ -9,15 +9,7 @@ import { TestCluster, type TestNode, type TestNodeOptions } from "@strongroom/cl
 import type { Entry } from "@strongroom/raft";
 import { sleep, toHex, utf8 } from "@strongroom/runtime";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
-import {
-  CLUSTER_VERSION_KEY,
-  encodeClusterVersion,
-  KEY_KIND,
-  KEYRING_KEY,
-  makeKey,
-  SEAL_RECORD_KEY,
-  SUPPORTED_VERSION,
-} from "@strongroom/storage";
+import { KEY_KIND, KEYRING_KEY, makeKey, SEAL_RECORD_KEY } from "@strongroom/storage";
 
 export const OWNER = "00000000000000aa";
 export const CLUSTER_ID: Uint8Array = new Uint8Array(16).fill(7);
@@ -62,14 +54,12 @@ export class ArchiveScene {
   async #play(): Promise<void> {
     const cluster = this.#cluster;
     await cluster.startVoters(3, this.#options);
-    await this.#put(CLUSTER_VERSION_KEY, encodeClusterVersion(SUPPORTED_VERSION - 1));
     await this.#put(SEAL_RECORD_KEY, utf8("first shares"));
     await this.#backUp({ restartsArchive: true });
     const stopTending = this.#time.every(10, () => this.#tend());
     const events = [
       () => this.#put(SEAL_RECORD_KEY, utf8("second shares")),
       () => this.#put(KEYRING_KEY, utf8("rotated")),
-      () => this.#put(CLUSTER_VERSION_KEY, encodeClusterVersion(SUPPORTED_VERSION)),
       () => this.#admitAndRemove(4),
       () => this.#backUp({ restartsArchive: false }),
       () => this.#withFault("hangs"),

@@ -4,13 +4,13 @@ import { RAISE_VERSION } from "../replica-settings.ts";
 import { Stage } from "./stage.ts";
 
 /** Node 1 leads, and node 2 has a client that writes. */
-function cluster({ isUpgraded = true } = {}) {
+function cluster() {
   const stage = new Stage({ voters: 3 });
   stage.lead(1);
   stage.client(1);
   const writer = stage.client(2).register();
   const third = stage.client(3);
-  if (isUpgraded) writer.wait(writer.propose({ guards: [], mutations: [RAISE_VERSION] }));
+  writer.wait(writer.propose({ guards: [], mutations: [RAISE_VERSION] }));
   stage.pass(1_000);
   /** Writes just after a heartbeat, and tells how far node 3 is 10 ms later. */
   const write = (propose = () => writer.put("row", "x")) => {
@@ -65,10 +65,6 @@ describe("a follower gets a commit at once", () => {
   it("for a change of the membership", () => {
     const { writer, write } = cluster();
     expect(write(() => writer.change("ConfChangeAddLearnerNode", 4))).toBe("applied");
-  });
-
-  it("before cluster version 9", () => {
-    expect(cluster({ isUpgraded: false }).write()).toBe("applied");
   });
 });
 
