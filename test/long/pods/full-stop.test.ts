@@ -1,17 +1,19 @@
 /** A release of 0.5.0, whose chart rendered its CA, goes up by the manual's full stop. The tests build on each other. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { VERSION } from "@strongroom/runtime";
+import { present, VERSION } from "@strongroom/runtime";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { blocksOf } from "../../services/docs/guide.ts";
 import { Machine, releaseFolder } from "./machine.ts";
 import { Repository } from "./repository.ts";
-import { firstDay, IMAGE, PASSWORD, PREPARED, procedure, SEAL, Shop, soon, UPGRADE } from "./shop.ts";
+import { firstDay, IMAGE, PASSWORD, PREPARED, SEAL, Shop, soon, UPGRADE } from "./shop.ts";
 
 const RELEASE_0_5_0 = "0497c5c6";
 const RENEW = "strongroom kubernetes renew-certificate -n secrets";
 const SETTLED = `${PREPARED}; kubectl -n secrets rollout status deployment; kubectl -n kube-system rollout status daemonset
   kubectl -n secrets wait --for=jsonpath={.status.readyReplicas}=3 --timeout=5m statefulset/strongroom`;
-const step = (number: number) => procedure("Upgrade by a full stop", number);
+const STEPS = blocksOf("kubernetes/operate.md", { heading: "Upgrade by a full stop" });
+const step = (number: number) => present(STEPS[number], "the page has this step").trim();
 const [SAVE, MARK, STOP_AND_START, FORGET] = [step(0), step(1), step(2), step(3)];
 
 let machine: Machine;
