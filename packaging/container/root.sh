@@ -13,8 +13,13 @@ echo '{ "type": "module" }' >"$root/opt/strongroom/package.json"
 cp "$node" "$root/usr/local/bin/node"
 
 libraries=$(ldd "$node" | grep -o '/[^ ]*')
+# The image has no cache of the loader, which then finds only the libraries in the system's own folder.
+system=$(dirname "$(echo "$libraries" | grep '/libc\.so')")
 for library in $libraries; do
-  install -D "$library" "$root$library"
+  case $library in
+    */ld-*) install -D "$library" "$root$library" ;;
+    *) install -D "$library" "$root$system/${library##*/}" ;;
+  esac
   # Scanners for vulnerabilities read from here which packages the files belong to.
   package=$(dpkg -S "*/${library##*/}" | head -n 1 | cut -d : -f 1)
   dpkg-query -s "$package" >"$root/var/lib/dpkg/status.d/$package"
