@@ -142,7 +142,7 @@ export class Site {
     const { json } = await this.cluster.request(index, {
       method: "GET",
       path: "sys/conditions",
-      token: this.rootToken,
+      ...(this.rootToken !== undefined && { token: this.rootToken }),
     });
     const { conditions = [] } = (json?.data ?? {}) as Partial<ConditionReport>;
     return conditions.some((each) => each.kind === kind && each.state === "open" && !each.member);
