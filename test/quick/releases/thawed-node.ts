@@ -50,7 +50,7 @@ export class ThawedNode implements Server {
     const node = new InlineNode(settingsOf(await configText(join(folder, PACKED.directory))));
     node.token = release.rootToken;
     const thawed = new ThawedNode(release, folder, node);
-    const { wallMs } = nodeClock;
+    const wallMs = nodeClock.wallMs.bind(nodeClock);
     nodeClock.wallMs = () => wallMs() + thawed.#clockShiftMs;
     const connections = connectOnlyTo(Number(thawed.#address.port));
     onTestFinished(async () => {
@@ -108,7 +108,7 @@ export class ThawedNode implements Server {
 
 /** The data names the ports of servers that ran when it was frozen. Other programs may have those now. */
 function connectOnlyTo(port: number): { mockRestore(): void } {
-  const { connect } = Socket.prototype;
+  const connect = Reflect.get(Socket.prototype, "connect") as Socket["connect"];
   return vi.spyOn(Socket.prototype, "connect").mockImplementation(function guarded(this: Socket, ...given) {
     // `net.connect` passes its arguments as one list.
     const [options] = given.flat() as readonly { readonly port?: unknown }[];
