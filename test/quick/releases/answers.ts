@@ -34,7 +34,7 @@ export interface RequestAnswer extends Request, Conditions {
 }
 
 /** A command line that must succeed as root. */
-export interface CommandAnswer extends Conditions {
+interface CommandAnswer extends Conditions {
   readonly command: string;
   /** Default: the root namespace. */
   readonly namespace?: string;
