@@ -136,10 +136,22 @@ describe("parseAgentConfig", () => {
       'listener "tcp" { tls_disable = true, tls_require_and_verify_client_cert = true }',
       "requires client certificates",
     ],
+    ['listener "tcp" { tls_disable = true, tls_client_ca_file = "a" }', "tls_require_and_verify_client_cert = false"],
     ['api_proxy { use_auto_auth_token = "always" }', "must be true, false or"],
     ['cache { persist "redis" { path = "a" } }', 'use "file" or "kubernetes"'],
   ])("names the mistake in %j", (source, message) => {
     expect(() => parse(source)).toThrow(message);
+  });
+
+  it("names a listener that requires certificates only because of its CA", () => {
+    const warningsWith = (more: string) =>
+      parse([
+        LOGIN,
+        TEMPLATE,
+        `cache {}\nlistener "tcp" { tls_cert_file = "c", tls_key_file = "k", tls_client_ca_file = "a" ${more} }`,
+      ]).warnings;
+    expect(warningsWith("")).toEqual([expect.stringContaining("refuse clients without a certificate")]);
+    expect(warningsWith(", tls_require_and_verify_client_cert = true")).toEqual([]);
   });
 
   it("only warns of settings whose purpose is met", () => {

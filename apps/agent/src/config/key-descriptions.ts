@@ -288,7 +288,10 @@ export const AGENT_BLOCKS: readonly BlockDescription[] = [
       tls_max_version: ["`tls12` or `tls13`.", "`tls13`"],
       tls_cipher_suites: "The suites of TLS 1.2 by IANA's names, with commas between them.",
       tls_client_ca_file: "The CAs of client certificates.",
-      tls_require_and_verify_client_cert: ["Refuses connections without a client certificate.", "`false`"],
+      tls_require_and_verify_client_cert: [
+        "Refuses connections without a client certificate.",
+        "`true` with `tls_client_ca_file`",
+      ],
       tls_disable_client_certs: "Accepted without an effect.",
       tls_prefer_server_cipher_suites: "Accepted without an effect.",
       require_request_header: ["Answers 412 to a request without `X-Vault-Request: true`.", "`false`"],

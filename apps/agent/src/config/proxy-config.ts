@@ -62,6 +62,7 @@ export interface CacheConfig {
 }
 
 const REQUEST_BYTES = { default: 32 * 2 ** 20, max: 2 ** 30 } as const;
+const ADMIT_ALL = "set tls_require_and_verify_client_cert = false";
 const TLS_VERSIONS = ["tls10", "tls11", "tls12", "tls13"] as const;
 const TLS13_SUITES = ["TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_128_GCM_SHA256"];
 
@@ -165,15 +166,26 @@ function readSocketFile(section: Section): SocketFile {
 function readTls(section: Section, type: string): ListenerTls | undefined {
   const [certFile, keyFile] = [section.text("tls_cert_file"), section.text("tls_key_file")];
   const disabled = section.boolean("tls_disable") ?? (type === "unix" && certFile === undefined);
-  const requiresClientCert = section.boolean("tls_require_and_verify_client_cert") ?? false;
+  const caAt = section.at("tls_client_ca_file");
+  const clientCaFile = section.text("tls_client_ca_file");
+  const chosen = section.boolean("tls_require_and_verify_client_cert");
+  // The listener has no other use for a CA of clients.
+  const requiresClientCert = chosen ?? clientCaFile !== undefined;
   const settings = {
     minVersion: section.choice("tls_min_version", TLS_VERSIONS) === "tls13" ? "TLSv1.3" : "TLSv1.2",
     maxVersion: (section.choice("tls_max_version", TLS_VERSIONS) ?? "tls13") === "tls13" ? "TLSv1.3" : "TLSv1.2",
     ciphers: readCipherSuites(section),
-    clientCaFile: section.text("tls_client_ca_file"),
+    clientCaFile,
   } as const;
   section.skip("tls_disable_client_certs", "tls_prefer_server_cipher_suites");
-  if (disabled && requiresClientCert) section.fail("disables TLS and requires client certificates: remove one");
+  if (disabled && requiresClientCert) {
+    section.fail(`disables TLS and requires client certificates: remove tls_disable, or ${ADMIT_ALL}`);
+  } else if (requiresClientCert && chosen === undefined) {
+    section.warn(
+      caAt,
+      `tls_client_ca_file makes this listener refuse clients without a certificate. To admit them, ${ADMIT_ALL}; true ends this warning`,
+    );
+  }
   if (disabled) return undefined;
   if (certFile === undefined || keyFile === undefined) {
     return section.fail("needs tls_cert_file and tls_key_file, or tls_disable = true");

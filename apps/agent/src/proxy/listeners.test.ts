@@ -118,6 +118,20 @@ describe("a listener", () => {
     ]);
   });
 
+  it("requires a certificate of the clients' CA, unless the block says otherwise", async () => {
+    const folder = temporaryDirectory();
+    const validity = { notBeforeMs: 0, notAfterMs: Date.now() + 3_600_000 };
+    const identity = createIdentity({ title: "Agent", hosts: ["127.0.0.1"], validity }, nodeEntropy);
+    for (const [name, pem] of Object.entries({ ...identity, client_ca: identity.cert }))
+      writeFileSync(join(folder, name), pem);
+    const files = ["cert", "key", "client_ca"].map((name) => `tls_${name}_file = "${folder}/${name}"`).join();
+    const trust = { ca: identity.cert };
+    const strict = await start(tcp(files));
+    await expect(strict.ask("/v1/a", trust)).rejects.toThrow(/certificate required|ECONNRESET|hang up/);
+    const open = await start(tcp(`${files}, tls_require_and_verify_client_cert = false`));
+    expect(await open.ask("/v1/a", trust)).toMatch(/^200 /);
+  });
+
   it("does not take an empty file of client CAs for the system's", async () => {
     const folder = temporaryDirectory();
     const validity = { notBeforeMs: 0, notAfterMs: Date.now() + 3_600_000 };
