@@ -61,7 +61,11 @@ describe.each([
       for (const [mode, settings] of Object.entries(modes)) {
         await share(`${type}-${mode}`, { type, ...settings });
         const name = `${maker}-${type}-${mode}`;
-        const item = { plaintext: SECRET, context: CONTEXT, ...(type !== "rsa-2048" && { associated_data: "YWJj" }) };
+        const item = {
+          plaintext: SECRET,
+          ...(mode !== "plain" && { context: CONTEXT }),
+          ...(type !== "rsa-2048" && { associated_data: "YWJj" }),
+        };
         const { ciphertext } = await made.ask("POST", `transit/encrypt/${name}`, item);
         const other = await restored.ask("POST", `transit/encrypt/${name}`, { ...item, key_version: 2 });
         if (mode === "convergent") expect(other["ciphertext"]).toBe(ciphertext);

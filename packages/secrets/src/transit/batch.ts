@@ -32,6 +32,8 @@ const TEXTS = [
   "reference",
 ] as const;
 
+const BINDINGS = ["context", "associated_data"] as const;
+
 type TextName = (typeof TEXTS)[number];
 
 /** One item, or the request itself if it is no batch. Absent members are undefined. */
@@ -42,6 +44,8 @@ export interface Items {
   readonly isBatch: boolean;
   /** About what is ignored in a batch. */
   readonly warnings?: readonly string[];
+  /** A field that binds a ciphertext, if the request has it beside a batch in which an item lacks it. */
+  readonly unbound?: (typeof BINDINGS)[number] | undefined;
 }
 
 export const BATCH_INPUT = {
@@ -77,7 +81,8 @@ export function itemsOf<S extends FieldSchemas>(fields: Fields<S>, names: readon
   const misplaced = names
     .filter((name) => !SUBJECTS.has(name) && Boolean(fields.get(name)))
     .map((name) => `${name} has no effect beside batch_input: set it in each item.`);
-  return { items, isBatch: true, warnings: [...ignored.warnings(), ...misplaced] };
+  const unbound = BINDINGS.find((name) => Boolean(fields.get(name)) && items.some((item) => !item[name]));
+  return { items, isBatch: true, unbound, warnings: [...ignored.warnings(), ...misplaced] };
 }
 
 export function singleItem<S extends FieldSchemas>(fields: Fields<S>, names: readonly (keyof S & string)[]): Item {

@@ -104,6 +104,8 @@ async function adopt(sync: BridgeSync, name: string, data: OldServerReply["data"
     type,
     derived: data["derived"] === true,
     convergent: data["convergent_encryption"] === true,
+    // The old server's clients may send such input.
+    allowUnusedContext: true,
     minDecryptionVersion: Math.min(Math.max(1, Number(data["min_decryption_version"]) || 1), remoteVersions),
     remoteVersions,
     unasked: true,

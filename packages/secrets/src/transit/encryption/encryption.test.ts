@@ -19,6 +19,7 @@ describe("encryption", () => {
   it.each(SYMMETRIC)("with %s returns every plaintext, with and without context and data", async (type) => {
     const mount = new TransitMount();
     await mount.create("plain", { type });
+    await mount.ask("POST keys/plain/config", { allow_unused_context: true });
     await mount.create("derived", { type, derived: true });
     await mount.create("convergent", { type, derived: true, convergent_encryption: true });
     const bytes = fc.uint8Array({ maxLength: 300 }).map(base64);

@@ -3,10 +3,11 @@ import { createHmac } from "node:crypto";
 import { invalid, type LogicalError, type LogicalStorage, refused } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import { decodeBase64, fromBase64 } from "../base64.ts";
-import type { Item } from "../batch.ts";
+import type { Item, Items } from "../batch.ts";
 import { readVersion } from "../keys/key-rows.ts";
 import { firstVersion, isLost, isUnaccepted, type KeySettings } from "../keys/key-settings.ts";
 import { type AeadKeyType, supportsEncryption } from "../keys/key-types.ts";
+import { refuseUnusedContext } from "../keys/unused-context.ts";
 import type { VersionKey } from "../keys/version-key.ts";
 import { parseVersionedText, versionedText } from "../versioned-text.ts";
 import { openAead, sealAead, sealedOverhead } from "./aead.ts";
@@ -21,6 +22,8 @@ export interface NamedKey {
 type Circumstances = Pick<Item, "context" | "associated_data" | "nonce" | "padding_scheme">;
 
 const HMAC_KEY_BYTES = 32;
+const NOT_DERIVED =
+  "this key has no derivation, so the ciphertext would open with any context: use associated_data or a key with derived=true";
 
 export class Encryption {
   readonly #key: NamedKey;
@@ -33,6 +36,12 @@ export class Encryption {
     if (!supportsEncryption(type)) {
       throw refused(`message encryption not supported for key type ${type.name}`);
     }
+  }
+
+  /** Throws `LogicalError` for a batch whose ciphertexts would not be bound to what the request gives beside it. */
+  checkBatch({ unbound }: Items): void {
+    if (unbound === undefined) return;
+    refuseUnusedContext(this.#key, `${unbound} binds nothing beside batch_input: set it in each item`);
   }
 
   /** `requested` is a version, or 0 for the latest. Throws `LogicalError`. */
@@ -50,6 +59,7 @@ export class Encryption {
     // A nonce that comes twice would reveal the key stream. Convergent keys compute theirs, and ignore the client's.
     if ((circumstances.nonce ?? "") !== "" && !convergent) throw invalid("provided nonce not allowed for this key");
     this.#check(circumstances);
+    if (circumstances.context && !settings.derived) refuseUnusedContext(this.#key, NOT_DERIVED);
     const key = this.#version(version);
     const sealed =
       type.family === "aead"

@@ -86,6 +86,7 @@ function encrypt(context: RequestContext, fields: Fields<typeof FIELDS>): Logica
   const settings = isNew ? newKey(context, name, fields, items) : settingsForUse(context, name, NO_KEY);
   if (settings === undefined) return NEEDS_PREPARE;
   const encryption = new Encryption({ storage, name, settings });
+  encryption.checkBatch(items);
   const options = {
     pacer: storage.pacer,
     failureStatus: 400,

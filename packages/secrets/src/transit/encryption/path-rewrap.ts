@@ -55,6 +55,7 @@ export const pathRewrap: PathDefinition = definePath({
         const settings = settingsForUse({ ...context, prepared: rotation }, name, "encryption key not found");
         if (settings === undefined) return NEEDS_PREPARE;
         const encryption = new Encryption({ storage, name, settings });
+        encryption.checkBatch(items);
         const open = decrypter(context, { name, settings, items: items.items, prepared: plaintexts }, encryption);
         if (open === undefined) return NEEDS_PREPARE;
         const rewrap = (item: Item): ReturnType<Encryption["encrypt"]> => {

@@ -21,6 +21,7 @@ export function keyReply(
   const { type, derived, convergent, imported, backup, restore } = settings;
   const data: Members = {
     allow_plaintext_backup: settings.allowPlaintextBackup,
+    ...(settings.allowUnusedContext && { allow_unused_context: true }),
     auto_rotate_period: settings.autoRotateSeconds,
     ...(backup && { backup_info: copyReply(backup) }),
     // -1 means that each version has its own; all of them have the newest.

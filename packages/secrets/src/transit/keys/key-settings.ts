@@ -9,6 +9,8 @@ export interface KeySettings {
   readonly derived: boolean;
   /** The same plaintext and context give the same ciphertext. Only with `derived`. */
   readonly convergent: boolean;
+  /** Encryption accepts a context or associated data that binds nothing, as in Vault. */
+  readonly allowUnusedContext: boolean;
   readonly exportable: boolean;
   readonly allowPlaintextBackup: boolean;
   readonly deletionAllowed: boolean;
@@ -56,15 +58,21 @@ export function isLost({ lostVersions = [] }: KeySettings, version: number): boo
   return lostVersions.some(([first, last]) => version >= first && version <= last);
 }
 
-const ROW = new JsonRow<Omit<KeySettings, "type"> & { readonly type: string }>("a transit key", { format: 1 });
+interface StoredSettings extends Omit<KeySettings, "type" | "allowUnusedContext"> {
+  readonly type: string;
+  /** Absent in a key that 0.7.0 or an earlier release has made. Its clients may send such input. */
+  readonly allowUnusedContext?: boolean;
+}
+
+const ROW = new JsonRow<StoredSettings>("a transit key", { format: 1 });
 
 export function encodeKeySettings({ type, ...rest }: KeySettings): Uint8Array {
   return ROW.encode({ type: type.name, ...rest });
 }
 
 export function decodeKeySettings(row: Uint8Array): KeySettings {
-  const { type, ...rest } = ROW.decode(row);
-  return { ...rest, type: keyTypeOf(type) };
+  const { type, allowUnusedContext = true, ...rest } = ROW.decode(row);
+  return { ...rest, allowUnusedContext, type: keyTypeOf(type) };
 }
 
 /** The lowest version that is still stored. */

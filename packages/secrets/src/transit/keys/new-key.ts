@@ -4,6 +4,7 @@ import type { KeySettings } from "./key-settings.ts";
 export const NEW_KEY: Omit<KeySettings, "type" | "latestVersion" | "rotatedMs"> = {
   derived: false,
   convergent: false,
+  allowUnusedContext: false,
   exportable: false,
   allowPlaintextBackup: false,
   deletionAllowed: false,

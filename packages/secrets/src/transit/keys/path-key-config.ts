@@ -25,6 +25,11 @@ const FIELDS = {
   deletion_allowed: { type: "bool", description: "Whether the key may be deleted." },
   exportable: { type: "bool", description: "Whether the key may be exported. Cannot be revoked." },
   allow_plaintext_backup: { type: "bool", description: "Whether the key may be saved to a backup. Cannot be revoked." },
+  allow_unused_context: {
+    type: "bool",
+    description:
+      "Whether encryption accepts input that binds nothing: a context for a key without derivation, or a context or associated_data beside batch_input.",
+  },
   auto_rotate_period: AUTO_ROTATE_PERIOD,
   paused: PAUSED_KEY,
 } as const satisfies FieldSchemas;
@@ -82,6 +87,7 @@ function changed(before: KeySettings, fields: Fields<typeof FIELDS>): KeySetting
     deletionAllowed: fields.get("deletion_allowed") ?? before.deletionAllowed,
     exportable: before.exportable || fields.get("exportable") === true,
     allowPlaintextBackup: before.allowPlaintextBackup || fields.get("allow_plaintext_backup") === true,
+    allowUnusedContext: fields.get("allow_unused_context") ?? before.allowUnusedContext,
     autoRotateSeconds: period === undefined ? before.autoRotateSeconds : checkAutoRotate(period),
     paused: (fields.get("paused") ?? before.paused) || undefined,
   };

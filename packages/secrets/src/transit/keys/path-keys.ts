@@ -22,6 +22,7 @@ import { KEY_TYPE_NAMES, type KeyType, keyTypeOf, supportsDerivation } from "./k
 import { NEW_KEY } from "./new-key.ts";
 import { newMaterial, prepareRsaKey, versionId } from "./new-material.ts";
 import { AUTO_ROTATE_PERIOD, checkAutoRotate } from "./path-key-config.ts";
+import { refuseUnusedContext } from "./unused-context.ts";
 
 const FIELDS = {
   name: NAME,
@@ -119,7 +120,13 @@ function create(context: RequestContext, name: string, fields: Fields<typeof FIE
   checkCombination(type, { derived, convergent, keyBytes });
   const autoRotateSeconds = checkAutoRotate(fields.get("auto_rotate_period") ?? 0);
   const existing = readSettings(storage, name);
-  if (existing !== undefined) return keyReply(storage, name, existing);
+  if (existing !== undefined) {
+    if (derived && !existing.derived) {
+      const problem = "the key exists without derivation, which cannot be added: choose another name";
+      refuseUnusedContext({ name, settings: existing }, problem);
+    }
+    return keyReply(storage, name, existing);
+  }
   const material = newMaterial(type, { entropy, keyBytes, prepared, purpose: versionId(name, 1) });
   if (material === undefined) return NEEDS_PREPARE;
   const first = { material, createdMs: Math.floor(nowMs) };

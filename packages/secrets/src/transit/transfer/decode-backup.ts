@@ -76,6 +76,7 @@ export function decodeBackup(text: string): RestoredKey {
       minAvailableVersion,
       minDecryptionVersion,
       minEncryptionVersion,
+      allowUnusedContext: !policy.flag("refuse_unused_context"),
       exportable: policy.flag("exportable"),
       allowPlaintextBackup: policy.flag("allow_plaintext_backup"),
       deletionAllowed: policy.flag("deletion_allowed"),

@@ -68,6 +68,8 @@ export function encodeBackup(
     derived,
     kdf: derived ? KDF_HKDF : 0,
     convergent_encryption: convergent,
+    // Vault ignores this member.
+    ...(!settings.allowUnusedContext && { refuse_unused_context: true }),
     exportable: settings.exportable,
     min_decryption_version: settings.minDecryptionVersion,
     min_encryption_version: settings.minEncryptionVersion,

@@ -1,0 +1,72 @@
+import { fromUtf8, present, utf8 } from "@strongroom/runtime";
+import { describe, expect, it } from "vitest";
+import { base64, TransitMount } from "../testing/transit-mount.ts";
+
+const plaintext = base64("secret");
+const context = base64("tenant 1");
+
+/** A mount with the key `k`, and the requests whose input that key cannot use. */
+async function withKey(settings: object = {}) {
+  const mount = new TransitMount();
+  await mount.create("k", settings);
+  const ciphertext = await mount.get("ciphertext", "POST encrypt/k", { plaintext });
+  const requests: readonly (readonly [string, object])[] = [
+    ["POST encrypt/k", { plaintext, context }],
+    ["POST encrypt/k", { batch_input: [{ plaintext, context }] }],
+    ["POST encrypt/k", { context, batch_input: [{ plaintext }] }],
+    ["POST encrypt/k", { associated_data: context, batch_input: [{ plaintext }] }],
+    ["POST rewrap/k", { ciphertext, context }],
+    ["POST rewrap/k", { associated_data: context, batch_input: [{ ciphertext }] }],
+    ["POST datakey/wrapped/k", { context }],
+    ["POST keys/k", { derived: true }],
+  ];
+  const outcomes = async (): Promise<string[]> => {
+    const found = new Set<string>();
+    for (const [request, body] of requests) {
+      const { status, text, error } = await mount.ask(request, body);
+      const namesField = (error ?? text).includes("allow_unused_context=true to keys/k/config");
+      found.add(status === 400 && namesField ? "refused" : String(status));
+    }
+    return [...found];
+  };
+  return { mount, ciphertext, outcomes, shown: () => mount.get("allow_unused_context", "GET keys/k") };
+}
+
+describe("input that binds nothing", () => {
+  it("is refused by a new key, until its configuration allows it", async () => {
+    const { mount, outcomes, shown } = await withKey();
+    expect([await outcomes(), await shown()]).toEqual([["refused"], undefined]);
+    await mount.ask("POST keys/k/config", { allow_unused_context: true });
+    expect([await outcomes(), await shown()]).toEqual([["200"], true]);
+  });
+
+  it("does not include empty fields, a repeated creation or a decryption", async () => {
+    const { mount, ciphertext } = await withKey();
+    const empty = { context: "", associated_data: "" };
+    await mount.create("k", { derived: false });
+    await mount.get("ciphertext", "POST encrypt/k", { plaintext, ...empty });
+    await mount.get("batch_results", "POST encrypt/k", { ...empty, batch_input: [{ plaintext, ...empty }] });
+    expect(await mount.get("plaintext", "POST decrypt/k", { ciphertext, context })).toBe(plaintext);
+  });
+
+  it("is accepted by a key of 0.7.0, which shows that and keeps it until it is narrowed", async () => {
+    const { mount, outcomes, shown } = await withKey();
+    const row = fromUtf8(present(mount.storage.get("keys/k"), "the key exists"));
+    mount.storage.put("keys/k", utf8(row.replace('"allowUnusedContext":false,', "")));
+    await mount.ask("POST keys/k/config", { deletion_allowed: true });
+    await mount.ask("POST keys/k/rotate");
+    expect([await outcomes(), await shown()]).toEqual([["200"], true]);
+    await mount.ask("POST keys/k/config", { allow_unused_context: false });
+    expect(await outcomes()).toEqual(["refused"]);
+  });
+
+  it("is refused after a restore of the key's backup, and accepted after one of Vault's", async () => {
+    const { mount, outcomes } = await withKey({ exportable: true, allow_plaintext_backup: true });
+    const backup = await mount.get("backup", "GET backup/k");
+    await mount.ask("POST restore/k", { backup, force: true });
+    expect(await outcomes()).toEqual(["refused"]);
+    const vaults = base64(atob(backup).replace('"refuse_unused_context":true,', ""));
+    await mount.ask("POST restore/k", { backup: vaults, force: true });
+    expect(await outcomes()).toEqual(["200"]);
+  });
+});
