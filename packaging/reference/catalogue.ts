@@ -138,6 +138,7 @@ function fieldEntry(field: FieldSchema): FieldEntry {
     ...(secret === true && lacking === undefined && { secret, ...(isMultiline(field) && { isParsed: true }) }),
     ...(shownBy !== undefined && { shownBy }),
     ...(namesPolicies && { namesPolicies }),
+    ...([field, ...Object.values(field.members ?? {})].some(({ isCa }) => isCa) && { isCa: true }),
     ...(restricts !== undefined && { restricts }),
   };
 }

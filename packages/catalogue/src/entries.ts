@@ -50,7 +50,7 @@ export interface RouteEntry extends Pick<PathDefinition, "leased" | "rewrite" | 
   readonly pauses?: true;
 }
 
-export interface FieldEntry extends Pick<FieldSchema, "lacking" | "namesPolicies" | "restricts" | "shownBy"> {
+export interface FieldEntry extends Pick<FieldSchema, "isCa" | "lacking" | "namesPolicies" | "restricts" | "shownBy"> {
   /** Vault's default of a lacking field, unless that is empty. */
   readonly default?: string | number | boolean;
   /** The whole value is a secret. */

@@ -13,11 +13,12 @@ import {
   decodeText,
   decodeTextLoosely,
   type Entropy,
+  isLoopback,
   type Random,
   type Timers,
 } from "@strongroom/runtime";
 import { ClientOptionsError } from "./errors.ts";
-import { formatAddress, isLoopback, parseAddress, type TargetAddress } from "./transport/address.ts";
+import { formatAddress, parseAddress, type TargetAddress } from "./transport/address.ts";
 import type { CacheOptions, ConnectOptions, ConsumerName, RetryOptions } from "./types.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;

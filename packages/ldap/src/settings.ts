@@ -37,10 +37,15 @@ export const CONNECTION_FIELDS = {
     default: "ldap://127.0.0.1",
     description: "Servers to try in order, separated by commas.",
   },
-  starttls: { type: "bool", default: false, description: "Upgrade ldap:// connections to TLS." },
+  starttls: {
+    type: "bool",
+    default: false,
+    description: "Upgrade ldap:// connections to TLS. A certificate turns it on.",
+  },
   insecure_tls: { type: "bool", default: false, description: "Accept any certificate of the server." },
   certificate: {
     type: "string",
+    isCa: true,
     size: "large",
     pem: ["certificate"],
     default: "",

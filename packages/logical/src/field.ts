@@ -47,6 +47,8 @@ export interface FieldSchema {
   readonly size?: FieldSize;
   /** For a text in PEM, the kinds of block that it may have. Any other block, or a damaged one, is refused. */
   readonly pem?: readonly PemKind[];
+  /** The value is the CA of an outgoing connection. Its route applies a `CaRule`, which `test/quick/routes/cas.test.ts` tries. */
+  readonly isCa?: true;
   readonly description: string;
   /**
    * The value is a secret, or a function returns the public part of each text in it. Approvers see only what is public,

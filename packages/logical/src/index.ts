@@ -44,6 +44,7 @@ export type {
 export { defineBackend, definePath } from "./backend.ts";
 export { checkBodyPath } from "./body-path.ts";
 export type { JobMemory } from "./budgets.ts";
+export { CA_RULE_FIELDS, CaRule, type CaRuleFields } from "./ca-rule.ts";
 export type { ChangeKind, SecretChange, SecretVersion, Watchable } from "./change.ts";
 export type { ClientCertificates } from "./client-certificates.ts";
 export { coerceField } from "./coerce.ts";
@@ -209,4 +210,4 @@ export { codeOf, ONE_TIME_CODE_ALGORITHMS, periodAt, periodsToKeep } from "./tot
 export { type OtpauthKey, readOtpauthUrl, type UrlParts, writeOtpauthUrl } from "./totp/otpauth-url.ts";
 export { qrImage } from "./totp/qr-image.ts";
 export type { WebhookCall, WebhookFailure, WebhookReceiver } from "./webhook.ts";
-export { checkWebhookSecret, checkWebhookUrl, newWebhookSecret, sendWebhook } from "./webhook.ts";
+export { checkWebhookSecret, checkWebhookUrl, newWebhookSecret, sendWebhook, WEBHOOK_CA } from "./webhook.ts";

@@ -1,7 +1,8 @@
 /** Calls to webhooks, signed as the Standard Webhooks specification says. */
 import { createHmac } from "node:crypto";
 import { isLinkLocal, type NetworkError, type Wait } from "@strongroom/network";
-import { type Entropy, endpointOf, type PresentMs } from "@strongroom/runtime";
+import { caOverHttp, type Entropy, endpointOf, type PresentMs } from "@strongroom/runtime";
+import { CaRule } from "./ca-rule.ts";
 import { invalidField } from "./errors.ts";
 
 const SECRET_PREFIX = "whsec_";
@@ -81,6 +82,10 @@ export function checkWebhookUrl(text: string): void {
   }
   if (isLinkLocal(endpointOf(url).host)) throw invalidField("webhook_url cannot name a link-local address");
 }
+
+export const WEBHOOK_CA: CaRule<Pick<WebhookReceiver, "url" | "caCert">> = new CaRule(({ url, caCert }) => [
+  caOverHttp({ webhook_ca_cert: caCert }, "webhook_url", url),
+]);
 
 function keyOf(secret: string): Buffer {
   return Buffer.from(secret.slice(SECRET_PREFIX.length), "base64");

@@ -60,7 +60,7 @@ export { Networks } from "./networks.ts";
 export { ownMember } from "./own-member.ts";
 export { PeriodicDuty, type PeriodicDutyOptions } from "./periodic-duty.ts";
 export { parseTimeMs, TIME_FORMS } from "./point-in-time.ts";
-export { endpointOf, ProxyError, proxyFor, withoutBrackets } from "./proxy-choice.ts";
+export { endpointOf, isLoopback, ProxyError, proxyFor, withoutBrackets } from "./proxy-choice.ts";
 export type { Random } from "./random.ts";
 export { randomBelow } from "./random-below.ts";
 export { SecretBytes } from "./redacted.ts";
@@ -74,5 +74,6 @@ export { asUtf8, decodeText, decodeTextLoosely, LINE_FEED, TextEncodingError } f
 export type { Cancel, Timers } from "./timers.ts";
 export { trimAround, trimEnd } from "./trim.ts";
 export { DAY_MS, HOUR_MS, MIB, MINUTE_MS } from "./units.ts";
+export { type CaUse, caOverHttp, caOverRemoteHttp, findUnusedCa } from "./unused-ca.ts";
 export { type Verdict, verdictOf } from "./verdict.ts";
 export { BUILD_DATE, VERSION } from "./version.ts";

@@ -27,6 +27,11 @@ export function endpointOf({ hostname, port, protocol }: URL): { readonly host: 
   return { host: withoutBrackets(hostname), port: Number(port || (protocol === "https:" ? 443 : 80)) };
 }
 
+/** True for a name or an address of this machine, without the brackets of IPv6. */
+export function isLoopback(host: string): boolean {
+  return host === "localhost" || host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
+}
+
 function covers(exception: string, url: URL): boolean {
   if (exception === "*") return true;
   const { host, port } = endpointOf(url);

@@ -3,7 +3,14 @@ import { resolve } from "node:path";
 import type { RolloutSettings } from "@strongroom/delivery";
 import type { HclObject } from "@strongroom/hcl";
 import { ConfigError, interpretSources, parseConfigSource } from "@strongroom/hcl/config";
-import { asError, LOG_LEVEL_NAMES, type LogLevel, logLevelOf } from "@strongroom/runtime";
+import {
+  asError,
+  caOverRemoteHttp,
+  findUnusedCa,
+  LOG_LEVEL_NAMES,
+  type LogLevel,
+  logLevelOf,
+} from "@strongroom/runtime";
 import {
   type AutoAuthConfig,
   type Environment,
@@ -227,6 +234,14 @@ function readCluster(section: Section, overrides: Overrides, loginNamespace: str
   const caPath = section.text("ca_path");
   const replacesCa = (overrides.caCert ?? overrides.caPath ?? overrides.caCertBytes) !== undefined;
   const retries = section.merged("retry", (retry) => retry.integer("num_retries", -1, 1_000_000)) || DEFAULT_RETRIES;
+  const authorities = {
+    "-ca-cert or VAULT_CACERT": overrides.caCert ?? overrides.caCertBytes,
+    "-ca-path or VAULT_CAPATH": overrides.caPath,
+    ca_cert: files.caCert,
+    ca_path: caPath,
+  };
+  const unusedCa = findUnusedCa(addresses.map((address = "") => caOverRemoteHttp(authorities, "address", address)));
+  if (unusedCa !== undefined) section.report(unusedCa, overrides.address ? undefined : at);
   return {
     addresses: addresses.filter((address) => address !== undefined),
     namespace: pick(section.text("namespace") ?? loginNamespace, overrides.namespace),

@@ -1,8 +1,9 @@
 /** The settings of a command's connection, as the client of the API takes them. */
 import type { HttpConnection } from "@strongroom/client/api";
 import { type ClientTls, handshake, pinnedCertificate } from "@strongroom/network/tls";
-import { endpointOf } from "@strongroom/runtime";
+import { caOverRemoteHttp, endpointOf, findUnusedCa } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
+import { DEFAULT_ADVICE } from "./advice.ts";
 import { addressesOf, type Connection } from "./connection.ts";
 
 export const TIMEOUT_MS = 60_000;
@@ -23,6 +24,10 @@ export function callerSettings(connection: Connection): HttpConnection {
 /** A CA that is given by its fingerprint comes from the chain that the server presents on a connection without data. */
 async function tlsOf(connection: Connection, signal: AbortSignal): Promise<ClientTls> {
   const { address, caCertificates, currentCa, caFingerprint, serverName, skipVerify, client, proxy } = connection;
+  const given = { "the CA's fingerprint": caFingerprint, "the CA certificate": caCertificates.length > 0 };
+  const unusedCa = findUnusedCa([caOverRemoteHttp(given, `the address ${address.origin}`, address.href)]);
+  if (unusedCa !== undefined)
+    throw new LocalError(`Nothing was sent, since ${unusedCa}: ${(connection.advice ?? DEFAULT_ADVICE).ca}.`);
   const tls = { ...client?.(), serverName, insecure: skipVerify };
   if (caFingerprint === undefined || address.protocol !== "https:") {
     // An empty file must not stand for the system's authorities.

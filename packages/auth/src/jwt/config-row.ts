@@ -17,6 +17,7 @@ export const CONFIG_FIELDS = {
   },
   oidc_discovery_ca_pem: {
     type: "string",
+    isCa: true,
     size: "large",
     pem: ["certificate"],
     description: "CA certificates of the provider (default: the system's).",
@@ -37,6 +38,7 @@ export const CONFIG_FIELDS = {
   jwks_url: { type: "string", secret: publicAddress as PublicPart, description: "URL of a JSON Web Key Set." },
   jwks_ca_pem: {
     type: "string",
+    isCa: true,
     size: "large",
     pem: ["certificate"],
     description: "CA certificates of jwks_url (default: the system's).",
@@ -49,6 +51,7 @@ export const CONFIG_FIELDS = {
       jwks_url: { type: "string", secret: publicAddress as PublicPart, description: "URL of the key set." },
       jwks_ca_pem: {
         type: "string",
+        isCa: true,
         secret: publicPem as PublicPart,
         size: "large",
         description: "Its CA certificates.",

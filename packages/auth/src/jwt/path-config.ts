@@ -1,6 +1,7 @@
 /** `config`: the source of the signing keys, which is tried before it is stored. */
 
 import {
+  CA_RULE_FIELDS,
   definePath,
   type FieldSchemas,
   type Fields,
@@ -25,9 +26,11 @@ import { ALIAS_CASE_FIELD, aliasCaseOf, saveAliasCase } from "./alias-case.ts";
 import { CONFIG, CONFIG_FIELDS, GROUP_SEPARATORS, type JwtConfig, keySetAddresses } from "./config-row.ts";
 import { isOwnCluster } from "./own-cluster.ts";
 import { Provider, type ProviderCache } from "./provider.ts";
+import { PROVIDER_CA } from "./provider-ca.ts";
 
 const FIELDS = {
   ...CONFIG_FIELDS,
+  ...CA_RULE_FIELDS,
   aliases_ignore_case: ALIAS_CASE_FIELD,
   skip_jwks_validation: {
     type: "bool",
@@ -72,7 +75,12 @@ export function pathConfig(providers: ProviderCache): PathDefinition {
           const { oidc_client_secret: _secret, ...shown } = config;
           const warnings = prepared as readonly string[];
           const status = warnings.length === 0 ? "valid" : "invalid";
-          const data = { aliases_ignore_case: aliasCaseOf(storage) === "ignored", ...shown, status };
+          const data = {
+            aliases_ignore_case: aliasCaseOf(storage) === "ignored",
+            ...PROVIDER_CA.shown(config),
+            ...shown,
+            status,
+          };
           return withWarnings({ kind: "data", data }, warnings);
         },
       },
@@ -97,6 +105,7 @@ function writeOperation(
       const config = configOf(storage, fields);
       checkKeys(config);
       checkClient(config);
+      PROVIDER_CA.check(fields, { before: CONFIG.read(storage), after: config });
       const problems = await problemsOf(new Provider(config, { mount }), nowMs);
       if (problems[0] !== undefined && fields.get("skip_jwks_validation") !== true) throw refused(problems[0]);
       return { config, problems };

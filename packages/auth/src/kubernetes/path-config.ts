@@ -1,7 +1,8 @@
 /** `config`: the API server that reviews tokens. */
 
-import { checkApiServer } from "@strongroom/cloud/engines";
+import { API_SERVER_CA, checkApiServer } from "@strongroom/cloud/engines";
 import {
+  CA_RULE_FIELDS,
   definePath,
   type FieldSchemas,
   invalidField,
@@ -23,6 +24,7 @@ const FIELDS = {
   },
   kubernetes_ca_cert: {
     type: "string",
+    isCa: true,
     size: "large",
     description: "The API server's CA in PEM (default: that of the node's pod).",
     default: "",
@@ -61,12 +63,13 @@ export const pathConfig: PathDefinition = definePath({
   object: { noun: "settings", computed: ["token_reviewer_jwt_set"], dropsSecrets: true },
   effect: "access",
   form: { required: ["kubernetes_host"], common: ["kubernetes_ca_cert", "token_reviewer_jwt"] },
-  fields: FIELDS,
+  fields: { ...FIELDS, ...CA_RULE_FIELDS },
   operations: {
     update: {
       summary: "Configure the connection to the API server.",
       handler: ({ storage }, _request, fields) => {
         const config = configOf(updatedSettings(FIELDS, undefined, fields));
+        API_SERVER_CA.check(fields, { before: CONFIG.read(storage)?.connection, after: config.connection });
         const warnings = checkApiServer(config.connection);
         CONFIG.write(storage, config);
         return withWarnings({ kind: "empty" }, warnings);
@@ -83,12 +86,14 @@ export const pathConfig: PathDefinition = definePath({
         if (isMoved && kept.token_reviewer_jwt !== "" && !fields.has("token_reviewer_jwt")) {
           throw invalidField("another kubernetes_host needs token_reviewer_jwt again");
         }
+        API_SERVER_CA.check(fields, { before: before.connection, after: config.connection });
         const warnings = checkApiServer(config.connection);
         CONFIG.write(storage, config);
         return withWarnings({ kind: "empty" }, warnings);
       },
     },
     read: CONFIG.readOperation("Show the configuration, without the token.", (config) => ({
+      ...API_SERVER_CA.shown(config.connection),
       ...settingsOf(config),
       token_reviewer_jwt_set: config.connection.token !== "",
     })),

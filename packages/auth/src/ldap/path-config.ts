@@ -1,6 +1,7 @@
 /** `config` of the ldap method, and `config/ldap` of the kerberos method. */
-import { checkConnection } from "@strongroom/ldap";
+import { checkConnection, DIRECTORY_CA, withCaInUse } from "@strongroom/ldap";
 import {
+  CA_RULE_FIELDS,
   defaultSettings,
   definePath,
   type FieldSchemas,
@@ -41,7 +42,7 @@ export function pathLdapConfig(row: SingleRow<LdapConfig>, extension?: ConfigExt
         "token_ttl",
       ],
     },
-    fields: { ...LDAP_FIELDS, ...TOKEN_FIELDS, ...extension?.fields },
+    fields: { ...LDAP_FIELDS, ...CA_RULE_FIELDS, ...TOKEN_FIELDS, ...extension?.fields },
     operations: {
       read: {
         summary: "Show the settings, without bindpass and client_tls_key.",
@@ -53,6 +54,7 @@ export function pathLdapConfig(row: SingleRow<LdapConfig>, extension?: ConfigExt
             kind: "data",
             data: {
               ...shown,
+              ...DIRECTORY_CA.shown(settings),
               client_tls_cert: publicPem(shown.client_tls_cert) ?? "",
               ...settingsBody(token),
               ...extension?.shown(config),
@@ -65,7 +67,8 @@ export function pathLdapConfig(row: SingleRow<LdapConfig>, extension?: ConfigExt
         handler: async (context, _request, fields) => {
           const { storage, nowMs } = context;
           const before = row.read(storage) ?? DEFAULTS;
-          const given = withoutBlanks(updatedSettings(LDAP_FIELDS, before.settings, fields));
+          const updated = withoutBlanks(updatedSettings(LDAP_FIELDS, before.settings, fields));
+          const given = withCaInUse(fields, { before: before.settings, after: updated });
           // Directories ignore the case of an attribute's name, and Terraform expects it back in lower case.
           const settings = { ...given, userattr: given.userattr.toLowerCase() };
           const warnings = checkConnection(settings).concat(await checkLdapSettings(settings, before.settings));

@@ -1,6 +1,5 @@
 /** What commands and `@strongroom/transfer` share. This entry point loads no transport. */
 
-export { isLoopback } from "../transport/address.ts";
 export type { Api, ApiBody, ApiRequest, ApiResponse } from "./api.ts";
 export { apiPath, checkPath } from "./api-path.ts";
 export { LocalError, RemoteError } from "./errors.ts";

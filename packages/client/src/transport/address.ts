@@ -22,7 +22,3 @@ export function parseAddress(text: string, defaultPort: number): TargetAddress {
 export function formatAddress({ host, port }: TargetAddress): string {
   return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`;
 }
-
-export function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
-}

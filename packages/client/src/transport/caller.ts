@@ -8,10 +8,10 @@ import {
   methodName,
   Operation,
 } from "@strongroom/proto";
-import { fromUtf8 } from "@strongroom/runtime";
+import { fromUtf8, isLoopback } from "@strongroom/runtime";
 import { SLOW_METHODS } from "../gen/declared.ts";
 import type { CallOptions, JsonObject } from "../types.ts";
-import { formatAddress, isLoopback, parseAddress, type TargetAddress } from "./address.ts";
+import { formatAddress, parseAddress, type TargetAddress } from "./address.ts";
 import type { CallChannel as Channel, ChannelParts, StreamMethod, Try, UnaryMethod } from "./channel.ts";
 import { consumerHeader, type ProcessName } from "./consumer-header.ts";
 import { type DiscoveryParts, discover } from "./discovery.ts";

@@ -1,10 +1,9 @@
 /** Makes HTTP requests, with failover between the nodes. */
 import { parseHttpUrl } from "@strongroom/network/http";
-import { type Entropy, fromUtf8 } from "@strongroom/runtime";
+import { type Entropy, fromUtf8, isLoopback } from "@strongroom/runtime";
 import { CallError, ClientOptionsError, OutcomeUnknownError, ResponseError } from "../errors.ts";
 import { checkNamespace, DEFAULT_DEADLINE_MS, DEFAULT_RETRY } from "../settings.ts";
 import type { CallOptions, JsonObject } from "../types.ts";
-import { isLoopback } from "./address.ts";
 import { consumerHeader, type ProcessName } from "./consumer-header.ts";
 import { type DiscoveryParts, discover } from "./discovery.ts";
 import { type CallerParts, Failover, type StreamLimits } from "./failover.ts";

@@ -24,7 +24,7 @@ export { AWS_FEDERATION_FIELDS, FEDERATION_FIELDS, GOOGLE_FEDERATION_FIELDS } fr
 export { type GoogleAccount, GoogleAccounts, googleRootRotation } from "./google-accounts.ts";
 export { GooglePolicies, parseResource } from "./google-policies.ts";
 export { awaitAccessKey, changeIam, createAccessKey, deleteAccessKeys, type IamReader, readIam } from "./iam-calls.ts";
-export { callApi, changeObject, checkApiServer, selectsNamespace } from "./kubernetes-calls.ts";
+export { API_SERVER_CA, callApi, changeObject, checkApiServer, selectsNamespace } from "./kubernetes-calls.ts";
 export { apiServerOf, type KubernetesConnection } from "./kubernetes-connection.ts";
 export { accepted, boundedWork, CLAIM_MS, newMark, WORK_MS, type Work, whenAccepted } from "./provider-calls.ts";
 export type { RotationState } from "./root-rotation.ts";

@@ -1,6 +1,8 @@
 /** The calls that a mount makes to an API server, through the HTTP client of engines. */
-import { addressWarnings, type JsonNode, OutsideChange, readPemField } from "@strongroom/logical";
+
+import { addressWarnings, CaRule, type JsonNode, OutsideChange, readPemField } from "@strongroom/logical";
 import { HttpCallError, sendHttp } from "@strongroom/logical/http";
+import { caOverHttp } from "@strongroom/runtime";
 import { usablePem } from "@strongroom/x509/pem";
 import {
   type ApiCall,
@@ -16,6 +18,10 @@ import { holds, type LabelSelector } from "../kubernetes/label-selector.ts";
 /** The frame of a certificate around too little to be the remains of one, such as dots. */
 const PLACEHOLDER = /^\s*-----BEGIN CERTIFICATE-----[^-]{0,32}-----END CERTIFICATE-----\s*$/;
 const NO_CERTIFICATE = "kubernetes_ca_cert holds no certificate in PEM: give a file as @ca.crt, and not in base64";
+
+export const API_SERVER_CA: CaRule<Pick<ApiServer, "caCert" | "host">> = new CaRule(({ host, caCert }) => [
+  caOverHttp({ kubernetes_ca_cert: caCert }, "kubernetes_host", host),
+]);
 
 /**
  * Returns the warnings. A text without a certificate still replaces the system's authorities, so no server is trusted. Throws

@@ -47,6 +47,7 @@ const COMMON = {
   },
   tls_ca: {
     type: "string",
+    isCa: true,
     size: "large",
     pem: ["certificate"],
     description: "The certificates, in PEM, of the authorities that the server's is checked against.",

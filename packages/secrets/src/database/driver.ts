@@ -94,6 +94,8 @@ export interface DatabaseDriver {
   readonly fields: FieldSchemas;
   /** Throws `LogicalError` for settings that can never work. Does not connect. */
   check(settings: ConnectionSettings): void;
+  /** Returns the change without which the connection would not use a CA. Absent if a CA always turns TLS on. Throws as `check`. */
+  caNeeds?(settings: ConnectionSettings): string | undefined;
   /** Returns the account with this name, by default the one that the connection logs in as. Throws as `check`. */
   accountOf(settings: ConnectionSettings, username?: string): Account;
   /** Where each database has its own users: returns the one in which the statements create theirs. Throws `LogicalError`. */

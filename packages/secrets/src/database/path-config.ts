@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import {
   boundedWait,
+  CA_RULE_FIELDS,
   definePath,
   type FieldSchemas,
   type Fields,
@@ -20,6 +21,7 @@ import {
 } from "@strongroom/logical";
 import { makeUsername, sampleInput } from "../common/username-template.ts";
 import { accountOf, RETIRED, shownUrl } from "./connection-account.ts";
+import { DATABASE_CA, withCaInUse } from "./connection-ca.ts";
 import { CLOUD_SQL_ONLY, DETAIL_FIELDS, mergeDetails, shownDetails } from "./connection-fields.ts";
 import { CONNECTION_FORM } from "./connection-form.ts";
 import {
@@ -37,6 +39,7 @@ import { addOwner, checkOwners, removeOwner } from "./password-owners.ts";
 
 const FIELDS = {
   ...DETAIL_FIELDS,
+  ...CA_RULE_FIELDS,
   name: CONNECTION_NAME,
   plugin_name: {
     type: "string",
@@ -138,7 +141,7 @@ function merge(
   const pending = fields.get("pending_password");
   // The pending password of a rotation here may be the only copy of the one that works.
   if (pending && !replacesPassword && rotation !== undefined && !rotation.isImported) throw rotationBusyError();
-  const after: ConnectionRow = {
+  const requested: ConnectionRow = {
     // A new password replaces both of a rotation that was interrupted. Repeating the current one must not drop the other.
     ...(replacesPassword || (pending === "" && rotation?.isImported) ? kept : old),
     ...(pending && { rotation: { password: pending, busyUntilMs: 0, isImported: true } }),
@@ -151,6 +154,7 @@ function merge(
     password: fields.get("password") ?? old.password,
     unverified: !fields.get("verify_connection"),
   };
+  const after = withCaInUse(fields, { before: old, after: requested });
   checkConnection({ name, row: after, mount });
   return after;
 }
@@ -203,6 +207,7 @@ function shown(row: ConnectionRow) {
     plugin_name: row.plugin,
     plugin_version: row.pluginVersion,
     connection_details: shownDetails(row),
+    ...DATABASE_CA.shown(row),
     allowed_roles: row.allowedRoles,
     root_credentials_rotate_statements: row.rootRotationStatements,
     password_policy: row.passwordPolicy,

@@ -1,6 +1,13 @@
 /** `config` and `check`. */
-import { checkApiServer } from "@strongroom/cloud/engines";
-import { definePath, LogicalError, type PathDefinition, publicAddress, withWarnings } from "@strongroom/logical";
+import { API_SERVER_CA, checkApiServer } from "@strongroom/cloud/engines";
+import {
+  CA_RULE_FIELDS,
+  definePath,
+  LogicalError,
+  type PathDefinition,
+  publicAddress,
+  withWarnings,
+} from "@strongroom/logical";
 import { CONFIG, POD_VARIABLES, RETIRED } from "./config-row.ts";
 
 export const pathConfig: PathDefinition = definePath({
@@ -14,9 +21,11 @@ export const pathConfig: PathDefinition = definePath({
     },
     kubernetes_ca_cert: {
       type: "string",
+      isCa: true,
       size: "large",
       description: "The authority of the API server in PEM (default: the pod's).",
     },
+    ...CA_RULE_FIELDS,
     service_account_jwt: {
       type: "string",
       secret: true,
@@ -41,11 +50,13 @@ export const pathConfig: PathDefinition = definePath({
           token: fields.get("service_account_jwt")?.trim() ?? before?.token ?? "",
           ignoresPod: fields.get("disable_local_ca_jwt") ?? before?.ignoresPod ?? false,
         };
+        API_SERVER_CA.check(fields, { before, after: row });
         RETIRED.replace(context, () => CONFIG.write(storage, row));
         return withWarnings({ kind: "empty" }, warnings);
       },
     },
     read: CONFIG.readOperation("Show the configuration, without the token.", (row) => ({
+      ...API_SERVER_CA.shown(row),
       disable_local_ca_jwt: row.ignoresPod,
       kubernetes_ca_cert: row.caCert,
       kubernetes_host: row.host,

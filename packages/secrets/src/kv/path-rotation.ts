@@ -1,6 +1,7 @@
 /** `rotation/<path>`: the schedule on which a secret rotates itself, or its due date. */
 
 import {
+  CA_RULE_FIELDS,
   checkWebhookSecret,
   checkWebhookUrl,
   definePath,
@@ -21,6 +22,7 @@ import {
   refused,
   type Touch,
   type TouchContext,
+  WEBHOOK_CA,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { touch } from "./capabilities.ts";
@@ -58,9 +60,11 @@ const fields = {
   },
   webhook_ca_cert: {
     type: "string",
+    isCa: true,
     size: "large",
     description: "The authorities of the webhook's certificate, in PEM (default: those of the system).",
   },
+  ...CA_RULE_FIELDS,
   adopt: { type: "bool", description: "Starts a stopped webhook again, with this token as its owner." },
   force: { type: "bool", description: "Deletes the rotation even if it holds a value that the webhook may have set." },
 } as const satisfies FieldSchemas;
@@ -240,6 +244,7 @@ function mergeWebhook({ entropy }: RequestContext, before: Webhook | undefined, 
   if (caCert !== "" && readPemField("webhook_ca_cert", caCert, ["certificate"]).length === 0) {
     throw invalidField("webhook_ca_cert contains no certificate in PEM");
   }
+  WEBHOOK_CA.check(given, { before, after: { url, caCert } });
   return { url, secret, caCert };
 }
 
@@ -252,6 +257,7 @@ function shown(context: RequestContext, name: string, row: RotationRow): { reado
   const mandate = row.webhook && mandateIn(context, row.webhook.delegation);
   const stopped = mandate && whyStopped(mandate, context.mount, name);
   return {
+    ...(row.webhook && WEBHOOK_CA.shown(row.webhook)),
     due_time: formatTimestamp(dueMs),
     key: row.key,
     last_error: stopped ?? row.error ?? "",

@@ -1,7 +1,8 @@
 /** `config` and `rotate-root`: the directory, and the account with which the engine manages it. */
-import { checkAttributeName, checkConnection } from "@strongroom/ldap";
+import { checkAttributeName, checkConnection, DIRECTORY_CA, withCaInUse } from "@strongroom/ldap";
 import {
   boundedWait,
+  CA_RULE_FIELDS,
   checkChoice,
   definePath,
   type Fields,
@@ -30,6 +31,7 @@ const LOGINS_ONLY = "Only the auth method uses it.";
 
 const FIELDS = {
   ...CONFIG_FIELDS,
+  ...CA_RULE_FIELDS,
   bindpass: { type: "string", secret: true, shownBy: "binddn", description: "The password of binddn." },
   ...readBack({
     anonymous_group_search: noEffect("bool", LOGINS_ONLY),
@@ -66,7 +68,7 @@ export const pathConfig: PathDefinition = definePath({
       const { rotatedMs } = requireAccount(storage, ROOT);
       const rotation = rotatedMs !== undefined && { last_bind_password_rotation: formatTimestamp(rotatedMs) };
       const client_tls_cert = publicPem(shown.client_tls_cert) ?? "";
-      return { ...shown, client_tls_cert, userattr: userAttribute(config), ...rotation };
+      return { ...shown, ...DIRECTORY_CA.shown(config), client_tls_cert, userattr: userAttribute(config), ...rotation };
     }),
     create: {
       summary: "Configure the directory.",
@@ -125,7 +127,7 @@ async function findBindEntry(
   fields: Fields<typeof FIELDS>,
 ): Promise<string | undefined> {
   const before = CONFIG.read(storage);
-  const config = updatedSettings(CONFIG_FIELDS, before, fields);
+  const config = changed(before, fields);
   check(config);
   const password = fields.get("bindpass");
   if (!password || config.binddn === before?.binddn) return undefined;
@@ -141,7 +143,7 @@ async function findBindEntry(
 
 function write(context: RequestContext, _request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
   const { storage } = context;
-  const config = updatedSettings(CONFIG_FIELDS, CONFIG.read(storage), fields);
+  const config = changed(CONFIG.read(storage), fields);
   const warnings = check(config);
   const root = ACCOUNTS.read(storage, ROOT);
   const current = root?.username === config.binddn ? root.password : "";
@@ -159,6 +161,10 @@ function write(context: RequestContext, _request: LogicalRequest, fields: Fields
     CONFIG.write(storage, config);
   });
   return withWarnings({ kind: "empty" }, warnings);
+}
+
+function changed(before: ConfigRow | undefined, fields: Fields<typeof FIELDS>): ConfigRow {
+  return withCaInUse(fields, { before, after: updatedSettings(CONFIG_FIELDS, before, fields) });
 }
 
 function check(config: ConfigRow): readonly string[] {

@@ -3,6 +3,8 @@
 import {
   addressWarnings,
   boundedWait,
+  CA_RULE_FIELDS,
+  CaRule,
   definePath,
   type FieldSchemas,
   type Fields,
@@ -13,7 +15,7 @@ import {
   publicAddress,
   withWarnings,
 } from "@strongroom/logical";
-import { trimEnd } from "@strongroom/runtime";
+import { caOverHttp, trimEnd } from "@strongroom/runtime";
 import { LEASE } from "../common/lease-row.ts";
 import { makeUsername, sampleInput } from "../common/username-template.ts";
 import { CONNECTION, type ConnectionRow, RETIRED } from "./connection-row.ts";
@@ -51,12 +53,16 @@ const FIELDS = {
   },
   tls_ca: {
     type: "string",
+    isCa: true,
     size: "large",
     pem: ["certificate"],
     description: "The certificates, in PEM, of the authorities that the server's is checked against.",
     default: "",
   },
+  ...CA_RULE_FIELDS,
 } as const satisfies FieldSchemas;
+
+const SERVER_CA = new CaRule<ConnectionRow>(({ tlsCa, uri }) => [caOverHttp({ tls_ca: tlsCa }, "connection_uri", uri)]);
 
 export const pathConnection: PathDefinition = definePath({
   pattern: "config/connection",
@@ -67,8 +73,9 @@ export const pathConnection: PathDefinition = definePath({
     update: {
       summary: "Configure the connection to the server.",
       longestMs: OUTSIDE_LIMIT_MS,
-      prepare: async ({ signal }, _request, fields) => {
+      prepare: async ({ signal, storage }, _request, fields) => {
         const row = rowOf(fields);
+        SERVER_CA.check(fields, { before: CONNECTION.read(storage), after: row });
         try {
           if (fields.get("verify_connection")) await verifyServer(row, boundedWait(signal));
           return row;

@@ -3,6 +3,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import type { CoreJobKind } from "@strongroom/core/jobs";
 import type { SystemStanding } from "@strongroom/core/standing";
 import {
+  CA_RULE_FIELDS,
   checkWebhookSecret,
   checkWebhookUrl,
   type Delegation,
@@ -14,6 +15,7 @@ import {
   publicAddress,
   refused,
   sendWebhook,
+  WEBHOOK_CA,
   type WebhookReceiver,
 } from "@strongroom/logical";
 import type { FoundRequest, HeldRequests } from "./held-requests.ts";
@@ -121,9 +123,11 @@ export function webhookPath(services: Pick<CoreServices, "identities" | "standin
       },
       webhook_ca_cert: {
         type: "string",
+        isCa: true,
         size: "large",
         description: "The CAs of the receiver in PEM (default: the system's).",
       },
+      ...CA_RULE_FIELDS,
       adopt: {
         type: "bool",
         description: "Keep the receiver without a webhook_url, and make this token the owner.",
@@ -136,7 +140,12 @@ export function webhookPath(services: Pick<CoreServices, "identities" | "standin
         handler: ({ transaction }) => {
           const webhook = WEBHOOK_ROW.read(rows.view(transaction), WEBHOOK);
           if (webhook === undefined) return { kind: "not-found" };
-          return { kind: "data", data: { webhook_url: webhook.url, webhook_ca_cert: webhook.caCert ?? "" } };
+          const data = {
+            webhook_url: webhook.url,
+            webhook_ca_cert: webhook.caCert ?? "",
+            ...WEBHOOK_CA.shown(webhook),
+          };
+          return { kind: "data", data };
         },
       },
       update: {
@@ -152,8 +161,9 @@ export function webhookPath(services: Pick<CoreServices, "identities" | "standin
           const known = fields.get("webhook_secret") || before?.secret;
           const secret = known ?? newWebhookSecret(entropy);
           checkWebhookSecret(secret);
-          const delegation = await services.standing.delegate(transaction, token, origin());
           const caCert = fields.get("webhook_ca_cert") || kept?.caCert;
+          WEBHOOK_CA.check(fields, { before, after: { url, caCert } });
+          const delegation = await services.standing.delegate(transaction, token, origin());
           WEBHOOK_ROW.write(view, WEBHOOK, { url, secret, caCert, delegation });
           return known === undefined ? { kind: "data", data: { webhook_secret: secret } } : { kind: "empty" };
         },

@@ -1,8 +1,19 @@
 /** The settings of a backup schedule, under the names of Vault Enterprise. */
+
 import { isAbsolute } from "node:path";
 import type { Destination, ScheduleSettings } from "@strongroom/core/backup";
 import type { JsonMembers } from "@strongroom/core/request";
-import { type Fields, type FormHints, invalid, isChoice, type PublicPart, publicAddress } from "@strongroom/logical";
+import {
+  CA_RULE_FIELDS,
+  CaRule,
+  type Fields,
+  type FormHints,
+  invalid,
+  isChoice,
+  type PublicPart,
+  publicAddress,
+} from "@strongroom/logical";
+import { caOverHttp } from "@strongroom/runtime";
 
 export const SCHEDULE_FIELDS = {
   name: { type: "string", description: "The schedule's name.", default: "" },
@@ -36,10 +47,12 @@ export const SCHEDULE_FIELDS = {
   aws_s3_force_path_style: { type: "bool", description: "Name the bucket in the path, not in the host name." },
   aws_s3_ca_certificate: {
     type: "string",
+    isCa: true,
     size: "large",
     pem: ["certificate"],
     description: "The PEM certificates of the store's CA (default: the system's authorities).",
   },
+  allow_unused_ca: CA_RULE_FIELDS.allow_unused_ca as typeof CA_RULE_FIELDS.allow_unused_ca,
   aws_access_key_id: {
     type: "string",
     meaning: "trimmed",
@@ -71,7 +84,7 @@ export const SCHEDULE_FORM: FormHints = {
     {
       when: "storage_type",
       is: ["aws-s3"],
-      fields: Object.keys(SCHEDULE_FIELDS).filter((name) => name.startsWith("aws_")),
+      fields: Object.keys(SCHEDULE_FIELDS).filter((name) => name.startsWith("aws_") || name in CA_RULE_FIELDS),
     },
   ],
 };
@@ -80,6 +93,14 @@ type ScheduleFields = Fields<typeof SCHEDULE_FIELDS>;
 type Bucket = Extract<Destination, { readonly type: "aws-s3" }>;
 
 const MAX_INTERVAL_SECONDS = 366 * 86_400;
+
+const STORE_CA = new CaRule<Destination>((destination) => {
+  if (destination.type === "local") return [];
+  const { endpoint = "", disableTls, caCertificate } = destination;
+  const given = { aws_s3_ca_certificate: caCertificate };
+  if (disableTls && !endpoint.includes("://")) return [{ given, needs: "set aws_s3_disable_tls=false" }];
+  return [caOverHttp(given, "aws_s3_endpoint", endpoint)];
+});
 
 /** `before` with the fields of the request. Throws `LogicalError`. */
 export function changedSettings(before: ScheduleSettings | undefined, fields: ScheduleFields): ScheduleSettings {
@@ -98,6 +119,7 @@ export function changedSettings(before: ScheduleSettings | undefined, fields: Sc
     throw invalid("log_window must be between 0 and one year");
   }
   const destination = changedDestination(before?.destination, fields);
+  STORE_CA.check(fields, { before: before?.destination, after: destination });
   return { intervalSeconds, retain, filePrefix, destination, logWindowSeconds: logWindowSeconds || undefined };
 }
 
@@ -116,6 +138,7 @@ export function settingsBody(settings: ScheduleSettings): JsonMembers {
   if (destination.type === "local") return { ...common, local_max_space: destination.maxBytes };
   return {
     ...common,
+    ...STORE_CA.shown(destination),
     aws_access_key_id: destination.accessKey ?? "",
     aws_s3_bucket: destination.bucket,
     aws_s3_ca_certificate: destination.caCertificate ?? "",

@@ -1,11 +1,24 @@
 /** `sys/move`: opens a complete move, records its proof, and cuts over. Only the root namespace has these endpoints. */
 import { findImport, finishedImports, type ImportRow, SYSTEM_SCOPE, writeImport } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { formatTimestamp, invalid, JsonRow, type JsonValue, publicAddress, refused } from "@strongroom/logical";
-import { toHex } from "@strongroom/runtime";
+import {
+  CA_RULE_FIELDS,
+  CaRule,
+  formatTimestamp,
+  invalid,
+  JsonRow,
+  type JsonValue,
+  publicAddress,
+  refused,
+} from "@strongroom/logical";
+import { caOverHttp, toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { withSlash } from "./bridged-mounts.ts";
 import { MOVE_OPEN } from "./import-conditions.ts";
+
+const SOURCE_CA = new CaRule<Pick<ImportRow, "addresses" | "caCertificate">>(({ addresses, caCertificate }) =>
+  addresses.map((address) => caOverHttp({ ca_cert: caCertificate }, "addresses", address)),
+);
 
 type Services = Pick<CoreServices, "namespaceKeys">;
 
@@ -45,7 +58,15 @@ function statePath({ namespaceKeys }: Services): SystemPath {
         secret: publicAddress,
         description: "The addresses of the old server's nodes.",
       },
-      ca_cert: { type: "string", size: "large", pem: ["certificate"], description: "Their CA in PEM.", default: "" },
+      ca_cert: {
+        type: "string",
+        isCa: true,
+        size: "large",
+        pem: ["certificate"],
+        description: "Their CA in PEM.",
+        default: "",
+      },
+      ...CA_RULE_FIELDS,
       namespace: { type: "string", description: "The namespace that is imported into.", default: "" },
     },
     operations: {
@@ -75,6 +96,8 @@ function statePath({ namespaceKeys }: Services): SystemPath {
           ) {
             throw refused("the move from this source was cut over, and its snapshot would bring back outdated state");
           }
+          const after = { addresses, caCertificate: fields.get("ca_cert") };
+          SOURCE_CA.check(fields, { before: isSame ? earlier : undefined, after });
           writeImport(namespaceKeys, tx, {
             id: isSame ? earlier.id : toHex(entropy.bytes(8)),
             state: "open",
@@ -194,6 +217,7 @@ function describe(move: ImportRow, proof: Proof | undefined): Record<string, Jso
     source: move.source,
     addresses: move.addresses,
     ca_cert: move.caCertificate,
+    ...SOURCE_CA.shown(move),
     namespace: move.namespace,
     open_time: formatTimestamp(move.openedMs),
     cut_over_time: move.cutOverMs === 0 ? null : formatTimestamp(move.cutOverMs),

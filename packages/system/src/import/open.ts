@@ -56,6 +56,7 @@ const OPEN_FIELDS = {
   address: { type: "string", secret: publicAddress, description: "The https address of the old server.", default: "" },
   ca_cert: {
     type: "string",
+    isCa: true,
     size: "large",
     pem: ["certificate"],
     description: "The old server's CA in PEM.",

@@ -47,6 +47,7 @@ function kindOf(backend: BackendEntry, route: RouteEntry): Kind | undefined {
     computed: [...(object.computed ?? []), ...(route.pauses ? ["paused"] : [])],
     policyFields: having(({ namesPolicies, restricts }) => namesPolicies === true && !restricts),
     policyPatterns: having(({ namesPolicies, restricts }) => namesPolicies === "patterns" && !restricts),
+    caFields: having(({ isCa }) => isCa),
     harmless: having(({ restricts, lacking }) => restricts === false || lacking === "no-effect"),
     lacking: Object.fromEntries(Object.entries(fields).filter(([, { lacking }]) => lacking !== undefined)),
     ...(secrets.length > 0 && {

@@ -68,6 +68,8 @@ export interface Kind {
   readonly computesPolicies?: true;
   /** The fields that have no effect on access. */
   readonly harmless?: readonly string[];
+  /** The fields with the CA of a connection. */
+  readonly caFields?: readonly string[];
   /** The fields that only Vault makes use of, with its defaults. */
   readonly lacking?: RouteEntry["fields"];
   /** The names of the objects that every server creates by itself. */

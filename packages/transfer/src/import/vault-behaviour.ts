@@ -1,6 +1,7 @@
 /** The settings that give a copy the behaviour which Vault and OpenBao have without any setting. */
 import type { PacedApi } from "../paced-api.ts";
-import { type Body, type Place, strings } from "./kind.ts";
+import { type Body, type Kind, type Place, strings } from "./kind.ts";
+import { isSet } from "./settings.ts";
 
 /** They match the users and groups of a token to their aliases in any case. */
 export async function caseOfAliases(api: PacedApi): Promise<Body> {
@@ -18,4 +19,10 @@ export async function reachOfEnforcement(api: PacedApi, { namespace }: Place): P
   const { status, json } = await api.send({ method: "LIST", path: `${namespace}sys/namespaces` });
   // A token that may not list them cannot rule them out.
   return status === 403 || strings(json?.data?.["keys"]).length > 0 ? { inheritable: true } : {};
+}
+
+/** They store a CA that the connection does not use. The field has no effect on a connection that uses its CA. */
+export async function toleranceOfCa(target: PacedApi, { caFields = [] }: Kind, body: Body): Promise<Body> {
+  const hasCa = caFields.some((name) => isSet(body[name]));
+  return hasCa && (await target.isStrongroom()) ? { allow_unused_ca: true } : {};
 }

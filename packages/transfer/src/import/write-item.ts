@@ -1,10 +1,12 @@
 /** The requests that write one object to the destination. */
+
 import { randomBytes } from "node:crypto";
 import type { HiddenSecrets } from "./hidden-secrets.ts";
 import type { ImportRun } from "./import-run.ts";
 import { readItem } from "./inventory.ts";
 import { type Body, type Item, pick, put, sourceOf, type Write, without } from "./kind.ts";
 import { isSet } from "./settings.ts";
+import { toleranceOfCa } from "./vault-behaviour.ts";
 
 /** Returns the object as the destination shows it afterwards. The fields named by `secrets` get random values. */
 export async function writeItem(
@@ -31,6 +33,7 @@ export async function writeItem(
   const request = {
     ...(found && hidden?.blanks),
     ...without(body, [...fieldsApart(kind), ...needless]),
+    ...(await toleranceOfCa(target, kind, body)),
     ...(await kind.extraFields?.({ ...given, target })),
     ...(kind.bridged && found === undefined && !run.addsOnly && { imported_from: sourceOf(run, item) }),
     ...keptId,

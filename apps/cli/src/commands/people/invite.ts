@@ -1,6 +1,6 @@
 /** The inviter's commands: `invite`, `invite list` and `invite withdraw`. */
 
-import { isLoopback } from "@strongroom/client/commands";
+import { isLoopback } from "@strongroom/runtime";
 import type { Invitation, NewInvitation } from "@strongroom/workflows/invitation";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";

@@ -26,6 +26,7 @@ export const CASSANDRA_FIELDS: FieldSchemas = {
   connect_timeout: { type: "duration", description: "The wait for one host of Cassandra (default 5s)." },
   pem_bundle: {
     type: "string",
+    isCa: true,
     secret: unlessKey,
     size: "large",
     pem: ["certificate", "private key"],
@@ -34,6 +35,7 @@ export const CASSANDRA_FIELDS: FieldSchemas = {
   },
   pem_json: {
     type: "string",
+    isCa: true,
     secret: unlessKey,
     size: "large",
     description: "The same as pem_bundle, as the JSON with which the PKI engine issues a certificate.",

@@ -16,6 +16,8 @@ export const mysqlDriver: DatabaseDriver = {
     '{{ printf "v-%s-%s-%s-%s" (.DisplayName | truncate 10) (.RoleName | truncate 10) (random 20) (unix_time) | truncate 32 }}',
   fields: {},
   check,
+  caNeeds: (settings) =>
+    readConnectionUrl(settings).tls === "preferred" ? "use tls=true in connection_url" : undefined,
   accountOf(settings, username) {
     const { host, port, socketPath, user } = readConnectionUrl(settings);
     return { servers: [socketPath || serverName({ host, port })], username: username ?? user };

@@ -26,6 +26,8 @@ export const postgresqlDriver: DatabaseDriver = {
       throw new LogicalError("invalid_field", "password_authentication must be password or scram-sha-256");
     }
   },
+  caNeeds: (settings) =>
+    readConnectionUrl(settings).sslMode === "disable" ? "use sslmode=verify-full in connection_url" : undefined,
   accountOf(settings, username) {
     const { hosts, user } = readConnectionUrl(settings);
     const kept = Buffer.from(username ?? user).subarray(0, MAX_NAME_BYTES);

@@ -13,6 +13,7 @@ export const redisDriver: DatabaseDriver = {
     '{{ printf "v_%s_%s_%s_%s" (.DisplayName | truncate 64) (.RoleName | truncate 64) (random 20) (unix_time) | replace " " "_" | uppercase }}',
   fields: REDIS_FIELDS,
   check: readTarget,
+  caNeeds: ({ extra }) => (extra.get("tls") === "true" ? undefined : "set tls=true"),
   accountOf: ({ extra, username: own }, username = own) => ({
     servers: [serverName({ host: extra.get("host") ?? "", port: Number(extra.get("port")) })],
     username,

@@ -11,6 +11,7 @@ export const REDIS_FIELDS: FieldSchemas = {
   ...HOST_FIELDS,
   ca_cert: {
     type: "string",
+    isCa: true,
     size: "large",
     pem: ["certificate"],
     description: "The certificates, in PEM, of the authorities that the one of Redis or Valkey is checked against.",

@@ -1,0 +1,35 @@
+/** Makes the CA of a connection take effect, whichever field names it. */
+import { CaRule, type CaRuleFields } from "@strongroom/logical";
+import { orUndefined } from "@strongroom/runtime";
+import { DETAIL_FIELDS } from "./connection-fields.ts";
+import { type ConnectionRow, settingsOf } from "./connection-row.ts";
+import { driverOf } from "./drivers/index.ts";
+
+const CA_FIELDS = Object.keys(DETAIL_FIELDS).filter((name) => DETAIL_FIELDS[name]?.isCa);
+
+export const DATABASE_CA: CaRule<ConnectionRow> = new CaRule((row) => {
+  const named = CA_FIELDS.filter((name) => row.details[name]);
+  if (named.length === 0) return [];
+  const driver = driverOf(row.plugin);
+  const given = (names: readonly string[]) => Object.fromEntries(names.map((name) => [name, row.details[name]]));
+  const own = named.filter((name) => name === "tls_ca" || name in driver.fields);
+  // The driver does not read the fields of other databases.
+  if (own.length === 0) return [{ given: given(named), needs: "give it as tls_ca" }];
+  // Settings that the driver refuses open no connection.
+  const needs = orUndefined(() =>
+    driver.caNeeds?.(settingsOf({ name: "", row, mount: { mayUseNodeCredentials: true } })),
+  );
+  return [{ given: given(own), needs }];
+});
+
+/** Returns the row to store, with `tls` if its CA needs that. Throws `LogicalError` if the request contradicts its CA. */
+export function withCaInUse(
+  fields: CaRuleFields & { has(name: string): boolean },
+  change: { readonly before: ConnectionRow | undefined; readonly after: ConnectionRow },
+): ConnectionRow {
+  const { plugin, details } = change.after;
+  const turnsOn = "tls" in driverOf(plugin).fields && !fields.has("tls") && DATABASE_CA.needsTls(fields, change);
+  const after = turnsOn ? { ...change.after, details: { ...details, tls: true } } : change.after;
+  DATABASE_CA.check(fields, { ...change, after });
+  return after;
+}
