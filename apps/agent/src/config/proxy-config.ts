@@ -166,7 +166,7 @@ function readSocketFile(section: Section): SocketFile {
 function readTls(section: Section, type: string): ListenerTls | undefined {
   const [certFile, keyFile] = [section.text("tls_cert_file"), section.text("tls_key_file")];
   const disabled = section.boolean("tls_disable") ?? (type === "unix" && certFile === undefined);
-  const caAt = section.at("tls_client_ca_file");
+  const caAt = section.at("tls_client_ca_file") ?? section.position;
   const clientCaFile = section.text("tls_client_ca_file");
   const chosen = section.boolean("tls_require_and_verify_client_cert");
   // The listener has no other use for a CA of clients.

@@ -10,7 +10,7 @@ import {
   unsupported,
 } from "@strongroom/logical";
 import { publicUrl, shownUrl } from "./connection-account.ts";
-import type { ConnectionDetails, ConnectionRow } from "./connection-row.ts";
+import { type ConnectionDetails, type ConnectionRow, detailsOf } from "./connection-row.ts";
 import { DRIVERS } from "./drivers/index.ts";
 
 export const CLOUD_SQL_ONLY = "Only the connector of Cloud SQL uses it.";
@@ -112,7 +112,7 @@ export function shownDetails(row: ConnectionRow): { readonly [name: string]: Jso
     return typeof value === "string" ? publicText(DETAIL_FIELDS[name], value) : value;
   };
   return Object.fromEntries(
-    Object.entries(row.details).flatMap(([name, value]) => {
+    Object.entries(detailsOf(row)).flatMap(([name, value]) => {
       const part = shown(name, value);
       return part === undefined ? [] : [[name, part]];
     }),

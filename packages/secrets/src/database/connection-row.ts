@@ -7,7 +7,7 @@ import {
   type RowReader,
   refused,
 } from "@strongroom/logical";
-import { type Entropy, toHex } from "@strongroom/runtime";
+import { type Entropy, orUndefined, toHex } from "@strongroom/runtime";
 import type { ConnectionSettings } from "./driver.ts";
 import { driverOf } from "./drivers/index.ts";
 
@@ -20,6 +20,8 @@ export interface ConnectionRow {
   readonly passwordPolicy: string;
   /** Fields for the database that the client has set, by their names in the API, without the password. */
   readonly details: ConnectionDetails;
+  /** Absent if the details were last changed by 0.7.0 or earlier. Read them through `detailsOf`. */
+  readonly hasCurrentDefaults?: true;
   readonly password: string;
   /** A rotation of the password that has begun. The database has either password until it is completed. */
   readonly rotation?: RootRotation;
@@ -51,6 +53,7 @@ export const NEW_CONNECTION: ConnectionRow = {
   rootRotationStatements: [],
   passwordPolicy: "",
   details: {},
+  hasCurrentDefaults: true,
   password: "",
   revision: "",
 };
@@ -91,6 +94,18 @@ export function checkConnection({ row, ...place }: Parameters<typeof settingsOf>
   driverOf(row.plugin).check(settingsOf({ ...place, row: { ...row, details } }));
 }
 
+/** Returns the details, with the fields that keep the behaviour of a connection from an earlier release. */
+export function detailsOf(row: ConnectionRow): ConnectionDetails {
+  if (row.hasCurrentDefaults) return row.details;
+  const stored = settingsOf({
+    name: "",
+    row: { ...row, hasCurrentDefaults: true },
+    mount: { mayUseNodeCredentials: true },
+  });
+  // Settings that the driver refuses open no connection.
+  return { ...row.details, ...orUndefined(() => driverOf(row.plugin).earlierDetails?.(stored)) };
+}
+
 const MAX_OPEN = 4;
 
 /** The settings for the driver. `password` replaces the stored one. */
@@ -98,7 +113,7 @@ export function settingsOf(
   { name, row, mount }: NamedConnection & { readonly mount: Pick<MountInfo, "mayUseNodeCredentials"> },
   password: string = row.password,
 ): ConnectionSettings {
-  const { details } = row;
+  const details = detailsOf(row);
   const text = (field: string): string => String(details[field] ?? "");
   const maxOpen = Number(details["max_open_connections"] ?? 0);
   const max = maxOpen < 0 ? Infinity : maxOpen || MAX_OPEN;

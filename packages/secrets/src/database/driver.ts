@@ -96,6 +96,8 @@ export interface DatabaseDriver {
   check(settings: ConnectionSettings): void;
   /** Returns the change without which the connection would not use a CA. Absent if a CA always turns TLS on. Throws as `check`. */
   caNeeds?(settings: ConnectionSettings): string | undefined;
+  /** Returns the fields that keep the behaviour which these settings had in 0.7.0. Throws as `check`. */
+  earlierDetails?(settings: ConnectionSettings): Readonly<Record<string, boolean>>;
   /** Returns the account with this name, by default the one that the connection logs in as. Throws as `check`. */
   accountOf(settings: ConnectionSettings, username?: string): Account;
   /** Where each database has its own users: returns the one in which the statements create theirs. Throws `LogicalError`. */

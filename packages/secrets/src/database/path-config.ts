@@ -28,6 +28,7 @@ import {
   CONNECTIONS,
   type ConnectionRow,
   checkConnection,
+  detailsOf,
   NEW_CONNECTION,
   settingsOf,
   writeConnection,
@@ -150,7 +151,8 @@ function merge(
     allowedRoles: fields.get("allowed_roles") ?? old.allowedRoles,
     rootRotationStatements: fields.get("root_rotation_statements") ?? old.rootRotationStatements,
     passwordPolicy: fields.get("password_policy") ?? old.passwordPolicy,
-    details: mergeDetails(old.details, fields as unknown as Fields),
+    details: mergeDetails(detailsOf(old), fields as unknown as Fields),
+    hasCurrentDefaults: true,
     password: fields.get("password") ?? old.password,
     unverified: !fields.get("verify_connection"),
   };

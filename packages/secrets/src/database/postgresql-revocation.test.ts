@@ -3,6 +3,7 @@ import { Client } from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { EffectMount } from "../testing/effect-mount.ts";
 import { databaseFactory } from "./backend.ts";
+import { CONNECTIONS, requireConnection } from "./connection-row.ts";
 import { Postgres } from "./testing/postgres.ts";
 
 const CREATE = `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`;
@@ -177,7 +178,10 @@ describe.each([15, 18])("PostgreSQL %i without a superuser", (version) => {
 
   it.each([
     ["channel_binding=require&require_auth=scram-sha-256&keepalives=1", {}, undefined],
-    ["sslmode=require&host=localhost&hostaddr=127.0.0.1", { tls_ca: authority.cert }, undefined],
+    ["sslmode=require&host=localhost&hostaddr=127.0.0.1", { tls_ca: authority.cert }, "certificate was not accepted"],
+    ["host=localhost&hostaddr=127.0.0.1", { tls_ca: authority.cert }, "tls_skip_name_verify=true"],
+    ["keepalives=1", { tls_ca: authority.cert }, undefined],
+    ["sslmode=verify-ca&host=localhost&hostaddr=127.0.0.1", { tls_ca: authority.cert }, undefined],
     [
       "sslmode=verify-full&host=localhost&hostaddr=127.0.0.1",
       { tls_ca: authority.cert },
@@ -193,6 +197,19 @@ describe.each([15, 18])("PostgreSQL %i without a superuser", (version) => {
     const { error } = await configure("tried", query, more);
     expect(error).toEqual(reason && expect.stringContaining(reason));
     await mount.ask("DELETE config/tried");
+  });
+
+  it("accepts any name for a connection of 0.7.0, shows that, and keeps it until it is narrowed", async () => {
+    await configure("old", "host=localhost&hostaddr=127.0.0.1", { tls_ca: authority.cert, verify_connection: false });
+    const { hasCurrentDefaults: _new, ...row } = requireConnection(mount.storage, "old");
+    CONNECTIONS.write(mount.storage, "old", row);
+    const open = { connection_details: { tls_skip_name_verify: true } };
+    expect(await mount.data("GET config/old")).toMatchObject(open);
+    expect((await mount.ask("POST config/old", { allowed_roles: "app" })).error).toBeUndefined();
+    expect(await mount.data("GET config/old")).toMatchObject(open);
+    const { error } = await mount.ask("POST config/old", { tls_skip_name_verify: false });
+    expect(error).toContain("certificate was not accepted");
+    await mount.ask("DELETE config/old");
   });
 
   it("rotates its own password and that of a static role", async () => {

@@ -10,7 +10,7 @@ import { type Body, type Item, type Kind, type Place, pick, put, strings, withou
 import { command, emptied, isSet, otherSettings, writeCommand } from "./settings.ts";
 import { AUTH_MOUNTS } from "./system-kinds.ts";
 import { TRANSIT_KEYS } from "./transit-keys.ts";
-import { caseOfAliases, limitOfVersions } from "./vault-behaviour.ts";
+import { caseOfAliases, limitOfVersions, nameOfDatabase } from "./vault-behaviour.ts";
 
 const kinds = new WeakMap<BackendEntry, readonly Kind[]>();
 
@@ -105,6 +105,7 @@ const DATABASE: Particulars = {
       ...connectionDetails((details ?? {}) as Body),
       root_rotation_statements: statements,
     }),
+    inherited: nameOfDatabase,
     extraFields: () => ({ verify_connection: false }),
     withheld: (body) => strings(body["keys_to_enter"]),
     credential: ({ connection_url: url }, { path }) =>

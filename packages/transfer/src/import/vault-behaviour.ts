@@ -26,3 +26,11 @@ export async function toleranceOfCa(target: PacedApi, { caFields = [] }: Kind, b
   const hasCa = caFields.some((name) => isSet(body[name]));
   return hasCa && (await target.isStrongroom()) ? { allow_unused_ca: true } : {};
 }
+
+/** They check the name in PostgreSQL's certificate only with `sslmode=verify-full`. */
+export async function nameOfDatabase(api: PacedApi, _place: Place, data: Body): Promise<Body> {
+  const { tls_ca: ca, connection_url: url } = (data["connection_details"] ?? {}) as Body;
+  const skipsName =
+    data["plugin_name"] === "postgresql-database-plugin" && isSet(ca) && !/verify-(?:ca|full)/.test(String(url));
+  return skipsName && !(await api.isStrongroom()) ? { tls_skip_name_verify: true } : {};
+}

@@ -19,6 +19,11 @@ export const postgresqlDriver: DatabaseDriver = {
       choices: AUTHENTICATION,
       description: "scram-sha-256: PostgreSQL gets only a hash of new passwords, so that its logs cannot contain them.",
     },
+    tls_skip_name_verify: {
+      type: "bool",
+      description:
+        "Whether PostgreSQL's certificate from tls_ca may have any name, as with sslmode=verify-ca. sslmode=verify-full and tls_server_name still check it.",
+    },
   },
   check(settings): void {
     readConnectionUrl(settings);
@@ -28,6 +33,12 @@ export const postgresqlDriver: DatabaseDriver = {
   },
   caNeeds: (settings) =>
     readConnectionUrl(settings).sslMode === "disable" ? "use sslmode=verify-full in connection_url" : undefined,
+  earlierDetails(settings) {
+    const { tls } = settings;
+    const hasOnlyCa = tls?.ca !== undefined && tls.serverName === undefined && !tls.skipVerify;
+    const skippedName = hasOnlyCa && ["allow", "prefer", "require"].includes(readConnectionUrl(settings).sslMode);
+    return skippedName ? { tls_skip_name_verify: true } : {};
+  },
   accountOf(settings, username) {
     const { hosts, user } = readConnectionUrl(settings);
     const kept = Buffer.from(username ?? user).subarray(0, MAX_NAME_BYTES);

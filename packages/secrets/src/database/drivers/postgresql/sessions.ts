@@ -133,6 +133,9 @@ export class PostgresqlSessions implements SessionKind<Client> {
   }
 }
 
+const OTHER_NAME =
+  "the server's certificate was not accepted, since it is for another host: give its name in tls_server_name, or accept any with tls_skip_name_verify=true";
+
 class StandbyError extends Error {}
 
 async function isReadOnly(session: Client): Promise<boolean> {
@@ -172,14 +175,19 @@ function checkChallenge({ authMethods, channelBinding }: Protection, { method, o
   }
 }
 
-/** As with libpq, an authority is checked whenever one is configured, and the name only on request. */
-function tlsFor({ sslMode, tlsVersions }: Protection, { tls }: ConnectionSettings, { host }: Server): object {
+/** An authority implies the check of the name, unlike in libpq: any holder of one of its certificates could get the password. */
+function tlsFor({ sslMode, tlsVersions }: Protection, { tls, extra }: ConnectionSettings, { host }: Server): object {
   const checksChain = sslMode === "verify-ca" || sslMode === "verify-full" || tls?.ca !== undefined;
-  const checksName = sslMode === "verify-full" || (sslMode !== "verify-ca" && tls?.serverName !== undefined);
+  const impliesName =
+    tls?.serverName !== undefined || (tls?.ca !== undefined && extra.get("tls_skip_name_verify") !== "true");
+  const checksName = sslMode === "verify-full" || (sslMode !== "verify-ca" && impliesName);
   const { ca, certificate: cert, privateKey: key, serverName, skipVerify } = tls ?? {};
   const options = tlsOptions(host, { ...tlsVersions, ca, cert, key, serverName, insecure: !checksChain || skipVerify });
   // The library replaces `servername` with the address that it connects to.
-  const checkName = (_host: string, certificate: PeerCertificate) =>
-    checksName ? checkServerIdentity(serverName ?? host, certificate) : undefined;
+  const checkName = (_host: string, certificate: PeerCertificate): Error | undefined => {
+    const error = checksName ? checkServerIdentity(serverName ?? host, certificate) : undefined;
+    const isAskedFor = sslMode === "verify-full" || serverName !== undefined;
+    return error === undefined || isAskedFor ? error : new UnsuitableServerError(OTHER_NAME);
+  };
   return { ...options, checkServerIdentity: checkName };
 }
