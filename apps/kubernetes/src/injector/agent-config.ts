@@ -78,8 +78,7 @@ export function readAgentConfig(annotations: Annotations, parts: ConfigParts): A
     log_format: annotations.choice("log-format", LOG_FORMATS),
     ...(isSidecar && readSidecar(annotations)),
   };
-  const bringsTrust = (vault.ca_cert ?? vault.ca_path) !== undefined;
-  return { config, caCert: bringsTrust ? undefined : server.caCert };
+  return { config, caCert: caToPass(vault, server) };
 }
 
 /**
@@ -106,8 +105,17 @@ export function readServerVariables(
   };
   return {
     env: Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : { name, value })),
-    caCert: usesFile || (given.ca_cert ?? given.ca_path) !== undefined ? undefined : server.caCert,
+    caCert: usesFile ? undefined : caToPass(given, server),
   };
+}
+
+/** A pod that chooses plain HTTP gets no CA, which its agent would refuse. */
+function caToPass(
+  { address, ca_cert, ca_path }: ReturnType<typeof readServer>,
+  server: ServerDefaults,
+): string | undefined {
+  const bringsTrust = (ca_cert ?? ca_path) !== undefined;
+  return bringsTrust || /^http:/i.test(address) ? undefined : server.caCert;
 }
 
 function readServer(annotations: Annotations, server: ServerDefaults) {

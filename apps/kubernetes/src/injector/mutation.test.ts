@@ -110,6 +110,7 @@ describe("patchFor", () => {
       name: "vault-injector",
       downwardAPI: { items: [{ path: "ca.crt", fieldRef: { fieldPath: "metadata.annotations['strongroom.io/ca']" } }] },
     });
+    expect(injected(podWith({ service: "http://proxy:8200" })).variable("STRONGROOM_CACERT")).toBeUndefined();
     const own = injected(podWith({ "tls-secret": "tls", "ca-cert": "/vault/tls/ca.crt" }));
     expect(own.variable("STRONGROOM_CACERT")).toBeUndefined();
     expect(own.patch.get("/spec/volumes")).toContainEqual({ name: "vault-tls-secrets", secret: { secretName: "tls" } });
