@@ -3,6 +3,7 @@ import { CaRule, type CaRuleFields } from "@strongroom/logical";
 import type { ConnectionSettings } from "./settings.ts";
 
 export const DIRECTORY_CA: CaRule<ConnectionSettings> = new CaRule(({ certificate, starttls, url }) => {
+  if (certificate === "") return [];
   const isPlain = !starttls && url.split(",").some((text) => URL.parse(text.trim())?.protocol === "ldap:");
   return [{ given: { certificate }, needs: isPlain ? "set starttls=true or use ldaps:// in url" : undefined }];
 });
