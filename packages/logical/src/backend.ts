@@ -187,6 +187,8 @@ export interface LoginRole {
   readonly aliasCustomMetadata?: Readonly<Record<string, string>> | undefined;
   /** A login computes further policies from its claims. */
   readonly computesPolicies?: true;
+  /** It only adds policies to logins that another system admits, so its deletion ends none. */
+  readonly isMapping?: true;
   /** Differs from that of a deleted role with the same name, in a method that tells them apart. */
   readonly generation?: string;
 }
@@ -248,7 +250,7 @@ export interface Backend {
   roleOfLogin?(storage: LogicalStorage, body: JsonObject): string | undefined;
   /** Returns everything in an auth method that gives policies to tokens, for reviews of access. */
   loginRoles?(storage: LogicalStorage): Promise<readonly LoginRole[]>;
-  /** Returns the one of `loginRoles` that has this path, if it exists. */
+  /** Returns the one of `loginRoles` that has this path, if it exists. Its deletion ends the logins with that `rolePath`. */
   loginRole?(storage: RowReader, path: string): LoginRole | undefined;
   /** Returns the path of the role that admitted a login, and then those of others that may have given it policies. */
   rolesOfLogin?(storage: LogicalStorage, login: PastLogin): Promise<readonly string[]>;

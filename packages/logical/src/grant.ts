@@ -87,6 +87,8 @@ export interface HeldLease {
 export interface HeldLogin extends Pick<TokenGrant, "displayName" | "policies" | "metadata" | "internal"> {
   readonly issueTimeMs: number;
   readonly incrementSeconds: number;
+  /** The accessor of the credential that admitted it. */
+  readonly credential?: string | undefined;
   /** The client certificates of the connection that requests the renewal. */
   readonly clientCertificates?: ClientCertificates | undefined;
 }

@@ -129,6 +129,8 @@ export interface RequestContext extends Mounted, Times {
   readonly others?: OtherPaths;
   /** Names the credential in the audit record of the response, so that its end can be repeated after a restore. */
   readonly recordEnd?: ((ended: Ended) => void) | undefined;
+  /** Refuses the tokens of a user whose password has changed, except the login behind the request. Takes a `rolePath`. */
+  readonly endOtherLogins?: (rolePath: string) => void;
   /** Returns the origin to store with a credential that the request makes. */
   readonly origin?: () => Origin;
   /**

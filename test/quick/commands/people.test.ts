@@ -241,14 +241,15 @@ describe("password change", () => {
     const other = await logIn("second password");
     expect(await site.session(change("second password", PASSWORD, { answer: "n" }))).toMatchInlineSnapshot(`
       "$ password change
-      ! Old password (will be hidden): New password (will be hidden): New password again: End your 1 other login, with the child tokens and leases? [y/N]
-      Success! Your password is changed. You still have 1 other login, which -end-other-logins would end."
+      ! Old password (will be hidden): New password (will be hidden): New password again: Also revoke the leases of your 1 other login? [y/N]
+      Success! Your password is changed. Your other logins have ended."
     `);
-    expect(await lookUp(other)).toBe(0);
+    expect(await lookUp(other)).toBe(2);
+    await logIn(PASSWORD);
     await logIn(PASSWORD);
     expect(await site.session(change(PASSWORD, "third password", { answer: "Yes" }))).toMatchInlineSnapshot(`
       "$ password change
-      ! Old password (will be hidden): New password (will be hidden): New password again: End your 2 other logins, with the child tokens and leases? [y/N]
+      ! Old password (will be hidden): New password (will be hidden): New password again: Also revoke the leases of your 2 other logins? [y/N]
       Success! Your password is changed. Your other logins have ended."
     `);
     const last = await logIn("third password");

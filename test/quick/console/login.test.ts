@@ -216,7 +216,7 @@ describe("the page of the token", () => {
     await fill({
       "Old password": "ida's",
       "New password": "another password",
-      "End my other logins (1 now), with the child tokens and leases": true,
+      "Also revoke the leases of my other logins (1 now)": true,
     });
     await shows(commands, ["password change -end-other-logins"]);
     await confirm("Change");

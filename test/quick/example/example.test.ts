@@ -119,14 +119,14 @@ describe("a login", () => {
     expect(unchecked.map(({ type }) => type)).toEqual(["kerberos"]);
   });
 
-  it("has the lifetime of its badge, and is not renewed without it", async () => {
+  it("has the lifetime of its badge, and ends with it", async () => {
     const { call, logIn } = await started();
     await call("update", "auth/badge/badge/7", { token_ttl: 60 });
     const { token, leaseDurationSeconds } = await logIn("7", "first-pin");
     expect(leaseDurationSeconds).toBe(60);
     await call("update", "auth/token/renew-self", {}, token);
     await call("delete", "auth/badge/badge/7");
-    await expect(call("update", "auth/token/renew-self", {}, token)).rejects.toThrow("the badge is deleted");
+    await expect(call("update", "auth/token/renew-self", {}, token)).rejects.toThrow("permission denied");
   });
 
   it("is locked after five wrong PINs", async () => {

@@ -117,9 +117,7 @@ describe.each(ROLES)("on the %s", (role) => {
       expect(await refusal(node, "auth/approle/login", { role_id: "the-web", secret_id })).toMatch(/^invalid_request/);
       await role({ role_id: "the-web" });
       expect(await refusal(node, "auth/approle/login", { role_id: "the-web", secret_id })).toMatch(/^invalid_request/);
-      expect(await wireCode(node.call("update", "auth/token/renew-self", { token }))).toMatch(
-        /does not exist during renewal/,
-      );
+      expect(await wireCode(node.call("update", "auth/token/renew-self", { token }))).toMatch(/^permission_denied/);
       const tidied = await node.call("update", "auth/approle/tidy/secret-id");
       expect(JSON.stringify(tidied)).toContain("Removed 1 secret IDs");
     });

@@ -121,7 +121,7 @@ describe("a JWT login", () => {
     expect((await login(signed({ groups: [] }))).identityPolicies).toEqual([]);
     await expect(login()).rejects.toThrow('"groups" claim not found');
     await world.call("delete", "auth/it/role/ci");
-    await expect(mount.renew({ token })).rejects.toThrow("does not exist during renewal");
+    await expect(mount.renew({ token })).rejects.toThrow("permission denied");
   });
 
   it("is renewed with its own policies after those of the role have changed", async () => {

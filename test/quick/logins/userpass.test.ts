@@ -96,8 +96,7 @@ describe.each(ROLES)("on the %s", (role) => {
       await node.call("update", "auth/userpass/users/alice/policies", { body: { token_policies: "reader" } });
       expect(await renew()).toBe("ok");
       await node.call("delete", "auth/userpass/users/alice");
-      expect(await renew()).toMatch(/^invalid_request: the user no longer exists/);
-      expect(await readWith(node, token)).toBe("ok");
+      expect(await renew()).toMatch(/^permission_denied/);
     });
 
     it("logs in only with a write: no other operation, and no user name like one, creates a token (GHSA-rh46-vc3j-w2w3)", async () => {

@@ -10,6 +10,7 @@ import { type Evidence, tokenOf } from "./evidence.ts";
 import {
   type Declared,
   given,
+  hasLostRole,
   isAt,
   isLifetime,
   onlyVaultAdmits,
@@ -339,10 +340,17 @@ const OF_TOKENS: readonly Declared[] = [
     },
   },
   {
-    name: "a renewal after its AppRole was replaced",
-    manual: [TOKENS, "A token of an AppRole that was deleted cannot be renewed"],
+    name: "a token of a deleted AppRole",
+    manual: [TOKENS, "The tokens of a deleted user or login role are refused"],
     effect: "stricter",
-    explains: (it) => weSay(it, /does not exist during renewal/),
+    explains: (it) =>
+      it.ours.answer !== "admitted" && [tokenOf(it.step), it.step.as].some((name) => hasLostRole(it, name)),
+  },
+  {
+    name: "a renewal after its secret ID was destroyed",
+    manual: [TOKENS, "The tokens of a destroyed secret ID are not renewed"],
+    effect: "stricter",
+    explains: (it) => weSay(it, /secret ID was destroyed/),
   },
   {
     name: "the role's limits on a batch token",

@@ -24,3 +24,12 @@ export const vaultSays = ({ vault }: Evidence, text: RegExp): boolean => text.te
 export const weSay = ({ ours }: Evidence, text: RegExp): boolean => text.test(ours.error);
 export const isLifetime = ({ gap }: Evidence): boolean => gap.about === "ttlSeconds";
 export const texts = (value: unknown): readonly string[] => [value ?? []].flat().map(String);
+
+/** True if the token descends from a login with an AppRole that was deleted since. */
+export function hasLostRole(it: Evidence, token: string | undefined): boolean {
+  const at = it.history.findIndex(({ outcome }) => token !== undefined && token in outcome.bound);
+  const issued = it.history[at]?.step;
+  if (issued === undefined) return false;
+  if (issued.path !== "auth/approle/login") return hasLostRole(it, issued.as);
+  return it.history.slice(at).some(({ step }) => step.method === "DELETE" && step.path === issued.role);
+}

@@ -157,7 +157,11 @@ export class Comparison {
 
   /** Removes all that may differ between the servers after this step. */
   async #equalize(step: Step, isAnswerDifferent: boolean): Promise<void> {
-    for (const path of step.undo ?? []) await this.#both((side) => side.read({ method: "DELETE", path }));
+    for (const path of step.undo ?? []) {
+      const deletion = { method: "DELETE", path } as const;
+      const [outcome] = await this.#both((side) => side.take(deletion));
+      this.#history.push({ step: deletion, outcome });
+    }
     const forgetsIdentities = isAnswerDifferent && step.changesIdentities === true;
     if (forgetsIdentities) await this.#both(deleteIdentities);
     const request = JSON.stringify([step.body, step.path.includes("renew") && `<${step.as}>`]);

@@ -1,10 +1,11 @@
 /** The AppRole auth method: machines log in with a role's id and a secret id. */
 
-import { type Backend, type BackendFactory, defineBackend, type RequestContext } from "@strongroom/logical";
+import { type Backend, type BackendFactory, defineBackend, type RequestContext, refused } from "@strongroom/logical";
 import { bridged } from "@strongroom/logical/bridge";
 import { lockedNames, unlock } from "../common/lockout.ts";
 import { movedRoleLogin, renewedBy, roleHooks } from "../common/login-roles.ts";
 import { APPROLE_BRIDGE } from "./bridge.ts";
+import { isDestroyed } from "./destroyed-row.ts";
 import { IMPORTED_SECRET_IDS } from "./imported-secret-ids.ts";
 import { SECRET_IDS } from "./issued-secret-ids.ts";
 import { pathLogin } from "./path-login.ts";
@@ -53,6 +54,9 @@ const approle: Backend = defineBackend({
   renewLogin({ storage }, login) {
     const name = login.internal["name"] as string;
     const role = ROLES.read(storage, name);
+    if (role !== undefined && login.credential !== undefined && isDestroyed(storage, role, login.credential)) {
+      throw refused("the token's secret ID was destroyed, so it cannot be renewed: log in with another one");
+    }
     // Another role may have its name now.
     return renewedBy(name, role?.number === login.internal["number"] ? role?.token : undefined, login, role?.roleId);
   },

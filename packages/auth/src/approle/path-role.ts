@@ -39,7 +39,7 @@ export const pathRole: PathDefinition = definePath({
       handler: (context, _request, fields) => write(context, fields),
     },
     delete: {
-      summary: "Delete a role with its secret IDs. Its tokens stay valid until they expire, and cannot be renewed.",
+      summary: "Delete a role with its secret IDs. Its tokens are refused at once, and their leases run out.",
       handler: (context, _request, fields) => {
         const name = roleName(fields);
         const role = ROLES.read(context.storage, name);

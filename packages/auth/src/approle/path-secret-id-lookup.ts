@@ -14,6 +14,7 @@ import {
 } from "@strongroom/logical";
 import { bridgeTo } from "@strongroom/logical/bridge";
 import { credentialField } from "../common/login-path.ts";
+import { markDestroyed } from "./destroyed-row.ts";
 import { endSecretId, locateSecretId } from "./imported-secret-ids.ts";
 import { ROLE_NAME, requireRole, roleName } from "./role-fields.ts";
 import type { RoleRow } from "./role-row.ts";
@@ -67,7 +68,7 @@ export const secretIdPaths: readonly PathDefinition[] = [
       delete: { summary: "Destroy a secret ID.", handler: endById },
     },
     synopsis: "Destroy a secret ID.",
-    description: "Tokens that were issued for it stay valid.",
+    description: "Its tokens are no longer renewed, and work until they expire.",
   }),
   definePath({
     pattern: "role/:role_name/secret-id-accessor/lookup",
@@ -123,7 +124,9 @@ function endByAccessor(context: RequestContext, fields: Fields<typeof BY_ACCESSO
   return { kind: "empty", warnings: [ONLY_HERE] };
 }
 
-function end({ storage, recordEnd }: RequestContext, found: Found): LogicalResponse {
+function end(context: RequestContext, found: Found): LogicalResponse {
+  const { storage, recordEnd } = context;
+  markDestroyed(context, found.role, found.row.accessor);
   endSecretId(storage, found.role, found.hash, found.row);
   recordEnd?.({ kind: "secret_id", name: found.row.accessor });
   return { kind: "empty" };

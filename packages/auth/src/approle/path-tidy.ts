@@ -1,5 +1,6 @@
 /** `tidy/secret-id`: removes the rows of expired secret ids and of deleted roles. */
 import { definePath, type LogicalStorage, type PathDefinition, type PrepareContext } from "@strongroom/logical";
+import { DESTROYED_FOLDER, isMarkObsolete } from "./destroyed-row.ts";
 import { ROLES } from "./role-row.ts";
 import { isExpired, SECRET_ID } from "./secret-id-row.ts";
 import { SETTLED_FOLDER } from "./settled-row.ts";
@@ -20,7 +21,7 @@ export const pathTidy: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Delete expired secret IDs.",
-      prepare: (context) => findGarbage(context),
+      prepare: async (context) => await withObsoleteMarks(context, await findGarbage(context)),
       handler: async (context) => {
         const rows = context.prepared as readonly Row[];
         let removed = 0;
@@ -64,9 +65,20 @@ async function findGarbage({ storage, nowMs }: PrepareContext): Promise<readonly
   return rows;
 }
 
+async function withObsoleteMarks({ storage, nowMs }: PrepareContext, found: readonly Row[]): Promise<readonly Row[]> {
+  const rows = [...found];
+  for (const name of await storage.list(DESTROYED_FOLDER)) {
+    if (rows.length === AT_ONCE) break;
+    const path = DESTROYED_FOLDER + name;
+    if (isMarkObsolete(storage, path, nowMs)) rows.push({ path, owned: false });
+    await storage.pacer.step();
+  }
+  return rows;
+}
+
 /** Checks again, because the prepared data may be outdated. Role numbers are never reused. */
 function removeRow(storage: LogicalStorage, path: string, owned: boolean, nowMs: number): boolean {
-  if (path.startsWith(SETTLED_FOLDER)) {
+  if (path.startsWith(SETTLED_FOLDER) || path.startsWith(DESTROYED_FOLDER)) {
     storage.delete(path);
     return false;
   }

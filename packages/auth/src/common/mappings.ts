@@ -82,7 +82,7 @@ interface MappedRoles {
 /** A user also has the policies of the groups that its mapping names. */
 export function mappedRoleHooks({ users, groups, config }: MappedRoles): RoleHooks {
   const kinds = [groups ?? [], users ?? []].flat();
-  const roleAt: RoleHooks["loginRole"] = (storage, path) => {
+  const mappingAt: RoleHooks["loginRole"] = (storage, path) => {
     const settings = config.read(storage);
     if (settings === undefined) return undefined;
     if (path === config.path) return loginRole(path, settings.token, settings.unregisteredPolicies);
@@ -95,6 +95,10 @@ export function mappedRoleHooks({ users, groups, config }: MappedRoles): RoleHoo
       settings.token,
       [mapping, ...named].flatMap((each) => each.policies),
     );
+  };
+  const roleAt: RoleHooks["loginRole"] = (storage, path) => {
+    const role = mappingAt(storage, path);
+    return role && { ...role, isMapping: true };
   };
   const rolesOf = async (storage: LogicalStorage, kind: MappingKind | undefined): Promise<readonly LoginRole[]> =>
     kind === undefined

@@ -118,7 +118,7 @@ export function strictIpFormat<T extends { readonly token: TokenSettings }>(): R
   return { version: 2, older: { 1: (stored) => stored as T } };
 }
 
-export const DELETE_ROLE_SUMMARY = "Delete a role. Its tokens stay valid until they expire, and cannot be renewed.";
+export const DELETE_ROLE_SUMMARY = "Delete a role. Its tokens are refused at once, and their leases run out.";
 
 /** Returns the stored settings, or else the defaults, with the fields of the request. Throws `LogicalError`. */
 export function changedSettings(stored: TokenSettings | undefined, fields: TokenFields): TokenSettings {

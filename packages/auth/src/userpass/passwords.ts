@@ -1,4 +1,5 @@
 /** The passwords that users choose themselves: the first one after an invitation, and later ones given the old one. */
+import { timingSafeEqual } from "node:crypto";
 import {
   invalidField,
   type JsonNode,
@@ -12,6 +13,7 @@ import { Lockout, unlock } from "../common/lockout.ts";
 import { nameOf } from "../common/names.ts";
 import { passwordOf } from "../common/password-field.ts";
 import { DEFAULT_TOKEN_SETTINGS } from "../common/token-settings.ts";
+import { endOtherLogins } from "./new-password.ts";
 import { type Compared, compare, verifiedUser } from "./path-login.ts";
 import { USERS } from "./user-row.ts";
 
@@ -22,6 +24,7 @@ const MIN_CHARACTERS = 8;
 interface PreparedChange {
   readonly compared: Compared;
   readonly hash: string;
+  readonly isSame: boolean;
 }
 
 export const USERPASS_PASSWORDS: PasswordHooks = {
@@ -50,14 +53,18 @@ export const USERPASS_PASSWORDS: PasswordHooks = {
       throw new LogicalError("permission_denied", text, { fromState: true });
     }
     const hash = await hashChosen(context.kdf, newPassword);
-    return { compared: await compare(context, request, name, passwordOf(oldPassword)), hash };
+    const [old, chosen] = [passwordOf(oldPassword), passwordOf(newPassword)];
+    const isSame = old.length === chosen.length && timingSafeEqual(old, chosen);
+    chosen.fill(0);
+    return { compared: await compare(context, request, name, old), hash, isSame };
   },
   change(context, name) {
-    const { compared, hash } = context.prepared as PreparedChange;
+    const { compared, hash, isSame } = context.prepared as PreparedChange;
     const user = verifiedUser(context, name, compared);
     if (user === undefined) return { kind: "refusal", error: refused("the old password is wrong") };
     if ("kind" in user) return user;
     setHash(context.storage, name, hash);
+    if (!isSame) endOtherLogins(context, name);
     return { kind: "empty" };
   },
 };

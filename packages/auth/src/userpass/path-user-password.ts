@@ -7,13 +7,15 @@ import {
   type FieldSchemas,
   LogicalError,
   type LogicalStorage,
+  NEEDS_PREPARE,
   type PathDefinition,
   refused,
 } from "@strongroom/logical";
 import { IMPORTED_FROM } from "@strongroom/logical/bridge";
 import { nameOf } from "../common/names.ts";
-import { givenHash, PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "../common/password-field.ts";
+import { PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "../common/password-field.ts";
 import { changedPolicies, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { endOtherLogins, isOutdated, type NewPassword, preparePassword } from "./new-password.ts";
 import { USERS, type UserRow } from "./user-row.ts";
 
 const USERNAME = { type: "string", description: "The user's name." } as const;
@@ -38,23 +40,30 @@ export const pathUserPassword: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Set the password.",
-      prepare: async ({ kdf }, _request, fields) => {
-        const hash = await givenHash(kdf, fields.get("password"), fields.get("password_hash"));
-        if (hash === undefined) throw new LogicalError("invalid_request", "missing password");
-        return hash;
+      prepare: async (context, _request, fields) => {
+        const name = nameOf(fields.get("username"), "username");
+        const given = { name, password: fields.get("password"), hash: fields.get("password_hash") };
+        const password = await preparePassword(context, given);
+        if (password === undefined) throw new LogicalError("invalid_request", "missing password");
+        return password;
       },
       handler: (context, _request, fields) => {
         const from = fields.get("imported_from");
-        change(context.storage, fields.get("username"), ({ token, imported, hashFrom }) => {
+        const name = nameOf(fields.get("username"), "username");
+        const password = context.prepared as NewPassword;
+        if (isOutdated(password, USERS.read(context.storage, name))) return NEEDS_PREPARE;
+        change(context.storage, name, ({ token, imported, hashFrom }) => {
           if (from && from !== (hashFrom ?? imported?.from)) throw refused("the password was set here, and is kept");
-          return { passwordHash: String(context.prepared), token, ...(from && { hashFrom: from }) };
+          return { passwordHash: password.hash, token, ...(from && { hashFrom: from }) };
         });
+        // An import brings the password that the user already has.
+        if (!password.isSame && !from) endOtherLogins(context, name);
         return { kind: "empty" };
       },
     },
   },
   synopsis: "A user's password.",
-  description: "Existing tokens stay valid.",
+  description: "Another password than the stored one ends the user's other logins.",
 });
 
 const POLICY_FIELDS = {

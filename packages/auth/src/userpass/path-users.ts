@@ -5,14 +5,17 @@ import {
   type Fields,
   invalid,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type PathDefinition,
+  type PrepareContext,
   type RequestContext,
 } from "@strongroom/logical";
 import { IMPORTED_FROM, importedFrom } from "@strongroom/logical/bridge";
 import { unlock } from "../common/lockout.ts";
 import { nameOf } from "../common/names.ts";
-import { givenHash, PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "../common/password-field.ts";
+import { PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "../common/password-field.ts";
 import { changedSettings, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { endOtherLogins, isOutdated, type NewPassword, preparePassword } from "./new-password.ts";
 import { USERS } from "./user-row.ts";
 
 const FIELDS = {
@@ -35,16 +38,16 @@ export const pathUsers: PathDefinition = definePath({
     ),
     create: {
       summary: "Create a user.",
-      prepare: ({ kdf }, _request, fields) => givenHash(kdf, fields.get("password"), fields.get("password_hash")),
+      prepare: (context, _request, fields) => prepare(context, fields),
       handler: (context, _request, fields) => write(context, fields, true),
     },
     update: {
-      summary: "Change a user; omitted settings are kept.",
-      prepare: ({ kdf }, _request, fields) => givenHash(kdf, fields.get("password"), fields.get("password_hash")),
+      summary: "Change a user; omitted settings are kept. Another password ends the user's other logins.",
+      prepare: (context, _request, fields) => prepare(context, fields),
       handler: (context, _request, fields) => write(context, fields, false),
     },
     delete: {
-      summary: "Delete a user. Its tokens stay valid until they expire, and cannot be renewed.",
+      summary: "Delete a user. Its tokens are refused at once, and their leases run out.",
       handler: (context, _request, fields) => {
         const name = userName(fields);
         USERS.delete(context.storage, name);
@@ -64,16 +67,24 @@ function userName(fields: Fields<typeof FIELDS>): string {
   return nameOf(fields.get("username"), "username");
 }
 
+function prepare(context: PrepareContext, fields: Fields<typeof FIELDS>): Promise<NewPassword | undefined> {
+  const given = { password: fields.get("password"), hash: fields.get("password_hash") };
+  return preparePassword(context, { name: userName(fields), ...given });
+}
+
 function write(context: RequestContext, fields: Fields<typeof FIELDS>, creating: boolean): LogicalResponse {
   const name = userName(fields);
-  const hash = context.prepared as string | undefined;
+  const password = context.prepared as NewPassword | undefined;
+  const hash = password?.hash;
   const before = USERS.read(context.storage, name);
   if (creating && hash === undefined) throw invalid("missing password");
+  if (password !== undefined && isOutdated(password, before)) return NEEDS_PREPARE;
   USERS.write(context.storage, name, {
     // A password that is set here ends the questions to the old server.
     ...(hash === undefined ? { passwordHash: "", ...before } : { passwordHash: hash }),
     ...(before === undefined && importedFrom(fields.get("imported_from"))),
     token: changedSettings(before?.token, fields),
   });
+  if (before !== undefined && password?.isSame === false) endOtherLogins(context, name);
   return { kind: "empty" };
 }

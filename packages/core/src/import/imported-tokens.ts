@@ -181,6 +181,11 @@ function entryOf(scope: ImportScope, token: OldToken, { issuer, lease, parent, b
     parentHash: parent?.hash,
     renewable: token.renewable && (login === undefined || login.internal !== undefined),
     loginMountUuid: login === undefined ? (parent?.entry.loginMountUuid ?? before?.loginMountUuid ?? "") : mount.uuid,
+    login:
+      before?.login ??
+      (login === undefined
+        ? parent?.entry.login
+        : scope.services.tokens.loginEnds.admit(scope.tx, mount.uuid, login.rolePath)),
     leaseHandle: lease === undefined ? "" : mount.path + lease.path,
     // An origin outlasts the parent.
     origin: (parent === undefined && before?.origin) || originOf(scope, token, issuer, parent?.entry),

@@ -29,6 +29,7 @@ import { type Answer, MUST_WRITE, type Outcome } from "./outcome.ts";
 import { authorize } from "./permit.ts";
 import type { Attempt, RequestState, Run } from "./request-state.ts";
 import { resolve } from "./resolve.ts";
+import { watchRoleDeletion } from "./role-deletion.ts";
 import { enterRoute } from "./route.ts";
 import { changeRecorder } from "./timed-change.ts";
 
@@ -119,6 +120,7 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
   const turn = meter.pacer.startStage("handler");
   if (turn !== undefined) await turn;
   const record = changeRecorder(attempt, admitted);
+  const endLogins = asked.operation === "delete" ? watchRoleDeletion(attempt, admitted) : undefined;
   let response: ReturnType<typeof callHandler>;
   try {
     state.request.batch?.requireRoom();
@@ -127,6 +129,7 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
     meter.pacer.endStage();
   }
   const handled = response instanceof Promise ? await meter.pacer.timed(() => response) : response;
+  endLogins?.();
   const outcome = grant(attempt, admitted, handled);
   if (attempt.mode === "write") {
     record?.(tx, handled);

@@ -100,6 +100,7 @@ function engineContext(attempt: Attempt, target: EngineTarget): RequestContext {
       state,
     ),
     recordEnd: (ended) => Object.assign(state.trail, { ended }),
+    endOtherLogins: (role) => services.tokens.loginEnds.end(tx, target.engine, { role, nowMs, except: entry }),
     client: entry && { displayName: entry.displayName, entityId: entry.entityId },
     origin: () => originOf(attempt),
     delegate: (names) => delegate(services, tx, present(entry, "a login delegates nothing"), originOf(attempt), names),

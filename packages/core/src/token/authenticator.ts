@@ -1,6 +1,6 @@
 /**
- * Authenticates a token. The error is the same whether it is missing, unknown, closing, logged out, expired, sent from a network
- * that it is not bound to, used outside of its namespace, or belongs to a disabled entity.
+ * Authenticates a token. The error is the same whether it is missing, unknown, closing, logged out, expired, of an ended login,
+ * sent from a network that it is not bound to, used outside of its namespace, or belongs to a disabled entity.
  */
 import { beforeCutOver, type Caller } from "@strongroom/logical";
 import { Networks, present } from "@strongroom/runtime";
@@ -12,6 +12,7 @@ import type { Mounts } from "../mounts/mounts.ts";
 import { PermissionDeniedError } from "../request/errors.ts";
 import type { BatchTokens } from "./batch-tokens.ts";
 import type { Cutoffs } from "./cutoffs.ts";
+import type { LoginEnds } from "./login-ends.ts";
 import type { TokenEntry } from "./token-entry.ts";
 import { isBatchId } from "./token-id.ts";
 import { hasExpired, type Mode, type TokenStore } from "./token-store.ts";
@@ -43,6 +44,7 @@ export class Authenticator {
   readonly #tokens: TokenStore;
   readonly #batch: BatchTokens;
   readonly #cutoffs: Cutoffs;
+  readonly #loginEnds: LoginEnds;
   readonly #mounts: Mounts;
   readonly #identities: Pick<Identities, "ofToken">;
 
@@ -50,12 +52,14 @@ export class Authenticator {
     readonly tokens: TokenStore;
     readonly batch: BatchTokens;
     readonly cutoffs: Cutoffs;
+    readonly loginEnds: LoginEnds;
     readonly mounts: Mounts;
     readonly identities: Pick<Identities, "ofToken">;
   }) {
     this.#tokens = parts.tokens;
     this.#batch = parts.batch;
     this.#cutoffs = parts.cutoffs;
+    this.#loginEnds = parts.loginEnds;
     this.#mounts = parts.mounts;
     this.#identities = parts.identities;
   }
@@ -89,6 +93,12 @@ export class Authenticator {
 
   /** Works like `authenticate`, but from any network and of any namespace; undefined for an invalid token. */
   find(tx: Transaction, presented: Presented, mode: Mode, nowMs: number): TokenEntry | undefined {
+    const entry = this.findUnrevoked(tx, presented, mode, nowMs);
+    return entry === undefined || this.#loginEnds.hasEnded(tx, entry) ? undefined : entry;
+  }
+
+  /** Works like `find`, but also finds a token whose login has ended, and whose leases may last. */
+  findUnrevoked(tx: Transaction, presented: Presented, mode: Mode, nowMs: number): TokenEntry | undefined {
     const entry = this.#find(tx, presented, mode, nowMs);
     // Disabling an auth method invalidates its tokens at once, batch tokens included; the sweep follows.
     if (entry === undefined || entry.loginMountUuid === "") return entry;
@@ -97,7 +107,7 @@ export class Authenticator {
 
   #find(tx: Transaction, { hash, batch }: Presented, mode: Mode, nowMs: number): TokenEntry | undefined {
     if (batch === undefined) {
-      const entry = this.#tokens.live(tx, hash, mode, nowMs);
+      const entry = this.#tokens.unrevoked(tx, hash, mode, nowMs);
       return entry?.isLoggedOut ? undefined : entry;
     }
     if (hasExpired(batch, nowMs)) return undefined;
@@ -105,7 +115,7 @@ export class Authenticator {
     if (this.#tokens.isPastBound(tx, batch, nowMs)) return undefined;
     if (this.#cutoffs.endsBatch(tx, batch)) return undefined;
     const { parentHash } = batch;
-    if (parentHash !== undefined && this.#tokens.live(tx, parentHash, mode, nowMs) === undefined) return undefined;
+    if (parentHash !== undefined && this.#tokens.unrevoked(tx, parentHash, mode, nowMs) === undefined) return undefined;
     return batch;
   }
 }

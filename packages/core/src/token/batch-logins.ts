@@ -32,6 +32,12 @@ interface BatchLoginsParts extends Pick<CutoffsParts, "rows" | "mounts" | "names
   readonly authenticator: Authenticator;
 }
 
+interface Search {
+  readonly nowMs: number;
+  readonly selects: (entry: TokenEntry) => boolean;
+  readonly finder: "find" | "findUnrevoked";
+}
+
 /** As a background task, it notes the time from which on an upgraded cluster keeps records. A late note only warns longer. */
 export class BatchLogins implements BackgroundTask {
   readonly name = "batch-logins";
@@ -69,20 +75,29 @@ export class BatchLogins implements BackgroundTask {
    * disabled or deleted, which the caller checks. Its expiry is an upper bound, and it has no metadata.
    */
   live(tx: Transaction, nowMs: number, selects = (_entry: TokenEntry): boolean => true): AsyncGenerator<TokenEntry> {
-    // The body of a generator would choose the namespace only at its first step.
-    const records = this.#parts.rows.pages(tx, { folder: DIRECTORY, decode: (bytes) => decodeTokenEntry(bytes) });
-    return this.#liveAmong(tx, records, { nowMs, selects });
+    return this.#found(tx, { nowMs, selects, finder: "find" });
   }
 
-  async *#liveAmong(
+  /** Works like `live`, but includes the records whose logins have ended, since their tokens' leases may last. */
+  unrevoked(tx: Transaction, nowMs: number): AsyncGenerator<TokenEntry> {
+    return this.#found(tx, { nowMs, selects: () => true, finder: "findUnrevoked" });
+  }
+
+  #found(tx: Transaction, search: Search): AsyncGenerator<TokenEntry> {
+    // The body of a generator would choose the namespace only at its first step.
+    const records = this.#parts.rows.pages(tx, { folder: DIRECTORY, decode: (bytes) => decodeTokenEntry(bytes) });
+    return this.#foundAmong(tx, records, search);
+  }
+
+  async *#foundAmong(
     tx: Transaction,
     records: AsyncIterable<readonly TokenEntry[]>,
-    { nowMs, selects }: { readonly nowMs: number; readonly selects: (entry: TokenEntry) => boolean },
+    { nowMs, selects, finder }: Search,
   ): AsyncGenerator<TokenEntry> {
     for await (const page of records) {
       for (const batch of page.filter(selects)) {
         // A batch token is not found by its hash.
-        if (this.#parts.authenticator.find(tx, { hash: NO_BYTES, batch }, "read", nowMs)) yield batch;
+        if (this.#parts.authenticator[finder](tx, { hash: NO_BYTES, batch }, "read", nowMs)) yield batch;
         await tx.pacer.step();
       }
     }

@@ -250,12 +250,11 @@ describe("the records of batch logins", () => {
       return found.sort();
     });
 
-  it("list the policies of tokens whose user has changed or is gone, until the tokens end", async () => {
+  it("list the policies of tokens whose user has changed, until the tokens end", async () => {
     await world.logInAs("alice");
     await world.write("auth/userpass/users/alice", { token_policies: "home", token_ttl: "1h" });
     await world.logInAs("alice");
     await world.logInAs("bob");
-    await world.data("delete", "auth/userpass/users/alice");
     const [old, changed, bob] = ["alice app,db,default", "alice default,home", "bob app,db,default"].map(
       (each) => `userpass-${each}`,
     );
@@ -263,6 +262,8 @@ describe("the records of batch logins", () => {
     world.time.jumpWall(2 * 3_600_000);
     await revokePath("auth/userpass/login/bob");
     expect(await live()).toEqual([old]);
+    await world.data("delete", "auth/userpass/users/alice");
+    expect(await live()).toEqual([]);
   });
 
   it("are not written again by the next logins", async () => {

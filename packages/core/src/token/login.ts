@@ -7,8 +7,8 @@ import { namespaceOf } from "../common/namespace.ts";
 import { calculateTtl } from "../common/ttl.ts";
 import type { AuthInfo } from "../request/request.ts";
 import { cleanPolicies } from "./policy-names.ts";
-import type { TokenIssuer } from "./token-issuer.ts";
 import { ownerOfCredential } from "./token-origin.ts";
+import type { TokenServices } from "./token-services.ts";
 
 export interface LoginContext {
   readonly mount: MountInfo;
@@ -27,7 +27,7 @@ const NOT_COUNTED = { subcode: "not_counted" };
 /** Creates the token of a login. Throws `LogicalError` for a grant that no token can have. */
 export function issueLogin(
   tx: Transaction,
-  issuer: TokenIssuer,
+  { issuer, loginEnds }: Pick<TokenServices, "issuer" | "loginEnds">,
   grant: TokenGrant,
   { mount, path, nowMs, remoteAddress, entityId }: LoginContext,
 ): { readonly auth: AuthInfo; readonly warnings: readonly string[] } {
@@ -71,6 +71,7 @@ export function issueLogin(
       role: "",
       entityId,
       loginMountUuid: mount.uuid,
+      login: loginEnds.admit(tx, mount.uuid, grant.rolePath),
       noDefaultPolicy: grant.noDefaultPolicy,
       mountUuid: mount.uuid,
       internal: grant.internal,

@@ -35,7 +35,7 @@ const MAX_TRIES = 5;
 export interface LoginServices {
   readonly identities: Identities;
   readonly mounts: Mounts;
-  readonly tokens: Pick<TokenServices, "cutoffs" | "issuer">;
+  readonly tokens: Pick<TokenServices, "cutoffs" | "issuer" | "loginEnds">;
 }
 
 export interface LoginRequest extends Omit<LoginContext, "entityId">, Pick<Times, "presentMs"> {
@@ -199,7 +199,7 @@ function issue(
 ): LoggedIn {
   const { grant, identity, request } = login;
   const entityId = identity.entity?.id ?? "";
-  const { auth, warnings } = issueLogin(tx, tokens.issuer, grant, { ...request, entityId });
+  const { auth, warnings } = issueLogin(tx, tokens, grant, { ...request, entityId });
   return { auth: withIdentity(auth, identity), warnings };
 }
 

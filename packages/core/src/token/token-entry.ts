@@ -40,6 +40,8 @@ export interface TokenEntry extends Owned {
   readonly entityId: string;
   /** The UUID of the auth mount that issued it or its ancestor, and with which it ends. Empty if there is none. */
   readonly loginMountUuid: string;
+  /** The user or role of that login, as a path below the mount, and its count in `LoginEnds` then. 0.7.0 did not store it. */
+  readonly login?: { readonly role: string; readonly ends: number } | undefined;
   readonly noDefaultPolicy: boolean;
   /** True if it is rejected everywhere and being deleted with everything that belongs to it. */
   readonly closing: boolean;

@@ -4,6 +4,7 @@ import { Authenticator } from "./authenticator.ts";
 import { BatchLogins } from "./batch-logins.ts";
 import { BatchTokens } from "./batch-tokens.ts";
 import { Cutoffs, type CutoffsParts } from "./cutoffs.ts";
+import { LoginEnds } from "./login-ends.ts";
 import { TokenIssuer, type TokenIssuerParts } from "./token-issuer.ts";
 import { TokenRevoker } from "./token-revoker.ts";
 import { TokenStore } from "./token-store.ts";
@@ -11,6 +12,7 @@ import { TokenStore } from "./token-store.ts";
 export interface TokenServices extends Pick<TokenIssuerParts, "batch" | "batchLogins" | "leases" | "bounds"> {
   readonly store: TokenStore;
   readonly cutoffs: Cutoffs;
+  readonly loginEnds: LoginEnds;
   readonly authenticator: Authenticator;
   readonly issuer: TokenIssuer;
   readonly revoker: TokenRevoker;
@@ -24,17 +26,19 @@ interface TokenServicesParts
 
 export function tokenServices(parts: TokenServicesParts): TokenServices {
   const { barrier, mounts, identities, leases, bounds, entropy } = parts;
-  const store = new TokenStore(barrier, bounds);
+  const loginEnds = new LoginEnds(parts);
+  const store = new TokenStore(barrier, bounds, loginEnds);
   const batch = new BatchTokens(barrier);
   const { rows } = identities;
   const cutoffs = new Cutoffs({ ...parts, rows });
-  const authenticator = new Authenticator({ tokens: store, batch, cutoffs, mounts, identities });
+  const authenticator = new Authenticator({ tokens: store, batch, cutoffs, loginEnds, mounts, identities });
   const batchLogins = new BatchLogins({ ...parts, rows, cutoffs, authenticator });
   return {
     store,
     batch,
     batchLogins,
     cutoffs,
+    loginEnds,
     authenticator,
     issuer: new TokenIssuer({ tokens: store, batch, batchLogins, leases, bounds, entropy }),
     revoker: new TokenRevoker(store),

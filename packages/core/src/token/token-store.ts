@@ -20,6 +20,7 @@ import { namespaceOf, ownerId } from "../common/namespace.ts";
 import { RangeCache, type RangeRow } from "../common/range-cache.ts";
 import { StateCache } from "../common/state-cache.ts";
 import type { Bounds } from "../identity/bounds.ts";
+import type { LoginEnds } from "./login-ends.ts";
 import { closingOf } from "./token-closing.ts";
 import { decodeTokenEntry, encodeTokenEntry, type TokenEntry } from "./token-entry.ts";
 import { storedId } from "./token-id.ts";
@@ -55,13 +56,15 @@ interface CachedToken {
 export class TokenStore {
   readonly #barrier: Barrier;
   readonly #bounds: Bounds | undefined;
+  readonly #loginEnds: LoginEnds | undefined;
   readonly #cache = new StateCache<CachedToken>("row", CACHED_TOKENS);
   readonly #walks = new RangeCache<StoredToken>(WALKED_BYTES);
 
   /** Without `bounds`, every token that has one counts as ended. */
-  constructor(barrier: Barrier, bounds?: Bounds) {
+  constructor(barrier: Barrier, bounds?: Bounds, loginEnds?: LoginEnds) {
     this.#barrier = barrier;
     this.#bounds = bounds;
+    this.#loginEnds = loginEnds;
   }
 
   /** The hash under which a token or an accessor is stored. Throws `SealedError`. */
@@ -85,8 +88,23 @@ export class TokenStore {
     return entry;
   }
 
-  /** Works like `lookup`, but only for a token that is neither closing nor expired, and has not ended with a bound or an ancestor. */
+  /** Works like `unrevoked`, but only for a token whose login has not ended. */
   live(tx: Transaction, hash: Uint8Array, mode: Mode, nowMs: number, known?: EndedAncestors): TokenEntry | undefined {
+    const entry = this.unrevoked(tx, hash, mode, nowMs, known);
+    return entry === undefined || this.#loginEnds?.hasEnded(tx, entry) ? undefined : entry;
+  }
+
+  /**
+   * Works like `lookup`, but only for a token that is neither closing nor expired, and has not ended with a bound or an ancestor.
+   * Its leases last, even if it is refused.
+   */
+  unrevoked(
+    tx: Transaction,
+    hash: Uint8Array,
+    mode: Mode,
+    nowMs: number,
+    known?: EndedAncestors,
+  ): TokenEntry | undefined {
     const entry = this.lookup(tx, hash, mode);
     if (entry === undefined || entry.closing || hasExpired(entry, nowMs)) return undefined;
     noteEnd(tx, entry.expireTimeMs);

@@ -185,7 +185,7 @@ async function* tokens(review: Review, home: Namespace, { even, among }: HolderS
   }
 }
 
-/** Batch tokens keep the policies of their login, also when its role has changed or is gone. */
+/** Batch tokens keep the policies of their login, also when its role has changed. */
 async function* batchTokens(review: Review, home: Namespace, { even, among }: HolderSelection): AsyncGenerator<Holder> {
   const { services, tx, nowMs } = review;
   const records = inNamespace(tx, home, () =>

@@ -23,8 +23,17 @@ interface Logins {
 
 const PAGE = 128;
 
-/** Includes a token that is logged out, since its children and leases are still valid. */
-export async function otherLogins(services: Services, tx: Transaction, caller: Caller, user: User): Promise<Logins> {
+/**
+ * Includes a token that is logged out, since its children and leases are still valid. `unrevoked` also includes those that
+ * a new password has ended.
+ */
+export async function otherLogins(
+  services: Services,
+  tx: Transaction,
+  caller: Caller,
+  user: User,
+  state: "live" | "unrevoked",
+): Promise<Logins> {
   const { store, batchLogins } = services.tokens;
   const { rows } = services.leases;
   const mountUuid = user.mount.entry.uuid;
@@ -33,27 +42,27 @@ export async function otherLogins(services: Services, tx: Transaction, caller: C
   for await (const page of folderPages(rows.view(tx, mountUuid), `login/${user.name}/`, PAGE)) {
     for (const { path } of page) {
       const hash = rows.get(tx, { mountUuid, path })?.tokenHash;
-      if (hash && !equalBytes(hash, own) && store.live(tx, hash, "read", caller.nowMs)) hashes.push(hash);
+      if (hash && !equalBytes(hash, own) && store[state](tx, hash, "read", caller.nowMs)) hashes.push(hash);
       await tx.pacer.step();
     }
   }
   const records: string[] = [];
   const { id, mergedIds = [] } = caller.identity.entity ?? {};
-  for await (const { record, entityId, loginMountUuid, path } of batchLogins.live(tx, caller.nowMs)) {
+  for await (const { record, entityId, loginMountUuid, path } of batchLogins[state](tx, caller.nowMs)) {
     const isOwn = loginMountUuid === mountUuid && (entityId === id || mergedIds.includes(entityId));
     if (record && isOwn && !path.startsWith("auth/token/")) records.push(record.id);
   }
   return { hashes, records };
 }
 
-export async function endOtherLogins(
+export async function revokeOtherLogins(
   services: Services,
   commands: Commands,
   caller: Caller,
   user: User,
 ): Promise<void> {
   const { store, revoker, cutoffs } = services.tokens;
-  const { hashes, records } = await commands.read((tx) => otherLogins(services, tx, caller, user));
+  const { hashes, records } = await commands.read((tx) => otherLogins(services, tx, caller, user, "unrevoked"));
   for (let at = 0; at < hashes.length; at += PAGE) {
     await commands.write((tx) => {
       for (const hash of hashes.slice(at, at + PAGE)) {

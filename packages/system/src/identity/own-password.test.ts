@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
 import { approvalScene } from "../testing/scenes/approvals.ts";
+import { sweepTokens } from "../testing/scenes/tokens.ts";
 import { authOf, bodyOf } from "../testing/test-node.ts";
 import { wireCode } from "../testing/wire-code.ts";
 
@@ -29,15 +30,31 @@ const create = async (token: string, body = {}, path = "create") =>
   authOf(await world.node.call("update", `auth/token/${path}`, { token, body })).token;
 
 describe("the change of one's own password", () => {
-  it("needs the old one and no rule, and keeps the user's settings and logins", async () => {
+  it("needs the old one and no rule, and keeps the user's settings and this login", async () => {
     const other = authOf(await logIn("pw")).token;
     expect(await change({ old_password: "wrong" })).toMatch(/the old password is wrong/);
     expect(await change({ new_password: "short" })).toMatch(/at least 8 characters/);
     expect(await change()).toBe("ok");
     expect(await wireCode(logIn("pw"))).toMatch(/invalid username or password/);
     expect(authOf(await logIn(NEW)).policies).toContain("own");
-    expect(await works(other)).toBe(true);
+    expect([await works(other), await works(world.tokenOf("ann"))]).toEqual([false, true]);
     expect(world.nodes.flatMap((node) => node.auditDisk.lines()).join()).not.toContain(NEW);
+  });
+
+  it("ends nothing if the password stays the same", async () => {
+    await change();
+    const other = authOf(await logIn(NEW)).token;
+    expect(await change({ old_password: NEW })).toBe("ok");
+    expect(await works(other)).toBe(true);
+  });
+
+  it.each([false, true])("revokes the leases of the other logins only on request: %s", async (end_other_logins) => {
+    await world.fill({ "sys/mounts/leased": { type: "lease-test" }, "leased/roles/app": { ttl: "1h" } });
+    await world.policy("own", { "leased/creds/app": "read" });
+    await world.call("read", "leased/creds/app", { token: authOf(await logIn("pw")).token });
+    expect(await change({ end_other_logins })).toBe("ok");
+    await sweepTokens(world);
+    expect(world.outside.live.size).toBe(end_other_logins ? 0 : 1);
   });
 
   it("is refused unless the mount allows it", async () => {

@@ -3,7 +3,7 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { AUTH_PREFIX } from "@strongroom/core/mounts";
 import { type FieldSchemas, refused } from "@strongroom/logical";
 import { type PasswordLogin, passwordLoginOf } from "./invitation-row.ts";
-import { endOtherLogins, otherLogins } from "./other-logins.ts";
+import { otherLogins, revokeOtherLogins } from "./other-logins.ts";
 
 type Services = Pick<CoreServices, "identities" | "leases" | "mounts" | "tokens">;
 
@@ -12,7 +12,7 @@ const FIELDS = {
   new_password: { type: "json", secret: true, description: "The new password, of at least 8 characters." },
   end_other_logins: {
     type: "bool",
-    description: "Also revoke the user's other logins, with their child tokens and leases.",
+    description: "Also revoke the leases of the user's other logins, which otherwise run out.",
     default: false,
   },
 } as const satisfies FieldSchemas;
@@ -34,7 +34,13 @@ export function ownPasswordPath(services: Services): SystemPath {
         summary: "Show the user whose password this request's token can change.",
         handler: async (context) => {
           const { name, mount } = ownUser(services, context);
-          const { hashes, records } = await otherLogins(services, context.transaction, context, { name, mount });
+          const { hashes, records } = await otherLogins(
+            services,
+            context.transaction,
+            context,
+            { name, mount },
+            "live",
+          );
           const at = mount.entry.path.slice(AUTH_PREFIX.length, -1);
           return { kind: "data", data: { mount: at, name, other_logins: hashes.length + records.length } };
         },
@@ -51,10 +57,13 @@ export function ownPasswordPath(services: Services): SystemPath {
         handler: (context, fields) => {
           const { name, mount, hooks, storage } = ownUser(services, context);
           const { nowMs, presentMs, entropy, prepared } = context;
-          const response = hooks.change({ storage, mount: mount.info, nowMs, presentMs, entropy, prepared }, name);
+          const endOtherLogins = (role: string): void =>
+            services.tokens.loginEnds.end(context.transaction, mount, { role, nowMs, except: context.token });
+          const inMount = { storage, mount: mount.info, nowMs, presentMs, entropy, prepared, endOtherLogins };
+          const response = hooks.change(inMount, name);
           // Until the commit, the old password can still make further logins.
           if (response.kind === "empty" && fields.get("end_other_logins"))
-            context.doAfterCommit((commands) => endOtherLogins(services, commands, context, { name, mount }));
+            context.doAfterCommit((commands) => revokeOtherLogins(services, commands, context, { name, mount }));
           return response;
         },
       },
@@ -62,7 +71,7 @@ export function ownPasswordPath(services: Services): SystemPath {
     synopsis: "Change one's own password, given the old one.",
     description:
       "The token needs no rule, but a login at an auth method with the option password_change=true. " +
-      "A wrong old password counts towards the lockout.",
+      "A wrong old password counts towards the lockout. A new password ends the user's other logins.",
   });
 }
 

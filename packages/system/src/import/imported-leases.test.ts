@@ -129,9 +129,10 @@ describe("a moved lease", () => {
     const team = { namespace: "team" };
     await move.write("sys/namespaces/team");
     await move.write("sys/mounts/db", { type: "lease-test" }, team);
+    await move.write("sys/policies/acl/db", { policy: 'path "db/creds/app" { capabilities = ["read"] }' }, team);
     await move.bring(
       "tokens",
-      [move.token("a", { id: "s.aaaaaaaaaaaaaaaaaaaaaaaa.Xy12Ab", policies: ["default"] })],
+      [move.token("a", { id: "s.aaaaaaaaaaaaaaaaaaaaaaaa.Xy12Ab", policies: ["db", "default"] })],
       team,
     );
     await move.bring("leases", [lease("a.Xy12Ab", { token: "a" }), lease("plain")], team);

@@ -7,8 +7,12 @@ import type { FoundLease } from "@strongroom/core/lease";
 import { EngineWork, type Mount, withDeadline } from "@strongroom/core/mounts";
 import { beforeCutOver, type FieldSchemas, type HeldLease, OUTSIDE_LIMIT_MS, refused } from "@strongroom/logical";
 import { LEASE_ID_IN_PATH, leaseIdOf } from "./lease-body.ts";
+import { requireRenewalRight } from "./renewal-right.ts";
 
-type Services = Pick<CoreServices, "bounds" | "dependencies" | "leases" | "mounts" | "passwordPolicies">;
+type Services = Pick<
+  CoreServices,
+  "bounds" | "dependencies" | "leases" | "mounts" | "passwordPolicies" | "policies" | "tokens"
+>;
 
 const FIELDS = {
   url_lease_id: { type: "string", aliases: ["lease_id"], meaning: "trimmed", description: "The ID of the lease." },
@@ -56,7 +60,9 @@ function pathOf(services: Services, pattern: string): SystemPath {
       },
     },
     synopsis: "Renew a lease.",
-    description: "A renewal is limited by the maximum TTL of the lease's role and mount, counted from its creation.",
+    description:
+      "A renewal is limited by the maximum TTL of the lease's role and mount, counted from its creation. " +
+      "The lease's token, or the client, must still have the right that made it.",
   });
 }
 
@@ -92,6 +98,7 @@ async function renew(
   const bounds = entry.origin?.bounds ?? (isTimed ? services.bounds.recorded(transaction, context.token, leaseId) : []);
   const endMs = services.bounds.endOf(transaction, bounds);
   const ttlSeconds = Math.min(limited.ttlSeconds, secondsUntil(endMs, nowMs));
+  requireRenewalRight(services, context, { mount, path, tokenHash: entry.tokenHash });
   const renewed = { expireTimeMs: Math.floor(nowMs) + ttlSeconds * 1000, internal: granted.internal };
   leases.manager.renew(transaction, leaseId, { ...renewed, renewable: granted.renewable });
   if (mount.backend.extend !== undefined) {

@@ -75,7 +75,7 @@ export async function* batchTokensIn(
   namespace: Namespace,
   isOwn: (entry: TokenEntry) => boolean,
 ): AsyncGenerator<HeldToken> {
-  for await (const entry of inNamespace(tx, namespace, () => services.tokens.batchLogins.live(tx, nowMs))) {
+  for await (const entry of inNamespace(tx, namespace, () => services.tokens.batchLogins.unrevoked(tx, nowMs))) {
     await pacer.step();
     if (isOwn(entry)) yield { hash: undefined, entry, namespace, isLive: true };
   }

@@ -131,9 +131,9 @@ describe.each([
     await expect(review(endpoint, { ...body, client: "nobody" })).rejects.toThrow('has the name "nobody"');
   });
 
-  it("lists batch tokens after their user is deleted, until they are ended", async () => {
+  it("lists batch tokens after their user has lost the policy, until they are ended", async () => {
     await login("mia", { token_type: "batch" });
-    await node.call("delete", "auth/userpass/users/mia");
+    await write("auth/userpass/users/mia", { token_policies: "" });
     expect((await review(endpoint, body)).holders).toMatchObject([
       { kind: "batch", name: "userpass-mia", login_path: "auth/userpass/login/mia" },
     ]);
@@ -143,7 +143,7 @@ describe.each([
 
   it("gives the path that revokes a batch token after a move of its auth method", async () => {
     await login("mia", { token_type: "batch" });
-    await node.call("delete", "auth/userpass/users/mia");
+    await write("auth/userpass/users/mia", { token_policies: "" });
     await write("sys/remount", { from: "auth/userpass", to: "auth/staff" });
     expect((await review(endpoint, body)).holders).toMatchObject([{ login_path: "auth/staff/login/mia" }]);
   });

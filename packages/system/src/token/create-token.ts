@@ -96,7 +96,7 @@ export function decideToken(wish: TokenWish, maker: Maker): DecidedToken {
   return { token, warnings: uncounted ? [...ttl.warnings, UNCOUNTED] : ttl.warnings };
 }
 
-type Inheritance = Pick<NewToken, "parentHash" | "entityId" | "loginMountUuid" | "boundCidrs">;
+type Inheritance = Pick<NewToken, "parentHash" | "entityId" | "loginMountUuid" | "login" | "boundCidrs">;
 
 /**
  * Decides whether the token is an orphan, and what it takes from its creator. An orphan takes nothing: with the creator's
@@ -110,8 +110,8 @@ function inheritanceOf(
   const isAlwaysOrphan = orphan || role?.role.orphan === true;
   if (noParent && !sudo && !isAlwaysOrphan) throw invalid("root or sudo privileges required to create orphan token");
   if (isAlwaysOrphan || noParent) return { parentHash: undefined, entityId: "", loginMountUuid: "", boundCidrs: [] };
-  const { entityId, loginMountUuid, boundCidrs } = parent;
-  return { parentHash: bearer.hash, entityId, loginMountUuid, boundCidrs };
+  const { entityId, loginMountUuid, login, boundCidrs } = parent;
+  return { parentHash: bearer.hash, entityId, loginMountUuid, login, boundCidrs };
 }
 
 /** The parent as far as the new token can inherit from it: policies and entities mean nothing in another namespace. */

@@ -209,6 +209,7 @@ function loginOf(
       metadata: new Map(Object.entries(entry.meta)),
       issueTimeMs: entry.creationTimeMs,
       incrementSeconds,
+      credential: entry.origin?.credential,
       clientCertificates: context.request.clientCertificates,
       internal: lease?.internal ?? {},
     },

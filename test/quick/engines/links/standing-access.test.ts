@@ -209,9 +209,10 @@ describe("a link and a webhook", () => {
     expect(await standing()).toMatchObject([{ reason: expect.stringContaining("token role ops") }, {}]);
   });
 
-  it("cannot be made by a token whose user is deleted", async () => {
-    const eve = await loginAsEve();
-    await world.data("delete", "auth/userpass/users/eve");
+  it("cannot be made by a token whose token role is deleted", async () => {
+    await world.write("auth/token/roles/ops", { allowed_policies: "admin,link" });
+    const eve = await tokenFrom("auth/token/create/ops", {});
+    await world.data("delete", "auth/token/roles/ops");
     await expect(setUp(eve)).rejects.toThrow("cannot own");
     await expect(push(eve)).rejects.toThrow("cannot own");
   });

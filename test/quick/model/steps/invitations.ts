@@ -8,7 +8,7 @@ import type { Token } from "../rules/state.ts";
 import { Violation } from "../violation.ts";
 import { nameOf, type World } from "../world.ts";
 import { defineStep, homeIsOpen, KEYS, SLOT, type StepKind } from "./step.ts";
-import { isLiveService, issued, tokenIn } from "./tokens.ts";
+import { endLogins, isLiveService, issued, tokenIn } from "./tokens.ts";
 
 const PASSWORD = "a chosen password";
 
@@ -99,4 +99,5 @@ async function changePassword(world: World, token: Token, endsOthers: boolean): 
   for (const each of endsOthers ? state.tokens : [])
     each.isRevoked ||= each !== own && each.issuer === `auth/userpass/login/${token.user}`;
   await world.operate("update", `${home}auth/userpass/users/${token.user}/password`, { password: "pw" });
+  endLogins(world, token.user);
 }

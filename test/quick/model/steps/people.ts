@@ -9,7 +9,7 @@ import type { World } from "../world.ts";
 import { administer, type Change } from "./administration.ts";
 import { TOOLS } from "./powers.ts";
 import { defineStep, hasEntity, homeIsOpen, JOB, PERSON, SOME_POLICIES, type StepKind, USER, USERS } from "./step.ts";
-import { endAccess } from "./tokens.ts";
+import { endAccess, endLogins } from "./tokens.ts";
 
 const GROUP = fc.constantFrom("staff", "admins");
 
@@ -75,6 +75,7 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
     async run(world, { user }) {
       await administer(world, "user", { action: "delete", names: { username: user } });
       world.state.users.delete(user);
+      endLogins(world, user);
     },
   }),
   defineStep("set policies of entity", {

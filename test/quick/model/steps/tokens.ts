@@ -84,6 +84,11 @@ export function endAccess({ state }: World, matches: (token: Token) => boolean):
   for (const each of [...state.standing.values(), state.invitation]) if (each) each.isCutOff ||= matches(each.owner);
 }
 
+/** The tokens of a user's logins are refused from now on. As after a logout, their leases go on. */
+export function endLogins({ state }: World, user: string | undefined): void {
+  for (const token of state.tokens) if (token.user === user) token.isLoggedOut = true;
+}
+
 export function isLiveService(world: World, slot: string): boolean {
   const token = tokenIn(world, slot);
   return homeIsOpen(world) && token.type === "service" && endOfToken(world.state, token) === undefined;

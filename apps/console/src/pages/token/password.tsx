@@ -29,7 +29,7 @@ export function OwnPassword({ namespace }: { readonly namespace: string }): Reac
   );
   return (
     <Card title="Password" actions={action}>
-      <p className="muted">You log in as {user.name} with a password.</p>
+      <p className="muted">You log in as {user.name} with a password. A new one ends your other logins.</p>
       {step === "changed" && <Notice tone="good">Your password is changed.</Notice>}
       {step === "open" && (
         <ChangeDialog
@@ -72,11 +72,7 @@ function ChangeDialog({ user: { name, other_logins: count }, namespace, ...dialo
         onChange={setOld}
       />
       <NewPassword label="New password" username={name} value={chosen} onChange={setChosen} />
-      <Checkbox
-        label={`End my other logins (${count} now), with the child tokens and leases`}
-        checked={ends}
-        onChange={setEnds}
-      />
+      <Checkbox label={`Also revoke the leases of my other logins (${count} now)`} checked={ends} onChange={setEnds} />
     </ActionDialog>
   );
 }

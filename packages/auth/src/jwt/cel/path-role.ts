@@ -57,7 +57,10 @@ export const pathCelRole: PathDefinition = definePath({
         });
       },
     },
-    delete: CEL_ROLES.deleteOperation("Delete a CEL role.", roleName),
+    delete: CEL_ROLES.deleteOperation(
+      "Delete a CEL role. Its tokens are refused at once, and their leases run out.",
+      roleName,
+    ),
   },
   synopsis: "Manage a CEL role.",
   description: "The program sees claims and now. It returns a pb.Auth to grant the login, else a string or false.",
