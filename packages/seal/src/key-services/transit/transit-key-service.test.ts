@@ -126,10 +126,3 @@ describe("a transit seal", () => {
     expect(warn).toHaveBeenCalledWith(expect.stringContaining("does not verify"), { address: settings.address });
   });
 });
-
-describe("a CA beside plain HTTP to another machine", () => {
-  it("is refused before the token is sent", () => {
-    const settings = { address: "http://seal.test:8200", tls_ca_cert: "ca.pem", disable_renewal: "true" };
-    expect(() => connect(settings)).toThrow("use https:// in address, or remove tls_ca_cert");
-  });
-});

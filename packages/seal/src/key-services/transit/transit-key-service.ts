@@ -6,16 +6,7 @@
 import { keyServiceApi, post } from "@strongroom/cloud/tokens";
 import { type Json, objectOf, VAULT } from "@strongroom/network/provider";
 import type { ClientTls } from "@strongroom/network/tls";
-import {
-  asError,
-  type Cancel,
-  caOverRemoteHttp,
-  findUnusedCa,
-  fromUtf8,
-  trimAround,
-  trimEnd,
-  utf8,
-} from "@strongroom/runtime";
+import { asError, type Cancel, fromUtf8, trimAround, trimEnd, utf8 } from "@strongroom/runtime";
 import { KeyServiceError } from "../../errors.ts";
 import type { EncryptedBytes, KeyService, KeyServiceParts } from "../key-service.ts";
 
@@ -43,9 +34,6 @@ export class TransitKeyService implements KeyService {
     this.#address = trimEnd(settings.required("address"), "/");
     this.#mount = trimAround(settings.text("mount_path") ?? "transit", "/");
     this.#key = settings.required("key_name");
-    const given = { "tls_ca_cert (VAULT_CACERT)": settings.text("tls_ca_cert") };
-    const unusedCa = findUnusedCa([caOverRemoteHttp(given, "address", this.#address)]);
-    if (unusedCa !== undefined) throw new KeyServiceError("misconfigured", unusedCa);
     // Refuses a file that is missing at the start.
     this.#tls();
     if (settings.boolean("tls_skip_verify") && /^https:/i.test(this.#address))
