@@ -335,7 +335,7 @@ describe("tokens of the secrets engine", () => {
       (await outcome(kube(`GET ${SHOP}/serviceaccounts/${name}`))) === "allowed" &&
       (await outcome(kube("POST apis/authentication.k8s.io/v1/selfsubjectreviews", {}, token))) === "allowed";
     beforeAll(async () => {
-      await trials.must("POST config", { ...config(), kubernetes_host: proxy.url });
+      await trials.must("POST config", { ...config(), kubernetes_host: proxy.url, kubernetes_ca_cert: "" });
       await trials.must("POST roles/app", GENERATED);
     });
     faultContract({ covers: "kubernetes", proxy, operations: trials.leased("a token", "POST creds/app", works) });
@@ -346,6 +346,7 @@ describe("tokens of the secrets engine", () => {
       await mount.respond("POST config", {
         ...connection(),
         kubernetes_host: proxy.url,
+        kubernetes_ca_cert: "",
         token_reviewer_jwt: SERVICE_PASSWORD,
       });
       await mount.respond("POST role/app", {
