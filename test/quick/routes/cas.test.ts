@@ -135,6 +135,8 @@ describe("a field with the CA of a connection", () => {
     ["ldap/", "config", { certificate: CA, url: "ldaps://127.0.0.1:1", starttls: false }, { starttls: false }],
     ["database/", "config/cache", { ...REDIS, ca_cert: CA }, { connection_details: { tls: true } }],
     ["database/", "config/cache", { ...REDIS, ca_cert: "", tls: false }, { connection_details: { tls: false } }],
+    // Terraform's provider sends this text for no CA.
+    ["database/", "config/cache", { ...REDIS, ca_cert: "0", tls: false }, { connection_details: { tls: false } }],
   ])("of %s%s turns TLS on where it needs that, case %#", async (mount, path, body, expected) => {
     const table = await opened(mount);
     expect((await table.send("update", mount + path, body)).error).toBeUndefined();

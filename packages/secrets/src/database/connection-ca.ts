@@ -4,11 +4,12 @@ import { orUndefined } from "@strongroom/runtime";
 import { DETAIL_FIELDS } from "./connection-fields.ts";
 import { type ConnectionRow, settingsOf } from "./connection-row.ts";
 import { driverOf } from "./drivers/index.ts";
+import { TERRAFORM_NO_CA } from "./drivers/redis/target.ts";
 
 const CA_FIELDS = Object.keys(DETAIL_FIELDS).filter((name) => DETAIL_FIELDS[name]?.isCa);
 
 export const DATABASE_CA: CaRule<ConnectionRow> = new CaRule((row) => {
-  const named = CA_FIELDS.filter((name) => row.details[name]);
+  const named = CA_FIELDS.filter((name) => row.details[name] && row.details[name] !== TERRAFORM_NO_CA);
   if (named.length === 0) return [];
   const driver = driverOf(row.plugin);
   const given = (names: readonly string[]) => Object.fromEntries(names.map((name) => [name, row.details[name]]));

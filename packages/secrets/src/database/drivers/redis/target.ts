@@ -6,6 +6,9 @@ import { tlsOptions } from "@strongroom/network/tls";
 import type { ConnectionSettings } from "../../driver.ts";
 import { HOST_FIELDS } from "../host-fields.ts";
 
+/** What Terraform's provider sends as `ca_cert` if its configuration has none. */
+export const TERRAFORM_NO_CA = "0";
+
 export const REDIS_FIELDS: FieldSchemas = {
   host: { type: "string", description: "The host of a Redis or Valkey server." },
   ...HOST_FIELDS,
@@ -40,7 +43,8 @@ export function readTarget(settings: ConnectionSettings): RedisTarget {
 }
 
 function optionsFor({ extra, tls }: ConnectionSettings, host: string): ConnectionOptions {
-  const ca = extra.get("ca_cert") || tls?.ca;
+  const given = extra.get("ca_cert");
+  const ca = given && given !== TERRAFORM_NO_CA ? given : tls?.ca;
   const insecure = extra.get("insecure_tls") === "true" || tls?.skipVerify;
   try {
     const own = { cert: tls?.certificate, key: tls?.privateKey };
