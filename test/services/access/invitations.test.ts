@@ -79,17 +79,15 @@ describe("strongroom invite", () => {
 });
 
 describe("strongroom password change", () => {
-  it("offers to end the other logins", async () => {
+  it("ends the other logins, and offers to revoke their leases", async () => {
     const [here, there] = [person(), person()];
     await here(["invite", "accept"], [await linkFor("cy"), PASSWORD]);
     await there(["login", "-method=userpass", "username=cy"], [PASSWORD]);
     expect((await here(["password", "change"], ["wrong", "second password"])).err).toContain("old password is wrong");
-    expect((await here(["password", "change"], [PASSWORD, "second password"])).out).toContain(
-      "still have 1 other login",
-    );
     expect((await there(["token", "lookup"])).code).toBe(0);
-    const asked = await here(["password", "change"], ["second password", PASSWORD, PASSWORD], { answer: "y" });
-    expect(asked.err).toContain("End your 1 other login");
+    const asked = await here(["password", "change"], [PASSWORD, "second password", "second password"], { answer: "n" });
+    expect(asked.err).toContain("Also revoke the leases of your 1 other login");
+    expect(asked.out).toContain("Your other logins have ended.");
     expect([(await here(["token", "lookup"])).code, (await there(["token", "lookup"])).code]).toEqual([0, 2]);
   });
 });
