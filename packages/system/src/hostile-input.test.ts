@@ -88,6 +88,9 @@ describe("the server's own endpoints", () => {
           // `wireCode` rethrows untyped errors, which would cause a status 500.
           const outcome = await ask(operation, mount.path + at, ...rest);
           expect(outcome, `${operation} ${at} ${rest.join(" ")}`).not.toMatch(/^(internal|integrity|command_rejected)/);
+          // A quota that the walk happens to create would refuse the calls after it.
+          if (at.startsWith("quotas/rate-limit/")) await ask("delete", mount.path + at, undefined);
+          expect(outcome).not.toContain("rate limit quota exceeded");
           asked++;
         }
       }
