@@ -35,7 +35,7 @@ export class MigrationRunner implements BackgroundTask {
   readonly #services: MigrationServices;
   readonly #steps: readonly Migration[];
   readonly #rows: ProgressRows;
-  /** By the ID of the namespace. */
+  /** The last failure of each namespace, by its ID. */
   readonly #failures = new Map<string, Failure>();
   #survey: Survey | undefined;
   /** The Raft term in which the whole list was found finished. Only a restore undoes that, and it ends the term. */
