@@ -39,6 +39,7 @@ export {
   PermissionDeniedError,
 } from "./request/errors.ts";
 export type { AuthInfo, CoreRequest, CoreResult, JsonMembers, LeaseInfo, WrapInfo } from "./request/request.ts";
+export { HELD_STATUS } from "./request/request.ts";
 export type { RunningRequest } from "./request/running-requests.ts";
 export { encodeMessage, type LiveMessage, LiveStream, lineOf } from "./streams/live-stream.ts";
 export { generateRootToken } from "./token/root-token.ts";

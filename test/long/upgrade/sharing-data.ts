@@ -48,17 +48,17 @@ export async function storeSharingData(writer: Writer): Promise<void> {
   await writer.call("identity/group", { name: "support", member_entity_ids: [gus.entity_id] });
   for (const line of COMMANDS) await writer.command(line);
   tokens.set("web", (await writer.command("kv share -app=token -field=token secret/shop web viewer")).trim());
-  const held = (await writer.call(HELD, { data: { password: "approved" } }, ed.client_token)).wrap_info;
+  const held = (await writer.send(HELD, { data: { password: "approved" } }, ed.client_token)).wrap_info;
 
-  const unwrap = { path: "sys/wrapping/unwrap", body: {}, token: held.token };
+  const run = { path: "sys/approvals/run", body: { accessor: held.accessor }, token: ed.client_token };
   const heldHas = (password: string) => ({ path: HELD, returns: { data: { data: { password } } } });
   writer.expect("lasting", ...answersFor(ACCESS, tokens));
   writer.expect(
     "once",
     { path: "sys/control-group/authorize", body: { accessor: held.accessor }, token: pia.client_token },
-    { ...unwrap, only: "directory" },
+    { ...run, only: "directory" },
     { ...heldHas("approved"), only: "directory" },
-    { ...unwrap, only: "backup", status: 400, mentions: "was restored" },
+    { ...run, only: "backup", status: 400, mentions: "was restored" },
     { ...heldHas("first"), only: "backup" },
     // The commands find a share only once the leader has converted it.
     { command: "kv unshare secret/shop vera", waits: true },

@@ -140,6 +140,15 @@ describe("a gate", () => {
     expect(await operate("kv get -field=password secret/db")).toBe("second");
   });
 
+  it("fails a held write of OpenBao's command line, which runs it by its ID", async () => {
+    const { stderr } = await bao("ann", "kv put secret/db password=third").catch((error) => error);
+    const id = await nextRequest();
+    expect(stderr).toContain(`write accessor=${id} to sys/approvals/run`);
+    await ours("bob", `approvals approve ${id}`);
+    await bao("ann", `write sys/approvals/run accessor=${id}`);
+    expect(await operate("kv get -field=password secret/db")).toBe("third");
+  });
+
   it("tells the writer of a batch to ask for the secret alone", async () => {
     const input = JSON.stringify({ writes: { "secret/data/db": { data: {} } } });
     const args = ["write", "-approval-reason=cleanup", "sys/batch-write", "-"];

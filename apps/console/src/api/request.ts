@@ -112,7 +112,8 @@ export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
   }
   const isJson = response.headers.get("content-type")?.includes("json") === true;
   const parsed: Json = text === "" ? null : isJson ? (call.exact ? parseResponse : JSON.parse)(text) : text;
-  if (response.ok) return parsed as T;
+  // Only a call with a reason is held, and its caller expects that.
+  if (response.ok || response.headers.get("strongroom-subcode") === "request_held") return parsed as T;
   // No gate holds a batch.
   if (
     response.headers.get("strongroom-subcode") === "approval_required" &&

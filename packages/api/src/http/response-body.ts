@@ -1,7 +1,7 @@
 /**
  * Responses as bytes, one buffer each. The core builds the envelope, because a wrapped response contains it as well.
  */
-import { type CoreResult, envelopeJson } from "@strongroom/core";
+import { type CoreResult, envelopeJson, HELD_STATUS } from "@strongroom/core";
 import { encodeJson } from "@strongroom/logical";
 import type { WireStatus } from "../status.ts";
 
@@ -39,6 +39,8 @@ const NO_CONTENT: Reply = { status: 204 };
 export function resultReply(result: CoreResult, requestId: string): Reply {
   switch (result.kind) {
     case "data":
+      if (result.status === HELD_STATUS && result.wrap !== undefined)
+        return heldReply(result.wrap.accessor, result.warnings ?? [], requestId);
       return {
         status: result.status,
         contentType: JSON_TYPE,
@@ -83,6 +85,17 @@ export function codeHeaders({ status, error }: Reply): readonly (readonly [strin
   const code = error?.code ?? (status === 404 ? "not_found" : undefined);
   if (code === undefined) return [];
   return [["Strongroom-Code", code], ...(error?.subcode ? [["Strongroom-Subcode", error.subcode] as const] : [])];
+}
+
+/** Names the request where the response to a held read does. It lacks the wrapping token, because clients log errors. */
+function heldReply(accessor: string, texts: readonly string[], requestId: string): Reply {
+  const body = { errors: texts, request_id: requestId, wrap_info: { accessor }, warnings: texts };
+  return {
+    status: HELD_STATUS,
+    error: { code: "permission_denied", subcode: "request_held" },
+    contentType: JSON_TYPE,
+    body: Buffer.from(`${JSON.stringify(body)}\n`),
+  };
 }
 
 function asBuffer(bytes: Uint8Array): Buffer {

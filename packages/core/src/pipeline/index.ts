@@ -1,6 +1,7 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
 export { requestCommands } from "./request-commands.ts";
+export { changesState } from "./request-state.ts";
 export {
   affectedSecrets,
   atObject,

@@ -6,6 +6,7 @@ export {
   type Batch,
   type CoreRequest,
   type CoreResult,
+  HELD_STATUS,
   innerRequest,
   type JsonMembers,
   namespacePrefix,

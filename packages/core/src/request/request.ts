@@ -165,11 +165,14 @@ export interface WrapInfo {
   readonly wrappedAccessor?: string;
 }
 
+/** The status of a write that a gate holds. Its result is committed and repeated like any other, and sent as an error. */
+export const HELD_STATUS = 403;
+
 /** The result of a successful request; refusals are thrown as `StrongroomError`. */
 export type CoreResult =
   | {
       readonly kind: "data";
-      /** 200, or 404 if Vault reports a missing entry with a body. */
+      /** 200, `HELD_STATUS`, or 404 if Vault reports a missing entry with a body. */
       readonly status: number;
       readonly data: JsonMembers | RawJson | null;
       readonly warnings?: readonly string[];

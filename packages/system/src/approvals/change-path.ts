@@ -68,7 +68,7 @@ export function changePath(
           });
           context.answerWrap(held.result.wrap);
           context.doAfterCommit(held.afterCommit);
-          return { kind: "empty", warnings: held.result.warnings };
+          return { kind: "empty", status: held.result.status, warnings: held.result.warnings };
         },
       },
     },

@@ -2,8 +2,8 @@
 import { unescape as unescapeQuery } from "node:querystring";
 import { enclosingOwner, namespaceOf, ownedBy } from "@strongroom/core/common";
 import type { AfterCommit, CoreServices, GatedRequest, Gatekeeper, Requester } from "@strongroom/core/endpoint";
-import type { InspectedWrite } from "@strongroom/core/pipeline";
-import type { CoreRequest, CoreResult, WrapInfo } from "@strongroom/core/request";
+import { changesState, type InspectedWrite } from "@strongroom/core/pipeline";
+import { type CoreRequest, type CoreResult, HELD_STATUS, type WrapInfo } from "@strongroom/core/request";
 import { creatorsWith } from "@strongroom/core/token";
 import { invalid, LogicalError, refused } from "@strongroom/logical";
 import { present, toHex } from "@strongroom/runtime";
@@ -34,7 +34,11 @@ export const GATEKEEPER: Gatekeeper<CoreServices> = { hold, pass, requireUnchang
 export type HoldServices = RequestServices & Pick<CoreServices, "dependencies" | "wrapper">;
 
 interface Held {
-  readonly result: CoreResult & { readonly wrap: WrapInfo; readonly warnings: readonly string[] };
+  readonly result: CoreResult & {
+    readonly status: number;
+    readonly wrap: WrapInfo;
+    readonly warnings: readonly string[];
+  };
   readonly afterCommit: AfterCommit;
 }
 
@@ -88,10 +92,22 @@ export function hold(
     change,
   });
   notify(requests, held, "requested");
-  const next = change?.author ? "The last approval applies it." : "Unwrap that token once the request is approved.";
-  const warning = `This request has not run: it needs ${describeNamed(requests, gate.factors)}. Its ID is the accessor of the wrapping token. ${next}`;
-  const result = { ...PLACEHOLDER, data: null, mountType: target.mount.type, wrap, warnings: [warning] };
+  const { status, next } = answerTo(request, held.id, change?.author !== undefined);
+  const warning = `This request has not run: it needs ${describeNamed(requests, gate.factors)}. ${next}`;
+  const result = { ...PLACEHOLDER, status, data: null, mountType: target.mount.type, wrap, warnings: [warning] };
   return { result, afterCommit: counted(services, "request") };
+}
+
+/** A client takes any 2xx of a write for "done", unless it has asked for something in place of the write's response. */
+function answerTo(request: CoreRequest, id: string, appliesOnApproval: boolean): { status: number; next: string } {
+  const wrapped = "Its ID is the accessor of the wrapping token.";
+  if (appliesOnApproval) return { status: 200, next: `${wrapped} The last approval applies it.` };
+  if (!changesState(request.operation) || request.wrapTtlSeconds !== undefined)
+    return { status: 200, next: `${wrapped} Unwrap that token once the request is approved.` };
+  const next =
+    `It is held with the ID ${id}. Once it is approved, write accessor=${id} to sys/approvals/run. ` +
+    "A write with X-Vault-Wrap-TTL (-wrap-ttl) gets a wrapping token in place of this error.";
+  return { status: HELD_STATUS, next };
 }
 
 function pass(gated: GatedRequest<CoreServices>, id: string): LogicalError | undefined {

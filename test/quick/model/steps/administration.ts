@@ -67,6 +67,7 @@ export async function attempt(world: World, write: Write, change: Change): Promi
   const asked = await world.ask(operation, namespace + path, { ...given, token: officer, headers: {} });
   if (asked.result === undefined) return asked;
   if (asked.result.kind !== "data" || asked.result.wrap === undefined) throw new Violation(`${about} is not held`);
+  if (asked.result.status < 400) throw new Violation(`${about} is held, but looks like a success`);
   const held = { accessor: wrapOf(asked.result).accessor };
   const send = (step: string, token: string) => world.ask("update", `${world.home}sys/${step}`, { token, body: held });
   if ((await send("approvals/run", officer)).result !== undefined || (await look()) !== before)
