@@ -147,6 +147,7 @@ export type { PasswordHooks } from "./password-hooks.ts";
 export { asRefusal, readPemField } from "./pem-field.ts";
 export { canonicalPolicyName, MAX_POLICY_NAME_LENGTH, policyNameOf } from "./policy-name.ts";
 export type { PasswordHasher, PrepareContext } from "./prepare.ts";
+export { admitsStrangers, bindsNoOwner, publicIssuerOf } from "./public-issuers.ts";
 export { randomAlphanumeric, randomPassword } from "./random-text.ts";
 export { unusedSettings } from "./read-back.ts";
 export type {

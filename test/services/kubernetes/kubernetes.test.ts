@@ -103,6 +103,15 @@ describe("a login with a service account", () => {
     });
   });
 
+  it("takes no token that was issued for another service, unless the role allows that", async () => {
+    for (const audiences of [[], ["vault"], ["vendor", "strongroom"]])
+      expect(await logIn(await tokenOf("shop/web", audiences))).toMatchObject({ status: 200 });
+    const vendors = await tokenOf("shop/web", ["vendor"]);
+    expect(await logIn(vendors)).toMatchObject(refusal(403, "needs that audience, or allow_any_audience=true"));
+    await changeRole({ allow_any_audience: true });
+    expect(await logIn(vendors)).toMatchObject({ status: 200 });
+  });
+
   it("is refused for other names, namespaces and audiences", async () => {
     expect(await logIn(await tokenOf("shop/reviewer"))).toMatchObject(
       refusal(403, "service account name not authorized"),

@@ -1,5 +1,12 @@
 /** `role/:name`: creates, changes, shows and deletes the roles of a method. */
-import type { FieldSchemas, JsonValue, NamedRows, OperationDefinition, PathDefinition } from "@strongroom/logical";
+import type {
+  FieldSchemas,
+  JsonValue,
+  NamedRows,
+  OperationDefinition,
+  PathDefinition,
+  RowReader,
+} from "@strongroom/logical";
 import { roleName } from "./names.ts";
 import { DELETE_ROLE_SUMMARY, settingsBody, type TokenSettings } from "./token-settings.ts";
 
@@ -8,7 +15,7 @@ export function rolePath<Row extends { readonly token: TokenSettings }, const S 
   roles: NamedRows<Row>,
   route: Pick<PathDefinition<S>, "description" | "emptyIsAbsent" | "fields" | "form"> &
     Pick<OperationDefinition<S>, "handler" | "prepare"> & {
-      readonly bodyOf: (role: Omit<Row, "token">) => Readonly<Record<string, JsonValue>>;
+      readonly bodyOf: (role: Omit<Row, "token">, storage: RowReader, row: Row) => Readonly<Record<string, JsonValue>>;
     },
 ): PathDefinition {
   const { bodyOf, prepare, handler, ...path } = route;
@@ -17,7 +24,10 @@ export function rolePath<Row extends { readonly token: TokenSettings }, const S 
     handler,
     ...(prepare && { prepare }),
   };
-  const show = ({ token, ...role }: Row) => ({ ...bodyOf(role), ...settingsBody(token) });
+  const show = (row: Row, _name: string, storage: RowReader) => {
+    const { token, ...role } = row;
+    return { ...bodyOf(role, storage, row), ...settingsBody(token) };
+  };
   return {
     ...path,
     pattern: "role/:name",

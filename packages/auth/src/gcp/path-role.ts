@@ -89,7 +89,7 @@ export const rolePaths: readonly PathDefinition[] = [
       const type = fields.get("type") || before?.type;
       if (!isChoice(FIELDS.type, type)) throw refusedField("type must be iam or gce");
       if (before !== undefined && type !== before.type) throw refusedField("the type of a role cannot be changed");
-      const settings = updatedSettings(SETTINGS, before, fields);
+      const settings = updatedSettings(SETTINGS, before && withExplicitBound(before), fields);
       const bound = (name: keyof typeof OLDER_NAMES) =>
         fields.get(fields.nameUsed(name, OLDER_NAMES[name])) ?? settings[name];
       return store(storage, roleName(fields), {
@@ -105,7 +105,7 @@ export const rolePaths: readonly PathDefinition[] = [
         token: changedSettings(before?.token, fields),
       });
     },
-    bodyOf,
+    bodyOf: (role) => bodyOf(withExplicitBound(role)),
     description: "A service account or an instance that meets all bounds gets a token with the role's settings.",
   }),
   pathRoleId(ROLES, "role_id", "role/:name"),
@@ -133,7 +133,8 @@ function pathEdit(segment: string, setting: "bound_labels" | "bound_service_acco
         handler: ({ storage }, _request, fields) => {
           const [added, removed] = [fields.get("add") ?? [], new Set(fields.get("remove")?.map(keyOf))];
           if (added.length + removed.size === 0) throw invalidField("must provide at least one value to add or remove");
-          const role = ROLES.require(storage, roleName(fields));
+          const stored = ROLES.require(storage, roleName(fields));
+          const role = setting === "bound_labels" ? withExplicitBound(stored) : stored;
           const entries = new Map([...role[setting], ...added].map((entry) => [keyOf(entry), entry]));
           const kept = [...entries].filter(([key]) => !removed.has(key)).map(([, entry]) => entry);
           if (setting === "bound_service_accounts" && role.type === "gce" && kept.length === 0)
@@ -147,12 +148,18 @@ function pathEdit(segment: string, setting: "bound_labels" | "bound_service_acco
   });
 }
 
+/** Earlier releases stored gce roles without a project and an account. Such a role admits what `*` does. */
+function withExplicitBound<Role extends Omit<GcpRole, "token">>(role: Role): Role {
+  const isUnbound = role.bound_projects.length + role.bound_service_accounts.length === 0;
+  return isUnbound ? { ...role, bound_service_accounts: ["*"] } : role;
+}
+
 function store(storage: LogicalStorage, name: string, role: GcpRole): LogicalResponse {
   const problem = problemOf(role);
   if (problem !== undefined) throw refusedField(problem);
   ROLES.write(storage, name, role);
   const { bound_projects: projects, bound_service_accounts: accounts } = role;
-  const isOpen = projects.length === 0 && (accounts.length === 0 || accounts.includes("*"));
+  const isOpen = projects.length === 0 && accounts.includes("*");
   const warning = "The role admits every project that lets this mount read it, also of strangers. Set bound_projects.";
   return withWarnings({ kind: "empty" }, [isOpen ? warning : [], unmatchedBound(role) ?? []].flat());
 }
@@ -167,6 +174,8 @@ function problemOf(role: GcpRole): string | undefined {
     const hasGceBound = [bound_zones, bound_regions, bound_instance_groups, bound_labels].flat().length > 0;
     return hasGceBound ? `only a role of type gce can have ${Object.keys(GCE_FIELDS).join(", ")}` : undefined;
   }
+  if (accounts.length + role.bound_projects.length === 0)
+    return "the role would admit the instances of strangers: set bound_projects or bound_service_accounts, where * admits all";
   if (bound_instance_groups.length > 0 && bound_zones.length + bound_regions.length === 0)
     return "bound_instance_groups needs bound_zones or bound_regions";
   const keys = new Set(bound_labels.map((label) => labelOf(label)[0]));

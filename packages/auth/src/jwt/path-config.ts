@@ -12,6 +12,7 @@ import {
   type OperationDefinition,
   OUTSIDE_LIMIT_MS,
   type PathDefinition,
+  publicIssuerOf,
   type RowReader,
   readBack,
   readPemField,
@@ -24,6 +25,7 @@ import { arePublicKeys } from "../common/public-keys.ts";
 import { JWT_ALGORITHMS } from "../common/signed-jwt.ts";
 import { ALIAS_CASE_FIELD, aliasCaseOf, saveAliasCase } from "./alias-case.ts";
 import { CONFIG, CONFIG_FIELDS, GROUP_SEPARATORS, type JwtConfig, keySetAddresses } from "./config-row.ts";
+import { checkRolesUnder, ownerlessWrites } from "./open-roles.ts";
 import { isOwnCluster } from "./own-cluster.ts";
 import { Provider, type ProviderCache } from "./provider.ts";
 import { PROVIDER_CA } from "./provider-ca.ts";
@@ -43,6 +45,12 @@ const FIELDS = {
     ),
   }),
 } as const satisfies FieldSchemas;
+
+interface Prepared {
+  readonly config: JwtConfig;
+  readonly problems: readonly string[];
+  readonly writes: number;
+}
 
 export function pathConfig(providers: ProviderCache): PathDefinition {
   return definePath({
@@ -106,13 +114,16 @@ function writeOperation(
       checkKeys(config);
       checkClient(config);
       PROVIDER_CA.check(fields, { before: CONFIG.read(storage), after: config });
+      const writes = ownerlessWrites(storage);
+      await checkRolesUnder(storage, config);
       const problems = await problemsOf(new Provider(config, { mount }), nowMs);
       if (problems[0] !== undefined && fields.get("skip_jwks_validation") !== true) throw refused(problems[0]);
-      return { config, problems };
+      return { config, problems, writes };
     },
     handler: (context, _request, fields) => {
       const { storage } = context;
-      const { config, problems } = context.prepared as { config: JwtConfig; problems: readonly string[] };
+      const { config, problems, writes } = context.prepared as Prepared;
+      if (publicIssuerOf(config) !== undefined && ownerlessWrites(storage) !== writes) return NEEDS_PREPARE;
       if (JSON.stringify(configOf(storage, fields)) !== JSON.stringify(config)) return NEEDS_PREPARE;
       CONFIG.write(storage, config);
       saveAliasCase(storage, fields.get("aliases_ignore_case"));

@@ -4,6 +4,7 @@ import { roleName } from "../common/names.ts";
 import { rolePath } from "../common/role-path.ts";
 import { changedSettings, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { claimText } from "./claim-value.ts";
+import { ANY_SUBJECT_FIELD, allowsAnySubject, storeRole } from "./open-roles.ts";
 import { checkPolicyTemplates } from "./policy-templates.ts";
 import { VALIDITY_FIELDS } from "./registered-claims.ts";
 import { type JwtRole, ROLE_FIELDS, ROLES } from "./role-row.ts";
@@ -12,6 +13,7 @@ const SETTINGS = { ...ROLE_FIELDS, ...VALIDITY_FIELDS };
 const FIELDS = {
   name: { type: "string", description: "The role's name; case-insensitive." },
   ...SETTINGS,
+  allow_any_subject: ANY_SUBJECT_FIELD,
   ...TOKEN_FIELDS,
 } as const;
 
@@ -51,11 +53,14 @@ export const pathRole: PathDefinition = rolePath(ROLES, {
     checkClaims(role);
     if (role.role_type === "jwt") checkBound(role);
     else checkOidc(role);
-    ROLES.write(storage, name, role);
+    storeRole(storage, name, role, fields.get("allow_any_subject"));
     if (!role.verbose_oidc_logging) return { kind: "empty" };
     return { kind: "empty", warnings: ["verbose_oidc_logging has no effect: tokens and claims are never logged"] };
   },
-  bodyOf: (settings) => settings,
+  bodyOf: (settings, storage, role) => ({
+    ...settings,
+    ...(allowsAnySubject(storage, role) && { allow_any_subject: true }),
+  }),
   description: "A role says which claims a token must have, and which policies the login gets.",
 });
 

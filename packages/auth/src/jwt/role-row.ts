@@ -49,7 +49,12 @@ export const ROLE_FIELDS = {
   verbose_oidc_logging: { type: "bool", lacking: "no-effect", description: "Tokens and claims are never logged." },
 } as const;
 
-export type JwtRole = SettingsOf<typeof ROLE_FIELDS> & Validity & { readonly token: TokenSettings };
+export type JwtRole = SettingsOf<typeof ROLE_FIELDS> &
+  Validity & {
+    readonly token: TokenSettings;
+    /** Use `allowsAnySubject`: the row of an earlier release lacks it. */
+    readonly allow_any_subject?: true;
+  };
 
 export const ROLES: NamedRows<JwtRole> = new NamedRows<JwtRole>({
   folder: "role/",

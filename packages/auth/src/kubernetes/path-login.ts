@@ -26,7 +26,7 @@ import { grantOf, loginSettings, withSamePolicies } from "../common/token-settin
 import { annotatedMetadata, checkAccountExists } from "./account-check.ts";
 import { type AccountToken, parseAccountToken, type ServiceAccount } from "./account-token.ts";
 import { CONFIG, type ConfigRow, signingKeysOf } from "./config-row.ts";
-import { ROLES, type RoleRow } from "./role-row.ts";
+import { OWN_AUDIENCES, ROLES, type RoleRow } from "./role-row.ts";
 import { reviewToken } from "./token-review.ts";
 
 /** Stored with the token. */
@@ -134,12 +134,18 @@ async function review(
   const { signal } = boundedWait(context.signal);
   const configured = apiServerOf(context.mount, config.connection);
   const server = { ...configured, token: configured.token || jwt };
-  await reviewToken(server, role.audience === "" ? token : { ...token, audiences: [role.audience] }, signal);
+  await reviewToken(server, token, { audiences: audiencesToReview(role, token), signal });
   const { account } = token;
   if (!isListed(role.namespaces, account.namespace)) await checkSelector(server, { role, account }, signal);
   const login = { roleName, account, reviewed: { jwt, host: config.connection.host } };
   if (!isLogin || config.usesAnnotations !== true) return { login, rules };
   return { login, rules, annotated: await annotatedMetadata(server, account, signal) };
+}
+
+/** Without any, the API server reviews the token for its own audience, which only it knows. */
+function audiencesToReview(role: RoleRow, { audiences }: AccountToken): readonly string[] {
+  if (role.audience !== "") return [role.audience];
+  return role.allowsAnyAudience ? audiences : audiences.filter((audience) => OWN_AUDIENCES.includes(audience));
 }
 
 async function checkSelector(

@@ -18,7 +18,14 @@ const FIELDS = {
     size: "medium",
     description: "A label selector for further namespaces, in YAML or JSON.",
   },
-  audience: { type: "string", description: "An audience that the token must have." },
+  audience: {
+    type: "string",
+    description: "An audience that the token must have (default: the API server's, vault or strongroom).",
+  },
+  allow_any_audience: {
+    type: "bool",
+    description: "Whether a role without audience also admits tokens that were issued for other services.",
+  },
   alias_name_source: {
     type: "string",
     choices: ["serviceaccount_uid", "serviceaccount_name"],
@@ -48,6 +55,7 @@ export const pathRole: PathDefinition = rolePath(ROLES, {
   bodyOf: (role) => ({
     alias_name_source: role.aliasSource,
     ...(role.audience !== "" && { audience: role.audience }),
+    ...(role.audience === "" && role.allowsAnyAudience && { allow_any_audience: true }),
     bound_service_account_names: role.names,
     bound_service_account_namespace_selector: role.selector.text,
     bound_service_account_namespaces: role.namespaces,
@@ -62,11 +70,14 @@ function changedRole(before: RoleRow | undefined, fields: RoleFields, selector: 
   if (!isChoice(FIELDS.alias_name_source, aliasSource)) {
     throw refusedField("alias_name_source must be serviceaccount_uid or serviceaccount_name");
   }
+  const audience = fields.get("audience") ?? before?.audience ?? "";
+  const allowedAny = before?.audience === "" && before.allowsAnyAudience;
   const role: RoleRow = {
     names: fields.get("bound_service_account_names") ?? before?.names ?? [],
     namespaces: fields.get("bound_service_account_namespaces") ?? before?.namespaces ?? [],
     selector: selector ?? before?.selector ?? NO_SELECTOR,
-    audience: fields.get("audience") ?? before?.audience ?? "",
+    audience,
+    allowsAnyAudience: audience === "" && (fields.get("allow_any_audience") ?? allowedAny),
     aliasSource,
     token: changedSettings(before?.token, fields),
   };

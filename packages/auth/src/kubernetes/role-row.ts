@@ -9,10 +9,21 @@ export interface RoleRow {
   readonly namespaces: readonly string[];
   /** Selects further namespaces. */
   readonly selector: LabelSelector;
-  /** "" for any. */
+  /** "" for that of the API server, and `OWN_AUDIENCES`. */
   readonly audience: string;
+  /** Has no effect beside an `audience`. True in the rows of earlier releases. */
+  readonly allowsAnyAudience: boolean;
   readonly aliasSource: "serviceaccount_uid" | "serviceaccount_name";
   readonly token: TokenSettings;
 }
 
-export const ROLES: NamedRows<RoleRow> = new NamedRows({ folder: "role/", noun: "role", version: 1, cached: true });
+/** The audiences that name this server. */
+export const OWN_AUDIENCES: readonly string[] = ["vault", "strongroom"];
+
+export const ROLES: NamedRows<RoleRow> = new NamedRows<RoleRow>({
+  folder: "role/",
+  noun: "role",
+  version: 1,
+  cached: true,
+  defaults: { allowsAnyAudience: true },
+});

@@ -5,11 +5,14 @@ import { type ApiServer, KubernetesError } from "@strongroom/cloud/kubernetes";
 import { denied } from "@strongroom/logical";
 import type { AccountToken } from "./account-token.ts";
 
-/** Resolves if the token is that of the account in its claims, for one of its audiences. Throws `LogicalError`. */
+const FOREIGN_AUDIENCE =
+  ": it is no longer valid, or it was issued for another service and the role needs that audience, or allow_any_audience=true";
+
+/** Resolves if the token is that of the account in its claims, for one of `audiences` or else for the API server. Throws `LogicalError`. */
 export async function reviewToken(
   server: ApiServer,
-  { jwt, account, audiences }: AccountToken,
-  signal: AbortSignal,
+  { jwt, account, audiences: stated }: AccountToken,
+  { audiences, signal }: { readonly audiences: readonly string[]; readonly signal: AbortSignal },
 ): Promise<void> {
   const path = ["apis", "authentication.k8s.io", "v1", "tokenreviews"];
   const body = { apiVersion: "authentication.k8s.io/v1", kind: "TokenReview", spec: { token: jwt, audiences } };
@@ -33,5 +36,7 @@ export async function reviewToken(
     status?.at("authenticated")?.asBoolean() === true &&
     user?.at("username")?.asString() === `system:serviceaccount:${account.namespace}:${account.name}` &&
     user.at("uid")?.asString() === account.uid;
-  if (!isValid) throw denied("the API server does not accept the jwt");
+  if (isValid) return;
+  const mayBeForeign = audiences.length === 0 && stated.length > 0;
+  throw denied(`the API server does not accept the jwt${mayBeForeign ? FOREIGN_AUDIENCE : ""}`);
 }

@@ -10,7 +10,14 @@ import { type Body, type Item, type Kind, type Place, pick, put, strings, withou
 import { command, emptied, isSet, otherSettings, writeCommand } from "./settings.ts";
 import { AUTH_MOUNTS } from "./system-kinds.ts";
 import { TRANSIT_KEYS } from "./transit-keys.ts";
-import { caseOfAliases, limitOfVersions, nameOfDatabase } from "./vault-behaviour.ts";
+import {
+  accountsOfRole,
+  audiencesOfRole,
+  caseOfAliases,
+  limitOfVersions,
+  nameOfDatabase,
+  subjectsOfRole,
+} from "./vault-behaviour.ts";
 
 const kinds = new WeakMap<BackendEntry, readonly Kind[]>();
 
@@ -271,6 +278,8 @@ const MAPPINGS: Partial<Kind> = {
   }),
 };
 
+const JWT: Particulars = { config: { inherited: caseOfAliases }, "role/": { inherited: subjectsOfRole } };
+
 const AUTH_METHODS: Readonly<Record<string, Particulars>> = {
   approle: {
     "role/": {
@@ -305,13 +314,14 @@ const AUTH_METHODS: Readonly<Record<string, Particulars>> = {
       // A read shows the labels as a map, and a write takes a list.
       body: ({ bound_labels: labels, ...data }) => ({
         ...data,
+        ...accountsOfRole(data),
         bound_labels: Object.entries(labels ?? {})
           .map((label) => label.join(":"))
           .sort(),
       }),
     },
   },
-  jwt: { config: { inherited: caseOfAliases } },
+  jwt: JWT,
   kerberos: {
     "groups/": MAPPINGS,
     "config/ldap": { ...CONNECTION, restricts: true },
@@ -322,9 +332,9 @@ const AUTH_METHODS: Readonly<Record<string, Particulars>> = {
     },
   },
   // Without a token of its own the method reviews a login with the client's.
-  kubernetes: { config: { placeholders: [] } },
+  kubernetes: { config: { placeholders: [] }, "role/": { inherited: audiencesOfRole } },
   ldap: { "groups/": MAPPINGS, "users/": MAPPINGS, config: CONNECTION },
-  oidc: { config: { inherited: caseOfAliases } },
+  oidc: JWT,
   okta: { "groups/": MAPPINGS, "users/": MAPPINGS },
   userpass: {
     "users/": {

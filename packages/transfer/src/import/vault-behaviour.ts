@@ -1,4 +1,5 @@
 /** The settings that give a copy the behaviour which Vault and OpenBao have without any setting. */
+import { admitsStrangers, bindsNoOwner } from "@strongroom/logical";
 import type { PacedApi } from "../paced-api.ts";
 import { type Body, type Kind, type Place, strings } from "./kind.ts";
 import { isSet } from "./settings.ts";
@@ -33,4 +34,23 @@ export async function nameOfDatabase(api: PacedApi, _place: Place, data: Body): 
   const skipsName =
     data["plugin_name"] === "postgresql-database-plugin" && isSet(ca) && !/verify-(?:ca|full)/.test(String(url));
   return skipsName && !(await api.isStrongroom()) ? { tls_skip_name_verify: true } : {};
+}
+
+/** Their Kubernetes roles without an `audience` admit a token for any service. */
+export async function audiencesOfRole(api: PacedApi, _place: Place, data: Body): Promise<Body> {
+  return isSet(data["audience"]) || (await api.isStrongroom()) ? {} : { allow_any_audience: true };
+}
+
+/** Their JWT roles need not name a customer of a public issuer. */
+export async function subjectsOfRole(api: PacedApi, { mount }: Place, data: Body): Promise<Body> {
+  if (!bindsNoOwner(data) || (await api.isStrongroom())) return {};
+  const { status, json } = await api.send({ method: "GET", path: `${mount}config` });
+  // A token that may not read the issuer cannot rule a public one out.
+  return status === 403 || admitsStrangers(json?.data ?? {}, data) ? { allow_any_subject: true } : {};
+}
+
+/** Their gce roles without a project and an account admit every instance. */
+export function accountsOfRole(data: Body): Body {
+  const isUnbound = data["type"] === "gce" && !isSet(data["bound_projects"]) && !isSet(data["bound_service_accounts"]);
+  return isUnbound ? { bound_service_accounts: ["*"] } : {};
 }
