@@ -5,6 +5,7 @@
 
 import type { Entropy, Logger, Metrics } from "@strongroom/runtime";
 import type { MountInfo } from "./request.ts";
+import type { RevocationCheck } from "./revoked-certificate.ts";
 import type { LogicalStorage } from "./storage.ts";
 import type { Times } from "./times.ts";
 
@@ -19,6 +20,8 @@ export interface PrepareContext extends Times {
   readonly metrics?: Pick<Metrics, "counter">;
   /** True if a login with this alias would be refused, because its entity is disabled. */
   readonly isDisabled?: (aliasName: string) => boolean;
+  /** Logins and the renewals of their tokens have it. */
+  readonly isAnyRevoked?: RevocationCheck;
   /** Absolute, in the clock's monotonic milliseconds. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;

@@ -6,14 +6,15 @@ import { type Chain, findChain, loadLibrary, PeerCertificate } from "@strongroom
 import { X509Error } from "@strongroom/x509/pem";
 import { LRUCache } from "lru-cache";
 import { checkExtensions, meetsConstraints } from "./constraints.ts";
-import { isRevoked } from "./crl-row.ts";
 import type { OcspClient } from "./ocsp-client.ts";
+import { type ChainLink, isRevoked, linkOf, REVOKED } from "./revocation.ts";
 import { type CertRole, ROLES, trustedBy } from "./role-row.ts";
 
 export interface Admission {
   readonly name: string;
   readonly role: CertRole;
   readonly certificate: PeerCertificate;
+  readonly chain: readonly ChainLink[];
 }
 
 const INVALID = "invalid certificate or no client certificate supplied";
@@ -51,10 +52,11 @@ export async function admit(
     if (role === undefined || typeof chain !== "object") continue;
     trusting.push(role);
     if (!meetsConstraints(certificate, role)) continue;
-    if ((await isRevoked(storage, chain)) || (role.ocsp_enabled && (await ocsp.isRevoked(context, role, chain)))) {
-      throw refused("the certificate or one of its issuers is revoked");
+    const shown = chain.map((each) => ({ ...linkOf(each), der: each.x509.raw }));
+    if ((await isRevoked(context, shown)) || (role.ocsp_enabled && (await ocsp.isRevoked(context, role, chain)))) {
+      throw refused(REVOKED);
     }
-    return { name, role, certificate };
+    return { name, role, certificate, chain: chain.map(linkOf) };
   }
   for (const role of trusting) checkExtensions(role);
   throw refused(trusting[0] ? "failed to match all constraints for this login certificate" : `${INVALID}: ${reason}`);

@@ -17,6 +17,7 @@ import { pathCerts } from "./path-certs.ts";
 import { pathConfig, readConfig } from "./path-config.ts";
 import { pathCrls } from "./path-crls.ts";
 import { identityOf, pathLogin } from "./path-login.ts";
+import { checkRemembered } from "./revocation.ts";
 import { ROLES, trustedCertificates } from "./role-row.ts";
 
 export const certFactory: BackendFactory = { type: "cert", category: "auth", create, authorities: trustedCertificates };
@@ -53,12 +54,9 @@ function create(): Backend {
 }
 
 /** A renewal needs the very certificate that logged in (CVE-2026-39388), which its role must still admit. */
-async function checkBinding(
-  context: PrepareContext,
-  ocsp: OcspClient,
-  { clientCertificates, internal, metadata }: HeldLogin,
-): Promise<void> {
-  if (readConfig(context.storage).disable_binding) return;
+async function checkBinding(context: PrepareContext, ocsp: OcspClient, login: HeldLogin): Promise<void> {
+  if (readConfig(context.storage).disable_binding) return await checkRemembered(context, login);
+  const { clientCertificates, internal, metadata } = login;
   const presented = presentedChain(clientCertificates);
   const { name, fingerprint } = internal;
   if (fingerprint !== undefined && presented[0].x509.fingerprint256 !== fingerprint) throw refused(OTHER_CLIENT);

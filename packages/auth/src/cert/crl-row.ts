@@ -19,9 +19,9 @@ export const CRLS: NamedRows<CrlRow> = new NamedRows({
 });
 
 /** True if a list of its issuer names one of `certificates`. */
-export async function isRevoked(
+export async function isListed(
   storage: PrepareContext["storage"],
-  certificates: readonly PeerCertificate[],
+  certificates: readonly Pick<PeerCertificate, "issuerName" | "serialNumber">[],
 ): Promise<boolean> {
   const crls = await CRLS.all(storage);
   return certificates.some(({ issuerName, serialNumber }) =>

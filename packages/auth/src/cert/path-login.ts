@@ -43,7 +43,7 @@ export function pathLogin(ocsp: OcspClient): PathDefinition {
 
 function login({ storage, prepared }: RequestContext, { remoteAddress }: LogicalRequest): LogicalResponse {
   const admission = prepared as Admission;
-  const { name, role, certificate } = admission;
+  const { name, role, certificate, chain } = admission;
   if (!isDeepStrictEqual(ROLES.read(storage, name), role)) return NEEDS_PREPARE;
   const metadata = metadataOf(admission);
   const grant = grantOf(loginSettings(role.token, [], remoteAddress), {
@@ -53,7 +53,7 @@ function login({ storage, prepared }: RequestContext, { remoteAddress }: Logical
     metadata,
     role: name,
     rolePath: `certs/${name}`,
-    internal: { name, fingerprint: certificate.x509.fingerprint256 },
+    internal: { name, fingerprint: certificate.x509.fingerprint256, chain },
   });
   return { kind: "auth", grant };
 }

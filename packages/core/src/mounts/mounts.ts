@@ -61,6 +61,11 @@ export interface MountMove {
   readonly to: string;
 }
 
+interface Revoker {
+  readonly factory: BackendFactory;
+  readonly mount: Mount;
+}
+
 /** The default lockout settings, by the type of an auth mount. */
 export type LockoutDefaults = Readonly<Record<string, UserLockout>>;
 
@@ -87,6 +92,7 @@ export class Mounts {
   readonly #aliases = new Map<string, { readonly type: string; readonly options: ReadonlyMap<string, string> }>();
   readonly #cache = new StateCache<ClusterMounts>("epoch", 1);
   readonly #lists = new MountLists();
+  readonly #revokers = new WeakMap<MountTable, readonly Revoker[]>();
   readonly #epochs = new Epochs();
   /** Rows that engines read for their decisions: metadata, settings, roles. */
   readonly #decodedRows = new StateCache<DecodedRow>("row", DECODED_ROWS);
@@ -334,6 +340,17 @@ export class Mounts {
   /** Works like `loginRoles` for the valid credentials that tokens have made. */
   credentials(tx: Transaction, mount: Mount, nowMs: number): AsyncGenerator<readonly IssuedCredential[]> {
     return this.#lists.credentials({ tx, backend: mount.backend, storage: this.storage(tx, mount) }, nowMs);
+  }
+
+  /** Returns the mounts of a namespace whose engines revoke certificates. */
+  revokers(tx: Transaction, { id }: Namespace): readonly Revoker[] {
+    return this.#revokers.getOrInsertComputed(this.all(tx, "read").of(id), ({ state }) =>
+      state.mounts.flatMap((entry) => {
+        const factory = this.#factoryOf(entry);
+        const mount = factory?.hasRevoked && this.#running.mountOf(entry);
+        return factory && mount ? { factory, mount } : [];
+      }),
+    );
   }
 
   /** Finds the mounts of a namespace by their UUIDs, whichever namespace the transaction is in by then. */

@@ -1,9 +1,18 @@
 /** The stage that runs the code of an engine or endpoint. */
-import { type Call, callOf, helpFor, LogicalError, type LogicalResponse, runCall } from "@strongroom/logical";
+import {
+  type Call,
+  callOf,
+  helpFor,
+  LogicalError,
+  type LogicalResponse,
+  type RevocationCheck,
+  runCall,
+} from "@strongroom/logical";
 import type { Logger } from "@strongroom/runtime";
 import { SystemContext } from "../endpoint/system-context.ts";
 import { accessOf } from "../endpoint/system-path.ts";
 import { isLogin, type Target } from "../endpoint/target.ts";
+import { askRevokers } from "../mounts/revocation-check.ts";
 import { type Admitted, noHandler } from "./admit.ts";
 import { filteredList } from "./filtered-list.ts";
 import { listPage, needsListPage } from "./list-page.ts";
@@ -34,7 +43,8 @@ export async function prepare(
     const aliasCase = target.backend.aliasCase?.(context.storage);
     return services.identities.entities.isLockedOut(tx, { mountAccessor: context.mount.accessor, name, aliasCase });
   };
-  const preparing = Object.assign(context, { kdf, logger, metrics, isDisabled, deadlineMs, signal });
+  const isAnyRevoked: RevocationCheck = (certificates) => askRevokers(services.mounts, tx, certificates);
+  const preparing = Object.assign(context, { kdf, logger, metrics, isDisabled, isAnyRevoked, deadlineMs, signal });
   const prepared = meter.pacer.timed(async () => definition.prepare?.(preparing, asked, fields));
   const value = await (isLogin(target) ? prepared.catch(withholding(state.request.path, logger)) : prepared);
   return { kind: "restart", reason: "prepared", value };

@@ -22,6 +22,7 @@ import { rootPaths } from "./issuers/path-root.ts";
 import { signIntermediatePaths } from "./issuers/path-sign-intermediate.ts";
 import { signSelfIssuedPaths } from "./issuers/path-sign-self-issued.ts";
 import { CRL_ROTATION } from "./revocation/crl-rotation.ts";
+import { hasRevoked } from "./revocation/has-revoked.ts";
 import { crlPaths, pathAdvanceCrls } from "./revocation/path-crl.ts";
 import { ocspPaths } from "./revocation/path-ocsp.ts";
 import { revokePaths } from "./revocation/path-revoke.ts";
@@ -66,6 +67,7 @@ export const pkiFactory: BackendFactory = {
   category: "secret",
   create: createBackend,
   authorities: authoritiesOf,
+  hasRevoked,
 };
 
 function createBackend(): Backend {

@@ -9,7 +9,7 @@ import {
   type SystemPath,
 } from "@strongroom/core/endpoint";
 import { EMPTY_IDENTITY, syncGroups, withIdentity } from "@strongroom/core/identity";
-import { findMount } from "@strongroom/core/mounts";
+import { askRevokers, findMount } from "@strongroom/core/mounts";
 import { requireAvailable } from "@strongroom/core/namespaces";
 import { isBatchId, renewToken, type TokenEntry, type TokenRole } from "@strongroom/core/token";
 import {
@@ -24,6 +24,7 @@ import {
   type NeedResponse,
   OUTSIDE_LIMIT_MS,
   type RequestContext,
+  type RevocationCheck,
   refused,
   type TokenGrant,
 } from "@strongroom/logical";
@@ -149,8 +150,12 @@ function renewal<S extends FieldSchemas>(
       const login = loginOf(services, context, find(context, fields));
       const { deadlineMs, signal } = context.request;
       const { kdf } = services.dependencies;
+      const isAnyRevoked: RevocationCheck = (names) => askRevokers(services.mounts, context.transaction, names);
       return {
-        value: await login?.backend.prepareRenewal?.({ ...login.context, kdf, deadlineMs, signal }, login.held),
+        value: await login?.backend.prepareRenewal?.(
+          { ...login.context, kdf, isAnyRevoked, deadlineMs, signal },
+          login.held,
+        ),
       };
     },
     handler: (context, fields) => renew(services, context, find(context, fields)),

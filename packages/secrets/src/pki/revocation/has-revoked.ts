@@ -1,0 +1,21 @@
+/** Answers the question of a certificate login. A certificate of another CA costs only cached rows. */
+import type { CertificateName, RowReader } from "@strongroom/logical";
+import { equalBytes } from "@strongroom/runtime";
+import { isIssuedBy } from "@strongroom/x509";
+import { allIssuers } from "../issuers/issuer-row.ts";
+import { readRevocation } from "./revocation-row.ts";
+
+/** Only issuers with their private key count. Any mount can import a CA's certificate, and must not lock out its clients. */
+export function hasRevoked(storage: RowReader, { serial, authorityKeyId, der }: CertificateName): boolean {
+  const issuers = allIssuers(storage).filter(({ keyId }) => keyId !== "");
+  const isRevokedIssuer = issuers.some(
+    (issuer) =>
+      issuer.revokedMs !== undefined && issuer.serial === serial && (der === undefined || equalBytes(issuer.der, der)),
+  );
+  if (isRevokedIssuer) return true;
+  const signers = issuers.filter(({ keyIdentifier }) => authorityKeyId === "" || keyIdentifier === authorityKeyId);
+  const revocation = signers.length === 0 ? undefined : readRevocation(storage, serial);
+  return signers.some(
+    ({ authority, parts }) => authority === revocation?.authority && (der === undefined || isIssuedBy(der, parts)),
+  );
+}
