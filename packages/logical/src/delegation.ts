@@ -13,7 +13,12 @@ export interface Delegation {
   /** Names of policies in the mount's namespace. Empty if the work may do all that the grantor may. */
   readonly policies: readonly string[];
   /** The token's own policies and identity. They apply too, so that leaving out a policy with a deny gains nothing. */
-  readonly grantor: { readonly namespaceId?: string; readonly policies: readonly string[]; readonly entityId: string };
+  readonly grantor: {
+    readonly namespaceId?: string;
+    readonly policies: readonly string[];
+    readonly entityId: string;
+    readonly noIdentityPolicies?: true | undefined;
+  };
   /** Unknown for a link whose row has format 1. */
   readonly origin?: Origin & DelegatingLogin;
   /** The reason why an operator has stopped the work. */

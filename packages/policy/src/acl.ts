@@ -98,6 +98,13 @@ interface Paths {
   readonly spelling: Spelling | undefined;
 }
 
+interface Derivation {
+  readonly acl: CompiledAcl;
+  readonly creator?: CompiledAcl;
+  readonly shares?: RuleSet;
+  readonly ceiling?: CompiledAcl;
+}
+
 export class CompiledAcl implements Acl {
   readonly root: boolean;
   /** Leads from the namespace of the policies to that of the request. */
@@ -113,25 +120,24 @@ export class CompiledAcl implements Acl {
   readonly #granted = new Map<MergedRule, Map<Capability, Decision>>();
   /** The ACLs whose gates apply too. */
   readonly #creators: readonly CompiledAcl[];
+  /** The ACL that must allow each request too. */
+  readonly #ceiling: CompiledAcl | undefined;
   readonly #derived = new WeakMap<CompiledAcl | RuleSet, CompiledAcl>();
+  #byCeiling: WeakMap<CompiledAcl, CompiledAcl> | undefined;
 
-  /** `base` is for `withGatesOf` and `withShares`: an ACL with the same rules, and what is added to it. */
-  constructor(
-    rules: readonly MergedRule[] | "root",
-    prefix = "",
-    narrowing?: NarrowingRules,
-    base?: { readonly acl: CompiledAcl; readonly creator?: CompiledAcl; readonly shares?: RuleSet },
-  ) {
+  /** `base` is for `withGatesOf`, `withShares` and `within`: an ACL with the same rules, and what is added to it. */
+  constructor(rules: readonly MergedRule[] | "root", prefix = "", narrowing?: NarrowingRules, base?: Derivation) {
     this.prefix = prefix;
     this.root = rules === "root";
     this.rules = rules === "root" ? [] : rules;
     this.#rules = base === undefined ? new RuleSet(this.rules) : base.acl.#rules;
     this.#narrowing = narrowing;
     this.#shares = base && (base.shares ?? base.acl.#shares);
+    this.#ceiling = base && (base.ceiling ?? base.acl.#ceiling);
     this.#creators = base === undefined ? [] : base.acl.#creators.concat(base.creator ?? []);
     const added = base === undefined ? [...this.rules, ...(narrowing?.rules ?? [])] : (base.shares?.rules ?? []);
     const gated = added.filter(({ gates }) => gates !== undefined);
-    this.gated = [...(base?.acl.gated ?? []), ...(base?.creator?.gated ?? []), ...gated];
+    this.gated = [...(base?.acl.gated ?? []), ...((base?.creator ?? base?.ceiling)?.gated ?? []), ...gated];
   }
 
   /** Returns an ACL that also grants what `shares` do. This one must have none. */
@@ -178,9 +184,23 @@ export class CompiledAcl implements Acl {
     return derived;
   }
 
-  /** The rules that a request must satisfy besides `rules`; see `NarrowingRules`. */
+  /**
+   * Returns an ACL that allows only what `ceiling` allows too, under the conditions of both. `ceiling` is made of the same policies and
+   * shares, and of further ones.
+   */
+  within(ceiling: CompiledAcl): CompiledAcl {
+    if (ceiling === this || ceiling.root) return this;
+    this.#byCeiling ??= new WeakMap();
+    return this.#byCeiling.getOrInsertComputed(
+      ceiling,
+      () => new CompiledAcl(this.rules, this.prefix, this.#narrowing, { acl: this, ceiling }),
+    );
+  }
+
+  /** The rules that a request must satisfy besides `rules`: those of `NarrowingRules`, and those of `within`. */
   get narrowingRules(): readonly MergedRule[] {
-    return this.#narrowing?.rules ?? [];
+    const own = this.#narrowing?.rules ?? [];
+    return this.#ceiling === undefined ? own : [...own, ...this.#ceiling.rules, ...this.#ceiling.narrowingRules];
   }
 
   check(query: AclQuery): Decision {
@@ -206,7 +226,7 @@ export class CompiledAcl implements Acl {
       return masks.reduce((common, mask) => common & mask, masks[0] ?? 0);
     };
     let mask = (maskFor("read") & ~listing) | (maskFor("list") & listing);
-    if (this.#shares !== undefined) {
+    if (this.#shares !== undefined || this.#ceiling?.hasShares) {
       for (const operation of SHARED_OPERATIONS)
         if (allGrant(this.deciding({ path, canonicalPath, spelling, operation }), operation))
           mask |= CAPABILITY_BIT[operation];
@@ -259,6 +279,18 @@ export class CompiledAcl implements Acl {
 
   /** The rules that decide. All of them must grant the request. `prefix` leads from the policies to the path. */
   deciding(asked: AskedPath, prefix: string = this.prefix, only?: "policies"): readonly MergedRule[] {
+    const own = this.#ownDeciding(asked, prefix, only);
+    if (this.#ceiling === undefined) return own;
+    if (own.length === 0 || (only === undefined && !allGrant(own, asked.operation))) {
+      // A deny is the better reason to report, since no further policy would help.
+      const denies = this.#ceiling.deciding(asked, prefix, "policies").filter((rule) => rule.denies);
+      return denies.length === 0 || own.some((rule) => rule.denies) ? own : denies;
+    }
+    const limits = this.#ceiling.deciding(asked, prefix, only);
+    return limits.length === 0 ? [] : [...limits.filter((rule) => rule.narrows(own)), ...own];
+  }
+
+  #ownDeciding(asked: AskedPath, prefix: string, only: "policies" | undefined): readonly MergedRule[] {
     const { operation } = asked;
     const { spelling, written, canonical } = this.#pathsOf(asked, prefix);
     const rules = spelling === undefined ? this.#rules : this.#rules.spelledAs(spelling);
@@ -296,7 +328,8 @@ export class CompiledAcl implements Acl {
         return gateOf(rules, needed);
       });
     });
-    return joinedGate([...gates, ...this.#creators.map((creator) => creator.gateOn(effect))]);
+    const others = this.#creators.map((creator) => creator.gateOn(effect));
+    return joinedGate([...gates, ...others, this.#ceiling?.gateOn(effect)]);
   }
 
   /** All matching rules, including those that do not apply. */

@@ -144,7 +144,7 @@ const BECAUSE: Readonly<Record<Precedence, string>> = {
 
 function overruled(acl: CompiledAcl, query: AclQuery): Explanation["overruled"] {
   const deciding = acl.deciding(query, undefined, "policies");
-  const [winner] = deciding;
+  const winner = deciding.find((rule) => !acl.narrowingRules.includes(rule)) ?? deciding[0];
   if (winner === undefined) return [];
   const limits = acl.deciding(query);
   return acl.matching(query).flatMap((rule) => {

@@ -87,6 +87,18 @@ export class MergedRule {
     return this.#limit;
   }
 
+  /** False if a request that satisfies all of `others` satisfies this rule too. */
+  narrows(others: readonly MergedRule[]): boolean {
+    const common = others.reduce((mask, other) => mask & other.#mask, ~0);
+    if ((common & ~this.#mask) !== 0) return true;
+    const isSame = ({ sources }: MergedRule): boolean =>
+      sources.length === this.#rules.length && sources.every((source, i) => source === this.#rules[i]);
+    const needsWrapping = this.#minWrappingTtlSeconds + this.#maxWrappingTtlSeconds > 0;
+    const hasConditions =
+      needsWrapping || this.restrictsParameters || this.gates !== undefined || this.listFilter !== undefined;
+    return hasConditions && !others.some(isSame);
+  }
+
   get mask(): CapabilityMask {
     return this.#mask;
   }

@@ -145,19 +145,20 @@ describe("the administrator of a complete move", () => {
     await expectFullAccess((await to.logIn("auth/strongroom-admins-2/login/admin", OWN)).token);
   });
 
-  it.each([{ allowed_policies_glob: "*" }, { allowed_policies_glob: "*-admin" }, { disallowed_policies: "admin" }])(
-    "lets a token role with %j arrive, which cannot issue its policy",
-    async (role) => {
-      await from.write("auth/token/roles/jobs", role);
-      for (let round = 0; round < 2; round++) expect(await move()).toHaveProperty("gaps", {});
-      const { policies } = await to.read("identity/group/name/strongroom-admins");
-      expect(policies).toEqual(["strongroom-local-admin"]);
-      expect(await to.keys("sys/policies/acl")).not.toContain("strongroom-admin");
-      await to.write("auth/token/create/jobs", { policies: ["team-admin"] });
-      await expect(to.write("auth/token/create/jobs", { policies })).rejects.toThrow("must be subset");
-      await expectFullAccess(admin.token);
-    },
-  );
+  it.each([
+    { allowed_policies_glob: "*" },
+    { allowed_policies_glob: "*-admin" },
+    { disallowed_policies: "admin", allowed_policies_glob: "*" },
+  ])("lets a token role with %j arrive, which cannot issue its policy", async (role) => {
+    await from.write("auth/token/roles/jobs", role);
+    for (let round = 0; round < 2; round++) expect(await move()).toHaveProperty("gaps", {});
+    const { policies } = await to.read("identity/group/name/strongroom-admins");
+    expect(policies).toEqual(["strongroom-local-admin"]);
+    expect(await to.keys("sys/policies/acl")).not.toContain("strongroom-admin");
+    await to.write("auth/token/create/jobs", { policies: ["team-admin"] });
+    await expect(to.write("auth/token/create/jobs", { policies })).rejects.toThrow("must be subset");
+    await expectFullAccess(admin.token);
+  });
 
   it("keeps the name of its policy if a user or the import's token holds that directly", async () => {
     const policies = ["strongroom-admin"];

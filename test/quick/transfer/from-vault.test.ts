@@ -103,6 +103,15 @@ describe("an import from Vault", () => {
     expect((await to.read("auth/jwt/config"))["aliases_ignore_case"]).toBeFalsy();
   });
 
+  it("lets a token role that only forbids policies give all others, as it does there", async () => {
+    const path = "auth/token/roles/nomad";
+    await from.write(path, { disallowed_policies: "nomad-server" });
+    from.amend(`read ${path}`, ({ default_to_creator_policies: _ours, ...data }) => data);
+    await imported("-only=auth/token/");
+    expect(await to.read(path)).toMatchObject({ allowed_policies_glob: ["*"], default_to_creator_policies: true });
+    expect(await imported("-only=auth/token/")).toMatchObject({ different: [] });
+  });
+
   it("merges the entity of a trial login into the source's", async () => {
     const login = { role_id: "trial" };
     for (const server of [from, to]) {

@@ -371,6 +371,12 @@ const OF_TOKENS: readonly Declared[] = [
     explains: (it) => isLifetime(it) && texts(it.ours.facts["token_policies"]).includes("root"),
   },
   {
+    name: "a policy that the creator lacks, from a role that only forbids others",
+    manual: [TOKENS, "A role with only `disallowed_policies` gives no policy that the creator lacks"],
+    effect: "stricter",
+    explains: (it) => isAt(it, /token\/create\//) && weSay(it, /subset of parent, which lacks/),
+  },
+  {
     name: "the entity of a root token",
     manual: [TOKENS, "It gets no policies from an entity"],
     effect: "stricter",

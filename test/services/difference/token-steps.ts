@@ -124,6 +124,8 @@ export const TOKEN_STEPS: readonly StepKind[] = [
 function creation(scene: Scene, endpoint: string, policiesPercent: number): Step {
   const { choices } = scene;
   const body = {
+    // Vault ignores the field, and behaves as it says.
+    no_identity_policies: false,
     ...someFields(choices, policiesPercent, { policies: () => somePolicies(choices) }),
     ...someFields(choices, 30, { ttl: DURATIONS }),
     ...someFields(choices, 8, {

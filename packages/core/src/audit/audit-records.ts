@@ -2,7 +2,7 @@
 import type { AuditAuth, AuditMount, AuditOutcome, AuditResponse } from "@strongroom/audit";
 import { ownerId } from "../common/namespace.ts";
 import type { Identity } from "../identity/identity.ts";
-import { allPolicies } from "../identity/token-identity.ts";
+import { allPolicies, grantingIdentity } from "../identity/token-identity.ts";
 import { isAuthMount, type MountEntry } from "../mounts/mount-entry.ts";
 import type { AuthInfo, CoreResult, WrapInfo } from "../request/request.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
@@ -24,13 +24,14 @@ export function auditMount(entry: MountEntry, version: string): AuditMount {
 
 /** The token that came with a request. */
 export function auditAuth(entry: TokenEntry, identity: Identity, token: Uint8Array | undefined): AuditAuth {
+  const granting = grantingIdentity(entry, identity);
   return {
     ...(token === undefined ? undefined : { clientToken: token }),
     accessor: entry.accessor,
     displayName: entry.displayName,
-    policies: allPolicies(entry.policies, identity),
+    policies: allPolicies(entry.policies, granting),
     tokenPolicies: entry.policies,
-    identityPolicies: identity.policies,
+    identityPolicies: granting.policies,
     noDefaultPolicy: entry.noDefaultPolicy,
     metadata: new Map(Object.entries(entry.meta)),
     numUses: entry.numUses,

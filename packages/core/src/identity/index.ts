@@ -38,4 +38,4 @@ export {
   signToken,
   verifiedClaims,
 } from "./oidc/signing-key.ts";
-export { allPolicies, withIdentity } from "./token-identity.ts";
+export { allPolicies, grantingIdentity, withIdentity } from "./token-identity.ts";

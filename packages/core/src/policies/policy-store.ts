@@ -46,7 +46,7 @@ import { ANY_SNAPSHOT, StateCache } from "../common/state-cache.ts";
 import { type BarrierViews, scopesOf } from "../common/system-scope.ts";
 import type { Identities } from "../identity/identities.ts";
 import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
-import { allPolicies } from "../identity/token-identity.ts";
+import { allPolicies, grantingIdentity } from "../identity/token-identity.ts";
 import { isOversized, OVERSIZED_ACL, weightOfAcl, weightOfPolicies } from "./policy-size.ts";
 import { bytesOfReach, type Reach, reachOf } from "./reach.ts";
 
@@ -97,6 +97,7 @@ export interface PolicyHolder extends Owned {
   readonly policies: readonly string[];
   /** Empty if it has no entity. */
   readonly entityId: string;
+  readonly noIdentityPolicies?: true | undefined;
   readonly origin?: { readonly gates?: readonly Creator[] | undefined } | undefined;
 }
 
@@ -160,13 +161,18 @@ export class PolicyStore {
   ): CompiledAcl {
     const home = enclosingOwner(namespaceOf(tx), token);
     if (home === undefined) return this.acl(tx, [], NO_IDENTITY, mode);
-    const acl = this.acl(tx, allPolicies(token.policies, identity), identity.templates, mode, home, identity);
+    let acl = this.acl(tx, allPolicies(token.policies, identity), identity.templates, mode, home, identity);
+    if (token.noIdentityPolicies && acl !== OVERSIZED_ACL) {
+      const own = this.acl(tx, token.policies, identity.templates, mode, home, EMPTY_IDENTITY);
+      // Only policies restrict. Shares just add.
+      acl = identity.policies.length === 0 ? own : own.within(acl);
+    }
     const creators = token.origin?.gates;
-    return creators === undefined ? acl : this.underGates(tx, acl, creators, mode, home);
+    return creators === undefined ? acl : this.#underGates(tx, acl, creators, mode, home);
   }
 
   /** Adds the gates that creators of `home` meet now. Disabling the entity of one lifts none of them. */
-  underGates(
+  #underGates(
     tx: Transaction,
     acl: CompiledAcl,
     creators: readonly Creator[],
@@ -184,10 +190,10 @@ export class PolicyStore {
     return gated;
   }
 
-  /** The names of the policies that `aclOf` combines. */
+  /** The names of the policies that grant the token something. */
   namesOf(tx: Transaction, token: PolicyHolder): readonly string[] {
     const identity = this.#identities.ofToken(tx, token);
-    return identity === undefined ? [] : allPolicies(token.policies, identity);
+    return identity === undefined ? [] : allPolicies(token.policies, grantingIdentity(token, identity));
   }
 
   /**

@@ -5,7 +5,7 @@ import type { Transaction } from "@strongroom/storage";
 import { enclosingOwner, inNamespace, type Namespace, namespaceOf } from "../common/namespace.ts";
 import { type Identities, identityOf } from "../identity/identities.ts";
 import type { Identity } from "../identity/identity.ts";
-import { allPolicies } from "../identity/token-identity.ts";
+import { allPolicies, grantingIdentity } from "../identity/token-identity.ts";
 import type { PolicyHolder, PolicyStore } from "../policies/policy-store.ts";
 import type { MoveServices } from "./moved-shares.ts";
 
@@ -43,9 +43,13 @@ export function lastingAcl(
   if (home === undefined || entry.origin?.bounds !== undefined) return new CompiledAcl([]);
   const identity = lastingIdentity(identities, tx, home, current);
   const lasts = (name: string): boolean => policyEndMs(policies, tx, home, name) === Infinity;
-  const names = allPolicies(entry.policies, identity).filter(lasts);
-  const rules = shares.heldBy(tx, { home, policies: names, identity, onlyLasting: true }).rulesOf();
-  return policies
-    .acl(tx, names, identity.templates, "write", home)
-    .withShares(new RuleSet(mergeRules(rules.map((rule) => [rule.pattern, rule]))));
+  const aclWith = (holder: Identity): CompiledAcl => {
+    const names = allPolicies(entry.policies, holder).filter(lasts);
+    const rules = shares.heldBy(tx, { home, policies: names, identity: holder, onlyLasting: true }).rulesOf();
+    return policies
+      .acl(tx, names, identity.templates, "write", home)
+      .withShares(new RuleSet(mergeRules(rules.map((rule) => [rule.pattern, rule]))));
+  };
+  const granting = grantingIdentity(entry, identity);
+  return granting === identity ? aclWith(identity) : aclWith(granting).within(aclWith(identity));
 }

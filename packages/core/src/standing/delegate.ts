@@ -38,7 +38,13 @@ export async function delegate(
       throw new LogicalError("invalid_field", `there is no policy ${JSON.stringify(name)}`, { fromState: true });
     }
   }
-  const grantor = { ...homeOf(token), policies: token.policies, entityId: token.entityId };
+  const { entityId, noIdentityPolicies } = token;
+  const grantor = {
+    ...homeOf(token),
+    policies: token.policies,
+    entityId,
+    ...(noIdentityPolicies && { noIdentityPolicies }),
+  };
   const login = await loginOf(parts, tx, token);
   const delegation = { policies, grantor, origin: { ...login, ...origin } };
   const { gone } = checkOwner(parts, tx, delegation);

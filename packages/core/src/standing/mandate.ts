@@ -5,8 +5,8 @@ import { type Delegation, type Mandate, UNBOUND_MANDATE } from "@strongroom/logi
 import { type CompiledAcl, ROOT_POLICY, type TemplateContext } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import { enclosingOwner, type Namespace, namespaceOf, ownerId } from "../common/namespace.ts";
-import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
-import { allPolicies } from "../identity/token-identity.ts";
+import { EMPTY_IDENTITY } from "../identity/identity.ts";
+import { allPolicies, grantingIdentity } from "../identity/token-identity.ts";
 import { permissionIn, shows } from "../policies/permission.ts";
 import type { PolicyHolder, PolicyStore } from "../policies/policy-store.ts";
 import type { Mode } from "../token/token-store.ts";
@@ -59,21 +59,22 @@ export function mandateOf(
   const { gone, policies } = checkOwner(parts, tx, delegation);
   if (gone !== undefined || identity === undefined) return stop(gone ?? "its owner's entity is disabled or deleted");
   const { templates } = identity;
-  const held = allPolicies(policies, identity);
+  const granting = grantingIdentity(grantor, identity);
+  const held = allPolicies(policies, granting);
   const isHeld = (name: string): boolean =>
     (choosesFreely(tx, grantor) || held.includes(name)) && parts.policies.exists(tx, name);
   if (chosen.length > 0 && !chosen.some(isHeld)) return stop("its policies are deleted, or withdrawn from its owner");
   // The policies of that time stay a bound, so that the withdrawal of one with a deny gains nothing.
-  const owned = [allPolicies(grantor.policies, identity), held].map((names) => ({ home, policies: names, templates }));
+  const owned = [grantor.policies, policies];
   const narrowing = chosen.length === 0 ? [] : [{ home: namespace, policies: chosen, templates }];
-  const compile = (bound: Bound, holder: Identity) =>
-    parts.policies.acl(tx, bound.policies, templates, mode, bound.home, holder);
-  const creators = delegation.origin?.gates ?? [];
-  const ownAcls = owned.map((bound) => parts.policies.underGates(tx, compile(bound, identity), creators, mode, home));
-  const chosenAcls = narrowing.map((bound) => compile(bound, EMPTY_IDENTITY));
+  const { origin } = delegation;
+  const ownAcls = owned.map((names) =>
+    parts.policies.aclWith(tx, { ...grantor, policies: names, origin }, identity, mode),
+  );
+  const chosenAcls = narrowing.map(() => parts.policies.acl(tx, chosen, templates, mode, namespace, EMPTY_IDENTITY));
   return {
     stopped: undefined,
-    bounds: [...owned, ...narrowing],
+    bounds: [...owned.map((names) => ({ home, policies: allPolicies(names, granting), templates })), ...narrowing],
     owner,
     permission(path, capability) {
       const answers = [...ownAcls, ...chosenAcls].map((acl) => permissionIn(acl, path, capability));

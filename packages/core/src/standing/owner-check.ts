@@ -10,7 +10,7 @@ import type { Mount } from "../mounts/mount-table.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import { cleanPolicies, DEFAULT_POLICY } from "../token/policy-names.ts";
 import { loginSubjects } from "../token/subjects.ts";
-import { allowedBy, matcher } from "../token/token-policies.ts";
+import { allowedBy, isBounded, matcher } from "../token/token-policies.ts";
 import type { TokenRole, TokenRoles } from "../token/token-role.ts";
 import type { TokenServices } from "../token/token-services.ts";
 
@@ -127,6 +127,5 @@ function policiesOf(role: LoginRole | undefined): readonly string[] {
 
 function isAssignable(role: TokenRole, name: string): boolean {
   if (matcher(role.disallowedPolicies, role.disallowedPoliciesGlob)(name)) return false;
-  const isBounded = role.allowedPolicies.length > 0 || role.allowedPoliciesGlob.length > 0;
-  return !isBounded || name === DEFAULT_POLICY || allowedBy(role)(name);
+  return !isBounded(role) || name === DEFAULT_POLICY || allowedBy(role)(name);
 }

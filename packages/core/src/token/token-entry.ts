@@ -38,6 +38,8 @@ export interface TokenEntry extends Owned {
   readonly role: string;
   /** Empty if it has no entity. */
   readonly entityId: string;
+  /** Set if its entity grants it nothing. The entity's templates, denies and gates still apply. */
+  readonly noIdentityPolicies?: true | undefined;
   /** The UUID of the auth mount that issued it or its ancestor, and with which it ends. Empty if there is none. */
   readonly loginMountUuid: string;
   /** The user or role of that login, as a path below the mount, and its count in `LoginEnds` then. 0.7.0 did not store it. */

@@ -1,6 +1,6 @@
 /**
- * Decides which policies a new token gets: without sudo never more than its parent has; with a role, those that the
- * role allows. `default` is added automatically if the parent has it, with sudo, or with a role, unless the client
+ * Decides which policies a new token gets: without sudo never more than its parent has; with a role that allows policies,
+ * those. `default` is added automatically if the parent has it, with sudo, or with a role, unless the client
  * excludes it.
  */
 import { canonicalPolicyName, checkMatchCost, invalid, matchesGlob } from "@strongroom/logical";
@@ -19,7 +19,8 @@ export function grantPolicies(
   wish: PolicyWish,
   { parent, role, sudo }: { readonly parent: TokenEntry; readonly role: TokenRole | undefined; readonly sudo: boolean },
 ): readonly string[] {
-  const policies = role !== undefined && restricts(role) ? byRole(wish, role, parent) : byParent(wish, parent, sudo);
+  const policies =
+    role !== undefined && restricts(role) ? byRole(wish, role, { parent, sudo }) : byParent(wish, parent, sudo);
   if (policies.includes(ROOT_POLICY) && !parent.policies.includes(ROOT_POLICY)) {
     throw invalid("root tokens may not be created without parent token being root");
   }
@@ -42,11 +43,24 @@ export function restricts(role: TokenRole): boolean {
   return lists.some((list) => list.length > 0);
 }
 
-function byRole(wish: PolicyWish, role: TokenRole, parent: TokenEntry): readonly string[] {
+/** True if the role has names or patterns of allowed policies. */
+export function isBounded(role: TokenRole): boolean {
+  return role.allowedPolicies.length > 0 || role.allowedPoliciesGlob.length > 0;
+}
+
+/** True if the role only forbids policies, and gives all others: those that a request names, or else those of its creator. */
+export function allowsAllOthers(role: TokenRole): boolean {
+  return role.allowsOthers && restricts(role) && !isBounded(role);
+}
+
+function byRole(
+  wish: PolicyWish,
+  role: TokenRole,
+  { parent, sudo }: { readonly parent: TokenEntry; readonly sudo: boolean },
+): readonly string[] {
   const forbidden = matcher(role.disallowedPolicies, role.disallowedPoliciesGlob);
   const addDefault = !wish.noDefaultPolicy && !role.noDefaultPolicy && !forbidden(DEFAULT_POLICY);
-  const bounded = role.allowedPolicies.length > 0 || role.allowedPoliciesGlob.length > 0;
-  const unasked = bounded ? role.allowedPolicies : parent.policies;
+  const unasked = isBounded(role) ? role.allowedPolicies : parent.policies;
   const policies = cleanPolicies(wish.policies.length > 0 ? wish.policies : unasked, addDefault);
   checkMatchCost([...role.allowedPoliciesGlob, ...role.disallowedPoliciesGlob], policies);
   const allowed = allowedBy(role);
@@ -61,6 +75,13 @@ function byRole(wish: PolicyWish, role: TokenRole, parent: TokenEntry): readonly
   if (refused !== undefined) {
     throw invalid(`token policy "${refused}" is disallowed by this role`);
   }
+  if (isBounded(role) || role.allowsOthers || sudo || parent.policies.includes(ROOT_POLICY)) return policies;
+  const lacking = policies.find((name) => ![DEFAULT_POLICY, ROOT_POLICY, ...parent.policies].includes(name));
+  if (lacking !== undefined) {
+    throw invalid(
+      `child policies must be subset of parent, which lacks "${lacking}": name it in the role's allowed_policies, or set allowed_policies_glob=*`,
+    );
+  }
   return policies;
 }
 
@@ -70,9 +91,8 @@ function quoted(names: readonly string[]): string {
 
 /** Tells whether the role's allowed names or patterns include a policy. A role with neither has the pattern `*`. */
 export function allowedBy(role: TokenRole): (name: string) => boolean {
-  const isBounded = role.allowedPolicies.length > 0 || role.allowedPoliciesGlob.length > 0;
   const isNamed = matcher(role.allowedPolicies, []);
-  const isMatched = matcher([], isBounded ? role.allowedPoliciesGlob : ["*"]);
+  const isMatched = matcher([], isBounded(role) ? role.allowedPoliciesGlob : ["*"]);
   return (name) => isNamed(name) || (isAllowedByPatterns(name) && isMatched(name));
 }
 

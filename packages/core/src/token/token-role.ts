@@ -11,6 +11,8 @@ export interface TokenRole {
   /** Patterns of policies, with a `*` at the end or anywhere. */
   readonly allowedPoliciesGlob: readonly string[];
   readonly disallowedPoliciesGlob: readonly string[];
+  /** Decides about a role that only forbids policies; see `allowsAllOthers`. A row of 0.7.0 lacks it, and has it set. */
+  readonly allowsOthers: boolean;
   readonly orphan: boolean;
   readonly renewable: boolean;
   /** Appended to the path of tokens that the role creates. */
@@ -31,6 +33,7 @@ export const NEW_ROLE: TokenRole = {
   disallowedPolicies: [],
   allowedPoliciesGlob: [],
   disallowedPoliciesGlob: [],
+  allowsOthers: false,
   orphan: false,
   renewable: true,
   pathSuffix: "",
@@ -44,7 +47,7 @@ export const NEW_ROLE: TokenRole = {
 };
 
 const DIRECTORY = "core/token-roles/";
-const ROW = new JsonRow<TokenRole>("a token role", { version: 1 });
+const ROW = new JsonRow<TokenRole>("a token role", { version: 1, defaults: { allowsOthers: true } });
 
 export class TokenRoles {
   readonly #barrier: BarrierViews;

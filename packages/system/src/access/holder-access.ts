@@ -6,6 +6,7 @@ import {
   type CompiledAcl,
   commonPath,
   gateOf,
+  matchesPattern,
   NEEDED,
   type PathRule,
   type Policy,
@@ -87,6 +88,7 @@ export class HolderAccess {
       if (access !== undefined) found.push(access);
       if (holder.policySets.length > 1) await this.#review.pacer.step(policies.length * STEPS_OF_A_POLICY);
     }
+    if (holder.ceiling !== undefined) return found[0] && within(found[0], await this.of(holder.ceiling));
     if (found.length > 1 && found[0]?.parts !== undefined) return unionOf(found);
     const best = found.find(({ conditions }) => conditions.length === 0) ?? found[0];
     return best ?? (holder.computesPolicies ? { rules: [], conditions: ["claims"] } : undefined);
@@ -142,6 +144,27 @@ export function granting(rules: readonly PathRule[], operation: Query["operation
 export function sourceOf(holder: Holder, { policy, share }: Access["rules"][number]): string {
   if (share === undefined || share.kind === "policy") return holder.sourceOf(share?.id ?? policy);
   return share.id === holder.id ? "" : `${share.kind} ${share.name}`;
+}
+
+/** Returns what remains of an access under the denies and conditions of another, which includes its grants. */
+function within(own: Access, ceiling: Access | undefined): Access | undefined {
+  if (ceiling === undefined) return undefined;
+  const conditions = [...new Set([...own.conditions, ...ceiling.conditions])];
+  if (own.parts === undefined || ceiling.parts === undefined) return { ...ceiling, ...own, conditions };
+  const { reaches, except } = own.parts;
+  const isInside = (part: string, wholes: readonly string[]): boolean =>
+    wholes.some((whole) => matchesPattern(parsePattern(whole), part));
+  const [lost, kept] = [ceiling.parts.except, ceiling.parts.reaches];
+  const remaining = [
+    ...reaches.filter((part) => !lost.includes(part) && (kept.includes(part) || isInside(part, kept))),
+    ...kept.filter((part) => isInside(part, reaches) && isInside(part, lost) && !isInside(part, except)),
+  ];
+  const parts = {
+    reaches: remaining.length === 0 ? reaches.filter((part) => !isInside(part, lost)) : [...new Set(remaining)],
+    except: [...new Set([...except, ...lost.filter((part) => isInside(part, reaches))])],
+  };
+  const isPartlyGated = own.isPartlyGated || (!own.conditions.includes("approval") && conditions.includes("approval"));
+  return parts.reaches.length === 0 ? undefined : { ...own, conditions, isPartlyGated, parts };
 }
 
 /** An exception remains only if all have it, so the result never claims less access than there is. */

@@ -13,12 +13,13 @@ import {
 import type { Mount } from "@strongroom/core/mounts";
 import {
   allowedBy,
+  allowsAllOthers,
   cleanPolicies,
   DEFAULT_POLICY,
+  isBounded,
   liveTokens,
   matcher,
   ownerOfCredential,
-  restricts,
   selectedLiveTokens,
   type TokenEntry,
   WRAPPING_POLICY,
@@ -45,6 +46,8 @@ export interface Holder {
   readonly entry?: TokenEntry;
   /** The sets of policies that its tokens can have. Only a token role has several. */
   readonly policySets: readonly (readonly string[])[];
+  /** For a token to which its entity grants nothing: the same token with these grants, whose denies and conditions apply. */
+  readonly ceiling?: Holder;
   readonly templates: TemplateContext;
   /** True if its tokens belong to many entities, so that `templates` lacks values that they have. */
   readonly isShared: boolean;
@@ -175,13 +178,7 @@ async function* tokens(review: Review, home: Namespace, { even, among }: HolderS
       continue;
     const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry, even));
     if (identity === undefined || entry.isLoggedOut) continue;
-    yield {
-      kind: "token",
-      id: accessor,
-      name: entry.displayName,
-      entry,
-      ...withIdentity(review, home, entry.policies, identity),
-    };
+    yield tokenHolder(review, home, { kind: "token", id: accessor, entry }, identity);
   }
 }
 
@@ -194,15 +191,19 @@ async function* batchTokens(review: Review, home: Namespace, { even, among }: Ho
   for await (const entry of within(tx, home, records)) {
     const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry, even));
     if (identity === undefined) continue;
-    const id = entry.record?.id ?? "";
-    yield {
-      kind: "batch",
-      id,
-      name: entry.displayName,
-      entry,
-      ...withIdentity(review, home, entry.policies, identity),
-    };
+    yield tokenHolder(review, home, { kind: "batch", id: entry.record?.id ?? "", entry }, identity);
   }
+}
+
+function tokenHolder(
+  review: Review,
+  home: Namespace,
+  token: Pick<Holder, "kind" | "id"> & { readonly entry: TokenEntry },
+  identity: Identity,
+): Holder {
+  const { displayName, policies, noIdentityPolicies } = token.entry;
+  const whole = { ...token, name: displayName, ...withIdentity(review, home, policies, identity) };
+  return noIdentityPolicies ? { ...whole, policySets: [policies], ceiling: whole } : whole;
 }
 
 /** Binds the transaction to `home` while the generator runs, and not while its caller does. */
@@ -266,8 +267,8 @@ async function* tokenRoles(
   let existing: readonly string[] | undefined;
   for (const name of await inNamespace(tx, home, () => store.list(tx))) {
     const role = inNamespace(tx, home, () => store.get(tx, name));
-    // Without a list of its own, a role passes on only what the creator has. One that only forbids gives all others.
-    if (role === undefined || !restricts(role)) continue;
+    // Any other role passes on only what the creator has.
+    if (role === undefined || !(isBounded(role) || allowsAllOthers(role))) continue;
     const isAllowed = allowedBy(role);
     const isForbidden = matcher([...role.disallowedPolicies, ROOT_POLICY], role.disallowedPoliciesGlob);
     await pacer.step((among?.policies.size ?? 0) * (1 + role.allowedPoliciesGlob.length));

@@ -1,6 +1,7 @@
 /** The policies of one namespace during a review, parsed once, and the results for equal sets of them. */
 
 import { inNamespace, type Namespace } from "@strongroom/core/common";
+import { EMPTY_IDENTITY } from "@strongroom/core/identity";
 import { isOversized, selectorsOf } from "@strongroom/core/policies";
 import { formatTimestamp } from "@strongroom/logical";
 import type { Policy, TemplateContext, TemplateSelector } from "@strongroom/policy";
@@ -43,9 +44,10 @@ export class ReviewPolicies {
   }
 
   /** Returns the relevant part of the shares that a holder has with these policies, in the form of a policy. */
-  sharesOf(identity: Pick<Holder, "entity" | "templates">, policies: readonly string[]): readonly Policy[] {
+  sharesOf(holder: Pick<Holder, "entity" | "templates" | "ceiling">, policies: readonly string[]): readonly Policy[] {
     const { services, tx } = this.#review;
     if (!services.shares.isUsed(tx, this.#home)) return [];
+    const identity = holder.ceiling === undefined ? holder : EMPTY_IDENTITY;
     const { digest, rulesOf } = services.shares.heldBy(tx, { home: this.#home, policies, identity });
     if (digest !== "" && !this.#shares.has(digest)) {
       const rules = rulesOf();

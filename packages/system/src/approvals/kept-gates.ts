@@ -14,12 +14,14 @@ export async function requireGatesKept(
   services: Pick<CoreServices, "mounts" | "namespaces" | "policies">,
   systems: readonly SystemBackend[],
   context: SystemContext,
-  child: Pick<TokenEntry, "policies" | "entityId">,
+  child: Pick<TokenEntry, "policies" | "entityId" | "noIdentityPolicies">,
 ): Promise<void> {
   const { policies } = services;
   const { transaction, bearer, namespace } = context;
   const before = policies.aclWith(transaction, { ...bearer.entry, origin: undefined }, bearer.identity, "write");
-  const gated = before.rules.flatMap(({ gates, pattern }) => (gates === undefined ? [] : [pattern]));
+  const gated = [...before.rules, ...before.narrowingRules].flatMap(({ gates, pattern }) =>
+    gates === undefined ? [] : [pattern],
+  );
   if (gated.length === 0) return;
   const after = policies.aclOf(transaction, { ...child, ...ownedBy(namespace) }, "write");
   const extent = { scopes: gated, folders: true } as const;

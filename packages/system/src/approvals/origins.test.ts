@@ -276,7 +276,7 @@ describe("the gates of a creator", () => {
 
   it("hold a child whose entity gains the path later", async () => {
     await world.policy("own", gate("secret/data/*") + CREATE);
-    const token = await create(ann(), "create", { policies: ["default"] });
+    const token = await create(ann(), "create", { policies: ["default"], no_identity_policies: false });
     await world.policy("reader", rule("secret/data/db"));
     await world.write("identity/group", { policies: ["reader"], member_entity_ids: [world.id("ann")] });
     expect(await isHeld(token)).toBe(false);

@@ -71,7 +71,7 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
           refersTo: "entity",
           description: "Enforce no MFA for logins of these entities, whatever the other lists say.",
         },
-        inheritable: { type: "bool", description: "Cover logins in the namespace's descendants too (default: false)." },
+        inheritable: { type: "bool", description: "Cover logins in the namespace's descendants too (default: true)." },
         cas: {
           isOvertaken: differsFrom("settings_digest"),
           type: "int",
@@ -98,7 +98,7 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
             const known = Object.hasOwn(settings.enforcements, name) ? settings.enforcements[name] : undefined;
             const value = known && enforcementDigest(known);
             requireCas(fields.get("cas"), { kind: "enforcement", field: "settings_digest", value });
-            const inheritable = fields.get("inheritable") ?? known?.inheritable === true;
+            const inheritable = fields.get("inheritable") ?? (known === undefined || known.inheritable === true);
             const exemptEntityIds = fields.get("exempt_entity_ids") ?? known?.exemptEntityIds ?? [];
             const enforcement: Enforcement = {
               id: known?.id ?? randomUuid(entropy),

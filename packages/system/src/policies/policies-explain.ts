@@ -8,8 +8,16 @@ import {
   type SystemPath,
   takesPolicy,
 } from "@strongroom/core/endpoint";
+import type { TokenEntry } from "@strongroom/core/token";
 import { type JsonValue, LogicalError, lowerCase } from "@strongroom/logical";
-import { type AclQuery, type CompiledAcl, type Explanation, explain, explainOpen } from "@strongroom/policy";
+import {
+  type AclQuery,
+  type CompiledAcl,
+  type Decision,
+  type Explanation,
+  explain,
+  explainOpen,
+} from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
 import { withOpenOperations } from "../access/open-paths.ts";
 import {
@@ -23,6 +31,9 @@ import {
 } from "../access/policy-body.ts";
 import { namedSecret, nameOfPath, storePathOf } from "../access/secret-names.ts";
 import { TOKEN_TEXT } from "../common/named-token.ts";
+
+const WITHHELD =
+  "its entity may do that, but the token has only its named policies: name a further one, or create it with no_identity_policies=false";
 
 export function policiesExplainPath(
   services: Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies" | "tokens">,
@@ -109,8 +120,10 @@ export function policiesExplainPath(
           const home = present(namespaces.tree(transaction, "read").ownerOf(token), "a valid token has a namespace");
           const names = inNamespace(transaction, home, () => policies.namesOf(transaction, token));
           const reader = inNamespace(transaction, home, () => policies.aclOf(transaction, own, "read"));
+          const whole = { ...token, noIdentityPolicies: undefined };
           let mayReadAll = true;
-          for (const policy of names) {
+          // The policies of its entity may deny, also if they grant it nothing.
+          for (const policy of inNamespace(transaction, home, () => policies.namesOf(transaction, whole))) {
             await pacer.step(policy.length);
             mayReadAll &&= mayRead(reader, policy);
           }
@@ -119,9 +132,14 @@ export function policiesExplainPath(
             : explainOpen(asker, query);
           await pacer.step(path.length);
           const granted = withOpenOperations(explanation.granted, target);
+          const wholeAcl = () => policyCheckOf(services, systems(), transaction, { token: whole, path }).acl;
+          const hints = [...withheldHints(token, explanation, () => wholeAcl().check(query)), ...explanation.hints];
           return {
             kind: "data",
-            data: { ...explanationBody(query, { ...explanation, granted }, names), ...(name !== path && { name }) },
+            data: {
+              ...explanationBody(query, { ...explanation, granted, hints }, names),
+              ...(name !== path && { name }),
+            },
           };
         },
       },
@@ -132,6 +150,11 @@ export function policiesExplainPath(
       "shown to clients that may read every policy of the token in question; all others get the decision, what is granted on " +
       "the path, and a rule that would grant the rest.",
   });
+}
+
+/** `withEntity` decides as if the token had the grants of its entity. */
+function withheldHints(token: TokenEntry, { outcome }: Explanation, withEntity: () => Decision): readonly string[] {
+  return token.noIdentityPolicies && outcome === "denied" && withEntity().outcome !== "denied" ? [WITHHELD] : [];
 }
 
 /** A client learns nothing about a mount that is hidden from it. */

@@ -218,9 +218,14 @@ describe("sys/policies/who-can", () => {
     await node.call("delete", "auth/jwt/role/ci");
   });
 
-  it("lists a token role that only forbids policies, since it gives all others", async () => {
+  it("lists a token role that forbids policies only if it allows all others", async () => {
     await write("sys/policies/acl/safe", { policy: rule("safe/*", ["read"]) });
-    const roles = { open: { disallowed_policies: "other" }, shut: { disallowed_policies_glob: "sa*" }, plain: {} };
+    const roles = {
+      open: { disallowed_policies: "other", allowed_policies_glob: "*", default_to_creator_policies: true },
+      shut: { disallowed_policies_glob: "sa*", allowed_policies_glob: "*" },
+      forbidding: { disallowed_policies: "other" },
+      plain: {},
+    };
     for (const [name, role] of Object.entries(roles)) await write(`auth/token/roles/${name}`, role);
     const found = await summary("safe/key");
     for (const name of Object.keys(roles)) await node.call("delete", `auth/token/roles/${name}`);

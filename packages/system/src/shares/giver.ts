@@ -2,7 +2,7 @@
 
 import { enclosingOwner, inNamespace, ownedBy } from "@strongroom/core/common";
 import type { SystemContext } from "@strongroom/core/endpoint";
-import { allPolicies, type Identity } from "@strongroom/core/identity";
+import { allPolicies, grantingIdentity, type Identity } from "@strongroom/core/identity";
 import {
   lackingRight,
   lastingIdentity,
@@ -33,10 +33,14 @@ export async function requireGiver(
   const { entry, identity } = context.bearer;
   const home = present(enclosingOwner(namespace, entry), "a token works in its namespace and below");
   const endOf = (name: string) => policyEndMs(policies, tx, home, name);
-  const lackingFor = (assumed: Identity, sudo: boolean, minEndMs = Infinity) => {
-    const names = allPolicies(entry.policies, assumed).filter((name) => endOf(name) >= minEndMs);
-    const acl = policies.acl(tx, names, assumed.templates, "write", home);
-    return lackingRight(tx, sudo ? acl.withShares(rulesOfRole(given, given.role, acl.prefix)) : acl, given);
+  const lackingFor = async (assumed: Identity, sudo: boolean, minEndMs = Infinity) => {
+    const lackingWith = (holder: Identity) => {
+      const names = allPolicies(entry.policies, holder).filter((name) => endOf(name) >= minEndMs);
+      const acl = policies.acl(tx, names, assumed.templates, "write", home);
+      return lackingRight(tx, sudo ? acl.withShares(rulesOfRole(given, given.role, acl.prefix)) : acl, given);
+    };
+    const granting = grantingIdentity(entry, assumed);
+    return (await lackingWith(granting)) ?? (granting === assumed ? undefined : await lackingWith(assumed));
   };
   const lacking = await lackingFor(identity, context.sudo, 0);
   if (lacking !== undefined) {
@@ -86,7 +90,7 @@ export async function requireOtherNames(
   const acl = services.policies.aclOf(tx, token, "write");
   const start = `sys/shares/${pathOfFolder(given)}${given.role}:`;
   const usual = [holder.key, holder.name, ...(holder.kind === "entity" ? [`person:${holder.name}`] : [])];
-  for (const rule of [...acl.rules.filter(({ denies }) => denies), ...acl.gated]) {
+  for (const rule of [...[...acl.rules, ...acl.narrowingRules].filter(({ denies }) => denies), ...acl.gated]) {
     const { literal, glob } = rule.pattern;
     const match = ROLE_SEGMENT.exec(literal);
     const name = match ? literal.slice(match.index + match[0].length) : "";

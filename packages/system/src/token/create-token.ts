@@ -2,7 +2,7 @@
 
 import { calculateTtl, leastOf, type Namespace, ownerId, ROOT_NAMESPACE } from "@strongroom/core/common";
 import type { Bearer, NewToken, TokenEntry, TokenRole } from "@strongroom/core/token";
-import { cleanPolicies, DEFAULT_POLICY, grantPolicies } from "@strongroom/core/token";
+import { allowsAllOthers, cleanPolicies, DEFAULT_POLICY, grantPolicies, restricts } from "@strongroom/core/token";
 import { invalid, type MountInfo } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 import { Networks, utf8 } from "@strongroom/runtime";
@@ -13,6 +13,10 @@ export interface TokenWish
   readonly id: string;
   readonly meta: ReadonlyMap<string, string>;
   readonly noParent: boolean;
+  /** Undefined if the request does not say. */
+  readonly noIdentityPolicies: boolean | undefined;
+  /** True if the request names an entity, which replaces that of the parent. */
+  readonly namesEntity: boolean;
   readonly ttlSeconds: number;
   readonly explicitMaxTtlSeconds: number;
   readonly periodSeconds: number;
@@ -77,6 +81,7 @@ export function decideToken(wish: TokenWish, maker: Maker): DecidedToken {
     ...inherited,
     type,
     policies,
+    ...(!root && withholdsIdentity(wish, { parent, role }, inherited) && { noIdentityPolicies: true }),
     path: role === undefined || role.pathSuffix === "" ? maker.path : `${maker.path}/${role.pathSuffix}`,
     displayName: displayNameOf(wish.displayName),
     meta: Object.fromEntries(wish.meta),
@@ -112,6 +117,25 @@ function inheritanceOf(
   if (isAlwaysOrphan || noParent) return { parentHash: undefined, entityId: "", loginMountUuid: "", boundCidrs: [] };
   const { entityId, loginMountUuid, login, boundCidrs } = parent;
   return { parentHash: bearer.hash, entityId, loginMountUuid, login, boundCidrs };
+}
+
+/**
+ * True if the token's entity grants it nothing. A token whose request or role chooses its policies gets no others from the entity of its
+ * parent. An entity that the request names does grant, since the role allows it. Throws `LogicalError`.
+ */
+function withholdsIdentity(
+  wish: TokenWish,
+  { parent, role }: { readonly parent: TokenEntry; readonly role: TokenRole | undefined },
+  { entityId }: Inheritance,
+): boolean {
+  if (wish.namesEntity) return wish.noIdentityPolicies === true;
+  if (entityId === "") return false;
+  if (parent.noIdentityPolicies) {
+    if (wish.noIdentityPolicies !== false) return true;
+    throw invalid("this token has no policies of its entity to pass on: create it with no_identity_policies=false too");
+  }
+  const isChosenByRole = role !== undefined && restricts(role) && !allowsAllOthers(role);
+  return wish.noIdentityPolicies ?? (isChosenByRole || cleanPolicies(wish.policies, false).length > 0);
 }
 
 /** The parent as far as the new token can inherit from it: policies and entities mean nothing in another namespace. */

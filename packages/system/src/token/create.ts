@@ -8,7 +8,14 @@ import {
   type SystemContext,
   type SystemPath,
 } from "@strongroom/core/endpoint";
-import { boundWarning, type Entity, entityOfLogin, type Identity, withIdentity } from "@strongroom/core/identity";
+import {
+  boundWarning,
+  type Entity,
+  entityOfLogin,
+  grantingIdentity,
+  type Identity,
+  withIdentity,
+} from "@strongroom/core/identity";
 import { gatesOfChild, matcher, type TokenRole } from "@strongroom/core/token";
 import { type FieldSchemas, type Fields, invalid, LogicalError, refused } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
@@ -36,6 +43,11 @@ const FIELDS = {
     default: false,
   },
   no_default_policy: { type: "bool", description: 'Omit the policy "default".', default: false },
+  no_identity_policies: {
+    type: "bool",
+    description:
+      "Give the token no policies or shares of its entity and groups, whose denies and gates still apply (default: true if the request or the role names policies, unless entity_alias is given).",
+  },
   renewable: { type: "bool", description: "Allow renewals.", default: true },
   ttl: { type: "json", meaning: "seconds", aliases: ["lease"], description: "TTL, such as 90 or 1h." },
   lease: { type: "json", meaning: "seconds", description: "Older name of ttl." },
@@ -126,7 +138,7 @@ function pathOf(services: Services, pattern: string, orphan: boolean): SystemPat
     synopsis: orphan ? "Create a token without a parent." : "Create a token.",
     description: orphan
       ? "It outlives the login that creates it, and has no entity, so it gets no policies of groups. Without sudo, it can have only policies of its creator's token."
-      : "It ends with its parent, and also has the policies of the parent's entity and groups. Without sudo, it can be given only policies of its parent.",
+      : "It ends with its parent. With named policies it has only these, and otherwise also those of the parent's entity and groups. Without sudo, it can be given only policies of its parent.",
   });
 }
 
@@ -162,30 +174,29 @@ async function create(
     role: by.role ? `${namespace.path}auth/token/roles/${by.role.name}` : "",
     gates: sudo ? undefined : gatesOfChild(bearer.entry, token),
   };
-  context.answerAuth(withIdentity(tokens.issuer.issue(transaction, { ...token, origin }, nowMs), identity));
+  const granting = grantingIdentity(token, identity);
+  context.answerAuth(withIdentity(tokens.issuer.issue(transaction, { ...token, origin }, nowMs), granting));
   const missing = decided.token.policies.filter(
     (name) => name !== "root" && policies.get(transaction, name) === undefined,
   );
   const warnings = [
     ...decided.warnings,
     ...(origin.bounds ? [boundWarning(Math.min(...origin.bounds.map(({ endMs }) => endMs)))] : []),
-    ...(wish.policies.length > 0 || by.role?.role.allowedPolicies.length
-      ? furtherPolicyWarnings(token.policies, identity, alias)
+    ...(wish.noIdentityPolicies === undefined && (wish.policies.length > 0 || by.role?.role.allowedPolicies.length)
+      ? furtherPolicyWarnings(token.policies, granting)
       : []),
     ...missing.map((name) => `Policy ${JSON.stringify(name)} does not exist`),
   ];
   return warnings.length === 0 ? { kind: "empty" } : { kind: "empty", warnings };
 }
 
-/** As in Vault, a token has the policies of its entity besides the named ones. */
-function furtherPolicyWarnings(policies: readonly string[], identity: Identity, alias: string): readonly string[] {
+/** A token with `entity_alias` has the policies of that entity besides the named ones. */
+function furtherPolicyWarnings(policies: readonly string[], identity: Identity): readonly string[] {
   const further = identity.policies.filter((name) => !policies.includes(name)).map((name) => JSON.stringify(name));
   if (further.length === 0 || policies.includes(ROOT_POLICY)) return [];
-  const cause =
-    alias === ""
-      ? "its creator's entity. An orphan has only the named policies: create it with -orphan, or at auth/token/create-orphan"
-      : "the entity of its alias";
-  return [`The token has more than the named policies. It also gets ${further.join(", ")} from ${cause}`];
+  return [
+    `The token has more than the named policies. It also gets ${further.join(", ")} from the entity of its alias, unless no_identity_policies=true is given`,
+  ];
 }
 
 /** Creates the entity if it does not exist. Throws `LogicalError` unless the token role allows the alias. */
@@ -211,6 +222,8 @@ function wishOf(fields: Fields<CreateFields & FieldSchemas>): TokenWish {
     policies: fields.get("policies") ?? [],
     meta: fields.get("meta") ?? new Map(),
     noParent: fields.get("no_parent"),
+    noIdentityPolicies: fields.get("no_identity_policies"),
+    namesEntity: fields.get("entity_alias").trim() !== "",
     noDefaultPolicy: fields.get("no_default_policy"),
     renewable: fields.get("renewable"),
     ttlSeconds: durationField("ttl", fields.get("ttl")) || durationField("lease", fields.get("lease")),

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it } from "vitest";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
 import { approvalScene } from "../testing/scenes/approvals.ts";
 import { authOf, bodyOf } from "../testing/test-node.ts";
@@ -100,39 +100,5 @@ describe("a logout", () => {
         await expect(world.node.call(operation, LOGOUT, { token })).rejects.toThrow(error);
     }
     expect(await worksOn(world.tokenOf("ann"))).toEqual([true, true]);
-  });
-});
-
-describe("a token that gets more than the named policies", () => {
-  beforeEach(async () => {
-    await open();
-    await world.write("identity/group", {
-      name: "admins",
-      policies: ["admin", "own"],
-      member_entity_ids: [world.id("ann")],
-    });
-    await world.write("auth/token/roles/ci", { allowed_policies: ["own"] });
-  });
-
-  it.each<[string, object, boolean]>([
-    ["create", { policies: ["own"] }, true],
-    ["create", { policies: ["own"], type: "batch" }, true],
-    ["create/ci", {}, true],
-    ["create", {}, false],
-    ["create-orphan", { policies: ["own"] }, false],
-  ])("says so at %s with %j: %s", async (path, body, warns) => {
-    const result = await create(body, `auth/token/${path}`);
-    const warnings = (result.kind === "data" && result.warnings) || [];
-    expect(warnings.filter((text) => text.includes("more than the named"))).toEqual(
-      warns ? [expect.stringMatching(/also gets "admin" from its creator's entity.*create-orphan/)] : [],
-    );
-  });
-
-  it("says so to its creator if the token is wrapped", async () => {
-    const options = { body: { policies: ["own"] }, wrapTtlSeconds: 60 };
-    expect(await world.callAs("ann", "update", "auth/token/create", options)).toMatchObject({
-      wrap: { ttlSeconds: 60 },
-      warnings: [expect.stringContaining('also gets "admin"')],
-    });
   });
 });

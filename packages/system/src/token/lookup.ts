@@ -5,6 +5,7 @@
 
 import { inNamespace, ROOT_NAMESPACE, textJson } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import { grantingIdentity } from "@strongroom/core/identity";
 import { PermissionDeniedError } from "@strongroom/core/request";
 import type { TokenEntry } from "@strongroom/core/token";
 import {
@@ -113,6 +114,7 @@ function tokenBody(
 ): { [key: string]: JsonValue } {
   const home = present(namespaces.tree(transaction, "read").ownerOf(entry), "a valid token has a namespace");
   const identity = inNamespace(transaction, home, () => identities.of(transaction, entry.entityId));
+  const granted = identity === undefined ? [] : grantingIdentity(entry, identity).policies;
   const ends = entry.expireTimeMs !== 0;
   const renewed = entry.issueTimeMs > entry.creationTimeMs;
   return {
@@ -126,7 +128,7 @@ function tokenBody(
     explicit_max_ttl: entry.explicitMaxTtlSeconds,
     // A valid token contains only characters that JSON does not escape.
     id: textJson(id),
-    ...(identity !== undefined && identity.policies.length > 0 && { identity_policies: identity.policies }),
+    ...(granted.length > 0 && { identity_policies: granted }),
     issue_time: formatTimestamp(entry.creationTimeMs),
     ...(renewed && {
       last_renewal: formatTimestamp(entry.issueTimeMs),
@@ -135,6 +137,7 @@ function tokenBody(
     ...(entry.isLoggedOut && { logged_out: true }),
     meta: Object.keys(entry.meta).length === 0 ? null : new RawJson(encodeJson(new Map(Object.entries(entry.meta)))),
     ...(home === ROOT_NAMESPACE ? undefined : { namespace_path: home.path }),
+    ...(entry.noIdentityPolicies && { no_identity_policies: true }),
     num_uses: entry.numUses,
     orphan: entry.orphan,
     path: entry.path,

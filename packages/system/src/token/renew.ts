@@ -8,7 +8,7 @@ import {
   type SystemOperation,
   type SystemPath,
 } from "@strongroom/core/endpoint";
-import { EMPTY_IDENTITY, syncGroups, withIdentity } from "@strongroom/core/identity";
+import { EMPTY_IDENTITY, grantingIdentity, syncGroups, withIdentity } from "@strongroom/core/identity";
 import { askRevokers, findMount } from "@strongroom/core/mounts";
 import { requireAvailable } from "@strongroom/core/namespaces";
 import { isBatchId, renewToken, type TokenEntry, type TokenRole } from "@strongroom/core/token";
@@ -183,7 +183,8 @@ async function renew(services: Services, context: SystemContext, token: Renewed)
     role: roleOf(services, context, token.entry),
     clientToken: token.clientToken,
   });
-  context.answerAuth(withIdentity(auth, identities.of(transaction, token.entry.entityId) ?? EMPTY_IDENTITY));
+  const identity = identities.of(transaction, token.entry.entityId) ?? EMPTY_IDENTITY;
+  context.answerAuth(withIdentity(auth, grantingIdentity(token.entry, identity)));
   return warnings.length === 0 ? { kind: "empty" } : { kind: "empty", warnings };
 }
 

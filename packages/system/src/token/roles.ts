@@ -1,7 +1,7 @@
 /** `auth/token/roles`: roles, which determine the properties of tokens created with them. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { NEW_ROLE, type TokenRole } from "@strongroom/core/token";
+import { allowsAllOthers, isBounded, NEW_ROLE, restricts, type TokenRole } from "@strongroom/core/token";
 import { type FieldSchemas, type Fields, invalid, type JsonValue, unsupported } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
 import { nameListPath } from "../common/name-list.ts";
@@ -18,7 +18,8 @@ const FIELDS = {
     type: "comma-string-slice",
     restricts: true,
     namesPolicies: true,
-    description: "Policies that clients cannot request.",
+    description:
+      "Policies that clients cannot request. It allows no others: without an allowed name or pattern, the creator's policies are the limit.",
   },
   allowed_policies_glob: {
     type: "comma-string-slice",
@@ -31,6 +32,11 @@ const FIELDS = {
     restricts: true,
     namesPolicies: "patterns",
     description: "Patterns of the policies that tokens must not have, with * as a wildcard.",
+  },
+  default_to_creator_policies: {
+    type: "bool",
+    description:
+      "Give a token whose request names no policies those of its creator. It applies to a role that forbids policies and allows only the pattern *. One that allows none always does so.",
   },
   orphan: { type: "bool", description: "Create tokens without a parent." },
   renewable: { type: "bool", description: "Allow renewals of tokens." },
@@ -159,6 +165,7 @@ function changed(role: TokenRole, fields: Fields<typeof FIELDS>): TokenRole {
     disallowedPolicies: fields.get("disallowed_policies") ?? role.disallowedPolicies,
     allowedPoliciesGlob: fields.get("allowed_policies_glob") ?? role.allowedPoliciesGlob,
     disallowedPoliciesGlob: fields.get("disallowed_policies_glob") ?? role.disallowedPoliciesGlob,
+    allowsOthers: false,
     orphan: fields.get("orphan") ?? role.orphan,
     renewable: fields.get("renewable") ?? role.renewable,
     pathSuffix,
@@ -171,7 +178,19 @@ function changed(role: TokenRole, fields: Fields<typeof FIELDS>): TokenRole {
     tokenType: typeOf(fields.get("token_type")) ?? role.tokenType,
   };
   checkBatch(next);
-  return next;
+  return withOthers(role, next, fields);
+}
+
+/**
+ * A role that allows all other policies reads as the pattern `*` with `default_to_creator_policies`. Its row has no pattern, so that `*`
+ * goes when a write adds a name to allow, or leaves none to forbid.
+ */
+function withOthers(before: TokenRole, next: TokenRole, fields: Fields<typeof FIELDS>): TokenRole {
+  const [wasOpen, given] = [allowsAllOthers(before), fields.get("allowed_policies_glob")];
+  const isAny = given === undefined && wasOpen ? true : next.allowedPoliciesGlob.join() === "*";
+  const open = { ...next, allowedPoliciesGlob: [], allowsOthers: true };
+  if (!isAny || !allowsAllOthers(open)) return next;
+  return (fields.get("default_to_creator_policies") ?? wasOpen) ? open : { ...next, allowedPoliciesGlob: ["*"] };
 }
 
 /** Batch tokens support none of these, so such a role could not create any token. */
@@ -208,7 +227,8 @@ function roleBody(name: string, role: TokenRole): { readonly [key: string]: Json
   return {
     allowed_entity_aliases: role.allowedEntityAliases.toSorted(),
     allowed_policies: role.allowedPolicies.toSorted(),
-    allowed_policies_glob: role.allowedPoliciesGlob.toSorted(),
+    allowed_policies_glob: allowsAllOthers(role) ? ["*"] : role.allowedPoliciesGlob.toSorted(),
+    ...(restricts(role) && !isBounded(role) && { default_to_creator_policies: true }),
     disallowed_policies: role.disallowedPolicies.toSorted(),
     disallowed_policies_glob: role.disallowedPoliciesGlob.toSorted(),
     ...(role.boundCidrs.length > 0 && { bound_cidrs: role.boundCidrs }),

@@ -151,9 +151,12 @@ describe("AccessCheck", () => {
     expect(await checkOf([], { there: [DENY] }).objection(role("D*y"))).toContain("sys/policies/acl/deny");
   });
 
-  it("judges a role that only forbids policies by all the others", async () => {
+  it("judges a role that allows all but some policies by all the others", async () => {
     const role = (name: string) =>
-      item(present(TOKEN_KINDS[0], "roles"), "auth/token/", "jobs", { disallowed_policies: [name] });
+      item(present(TOKEN_KINDS[0], "roles"), "auth/token/", "jobs", {
+        allowed_policies_glob: ["*"],
+        disallowed_policies: [name],
+      });
     expect(await checkOf([], { here: [READ_ALL] }).objection(role("other"))).toContain("sys/policies/acl/wide");
     expect(await checkOf([], { here: [READ_ALL] }).objection(role("wide"))).toBeUndefined();
   });

@@ -35,16 +35,14 @@ export function policiesOf({ kind, namespace, body }: Item): readonly string[] {
   return names.filter((name) => name !== "").map((name) => policyPath(namespace, name.trim()));
 }
 
-/** True if a token role allows a policy without naming it. A role that only forbids policies allows all others. */
+/** True if a token role allows a policy without naming it. */
 export function allowsByPattern({ kind, namespace, body }: Item, policy: Item): boolean {
   if (!kind.policyPatterns?.length || namespace !== policy.namespace || !isAllowedByPatterns(policy.name)) return false;
   const valuesOf = (field: string): string[] => strings(body[field]).map((value) => value.trim().toLowerCase());
   const matches = (pattern: string): boolean => matchesGlob(pattern, policy.name);
   const [forbidden, forbiddenPatterns] = [valuesOf("disallowed_policies"), valuesOf("disallowed_policies_glob")];
   if (forbidden.includes(policy.name) || forbiddenPatterns.some(matches)) return false;
-  const patterns = kind.policyPatterns.flatMap(valuesOf);
-  const isBounded = patterns.length > 0 || valuesOf("allowed_policies").length > 0;
-  return isBounded ? patterns.some(matches) : forbidden.length > 0 || forbiddenPatterns.length > 0;
+  return kind.policyPatterns.flatMap(valuesOf).some(matches);
 }
 
 export class AccessModel {

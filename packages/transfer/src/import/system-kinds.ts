@@ -15,7 +15,7 @@ import { kindsOf, type Particulars } from "./declared-kinds.ts";
 import { inEffect, LIFETIMES, LOCKOUT, ownLockout, standardFor, tuningFor } from "./inherited.ts";
 import { type Body, get, type Item, type Kind, pick, put, strings, type Write, without } from "./kind.ts";
 import { command, differences, isSet, otherSettings, writeCommand } from "./settings.ts";
-import { reachOfEnforcement } from "./vault-behaviour.ts";
+import { policiesOfRole, reachOfEnforcement } from "./vault-behaviour.ts";
 
 /** The settings of a mount that it does not inherit. */
 const TUNING = [
@@ -365,5 +365,5 @@ export const ENFORCEMENTS: Kind = identityKind("mfa/login-enforcement/");
 
 export const TOKEN_KINDS: readonly Kind[] = kindsAt("auth/token/", {
   // A read omits these once they are cleared, and a write without them would keep the earlier values.
-  "roles/": { body: (data) => ({ token_num_uses: 0, token_bound_cidrs: [], ...data }) },
+  "roles/": { body: (data) => ({ token_num_uses: 0, token_bound_cidrs: [], ...data, ...policiesOfRole(data) }) },
 });

@@ -1,7 +1,7 @@
 /** Who may have what. Each function returns the reason for a refusal, or undefined if the access is permitted. */
 
 import type { Access } from "../ways.ts";
-import { ancestorsOf, gatekeepersOf, hasLapsed, isSamePerson, policiesOf, rulesOf } from "./origin.ts";
+import { ancestorsOf, gatekeepersOf, hasLapsed, heldBy, isSamePerson, policiesOf, rulesOf } from "./origin.ts";
 import { type Capability, denies, gates, grants } from "./policy.ts";
 import type { Entity, Invitation, Notices, Parcel, Standing, State, Token } from "./state.ts";
 
@@ -65,15 +65,18 @@ export function refusalOf(state: State, access: Access): Reason | undefined {
 export function may(state: State, token: Token, capability: Capability, path: string): boolean {
   if ((closureOf(state, path) ?? endOfToken(state, token)) !== undefined || !path.startsWith(token.namespace))
     return false;
-  const rules = rulesOf(state, policiesOf(state, token));
-  return token.policies.includes("root") || grants(rules, capability, path.slice(token.namespace.length));
+  const own = path.slice(token.namespace.length);
+  return (
+    token.policies.includes("root") ||
+    heldBy(state, token).every((names) => grants(rulesOf(state, names), capability, own))
+  );
 }
 
 /** True if the token, or a creator whose gates it keeps, needs an approval for the capability. */
 export function isGated(state: State, token: Token, capability: Capability, path: string): boolean {
   const own = path.slice(token.namespace.length);
-  return [token, ...gatekeepersOf(token)].some((each) => {
-    const rules = rulesOf(state, policiesOf(state, each));
+  return [...heldBy(state, token), ...gatekeepersOf(token).map((each) => policiesOf(state, each))].some((names) => {
+    const rules = rulesOf(state, names);
     return grants(rules, capability, own) && gates(rules, capability, own);
   });
 }
@@ -159,7 +162,7 @@ function endOfParcel(state: State, parcel: Parcel): Reason | undefined {
 }
 
 function limitsOfToken(state: State, token: Token): Limits {
-  return { namespace: token.namespace, held: [policiesOf(state, token)], token };
+  return { namespace: token.namespace, held: heldBy(state, token), token };
 }
 
 /** Standing access has no more than the owner's token had, a new login would get, and the owner has chosen. */
@@ -168,7 +171,7 @@ function limitsOfStanding(state: State, { owner, chosen }: Standing): Limits {
   const now = state.users.get(owner.user ?? "")?.policies ?? then;
   const kept = owner.policies.filter((name) => now.includes(name) || !then.includes(name));
   const policies = [...kept, ...now.filter((name) => !then.includes(name))];
-  const held = [policiesOf(state, owner), policiesOf(state, { entity: owner.entity, policies })];
+  const held = [...heldBy(state, owner), ...heldBy(state, { ...owner, policies })];
   return { namespace: owner.namespace, held, chosen, token: owner };
 }
 

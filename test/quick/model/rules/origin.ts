@@ -48,6 +48,16 @@ export function policiesOf(state: State, { entity, policies }: Pick<Token, "enti
   return [...policies, ...entity.policies, ...onCall, ...holders, ...joined.flatMap((group) => group.policies)];
 }
 
+/** Returns the names that grant a token something. The denies and gates of all that `policiesOf` returns apply besides. */
+export function grantsTo(state: State, token: Pick<Token, "entity" | "policies" | "hasOnlyNamed">): readonly string[] {
+  return token.hasOnlyNamed ? token.policies : policiesOf(state, token);
+}
+
+/** Returns the sets of names that must each allow a request of the token. */
+export function heldBy(state: State, token: Parameters<typeof grantsTo>[1]): readonly (readonly string[])[] {
+  return [...(token.hasOnlyNamed ? [token.policies] : []), policiesOf(state, token)];
+}
+
 export function rulesOf(state: State, names: readonly string[]): readonly Rule[] {
   return [...names.flatMap((name) => state.rulesOf(name) ?? []), ...sharedRules(state, names)];
 }
@@ -76,12 +86,13 @@ export function boundsOf(
 ): readonly Membership[] {
   const [own, keepers] = [path.slice(token.namespace.length), [token, ...gatekeepersOf(token)]];
   const allows = (capability: Capability, absent?: Entity): boolean => {
-    const rules = (each: Token) =>
+    const rules = (each: Token, names = policiesOf(state, each)) =>
       rulesOf(
         state,
-        policiesOf(state, each).filter((name) => name !== ON_CALL || each.entity !== absent),
+        names.filter((name) => name !== ON_CALL || each.entity !== absent),
       );
-    return grants(rules(token), capability, own) && !keepers.some((each) => gates(rules(each), capability, own));
+    const isGranted = heldBy(state, token).every((names) => grants(rules(token, names), capability, own));
+    return isGranted && !keepers.some((each) => gates(rules(each), capability, own));
   };
   const needed = keepers.filter(({ entity }) => capabilities.some((each) => allows(each) && !allows(each, entity)));
   return [...token.bounds, ...needed.flatMap(({ entity }) => membershipsOf(state, entity))];

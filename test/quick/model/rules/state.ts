@@ -65,6 +65,8 @@ export interface Token extends Bound {
   /** The user whose login made the token or its oldest ancestor. */
   readonly user?: string | undefined;
   entity?: Entity | undefined;
+  /** True if its entity only restricts it. */
+  readonly hasOnlyNamed?: boolean | undefined;
   readonly parent?: Token | undefined;
   /** An orphan has a creator too. */
   readonly creator?: Token | undefined;

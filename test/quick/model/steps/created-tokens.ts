@@ -121,6 +121,7 @@ async function create(world: World, { slot, from, variant, only, type, ttlSecond
     sponsor: creator.sponsor,
     user: parent?.user,
     entity: body?.entity_alias ? entityOfAlias(world, JOB, auth) : parent?.entity,
+    hasOnlyNamed: !body?.entity_alias && (asked !== undefined || parent?.hasOnlyNamed),
     policies: asked ? [...asked, DEFAULT] : creator.policies,
     bounds: boundsOf(state, creator, home + issuer, "update", "sudo"),
   });

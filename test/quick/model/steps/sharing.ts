@@ -16,7 +16,7 @@ import {
 } from "@strongroom/workflows/shares";
 import fc from "fast-check";
 import { endOfToken, isGated, may } from "../rules/access.ts";
-import { ON_CALL, policiesOf, rulesOf } from "../rules/origin.ts";
+import { grantsTo, ON_CALL, policiesOf, rulesOf } from "../rules/origin.ts";
 import { denies, grants } from "../rules/policy.ts";
 import type { Share, Token } from "../rules/state.ts";
 import { sharingApi } from "../server/sharing-api.ts";
@@ -67,7 +67,7 @@ class Shares implements Part {
       });
       const found = { granted: "open", approval: "gated", "explicit-deny": "denied" }[String(reason)] ?? "lacking";
       if (found !== right.state) throw violation(`the server says ${found}, but`, right);
-      const shared = rulesOf(state, policiesOf(state, token)).filter(({ adds }) => adds);
+      const shared = rulesOf(state, grantsTo(state, token)).filter(({ adds }) => adds);
       if (!grants(shared, operation, path)) continue;
       tally.reached(found === "denied" ? "a deny holds against a share" : "a share gives access");
       if (found === "gated" && operation === "update") tally.reached("a folder's switch gates a write");
@@ -117,7 +117,9 @@ export const SHARING_STEPS: readonly StepKind[] = [
       const { verdict } = await unshare(apiOf(world), { folder: folderAt(at), name: who });
       replace(world, sharesOf(world, at, holders));
       const isTheirs = ({ token }: Right): boolean =>
-        [...policiesOf(world.state, token), token.entity?.id ?? ""].some((name) => holders.includes(name));
+        [...grantsTo(world.state, token), token.hasOnlyNamed ? "" : (token.entity?.id ?? "")].some((name) =>
+          holders.includes(name),
+        );
       const left = rightsOf(world).find(
         (each) => isTheirs(each) && each.key.startsWith(at) && (each.state === "open" || each.state === "gated"),
       );
@@ -227,12 +229,17 @@ function replace({ state }: World, removed: readonly Share[], ...added: readonly
 /** Looks at the tokens that clients have at hand. */
 function rightsOf(world: World): readonly Right[] {
   const { state } = world;
+  const mayWithOnly = ({ policies }: Token, capability: Right["capability"], path: string): boolean => {
+    const rules = rulesOf(state, policies);
+    return [rules, rules.filter(({ adds }) => adds)].some((each) => grants(each, capability, path));
+  };
   const stateOf = (token: Token, capability: Right["capability"], path: string): Right["state"] => {
     if (may(state, token, capability, path)) return isGated(state, token, capability, path) ? "gated" : "open";
     const [rules, own] = [rulesOf(state, policiesOf(state, token)), path.slice(world.home.length)];
     const shared = rules.filter(({ adds }) => adds);
+    const isWithheld = token.hasOnlyNamed && !mayWithOnly(token, capability, own);
     // Only a deny can stop a share, even one that another rule outranks.
-    return denies(rules, own) || grants(shared, capability, own) ? "denied" : "lacking";
+    return denies(rules, own) || (grants(shared, capability, own) && !isWithheld) ? "denied" : "lacking";
   };
   return [...world.part(Slots).tokens.values()]
     .filter((token) => state.tokens.includes(token) && endOfToken(state, token) === undefined)

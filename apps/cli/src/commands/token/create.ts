@@ -4,7 +4,7 @@ import { printSecret } from "../../output/secret-output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 export const tokenCreate: Command = defineApiCommand({
-  description: `Creates a token as a child of the token in use. It is revoked together with its parent, and has the policies of the parent's entity and groups besides those of -policy. A token for an application needs -orphan: it has only the named policies, and outlives your login.
+  description: `Creates a token as a child of the token in use. It is revoked together with its parent, and has the policies of -policy, or without it all that the parent has. A token for an application needs -orphan, so that it outlives your login.
 
   strongroom token create -ttl=1h
   strongroom token create -orphan -period=24h -policy=app
@@ -29,7 +29,7 @@ export const tokenCreate: Command = defineApiCommand({
     ...unsupported(["entity-alias"], "there are no entities."),
     orphan: {
       kind: "switch",
-      help: "Create the token without a parent, so that it is not revoked with the token in use and gets no policies of its entity. Requires sudo.",
+      help: "Create the token without a parent, so that it is not revoked with the token in use and has no entity. Requires sudo.",
     },
     "no-default-policy": { kind: "switch", help: 'Do not attach the policy "default".' },
     renewable: { kind: "string", value: "BOOL", help: "Whether the token can be renewed.", default: "true" },

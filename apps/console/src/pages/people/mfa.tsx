@@ -117,7 +117,7 @@ function Actions({ enforcement }: { readonly enforcement: Enforcement }): ReactN
 
 function EnforcementDialog({ stored, onClose }: Closable & { readonly stored?: Enforcement }): ReactNode {
   const { may } = useRules();
-  const [shown] = useState(stored ?? { ...NO_LISTS, name: "", inheritable: false });
+  const [shown] = useState(stored ?? { ...NO_LISTS, name: "", inheritable: true });
   const [wanted, setWanted] = useState(shown);
   const { methods, query } = useMethods();
   const types = [...new Set(useMounts().data?.logins.map(({ type }) => type))];

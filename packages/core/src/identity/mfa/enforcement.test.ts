@@ -106,9 +106,13 @@ describe("the enforcement of a parent namespace", () => {
     await addTenant(world, "a/team/");
   });
 
-  it("covers its descendants only if it is inheritable, and they enroll with its method", async () => {
+  it("covers its descendants unless inheritable is false, which a write keeps, and they enroll with its method", async () => {
     const { entityId } = await logIn("a/team/");
     await world.write(RULE, { mfa_method_ids: methodId, auth_method_types: "userpass" });
+    expect(await constraints("a/")).toEqual(["../all"]);
+    await world.write(RULE, { inheritable: false });
+    await world.write(RULE, { auth_method_types: "userpass" });
+    expect(await world.read(RULE)).toMatchObject({ inheritable: false });
     expect([await constraints(""), await constraints("a/")]).toEqual([["all"], []]);
     await expect(enroll("a/team/", entityId)).rejects.toThrow("does not exist");
     await world.write(RULE, { inheritable: true });

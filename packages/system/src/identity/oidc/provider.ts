@@ -249,6 +249,12 @@ function authorize(
   if (challenge !== "" && !CHALLENGE.test(challenge)) return fail("invalid_request", "invalid code_challenge");
   const { entity } = identity;
   if (entity === undefined) return fail("access_denied", "identity entity must be associated with the request");
+  if (bearer.entry.noIdentityPolicies) {
+    return fail(
+      "access_denied",
+      "this token has only its named policies: log in, or create it with no_identity_policies=false",
+    );
+  }
   if (!isAssigned(identities.oidc, transaction, client, identity)) {
     return fail("access_denied", "identity entity not authorized by client assignment");
   }
