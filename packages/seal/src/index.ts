@@ -6,21 +6,24 @@
 export { type Environment, KeyServiceSettings, withEnvironment } from "@strongroom/cloud/key-service";
 export type { CeremonySelector, CeremonyStep } from "./ceremony/ceremony-journal.ts";
 export type {
+  AnswerMessage,
   CollectorQuestion,
   RekeyOptions,
   RekeyPhase,
+  RekeyProgress,
   RekeyStatus,
   TokenEncoding,
 } from "./ceremony/ceremony-messages.ts";
-export type { OperationPhase, OperationReply, OperationsHost, RekeyProgress } from "./ceremony/ceremony-operations.ts";
+export type { OperationPhase, OperationReply, OperationsHost } from "./ceremony/ceremony-operations.ts";
 export { Operations } from "./ceremony/ceremony-operations.ts";
 export type { CeremonyParts, CeremonyPeers, KeyBackup, RekeyChange } from "./ceremony/ceremony-parts.ts";
 export { CEREMONY_METHOD, RESULT_WAIT_MS } from "./ceremony/ceremony-parts.ts";
 export { decodeReply, encodeReply } from "./ceremony/ceremony-replies.ts";
 export { decodeRequest, encodeRequest } from "./ceremony/ceremony-requests.ts";
-export { CeremonyService, type CeremonyStatus, type ShareOutcome, splitShares } from "./ceremony/ceremony-service.ts";
+export { CeremonyService, type CeremonyStatus, type ShareOutcome } from "./ceremony/ceremony-service.ts";
 export type { CeremonyKind, CeremonyState, CeremonyView, CustodianView } from "./ceremony/ceremony-view.ts";
 export { isFinal, progressOf } from "./ceremony/ceremony-view.ts";
+export { sealIdOf, sharesFor, splitShares } from "./ceremony/rekey-answer.ts";
 export { createEphemeralKey, type EphemeralKey, openSealed, sealTo } from "./ceremony/sealed-message.ts";
 export { type AddShareResult, CEREMONY_TTL_MS, UnsealCeremony } from "./ceremony/unseal-ceremony.ts";
 export { type AutoSealKey, createSeal, type NewSeal, type NewSealOptions, sealRootKey } from "./create-seal.ts";

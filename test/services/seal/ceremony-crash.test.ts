@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { LocalCluster } from "@strongroom/cli";
-import { SeededRandom, until } from "@strongroom/runtime/testing";
+import { eventually, SeededRandom, until } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
@@ -139,5 +139,28 @@ describe.each(steps)("after kill -9 of a node during the %s", (step) => {
     const name = step.replaceAll(" ", "-");
     expect((await put(2, `secret/data/${name}`, { data: { name } })).status, named).toBe(200);
     shares = valid;
+  }, 240_000);
+});
+
+describe("a rekey without verification whose last answer is lost", () => {
+  it("is answered again by another node after kill -9 of the leader, with shares that unseal", async () => {
+    const leader = await cluster.leader();
+    const { nonce } = (await put(leader, "sys/rekey/init", { secret_shares: 1, secret_threshold: 1 })).json;
+    for (const key of shares)
+      expect(await put(leader, "sys/rekey/update", { key, nonce })).toMatchObject({ status: 200 });
+    await cluster.kill(leader);
+    let keys: unknown;
+    await eventually(async () => {
+      const { json } = await put((leader + 1) % 3, "sys/rekey/update", { key: shares.at(-1), nonce });
+      expect(json, JSON.stringify(json["errors"])).toMatchObject({ complete: true });
+      ({ keys } = json);
+    });
+    for (const index of NODES) if (index !== leader) await cluster.kill(index);
+    await Promise.all(NODES.map((index) => cluster.startNode(index)));
+    await until(async () => {
+      await put(0, "sys/unseal", { key: (keys as string[])[0] });
+      return (await Promise.all(NODES.map(isOpen))).every(Boolean);
+    });
+    expect((await put(0, "sys/rekey/update", { key: shares.at(-1), nonce })).json).not.toHaveProperty("keys");
   }, 240_000);
 });

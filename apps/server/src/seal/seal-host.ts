@@ -34,6 +34,7 @@ import {
   utf8,
 } from "@strongroom/runtime";
 import {
+  type AnswerMessage,
   CEREMONY_METHOD,
   CeremonyService,
   type CeremonyStep,
@@ -191,7 +192,7 @@ export class SealHost {
     });
     own(OWN_METHOD.reset, async (client) => encodeStatus(await this.#ceremonies.withdrawShares(fromUtf8(client))));
     own(OWN_METHOD.ask, async (request) =>
-      encodeReply(await this.#ceremonies.ask(decodeRequest(request) as CollectorQuestion)),
+      encodeReply(await this.#ceremonies.ask(decodeRequest(request) as CollectorQuestion | AnswerMessage)),
     );
     own(OWN_METHOD.give, (payload) => this.#takeGiven(payload));
     own(OWN_METHOD.share, async (payload) => {

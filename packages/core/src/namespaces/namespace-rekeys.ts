@@ -8,19 +8,23 @@ import { fromHex, SecretBytes, toHex } from "@strongroom/runtime";
 import {
   CeremonyRefusedError,
   decodeSealRecord,
-  type PgpKey,
   type RekeyOptions,
+  type RekeyProgress,
   type RekeyStatus,
   type SealConfig,
+  sealIdOf,
+  sharesFor,
 } from "@strongroom/seal";
 import type { Transaction } from "@strongroom/storage";
 import type { SealableNamespace } from "../common/namespace.ts";
 import { sealScopeOf } from "../common/system-scope.ts";
+import type { SealGate } from "../node/seal-gate.ts";
 import type { NamespaceSeals, NamespaceSealsParts } from "./namespace-seals.ts";
 import type { SubmittedShare } from "./share-collection.ts";
 
 const PATH = "rekey";
 const NONCE_BYTES = 16;
+const NOT_PENDING = "no new shares are waiting for their verification";
 
 /** Bytes are in hexadecimal. */
 interface Rekey extends SealConfig {
@@ -33,19 +37,15 @@ interface Rekey extends SealConfig {
 
 const ROW = new JsonRow<Rekey>("the rekey of a namespace", { version: 1 });
 const NO_REKEY: Rekey = { nonce: "", shares: 0, threshold: 0, verify: false, pgpKeys: [] };
+const NO_SHARES = { shares: [], pgpShares: [] } as const;
 
 export interface RekeyShare extends SubmittedShare {
   readonly nonce: Uint8Array;
 }
 
-interface Approval {
-  readonly status: RekeyStatus;
-  /** The new shares, after the last required share. The caller wipes them. */
-  readonly created?: { readonly shares: readonly SecretBytes[]; readonly pgpKeys: readonly PgpKey[] };
-}
-
 interface NamespaceRekeysParts extends Pick<NamespaceSealsParts, "keys" | "collection" | "entropy"> {
   readonly seals: NamespaceSeals;
+  readonly seal: Pick<SealGate, "operations">;
 }
 
 /** The methods throw `CeremonyRefusedError` for a step out of order, and the errors of `ShareCollection.add`. */
@@ -77,44 +77,78 @@ export class NamespaceRekeys {
     this.#parts.collection.reset(tx, namespace);
   }
 
-  /** Counts a current share. */
-  async approve(tx: Transaction, namespace: SealableNamespace, submitted: RekeyShare): Promise<Approval> {
+  /** Counts a current share. The last one gets the new shares, which the caller wipes. */
+  async approve(tx: Transaction, namespace: SealableNamespace, submitted: RekeyShare): Promise<RekeyProgress> {
     const { seals, collection } = this.#parts;
     const rekey = this.#get(tx, namespace);
-    checkNonce(submitted, rekey.nonce);
-    if (rekey.pending !== undefined) throw new CeremonyRefusedError("the rekey is approved; verify its new shares");
+    if (toHex(submitted.nonce) !== rekey.nonce) return this.#repeat(tx, namespace, submitted, wrongNonce(rekey));
+    if (rekey.pending !== undefined)
+      return this.#repeat(tx, namespace, submitted, "the rekey is approved; verify its new shares");
     const current = seals.record(tx, namespace);
     const added = await collection.add(tx, namespace, { ...submitted, record: current, purpose: rekey.nonce });
-    if (!(added instanceof SecretBytes)) return { status: statusOf(rekey, current, added.progress) };
+    if (!(added instanceof SecretBytes))
+      return { status: statusOf(rekey, current, added.progress), outcome: "collecting", ...NO_SHARES };
     const { record, shares } = await seals.split(added, rekey);
-    const after = rekey.verify ? { ...rekey, pending: { nonce: this.#nonce(), record: toHex(record) } } : rekey;
-    if (rekey.verify) this.#put(tx, namespace, after);
-    else this.#finish(tx, namespace, record);
     const pgpKeys = rekey.pgpKeys.map(({ bytes, fingerprint }) => ({ bytes: fromHex(bytes), fingerprint }));
-    return { status: statusOf(after, current, 0), created: { shares, pgpKeys } };
+    const made = await sharesFor(pgpKeys, shares);
+    if (!rekey.verify) {
+      this.#finish(tx, namespace, record);
+      const answer = { status: statusOf(rekey, current, 0), outcome: "committed", ...made } as const;
+      return this.#keep(namespace, submitted, sealIdOf(decodeSealRecord(record)), answer);
+    }
+    const after = { ...rekey, pending: { nonce: this.#nonce(), record: toHex(record) } };
+    this.#put(tx, namespace, after);
+    const status = statusOf(after, current, 0);
+    return this.#keep(namespace, submitted, status.verificationNonce, { status, outcome: "made", ...made });
   }
 
-  /** Counts a new share. Undefined once the new shares are valid. */
-  async verify(tx: Transaction, namespace: SealableNamespace, submitted: RekeyShare): Promise<RekeyStatus | undefined> {
+  /** Counts a new share. The last one makes the new shares valid. */
+  async verify(tx: Transaction, namespace: SealableNamespace, submitted: RekeyShare): Promise<RekeyProgress> {
     const { seals, collection } = this.#parts;
     const rekey = this.#get(tx, namespace);
-    const { nonce, record } = pendingOf(rekey);
-    checkNonce(submitted, nonce);
-    const added = await collection.add(tx, namespace, {
-      ...submitted,
-      record: decodeSealRecord(fromHex(record)),
-      purpose: nonce,
-    });
-    if (!(added instanceof SecretBytes)) return statusOf(rekey, seals.record(tx, namespace), added.progress);
+    const { pending } = rekey;
+    if (pending?.nonce !== toHex(submitted.nonce))
+      return this.#repeat(tx, namespace, submitted, pending === undefined ? NOT_PENDING : wrongNonce(rekey));
+    const [current, record] = [seals.record(tx, namespace), decodeSealRecord(fromHex(pending.record))];
+    const added = await collection.add(tx, namespace, { ...submitted, record, purpose: pending.nonce });
+    if (!(added instanceof SecretBytes))
+      return { status: statusOf(rekey, current, added.progress), outcome: "collecting", ...NO_SHARES };
     added.wipe();
-    this.#finish(tx, namespace, fromHex(record));
-    return undefined;
+    this.#finish(tx, namespace, fromHex(pending.record));
+    const status = statusOf(rekey, current, record.threshold);
+    return this.#keep(namespace, submitted, sealIdOf(record), { status, outcome: "committed", ...NO_SHARES });
   }
 
   restartVerification(tx: Transaction, namespace: SealableNamespace): void {
     const rekey = this.#get(tx, namespace);
-    this.#put(tx, namespace, { ...rekey, pending: { ...pendingOf(rekey), nonce: this.#nonce() } });
+    if (rekey.pending === undefined) throw new CeremonyRefusedError(NOT_PENDING);
+    this.#put(tx, namespace, { ...rekey, pending: { ...rekey.pending, nonce: this.#nonce() } });
     this.#parts.collection.reset(tx, namespace);
+  }
+
+  /** The members have the answer before its transaction commits, so it outlives this node. */
+  async #keep(
+    { id }: SealableNamespace,
+    { share, nonce }: RekeyShare,
+    state: Uint8Array,
+    answer: RekeyProgress,
+  ): Promise<RekeyProgress> {
+    await this.#parts.seal.operations.keepRekeyAnswer(id, { share, nonce, state }, answer);
+    return answer;
+  }
+
+  /** Returns the last answer to a client that has lost it. Any other request gets `refusal`. */
+  async #repeat(
+    tx: Transaction,
+    namespace: SealableNamespace,
+    submitted: RekeyShare,
+    refusal: string,
+  ): Promise<RekeyProgress> {
+    const { seals, seal } = this.#parts;
+    const states = [sealIdOf(seals.record(tx, namespace)), fromHex(this.#get(tx, namespace).pending?.nonce ?? "")];
+    const answer = await seal.operations.findRekeyAnswer(submitted, states);
+    if (answer === undefined) throw new CeremonyRefusedError(refusal);
+    return answer;
   }
 
   #finish(tx: Transaction, namespace: SealableNamespace, record: Uint8Array): void {
@@ -139,14 +173,8 @@ export class NamespaceRekeys {
   }
 }
 
-function checkNonce({ nonce }: RekeyShare, expected: string): void {
-  if (expected === "") throw new CeremonyRefusedError("no rekey in progress");
-  if (toHex(nonce) !== expected) throw new CeremonyRefusedError("incorrect nonce; the status of the rekey shows it");
-}
-
-function pendingOf({ pending }: Rekey): NonNullable<Rekey["pending"]> {
-  if (pending === undefined) throw new CeremonyRefusedError("no new shares are waiting for their verification");
-  return pending;
+function wrongNonce(rekey: Rekey): string {
+  return rekey === NO_REKEY ? "no rekey in progress" : "incorrect nonce; the status of the rekey shows it";
 }
 
 /** `progress` counts the shares of the present phase. */

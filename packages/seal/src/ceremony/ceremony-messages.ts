@@ -1,5 +1,5 @@
 /** The messages between members in a ceremony. Requests and replies are one union each. */
-import { StrongroomError } from "@strongroom/runtime";
+import { type SecretBytes, StrongroomError } from "@strongroom/runtime";
 import type { PgpKey } from "../pgp.ts";
 import type { SealConfig } from "../shamir.ts";
 import type { CeremonySelector } from "./ceremony-journal.ts";
@@ -47,7 +47,13 @@ export type CeremonyRequest =
       readonly waitMs: number;
     }
   /** To the collector: request the views of all running ceremonies. */
-  | { readonly type: "running" };
+  | { readonly type: "running" }
+  | AnswerMessage;
+
+/** To any member: keep the encrypted last answer of a rekey, or return it. `owner` is a namespace's id, or empty. */
+export type AnswerMessage =
+  | { readonly type: "keep-answer"; readonly id: Uint8Array; readonly owner: string; readonly sealed: Uint8Array }
+  | { readonly type: "find-answer"; readonly id: Uint8Array };
 
 /** Requests that contain a share. */
 export type GivenShareRequest = Extract<CeremonyRequest, GivenShare>;
@@ -55,7 +61,7 @@ export type GivenShareRequest = Extract<CeremonyRequest, GivenShare>;
 /** Requests without secrets that the collector answers. */
 export type CollectorQuestion = Exclude<
   CeremonyRequest,
-  GivenShareRequest | { type: "prove" | "deliver" | "stage" | "try-seal" }
+  GivenShareRequest | AnswerMessage | { type: "prove" | "deliver" | "stage" | "try-seal" }
 >;
 
 /** A share that another member passes on. */
@@ -119,6 +125,16 @@ export interface RekeyStatus {
 /** The result of giving a share. `unknown`: the cluster did not report whether the new seal is in force. */
 export type RekeyOutcome = "collecting" | "made" | "committed" | "unknown";
 
+export interface RekeyProgress {
+  /** The status after the share. */
+  readonly status: RekeyStatus;
+  readonly outcome: RekeyOutcome;
+  /** The new seal's shares, if this share completed their creation. The caller wipes them. */
+  readonly shares: readonly SecretBytes[];
+  /** A message to each custodian's PGP key, in place of `shares`. */
+  readonly pgpShares: readonly Uint8Array[];
+}
+
 export interface CeremonyCounts extends SealConfig {
   /** The number of collected shares. */
   readonly progress: number;
@@ -161,6 +177,7 @@ export type CeremonyReply =
       readonly pgpShares: readonly Uint8Array[];
     }
   | { readonly type: "views"; readonly views: readonly CeremonyView[] }
+  | { readonly type: "answer"; readonly sealed: Uint8Array }
   | { readonly type: "done" }
   | Refused;
 

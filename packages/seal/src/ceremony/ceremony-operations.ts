@@ -8,15 +8,17 @@ import { SealedMessageError } from "../errors.ts";
 import { checkSealConfig } from "../shamir.ts";
 import type { CeremonySelector } from "./ceremony-journal.ts";
 import type {
+  AnswerMessage,
   CeremonyReply,
   CollectorQuestion,
   RekeyOptions,
-  RekeyOutcome,
   RekeyPhase,
+  RekeyProgress,
   RekeyStatus,
   TokenEncoding,
 } from "./ceremony-messages.ts";
 import type { CeremonyView } from "./ceremony-view.ts";
+import { type AnswerKey, type AnswerRequest, answerIdOf, openAnswer, sealAnswer } from "./rekey-answer.ts";
 
 /** What a share is given for, besides unsealing. */
 export type OperationPhase = RekeyPhase | "generate-root";
@@ -29,20 +31,10 @@ export interface OperationReply {
 }
 
 export interface OperationsHost {
-  /** Sends a request to the collector of the ceremony. Throws the error that a refusal stands for. */
-  ask(request: CollectorQuestion): Promise<CeremonyReply>;
+  /** Sends a question to the collector, and throws the error that a refusal stands for. An `AnswerMessage` goes to all members. */
+  ask(request: CollectorQuestion | AnswerMessage): Promise<CeremonyReply>;
   /** Gives one share to the operation that `nonce` identifies. The caller wipes `share`. Throws like `ask`. */
   give(phase: OperationPhase, nonce: Uint8Array, share: Uint8Array): Promise<OperationReply>;
-}
-
-export interface RekeyProgress {
-  /** The status after the share. */
-  readonly status: RekeyStatus;
-  readonly outcome: RekeyOutcome;
-  /** The new seal's shares, if this share completed their creation. The caller wipes them. */
-  readonly shares: readonly SecretBytes[];
-  /** A message to each custodian's PGP key, in place of `shares`. */
-  readonly pgpShares: readonly Uint8Array[];
 }
 
 /**
@@ -90,6 +82,21 @@ export class Operations {
     if (reply.type !== "rekey-taken") throw new SealedMessageError();
     const { status, outcome, pgpShares } = reply;
     return { status, outcome, shares, pgpShares };
+  }
+
+  /** Has the members keep the last answer of a namespace's rekey. Call it before the commit. The caller keeps its shares. */
+  async keepRekeyAnswer(owner: string, key: AnswerKey, answer: RekeyProgress): Promise<void> {
+    await this.#host.ask({ type: "keep-answer", id: answerIdOf(key), owner, sealed: sealAnswer(key, answer) });
+  }
+
+  /** Returns the answer that this request got in the last ten minutes, if one of the present `states` makes it true. */
+  async findRekeyAnswer(request: AnswerRequest, states: readonly Uint8Array[]): Promise<RekeyProgress | undefined> {
+    for (const state of states.filter(({ length }) => length > 0)) {
+      const key = { share: request.share, nonce: request.nonce, state };
+      const reply = await this.#host.ask({ type: "find-answer", id: answerIdOf(key) });
+      if (reply.type === "answer") return openAnswer(key, reply.sealed);
+    }
+    return undefined;
   }
 
   /** The caller has checked a token or a share. Throws `CeremonyRefusedError` if another generation is running. */

@@ -23,6 +23,7 @@ const KIND = {
   rekey: 8,
   "rekey-taken": 9,
   views: 10,
+  answer: 12,
 } as const;
 /** A `complete` with the result of a migration, for members that asked for one. */
 const MIGRATED = 11;
@@ -72,6 +73,9 @@ export function encodeReply(reply: CeremonyReply): Uint8Array {
     case "views":
       writer.bytes(utf8(JSON.stringify(reply.views)));
       break;
+    case "answer":
+      writer.bytes(reply.sealed);
+      break;
     case "refused":
       writer.u8(REFUSALS.indexOf(reply.reason));
       break;
@@ -113,6 +117,8 @@ function readReply(kind: number, reader: ByteReader): CeremonyReply {
     }
     case KIND.views:
       return { type: "views", views: readViews(reader) };
+    case KIND.answer:
+      return { type: "answer", sealed: copy(reader) };
     case KIND.refused:
       return { type: "refused", reason: oneOf(REFUSALS, reader.u8()) };
     default:

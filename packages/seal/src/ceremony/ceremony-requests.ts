@@ -34,6 +34,8 @@ const KIND = {
   look: 20,
   "migration-share": 23,
   "try-seal": 24,
+  "keep-answer": 25,
+  "find-answer": 26,
 } as const;
 const TYPES = Object.keys(KIND) as (keyof typeof KIND)[];
 /** A `rekey-begin` with PGP keys or labels. */
@@ -72,6 +74,12 @@ export function encodeRequest(request: CeremonyRequest): Uint8Array {
     case "try-seal":
       writer.bytes(request.record);
       break;
+    case "keep-answer":
+      writer.bytes(request.id).bytes(utf8(request.owner)).bytes(request.sealed);
+      break;
+    case "find-answer":
+      writer.bytes(request.id);
+      break;
     case "root-begin":
       writeEncoding(writer, request.encoding);
       break;
@@ -99,6 +107,10 @@ function readRequest(kind: number, reader: ByteReader): CeremonyRequest {
       return { type, ...readShare(reader), client: readText(reader, TEXT_BYTES_MAX) };
     case "try-seal":
       return { type, record: copy(reader) };
+    case "keep-answer":
+      return { type, id: copy(reader), owner: readText(reader, TEXT_BYTES_MAX), sealed: copy(reader) };
+    case "find-answer":
+      return { type, id: copy(reader) };
     case "withdraw":
       return { type, client: readText(reader, TEXT_BYTES_MAX) };
     case "prove":

@@ -3,7 +3,6 @@
  * collector, which unseals itself and then sends the root key to every member that proves its identity. A compromised
  * collector sees the shares; nothing protects against that.
  */
-import { SecretBytes } from "@strongroom/runtime";
 import { CeremonyUnavailableError, SealedMessageError } from "../errors.ts";
 import type { SealFilter } from "../key-services/key-services.ts";
 import { refusalError } from "../refusal-error.ts";
@@ -11,6 +10,7 @@ import { CeremonyCollector } from "./ceremony-collector.ts";
 import { CeremonyJournal } from "./ceremony-journal.ts";
 import { CeremonyAttendant } from "./ceremony-member.ts";
 import {
+  type AnswerMessage,
   type CeremonyCounts,
   type CeremonyReply,
   type CeremonyRequest,
@@ -24,7 +24,9 @@ import { type OperationPhase, type OperationReply, Operations, type OperationsHo
 import { CEREMONY_METHOD, type CeremonyParts, RESULT_WAIT_MS } from "./ceremony-parts.ts";
 import { decodeReply, encodeReply } from "./ceremony-replies.ts";
 import { decodeRequest, encodeRequest } from "./ceremony-requests.ts";
+import { KeptAnswers } from "./kept-answers.ts";
 import { newSharesContext, shareContext } from "./member-proof.ts";
+import { splitShares } from "./rekey-answer.ts";
 import { RekeyCollector } from "./rekey-collector.ts";
 import { RootTokenCollector } from "./root-token-collector.ts";
 import { sealTo } from "./sealed-message.ts";
@@ -55,6 +57,7 @@ const LOOK_MS_MAX = 2_000;
 export class CeremonyService implements OperationsHost {
   readonly #parts: CeremonyParts;
   readonly #collector: CeremonyCollector;
+  readonly #answers: KeptAnswers;
   readonly #rekeys: RekeyCollector;
   readonly #rootTokens: RootTokenCollector;
   readonly #journal: CeremonyJournal;
@@ -65,7 +68,8 @@ export class CeremonyService implements OperationsHost {
     this.#parts = parts;
     this.#journal = new CeremonyJournal(parts);
     this.#collector = new CeremonyCollector(parts, this.#journal);
-    this.#rekeys = new RekeyCollector(parts, this.#journal);
+    this.#answers = new KeptAnswers(parts);
+    this.#rekeys = new RekeyCollector(parts, this.#journal, this.#answers);
     this.#rootTokens = new RootTokenCollector(parts, this.#journal);
     this.#attendant = new CeremonyAttendant(parts);
   }
@@ -105,7 +109,8 @@ export class CeremonyService implements OperationsHost {
     return this.status();
   }
 
-  ask(request: CollectorQuestion): Promise<CeremonyReply> {
+  ask(request: CollectorQuestion | AnswerMessage): Promise<CeremonyReply> {
+    if (request.type === "keep-answer" || request.type === "find-answer") return this.#answers.askMembers(request);
     return this.#untilSettled((collector) => this.#ask(collector, request));
   }
 
@@ -154,6 +159,7 @@ export class CeremonyService implements OperationsHost {
     this.#rekeys.close();
     this.#rootTokens.close();
     this.#attendant.close();
+    this.#answers.close();
   }
 
   async #answer(request: CeremonyRequest, caller: number): Promise<CeremonyReply> {
@@ -166,6 +172,7 @@ export class CeremonyService implements OperationsHost {
     }
     if (!this.#parts.members().some(({ nodeId }) => nodeId === caller)) return refused("not-a-member");
     if (request.type === "try-seal") return this.#attendant.trySeal(request.record);
+    if (request.type === "keep-answer" || request.type === "find-answer") return this.#answers.answer(request);
     if (this.#parts.collector() !== this.#parts.nodeId) return refused("not-collector");
     if (request.type === "client-share" || request.type === "migration-share")
       return this.#collector.takeFrom(caller, request);
@@ -283,12 +290,4 @@ export class CeremonyService implements OperationsHost {
     }
     throw refusalError(reason, this.#parts.nodeId);
   }
-}
-
-/** Splits and wipes `joined`, which has `count` shares of one length. */
-export function splitShares(joined: Uint8Array, count: number): SecretBytes[] {
-  const size = joined.length / count;
-  const shares = Array.from({ length: count }, (_, i) => new SecretBytes(joined.slice(i * size, (i + 1) * size)));
-  joined.fill(0);
-  return shares;
 }

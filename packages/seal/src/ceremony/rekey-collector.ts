@@ -3,11 +3,10 @@
  * one command puts both, and a keyring under the new root key, in force. With verification, that happens only after
  * enough of the new shares were given back; until then only the present shares count, whatever happens to this node.
  *
- * If this node dies before the commit, only the rekey is lost; afterwards nothing is.
+ * If this node dies before the commit, only the rekey is lost; afterwards nothing is, since the members keep the last answer.
  */
 import { Alarm, assert, concatBytes, equalBytes, NO_BYTES, SecretBytes } from "@strongroom/runtime";
 import { createSeal, type NewSeal } from "../create-seal.ts";
-import { encryptShares } from "../pgp.ts";
 import { decodeSealRecord } from "../seal-record.ts";
 import type { CeremonyJournal, JournalEntry } from "./ceremony-journal.ts";
 import { beginCeremony, begunReply, CeremonyMembers, type ShareCeremony } from "./ceremony-members.ts";
@@ -18,12 +17,22 @@ import {
   type RekeyOptions,
   type RekeyOutcome,
   type RekeyPhase,
+  type RekeyProgress,
   type RekeyStatus,
   refused,
 } from "./ceremony-messages.ts";
-import type { RekeyProgress } from "./ceremony-operations.ts";
 import type { CeremonyParts, KeyBackup } from "./ceremony-parts.ts";
+import type { KeptAnswers } from "./kept-answers.ts";
 import { newSharesContext } from "./member-proof.ts";
+import {
+  type AnswerKey,
+  type AnswerRequest,
+  answerIdOf,
+  type MadeShares,
+  sealAnswer,
+  sealIdOf,
+  sharesFor,
+} from "./rekey-answer.ts";
 import { sealTo } from "./sealed-message.ts";
 import { UnsealCeremony } from "./unseal-ceremony.ts";
 
@@ -60,8 +69,6 @@ interface OpenRekey extends ShareCeremony {
   busy: boolean;
 }
 
-type MadeShares = Pick<RekeyProgress, "shares" | "pgpShares">;
-
 /** The result of giving a share, with the shares that it created. */
 export type RekeyStep = ({ readonly type: "taken" } & RekeyProgress) | Refused;
 
@@ -69,13 +76,15 @@ export class RekeyCollector {
   readonly #parts: CeremonyParts;
   readonly #members: CeremonyMembers;
   readonly #journal: CeremonyJournal;
+  readonly #answers: KeptAnswers;
   readonly #expiry: Alarm;
   #current: OpenRekey | undefined;
 
-  constructor(parts: CeremonyParts, journal: CeremonyJournal) {
+  constructor(parts: CeremonyParts, journal: CeremonyJournal, answers: KeptAnswers) {
     this.#parts = parts;
     this.#members = new CeremonyMembers(parts);
     this.#journal = journal;
+    this.#answers = answers;
     this.#expiry = new Alarm(parts, () => this.#live());
   }
 
@@ -184,12 +193,14 @@ export class RekeyCollector {
         this.#expiry.set(collecting.expiresAtMs);
         current.entry.given(result.index);
         if (!result.ready) return this.#taken(current, "collecting");
-        return phase === "approve" ? this.#make(current) : this.#verified(current);
+        return phase === "approve"
+          ? this.#make(current, { share, nonce: current.nonce })
+          : this.#verified(current, { share, nonce: collecting.nonce });
     }
   }
 
   /** Proves the threshold by decrypting the present root key, then creates the new seal. */
-  async #make(current: OpenRekey): Promise<RekeyStep> {
+  async #make(current: OpenRekey, last: AnswerRequest): Promise<RekeyStep> {
     const { keyWrap, entropy, clock } = this.#parts;
     current.busy = true;
     try {
@@ -201,9 +212,10 @@ export class RekeyCollector {
         entropy,
         nowMs: clock.monotonicMs(),
       });
-      const made = await this.#encryptShares(current, shares);
+      const made = await sharesFor(current.options.pgpKeys, shares);
       current.next = { rootKey: new SecretBytes(rootKey), record, verification, backup: backupOf(current, made) };
-      if (!current.options.verify) return await this.#commit(current, made);
+      if (!current.options.verify) return await this.#commit(current, made, last);
+      await this.#keep({ ...last, state: verification.nonce }, this.#taken(current, "made", made));
       if (this.#current === current) this.#expiry.set(verification.expiresAtMs);
       current.entry.verifying({ ceremony: verification, labels: current.options.labels });
       this.#settle(current);
@@ -235,39 +247,32 @@ export class RekeyCollector {
     }
   }
 
-  /** With PGP keys, the shares leave this node only as messages to their custodians. */
-  async #encryptShares({ options }: OpenRekey, shares: readonly SecretBytes[]): Promise<MadeShares> {
-    if (options.pgpKeys.length === 0) return { shares, pgpShares: [] };
-    try {
-      return { shares: [], pgpShares: await encryptShares(shares, options.pgpKeys) };
-    } finally {
-      for (const share of shares) share.wipe();
-    }
-  }
-
   /** Verifies that the new shares open the new root key. */
-  async #verified(current: OpenRekey): Promise<RekeyStep> {
+  async #verified(current: OpenRekey, last: AnswerRequest): Promise<RekeyStep> {
     current.busy = true;
     try {
       await current.next?.verification.approve(this.#parts.keyWrap);
     } catch (error) {
       return this.#fail(current, error);
     }
-    return this.#commit(current, NO_SHARES);
+    return this.#commit(current, NO_SHARES, last);
   }
 
   /**
    * First sends the new root key to every unsealed member: one that applies the change without it has to seal itself.
    */
-  async #commit(current: OpenRekey, made: MadeShares): Promise<RekeyStep> {
+  async #commit(current: OpenRekey, made: MadeShares, last: AnswerRequest): Promise<RekeyStep> {
     const { next } = current;
     assert(next !== undefined, "what is committed was made");
     current.busy = true;
     try {
       const rootKey = next.rootKey.expose();
       this.#parts.stageRootKey(rootKey);
-      const { failed } = await this.#members.distribute(current, rootKey, "stage");
-      const { record, backup } = next;
+      const { record, backup, verification } = next;
+      const [{ failed }] = await Promise.all([
+        this.#members.distribute(current, rootKey, "stage"),
+        this.#keep({ ...last, state: sealIdOf(verification.record) }, this.#taken(current, "committed", made)),
+      ]);
       const { shares, threshold, labels } = current.options;
       const change = { rootKey, record, previous: current.recordBytes, labels, backup };
       const outcome = await this.#parts.commitRekey(change);
@@ -287,6 +292,11 @@ export class RekeyCollector {
     }
   }
 
+  async #keep(key: AnswerKey, answer: RekeyProgress): Promise<void> {
+    const sealed = sealAnswer(key, answer);
+    await this.#answers.askMembers({ type: "keep-answer", id: answerIdOf(key), owner: "", sealed });
+  }
+
   #fail(current: OpenRekey, error: unknown): Refused {
     current.entry.end("failed");
     this.#settle(current);
@@ -301,7 +311,7 @@ export class RekeyCollector {
     if (this.#current !== current) wipe(current);
   }
 
-  #taken(current: OpenRekey, outcome: RekeyOutcome, made = NO_SHARES): RekeyStep {
+  #taken(current: OpenRekey, outcome: RekeyOutcome, made = NO_SHARES): Exclude<RekeyStep, Refused> {
     return { type: "taken", status: this.#statusOf(current), outcome, ...made };
   }
 

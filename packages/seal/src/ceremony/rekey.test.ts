@@ -13,6 +13,7 @@ import { TestCluster } from "../testing/test-cluster.ts";
 import { createTestKeyWrap } from "../testing/test-key-wrap.ts";
 import type { RekeyPhase } from "./ceremony-messages.ts";
 import type { CeremonyService } from "./ceremony-service.ts";
+import { sealIdOf } from "./rekey-answer.ts";
 import { CEREMONY_TTL_MS } from "./unseal-ceremony.ts";
 
 const NEW_SEAL = { shares: 4, threshold: 2 };
@@ -206,6 +207,23 @@ describe("rekey", () => {
       const isCommitted = cluster.record !== before;
       expect(opened, `after ${messages} messages`).toEqual(isCommitted ? [none, all] : [all, none]);
       if (isCommitted) return expect(messages).toBeGreaterThan(3);
+    }
+  });
+
+  it("leaves its last answer with the other members if its leader dies after the commit", async () => {
+    for (const hasRecoveryKeys of [false, true]) {
+      const cluster = await openCluster();
+      if (hasRecoveryKeys) await cluster.seal(1, false);
+      const { nonce } = await begin(cluster.node(1).service, NEW_SEAL, false);
+      cluster.beforeCommit = async () => void cluster.unreachable.add(2).add(3);
+      const { shares } = await approve(cluster, 1);
+      cluster.unreachable.clear();
+      // Node 3 has lost its memory too.
+      for (const id of [1, 3]) cluster.nodes.set(id, cluster.startNode(id, 2));
+      const state = sealIdOf(decodeSealRecord(cluster.record as Uint8Array));
+      const request = { share: cluster.share(2), nonce };
+      const repeated = await cluster.node(3).service.operations.findRekeyAnswer(request, [state]);
+      expect(repeated?.shares.map((share) => share.expose())).toEqual(shares.map((share) => share.expose()));
     }
   });
 

@@ -5,12 +5,11 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { type Hold, NamespaceNotFoundError, type RekeyShare } from "@strongroom/core/namespaces";
 import { type JsonMembers, PermissionDeniedError } from "@strongroom/core/request";
 import { type DataResponse, type Fields, invalid } from "@strongroom/logical";
-import { toUuid } from "@strongroom/runtime";
 import { checkSealConfig } from "@strongroom/seal";
 import { OutcomeUnknownError, type Transaction } from "@strongroom/storage";
 import { nonceOf } from "../seal/nonce.ts";
-import { deliverShares, keyMembers, pgpKeysOf } from "../seal/pgp-keys.ts";
-import { approvedBody, NEW_SEAL_FIELDS, rekeyStatusBody, verificationBody } from "../seal/rekey-body.ts";
+import { pgpKeysOf } from "../seal/pgp-keys.ts";
+import { approvalBody, NEW_SEAL_FIELDS, rekeyStatusBody, verificationBody, verifiedBody } from "../seal/rekey-body.ts";
 import { REKEY_FAMILIES, type RekeyFamily } from "../seal/rekey-family.ts";
 import { shareOf } from "../seal/share-field.ts";
 
@@ -88,10 +87,10 @@ function updatePath(services: Services, { prefix, reply }: RekeyFamily): SystemP
           let approved: JsonMembers | undefined;
           try {
             return await submit(services, context, fields, async (tx, namespace, share) => {
-              const { status, created } = await services.namespaceRekeys.approve(tx, namespace, share);
-              approved =
-                created && approvedBody(status, await deliverShares(created.shares, created.pgpKeys, keyMembers));
-              return approved ?? rekeyStatusBody(status);
+              const progress = await services.namespaceRekeys.approve(tx, namespace, share);
+              const body = approvalBody(progress);
+              approved = progress.outcome === "collecting" ? undefined : body;
+              return body;
             });
           } catch (error) {
             if (!(error instanceof OutcomeUnknownError) || approved === undefined) throw error;
@@ -103,7 +102,8 @@ function updatePath(services: Services, { prefix, reply }: RekeyFamily): SystemP
     },
     synopsis: "Approve the replacement of the namespace's key shares.",
     description:
-      'The last required share returns the new ones. With "complete": false the outcome is unknown: keep both sets.',
+      'The last required share returns the new ones. With "complete": false the outcome is unknown: keep both sets. ' +
+      "For ten minutes, the same share and nonce get the last response again.",
   });
 }
 
@@ -126,10 +126,9 @@ function verifyPath(services: Services, { prefix, reply }: RekeyFamily): SystemP
       update: {
         summary: "Submit a new share.",
         handler: (context, fields) =>
-          submit(services, context, fields, async (tx, namespace, share) => {
-            const progress = await rekeys.verify(tx, namespace, share);
-            return progress === undefined ? { nonce: toUuid(share.nonce), complete: true } : verificationBody(progress);
-          }),
+          submit(services, context, fields, async (tx, namespace, share) =>
+            verifiedBody(await rekeys.verify(tx, namespace, share)),
+          ),
       },
       delete: {
         summary: "Restart the verification with a new nonce.",

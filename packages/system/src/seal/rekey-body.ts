@@ -1,13 +1,9 @@
 /** The JSON of rekey requests and responses, with Vault's names. */
 
-import type { SealGate } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
-import type { JsonNode, JsonValue } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
-import type { RekeyPhase, RekeyProgress, RekeyStatus } from "@strongroom/seal";
-import { nonceOf } from "./nonce.ts";
+import type { RekeyProgress, RekeyStatus } from "@strongroom/seal";
 import { keyMembers } from "./pgp-keys.ts";
-import { shareOf } from "./share-field.ts";
 
 export const NEW_SEAL_FIELDS = {
   secret_shares: { type: "int", description: "Number of new shares, 1 to 255." },
@@ -48,17 +44,26 @@ export function rekeyStatusBody(status: RekeyStatus): JsonMembers {
   };
 }
 
-/** The response to the last required share. `keys` has the new ones. */
-export function approvedBody(status: RekeyStatus, keys: JsonMembers): JsonMembers {
+/** The response to a current share. That to the last one has the new shares, or the messages to their PGP keys. Wipes them. */
+export function approvalBody({ status, outcome, shares, pgpShares }: RekeyProgress): JsonMembers {
+  if (outcome === "collecting") return rekeyStatusBody(status);
   const { nonce, verify, verificationNonce } = status;
+  const keys = keyMembers(shares.length > 0 ? shares.map((share) => share.expose()) : pgpShares);
+  for (const share of shares) share.wipe();
   return {
     nonce: toUuid(nonce),
-    complete: true,
+    complete: outcome !== "unknown",
     ...keys,
     ...pgpMembers(status),
     verification_required: verify,
     ...(verify ? { verification_nonce: toUuid(verificationNonce) } : {}),
   };
+}
+
+/** The response to a new share. */
+export function verifiedBody({ status, outcome }: RekeyProgress): JsonMembers {
+  if (outcome === "collecting") return verificationBody(status);
+  return { nonce: toUuid(status.verificationNonce), complete: outcome === "committed" };
 }
 
 /** `pgp_fingerprints` is null without PGP keys, as in Vault. */
@@ -80,25 +85,4 @@ export function verificationBody({
     started: verificationNonce.length > 0,
     t: threshold,
   };
-}
-
-/** Submits the request's share to the rekey with its nonce. */
-export async function giveRekeyShare(
-  { operations }: SealGate,
-  phase: RekeyPhase,
-  { key, nonce }: { readonly key: JsonNode | undefined; readonly nonce: string | undefined },
-): Promise<RekeyProgress> {
-  const share = shareOf(key);
-  try {
-    return await operations.giveRekeyShare(phase, nonceOf(nonce, "rekey"), share);
-  } finally {
-    share.fill(0);
-  }
-}
-
-/** The new shares, or the messages to their custodians' PGP keys. Wipes the shares. */
-export function newKeys({ shares, pgpShares }: RekeyProgress): { readonly [key: string]: JsonValue } {
-  const keys = keyMembers(shares.length > 0 ? shares.map((share) => share.expose()) : pgpShares);
-  for (const share of shares) share.wipe();
-  return keys;
 }

@@ -1,10 +1,11 @@
 /** `sys/rekey/update` and its other names: accepts a current share that approves the rekey. */
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { approvedBody, giveRekeyShare, newKeys, rekeyStatusBody } from "./rekey-body.ts";
+import { approvalBody } from "./rekey-body.ts";
 import { REKEY_FAMILIES } from "./rekey-family.ts";
+import { giveRekeyShare } from "./rekey-share.ts";
 
 export function rekeyUpdatePaths({ dependencies }: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
-  const { seal, logger } = dependencies;
+  const { logger } = dependencies;
   return REKEY_FAMILIES.map((family) =>
     defineSystemPath({
       pattern: `${family.prefix}/update`,
@@ -19,14 +20,11 @@ export function rekeyUpdatePaths({ dependencies }: Pick<CoreServices, "dependenc
       operations: {
         update: {
           summary: "Approve the rekey with a share.",
-          handler: async (_context, fields) => {
-            const given = { key: fields.get("key"), nonce: fields.get("nonce") };
-            const progress = await giveRekeyShare(seal, "approve", given);
-            const { status, outcome } = progress;
-            if (outcome === "collecting") return { kind: "data", data: rekeyStatusBody(status) };
-            if (outcome === "unknown") logger.error("a rekey was submitted, but its outcome is unknown");
-            const data = { ...approvedBody(status, newKeys(progress)), complete: outcome !== "unknown" };
-            return { kind: "data", data };
+          handler: async ({ request }, fields) => {
+            const given = { phase: "approve", key: fields.get("key"), nonce: fields.get("nonce") } as const;
+            const progress = await giveRekeyShare(dependencies, request, given);
+            if (progress.outcome === "unknown") logger.error("a rekey was submitted, but its outcome is unknown");
+            return { kind: "data", data: approvalBody(progress) };
           },
         },
       },
@@ -34,7 +32,7 @@ export function rekeyUpdatePaths({ dependencies }: Pick<CoreServices, "dependenc
       description:
         "The response to the last required share contains the new shares, which are valid from then on. If the rekey requires " +
         'verification, the current shares stay valid until the new ones are verified. "complete": false with new shares means ' +
-        "that the outcome is unknown: keep both sets.",
+        "that the outcome is unknown: keep both sets. For ten minutes, the same share and nonce get the last response again.",
     }),
   );
 }

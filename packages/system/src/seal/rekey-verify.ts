@@ -2,14 +2,13 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { invalid } from "@strongroom/logical";
-import { toUuid } from "@strongroom/runtime";
 import type { RekeyStatus } from "@strongroom/seal";
-import { giveRekeyShare, verificationBody } from "./rekey-body.ts";
+import { verificationBody, verifiedBody } from "./rekey-body.ts";
 import { FIRST_PREFIX, REKEY_FAMILIES } from "./rekey-family.ts";
+import { giveRekeyShare } from "./rekey-share.ts";
 
 export function rekeyVerifyPaths({ dependencies }: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
-  const { seal } = dependencies;
-  const { operations } = seal;
+  const { operations } = dependencies.seal;
   return REKEY_FAMILIES.map(({ prefix, reply, target, listenerMayOpen }) =>
     defineSystemPath({
       pattern: `${prefix}/verify`,
@@ -30,12 +29,9 @@ export function rekeyVerifyPaths({ dependencies }: Pick<CoreServices, "dependenc
         },
         update: {
           summary: "Submit a new share.",
-          handler: async (_context, fields) => {
-            const given = { key: fields.get("key"), nonce: fields.get("nonce") };
-            const { status, outcome } = await giveRekeyShare(seal, "verify", given);
-            if (outcome === "collecting") return { kind: "data", data: verificationBody(status) };
-            const data = { nonce: toUuid(status.verificationNonce), complete: outcome === "committed" };
-            return { kind: "data", data };
+          handler: async ({ request }, fields) => {
+            const given = { phase: "verify", key: fields.get("key"), nonce: fields.get("nonce") } as const;
+            return { kind: "data", data: verifiedBody(await giveRekeyShare(dependencies, request, given)) };
           },
         },
         delete: {
