@@ -9,7 +9,7 @@ export interface KeySettings {
   readonly derived: boolean;
   /** The same plaintext and context give the same ciphertext. Only with `derived`. */
   readonly convergent: boolean;
-  /** Encryption accepts a context or associated data that binds nothing, as in Vault. */
+  /** Requests may have a context or associated data that binds nothing, as in Vault. */
   readonly allowUnusedContext: boolean;
   readonly exportable: boolean;
   readonly allowPlaintextBackup: boolean;

@@ -70,3 +70,49 @@ describe("input that binds nothing", () => {
     expect(await outcomes()).toEqual(["200"]);
   });
 });
+
+describe("a context for a signature or an HMAC", () => {
+  const input = plaintext;
+
+  async function signer(settings: object, given: object = {}) {
+    const mount = new TransitMount();
+    await mount.create("k", { type: "ed25519", ...settings });
+    const signature = await mount.get("signature", "POST sign/k", { input, ...given });
+    const hmac = await mount.get("hmac", "POST hmac/k", { input });
+    /** Sends the context in the request, in an item and beside a batch. */
+    const outcomes = async (request: string, item: object): Promise<string[]> => {
+      const found = [];
+      for (const body of [
+        { ...item, context },
+        { batch_input: [{ ...item, context }] },
+        { context, batch_input: [item] },
+      ]) {
+        const { status, error } = await mount.ask(request, body);
+        found.push(error?.includes("allow_unused_context=true to keys/k/config") ? "refused" : String(status));
+      }
+      return found;
+    };
+    const ofSignatures = async () => [
+      ...(await outcomes("POST sign/k", { input })),
+      ...(await outcomes("POST verify/k", { input, signature })),
+    ];
+    const ofHmacs = async () => [
+      ...(await outcomes("POST hmac/k", { input })),
+      ...(await outcomes("POST verify/k", { input, hmac })),
+    ];
+    return { mount, ofSignatures, ofHmacs };
+  }
+
+  it("is refused by a key without derivation, until its configuration allows it", async () => {
+    const { mount, ofSignatures, ofHmacs } = await signer({}, { context: "" });
+    expect(new Set([...(await ofSignatures()), ...(await ofHmacs())])).toEqual(new Set(["refused"]));
+    await mount.ask("POST keys/k/config", { allow_unused_context: true });
+    expect(new Set([...(await ofSignatures()), ...(await ofHmacs())])).toEqual(new Set(["200"]));
+  });
+
+  it("is taken by a key with derivation only for the signature of its own item", async () => {
+    const { ofSignatures, ofHmacs } = await signer({ derived: true }, { context });
+    expect(await ofSignatures()).toEqual(["200", "200", "refused", "200", "200", "refused"]);
+    expect(new Set(await ofHmacs())).toEqual(new Set(["refused"]));
+  });
+});

@@ -1,4 +1,4 @@
-/** Refuses a request whose client expects a ciphertext to be bound to something that it would not be bound to. */
+/** Refuses a request whose client expects a result to be bound to something that it would not be bound to. */
 import { refused } from "@strongroom/logical";
 import type { KeySettings } from "./key-settings.ts";
 

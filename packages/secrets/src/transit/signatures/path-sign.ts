@@ -5,6 +5,7 @@ import { answerItems, BATCH_INPUT, itemsOf } from "../batch.ts";
 import { CONTEXT, KEY_VERSION, NAME, nameOf } from "../fields.ts";
 import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
 import { withHashSegment } from "../optional-segment.ts";
+import { checkContexts } from "./context-check.ts";
 import { SIGNATURE_FIELDS, Signing, signatureOptions } from "./signing.ts";
 
 const FIELDS = {
@@ -33,7 +34,9 @@ export const pathSign: PathDefinition = definePath({
         const items = itemsOf(fields, ["input", "context"]);
         const settings = settingsForUse(context, name, "signing key not found");
         if (settings === undefined) return NEEDS_PREPARE;
-        const signing = await Signing.of({ storage, name, settings }, options, "signing");
+        const key = { storage, name, settings };
+        const signing = await Signing.of(key, options, "signing");
+        checkContexts(key, items, "signature");
         return answerItems(items, { failureStatus: 200, failed: { key_version: 0 }, pacer: storage.pacer }, (item) => {
           if (item.input === undefined && items.isBatch) throw invalid("missing input");
           const input = fromBase64(item.input ?? "", "unable to decode input as base64: ");

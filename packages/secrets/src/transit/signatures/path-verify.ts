@@ -14,6 +14,7 @@ import type { NamedKey } from "../encryption/encryption.ts";
 import { CONTEXT, NAME, nameOf } from "../fields.ts";
 import { requireUsable } from "../keys/key-rows.ts";
 import { withHashSegment } from "../optional-segment.ts";
+import { checkContexts } from "./context-check.ts";
 import { hmacHash, verifyHmac } from "./hmac.ts";
 import { hashNameOf, SIGNATURE_FIELDS, Signing, signatureOptions } from "./signing.ts";
 
@@ -44,6 +45,7 @@ export const pathVerify: PathDefinition = definePath({
         const settings = requireUsable(storage, name, "signature verification key not found");
         const key = { storage, name, settings };
         const check = subject === "hmac" ? checkHmac(key, fields) : await checkSignature(key, fields);
+        checkContexts(key, items, subject);
         return answerItems(items, { failureStatus: 200, failed: { valid: false }, pacer: storage.pacer }, (item) => {
           if (item.input === undefined && items.isBatch) throw invalid("missing input");
           const input = fromBase64(item.input ?? "", "unable to decode input as base64: ");
