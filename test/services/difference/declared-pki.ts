@@ -1,7 +1,7 @@
 /** The declared differences of the PKI engine. */
 import { isHostname } from "@strongroom/x509";
 import type { Evidence } from "./evidence.ts";
-import { type Declared, given, isLifetime, texts, vaultSays, weSay } from "./explanation.ts";
+import { type Declared, given, isLifetime, onlyVaultAdmits, texts, vaultSays, weSay } from "./explanation.ts";
 
 const PKI = "engines/pki.md";
 
@@ -9,7 +9,33 @@ const PKI = "engines/pki.md";
 const addedNames = ({ gap }: Evidence): readonly string[] =>
   gap.about === "names" ? texts(gap.ours).filter((name) => !texts(gap.vault).includes(name)) : [];
 
+/** True if an earlier write of the step's role has named the field, and the last one has not. */
+function keeps({ history, step }: Evidence, field: string): boolean {
+  const steps = history.map((past) => past.step).filter(({ path, method }) => path === step.role && method !== "GET");
+  const writes = steps.slice(steps.findLastIndex(({ method }) => method === "DELETE") + 1);
+  const names = writes.map(({ body }) => body?.[field] !== undefined);
+  return names.includes(true) && names.at(-1) === false;
+}
+
 export const OF_PKI: readonly Declared[] = [
+  {
+    name: "the addresses of a role that names none",
+    manual: [PKI, "A role that names no field for addresses allows only loopback addresses"],
+    effect: "stricter",
+    explains: (it) => weSay(it, /add its network to allowed_ip_sans_cidr/) && !it.role["allow_any_name"],
+  },
+  {
+    name: "the limits that a write of a role omits",
+    manual: [PKI, "A write keeps the limits that it omits"],
+    effect: "stricter",
+    explains: (it) =>
+      isLifetime(it)
+        ? keeps(it, "max_ttl")
+        : onlyVaultAdmits(it) &&
+          ["allow_ip_sans", "allow_localhost", "allow_wildcard_certificates"].some(
+            (field) => keeps(it, field) && it.ours.error.includes(`its ${field} is false`),
+          ),
+  },
   {
     name: "the case of a name",
     manual: [PKI, "The comparison ignores case"],

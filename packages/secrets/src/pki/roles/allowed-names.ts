@@ -67,7 +67,9 @@ export function checkAltNames(role: Role, { dns, emails, ips, uris, others }: Al
   checkNames("email address", emails, role, (rules, name) => name.includes("@") && allowsName(rules, name));
   if (ips.length > 0 && !role.allow_ip_sans) throw refused("the role forbids IP addresses: its allow_ip_sans is false");
   const networks = ips.length === 0 ? undefined : Networks.parse(role.allowed_ip_sans_cidr);
-  checkEach("IP address", ips, (address) => networks?.admit(address) === true);
+  const address = ips.find((each) => networks?.admit(each) !== true);
+  if (address !== undefined)
+    throw refused(`IP address ${address} not allowed by this role: add its network to allowed_ip_sans_cidr`);
   if (uris.length > 0 && role.allowed_uri_sans.length === 0)
     throw refused("the role forbids URIs: its allowed_uri_sans is empty");
   checkEach("URI", uris, (uri) => matchesAny(role.allowed_uri_sans, uri));

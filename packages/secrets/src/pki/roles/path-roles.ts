@@ -19,6 +19,7 @@ import { ISSUERS } from "../issuers/directory.ts";
 import { withGiven } from "../settings.ts";
 import { timestampMs } from "../times.ts";
 import { certificatePolicies, splitPolicies } from "../x509/policies.ts";
+import { KEPT_LIMITS, resetRole, withNetworks } from "./kept-limits.ts";
 import { ROLE_FIELDS } from "./role-fields.ts";
 import { DEFAULT_ROLE, ROLES, type Role } from "./role-row.ts";
 
@@ -36,20 +37,20 @@ export const rolePaths: readonly PathDefinition[] = [
   definePath({
     pattern: "roles/:name",
     object: { noun: "role", list: "roles" },
-    comparison: { uncompared: ["cn_validations", "key_bits", "key_usage"] },
+    comparison: { uncompared: ["cn_validations", "key_bits", "key_usage", ...KEPT_LIMITS] },
     form: {
       common: ["allowed_domains", "allow_subdomains", "allow_bare_domains", "ttl", "max_ttl", "key_type", "issuer_ref"],
     },
     emptyIsAbsent: "duration",
     fields: FIELDS,
     operations: {
-      read: ROLES.readOperation("Read a role.", nameOf, (role) => ({ ...role, ...FIXED })),
+      read: ROLES.readOperation("Read a role.", nameOf, shown),
       update: { summary: "Create or replace a role.", handler: write },
       patch: { summary: "Change some fields of a role.", handler: write },
       delete: ROLES.deleteOperation("Delete a role. Its certificates stay valid.", nameOf),
     },
     synopsis: "Manages the rules for issuing certificates.",
-    description: "A write resets the fields that it omits; a patch keeps them.",
+    description: `A patch keeps the fields that it omits. A write resets them, except these limits: ${KEPT_LIMITS.join(", ")}.`,
   }),
 ];
 
@@ -59,8 +60,13 @@ function write(
   fields: Fields<typeof FIELDS>,
 ): LogicalResponse {
   const name = nameOf(fields);
-  const before = operation === "patch" ? ROLES.require(storage, name) : DEFAULT_ROLE;
-  const given = withGiven(before, fields, DEFAULT_ROLE);
+  const stored = ROLES.read(storage, name);
+  const isPatch = operation === "patch";
+  const before = isPatch ? ROLES.require(storage, name) : resetRole(stored, fields.get("ttl") ?? 0);
+  // Only in a patch does `null` ask for the default.
+  const isReset = isPatch && (fields.isNull("allow_ip_sans") || fields.isNull("allowed_ip_sans_cidr"));
+  const written = withGiven(before, fields, isPatch ? DEFAULT_ROLE : before);
+  const given = withNetworks(written, isReset ? undefined : stored, fields);
   // The size of the previous key type does not fit the new one.
   const keepsBits = fields.has("key_bits") || given.key_type === before.key_type;
   const ignored = new IgnoredInput();
@@ -78,7 +84,11 @@ function write(
   if (ISSUERS.find(storage, role.issuer_ref) === undefined)
     warnings.push(`The issuer "${role.issuer_ref}" does not exist yet.`);
   ROLES.write(storage, name, role);
-  return { kind: "data", data: { ...role, ...FIXED }, warnings: [...warnings, ...ignored.warnings()] };
+  return { kind: "data", data: shown(role), warnings: [...warnings, ...ignored.warnings()] };
+}
+
+function shown({ hasDefaultNetworks: _hidden, ...role }: Role) {
+  return { ...role, ...FIXED };
 }
 
 function normalized(role: Role): Role {

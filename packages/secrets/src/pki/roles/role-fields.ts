@@ -40,8 +40,12 @@ const OWN_FIELDS = {
     meaning: "lower-case",
     description: "The kinds of common name: email and hostname (the default), or disabled for any text.",
   },
-  allow_ip_sans: { type: "bool", description: "Allow IP addresses.", default: true },
-  allowed_ip_sans_cidr: { type: "comma-string-slice", description: "The networks of IP addresses; empty for all." },
+  allow_ip_sans: { type: "bool", description: "Allow the IP addresses of allowed_ip_sans_cidr.", default: true },
+  allowed_ip_sans_cidr: {
+    type: "comma-string-slice",
+    description:
+      "The networks of IP addresses; empty for all. The default is loopback, or all if allow_ip_sans or allow_any_name is given as true.",
+  },
   allowed_uri_sans: { type: "comma-string-slice", description: "The allowed URIs; * matches any text." },
   allowed_uri_sans_template: { type: "bool", description: "allowed_uri_sans may contain identity templates." },
   allowed_other_sans: { type: "comma-string-slice", description: "Other names as <oid>;UTF8:<glob>, or * for all." },

@@ -2,7 +2,10 @@
 import { defaultSettings, NamedRows, type SettingsOf } from "@strongroom/logical";
 import { ROLE_FIELDS } from "./role-fields.ts";
 
-export type Role = SettingsOf<typeof ROLE_FIELDS>;
+export type Role = SettingsOf<typeof ROLE_FIELDS> & {
+  /** No write has named `allow_ip_sans` or `allowed_ip_sans_cidr`. The API does not show this member. */
+  readonly hasDefaultNetworks?: true;
+};
 
 export const DEFAULT_ROLE: Role = {
   ...defaultSettings(ROLE_FIELDS),

@@ -1,0 +1,39 @@
+/** The limits of a role that a write keeps if it omits them, since their defaults would allow more. */
+import type { Fields } from "@strongroom/logical";
+import type { ROLE_FIELDS } from "./role-fields.ts";
+import { DEFAULT_ROLE, type Role } from "./role-row.ts";
+
+type Given = Pick<Fields<typeof ROLE_FIELDS>, "has">;
+
+export const KEPT_LIMITS = [
+  "allow_ip_sans",
+  "allowed_ip_sans_cidr",
+  "allow_localhost",
+  "allow_wildcard_certificates",
+  "server_flag",
+  "client_flag",
+  "not_before_bound",
+  "not_after_bound",
+  "max_ttl",
+] as const;
+
+const LOOPBACK = ["127.0.0.0/8", "::1/128"];
+
+/** Returns the role to which a write of the whole role adds its fields. `ttl` is the lifetime that the write names. */
+export function resetRole(stored: Role | undefined, ttl: number): Role {
+  if (stored === undefined) return DEFAULT_ROLE;
+  const kept = Object.fromEntries(KEPT_LIMITS.map((name) => [name, stored[name]]));
+  return { ...DEFAULT_ROLE, ...kept, max_ttl: stored.max_ttl && Math.max(stored.max_ttl, ttl) };
+}
+
+/** Gives `role` its networks. Until a write names a field for addresses, they are those of the other names that it allows. */
+export function withNetworks(
+  { hasDefaultNetworks: _past, ...role }: Role,
+  stored: Role | undefined,
+  given: Given,
+): Role {
+  if (given.has("allowed_ip_sans_cidr")) return role;
+  if (stored !== undefined && !stored.hasDefaultNetworks) return role;
+  if (given.has("allow_ip_sans")) return { ...role, allowed_ip_sans_cidr: [] };
+  return { ...role, allowed_ip_sans_cidr: role.allow_any_name ? [] : LOOPBACK, hasDefaultNetworks: true };
+}
