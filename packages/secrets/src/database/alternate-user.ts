@@ -16,11 +16,6 @@ export function activeUser({ username, alternate }: StaticRoleRow): string {
   return alternate?.isActive ? alternate.username : username;
 }
 
-/** The user whose password the next rotation changes. */
-export function rotatedUser({ username, alternate }: StaticRoleRow): string {
-  return alternate === undefined || alternate.isActive ? username : alternate.username;
-}
-
 /** Gives the role the second user `wanted`: "" for none, undefined for the one that it has. Throws `LogicalError`. */
 export function withAlternate(role: StaticRoleRow, wanted: string | undefined): StaticRoleRow {
   const after = wanted === undefined || wanted === (role.alternate?.username ?? "") ? role : replaced(role, wanted);

@@ -52,7 +52,7 @@ function createBackend(): Backend {
     laneOf: connectionOf,
     exposures: exposureHooks(EXPOSED_PASSWORD),
     lastingSessions:
-      "open sessions stay on replicas, and for static roles that -rotate has not rotated: end them in the database",
+      "open sessions stay on replicas, and for static roles until their next rotation: end them in the database",
     jobs: [
       staticRoleJob(connections),
       rootRotationJob(connections),

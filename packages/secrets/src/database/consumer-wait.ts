@@ -2,8 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { type EngineTransactions, formatTimestamp, type JobContext } from "@strongroom/logical";
 import { asError, type Verdict, verdictOf } from "@strongroom/runtime";
-import { rotatedUser } from "./alternate-user.ts";
-import { nextRotationMs, STATIC_ROLES, type StaticRoleRow } from "./static-role-row.ts";
+import { nextRotationMs, rotatedUser, STATIC_ROLES, type StaticRoleRow } from "./static-role-row.ts";
 
 const CHECK_MS = { min: 1000, max: 30_000 } as const;
 /** The wait ends this long before a window does. Otherwise a consumer could make the role skip every rotation. */

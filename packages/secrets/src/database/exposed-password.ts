@@ -3,8 +3,8 @@
 import { valueDigest } from "@strongroom/json/digest";
 import type { RowReader, SecretVersion } from "@strongroom/logical";
 import { digestOf, type ExposedKind, type SecretValue, seenSince } from "../common/exposures.ts";
-import { activeUser, rotatedUser, usersOf } from "./alternate-user.ts";
-import { STATIC_ROLES, type StaticRoleRow, userDigest } from "./static-role-row.ts";
+import { activeUser, usersOf } from "./alternate-user.ts";
+import { rotatedUser, STATIC_ROLES, type StaticRoleRow, sessionsDigest, userDigest } from "./static-role-row.ts";
 
 export const EXPOSED_PASSWORD: ExposedKind = {
   prefix: "static-creds/",
@@ -12,11 +12,11 @@ export const EXPOSED_PASSWORD: ExposedKind = {
   rotateFields: { end_sessions: "true" },
   current({ storage, name }) {
     const role = STATIC_ROLES.read(storage, name);
-    return role === undefined
-      ? []
-      : versionsOf(role)
-          .filter(({ password }) => password !== "")
-          .map(valuesOf);
+    const versions = role ? versionsOf(role).filter(({ password }) => password !== "") : [];
+    if (role === undefined || versions.length === 0) return [];
+    // No read returns these, so only a rotation marks them.
+    const sessions = usersOf(role).map((user) => ({ key: `sessions of ${user}`, digest: sessionsDigest(user) }));
+    return [...versions.map(valuesOf), sessions];
   },
   seen({ storage, name }, read) {
     const role = STATIC_ROLES.require(storage, name);

@@ -1,17 +1,17 @@
 /** Tries the credential that a rotation has set, as an application would. */
 import { boundedWait, type EngineTransactions, type Wait } from "@strongroom/logical";
-import { activeUser, rotatedUser } from "./alternate-user.ts";
+import { activeUser } from "./alternate-user.ts";
 import type { Connections } from "./connections.ts";
 import { DatabaseError, isLoginRefused } from "./database-error.ts";
 import type { DatabaseReader, Login } from "./driver.ts";
-import { STATIC_ROLES, type StaticRoleRow } from "./static-role-row.ts";
+import { rotatedUser, STATIC_ROLES, type StaticRoleRow } from "./static-role-row.ts";
 
 export interface RotationParts {
   readonly name: string;
   readonly connections: Connections;
   readonly warn: (text: string) => void;
   /** True if the user's sessions are ended after the rotation. */
-  readonly endsSessions?: boolean;
+  readonly endsSessions?: boolean | undefined;
 }
 
 const PRIVILEGES_SHOWN = 3;

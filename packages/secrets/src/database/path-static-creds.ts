@@ -54,8 +54,7 @@ export function pathRotateRole(connections: Connections): PathDefinition {
       end_sessions: {
         type: "bool",
         description:
-          "Also end the user's open sessions, and discard its second password in MySQL. Warns of what stays.",
-        default: false,
+          "Also end the user's open sessions, and discard its second password in MySQL. Warns of what stays. By default true if an offboarded client knows the password.",
       },
     },
     operations: {

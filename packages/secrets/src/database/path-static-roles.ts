@@ -44,7 +44,7 @@ import { warnAboutUsers } from "./login-check.ts";
 import { credentialWarnings, missingCredential } from "./missing-placeholders.ts";
 import { addOwner, checkOwners, removeOwner } from "./password-owners.ts";
 import { ROLES } from "./role-row.ts";
-import { STATIC_ROLES, type StaticRoleRow, staticRow, userDigest } from "./static-role-row.ts";
+import { STATIC_ROLES, type StaticRoleRow, sessionsDigest, staticRow, userDigest } from "./static-role-row.ts";
 import { staticPassword } from "./static-rotation.ts";
 
 const FIELDS = {
@@ -217,7 +217,9 @@ function save(context: RequestContext, fields: Given, connections: Connections):
 /** A password that an offboarded client knows stays marked when the role gains or loses its second user. */
 function keepExposure({ storage }: RequestContext, name: string, roles: Record<"before" | "after", StaticRoleRow>) {
   const { username, password, alternate: idle } = roles.before;
-  if (idle && idle.username !== roles.after.alternate?.username && isMarked(storage, name, userDigest(idle.username))) {
+  const isKnown = (user: string): boolean =>
+    [userDigest(user), sessionsDigest(user)].some((digest) => isMarked(storage, name, digest));
+  if (idle && idle.username !== roles.after.alternate?.username && isKnown(idle.username)) {
     throw refused(
       "an offboarded client may know the alternate user's password: first rotate the role twice, or call sys/expiring/dismiss",
     );

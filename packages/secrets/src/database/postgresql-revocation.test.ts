@@ -1,9 +1,12 @@
+import { testContext } from "@strongroom/logical/testing";
 import { issue } from "@strongroom/network/testing";
 import { Client } from "pg";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { exposureHooks, markedKeys } from "../common/exposures.ts";
 import { EffectMount } from "../testing/effect-mount.ts";
 import { databaseFactory } from "./backend.ts";
 import { CONNECTIONS, requireConnection } from "./connection-row.ts";
+import { EXPOSED_PASSWORD } from "./exposed-password.ts";
 import { Postgres } from "./testing/postgres.ts";
 
 const CREATE = `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`;
@@ -220,13 +223,72 @@ describe.each([15, 18])("PostgreSQL %i without a superuser", (version) => {
     expect(await postgres.query("SELECT 1", { user: "batch", password })).toEqual([1]);
   });
 
-  it("ends the sessions of a static role only on request", async () => {
+  it("ends the sessions of a static role that no leaver knows only on request", async () => {
     const { password } = (await mount.data("GET static-creds/batch")) as { readonly password: string };
     const session = await postgres.connect({ user: "batch", password });
     await mount.ask("POST rotate-role/batch");
     await session.query("SELECT 1");
     expect(await mount.ask("POST rotate-role/batch", { end_sessions: true })).toMatchObject({ warnings: [] });
     await expect.poll(() => session.query("SELECT 1").catch(() => "ended")).toBe("ended");
+  });
+
+  describe("a static role that a leaver knows", () => {
+    const due = async () => [
+      ...(await markedKeys(EXPOSED_PASSWORD, { storage: mount.storage, name: "batch", nowMs: mount.nowMs })),
+    ];
+
+    /** Returns a function that tries the session which she has opened. */
+    async function leave(): Promise<() => Promise<string>> {
+      const { password } = (await mount.data("GET static-creds/batch")) as { readonly password: string };
+      const session = await postgres.connect({ user: "batch", password });
+      onTestFinished(() => session.end());
+      const reads = [{ timeMs: ++mount.nowMs, version: 0, isWebhook: false }];
+      const context = { ...testContext(), storage: mount.storage, nowMs: mount.nowMs };
+      await exposureHooks(EXPOSED_PASSWORD).markDue(context, "static-creds/batch", reads);
+      expect(await due()).toEqual(["password"]);
+      return () =>
+        session.query("SELECT 1").then(
+          () => "open",
+          () => "ended",
+        );
+    }
+
+    it("loses its sessions in a rotation on request", async () => {
+      const state = await leave();
+      expect(await mount.ask("POST rotate-role/batch")).toMatchObject({ status: 204 });
+      await expect.poll(state).toBe("ended");
+      expect(await due()).toEqual([]);
+    });
+
+    it("loses its sessions in a scheduled rotation", async () => {
+      const state = await leave();
+      mount.nowMs += 86_400_000;
+      await mount.tick();
+      await expect.poll(state).toBe("ended");
+      expect(await due()).toEqual([]);
+    });
+
+    it("keeps them if the request says so", async () => {
+      const state = await leave();
+      await mount.ask("POST rotate-role/batch", { end_sessions: false });
+      expect([await state(), await due()]).toEqual(["open", []]);
+    });
+
+    it("stays due until a rotation can end them", async () => {
+      const state = await leave();
+      // The password changes, and only a superuser may end the session of another.
+      await postgres.query(`CREATE FUNCTION set_batch(text) RETURNS void SECURITY DEFINER LANGUAGE plpgsql
+        AS $$ BEGIN EXECUTE format('ALTER ROLE batch PASSWORD %L', $1); END $$`);
+      await postgres.query("ALTER ROLE batch SUPERUSER");
+      await mount.ask("POST static-roles/batch", { rotation_statements: "SELECT set_batch('{{password}}')" });
+      expect((await mount.ask("POST rotate-role/batch")).warnings.join()).toContain("sessions");
+      expect([await state(), await due()]).toEqual(["open", ["sessions of batch"]]);
+      await postgres.query("ALTER ROLE batch NOSUPERUSER");
+      await mount.ask("POST static-roles/batch", { rotation_statements: [] });
+      await mount.ask("POST rotate-role/batch");
+      await expect.poll(state).toBe("ended");
+      expect(await due()).toEqual([]);
+    });
   });
 
   it("rotates a static role whose session holds a lock on it, if the sessions are to end", async () => {

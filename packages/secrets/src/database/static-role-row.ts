@@ -1,6 +1,6 @@
 /** A stored static role: `static-roles/NAME`. It holds the password of an existing user, which the engine rotates. */
 import { NamedRows, nextRotationAfter, type Rotatable, type RotationTimes } from "@strongroom/logical";
-import { changeExposure } from "../common/exposures.ts";
+import { changeExposure, digestOf } from "../common/exposures.ts";
 import type { CredentialConfig } from "./role-row.ts";
 
 export interface StaticRoleRow extends RotationTimes {
@@ -94,8 +94,7 @@ export function staticRow(
         imported: false,
         busyUntilMs: busyUntilMs > nowMs ? busyUntilMs : 0,
       });
-      const { username, alternate } = role;
-      if (alternate) changeExposure(storage, name, userDigest(alternate.isActive ? username : alternate.username), []);
+      changeExposure(storage, name, rotatedDigest(role), [sessionsDigest(rotatedUser(role))]);
       if (!ended?.isServed) storage.announce?.([{ name, kind: "put", operation: "rotate" }], nowMs);
     },
   };
@@ -104,6 +103,21 @@ export function staticRow(
 /** Stands for the password of one of a role's two users. The idle one's is not stored, so it has no digest of its own. */
 export function userDigest(username: string): string {
   return `user:${username}`;
+}
+
+/** The user whose password the next rotation changes. */
+export function rotatedUser({ username, alternate }: StaticRoleRow): string {
+  return alternate === undefined || alternate.isActive ? username : alternate.username;
+}
+
+/** Stands for the password that the next rotation replaces. */
+export function rotatedDigest(role: StaticRoleRow): string {
+  return role.alternate === undefined ? digestOf(role.password) : userDigest(rotatedUser(role));
+}
+
+/** Stands for the sessions that a known password may have opened. They take over its mark until they have ended. */
+export function sessionsDigest(username: string): string {
+  return `sessions:${username}`;
 }
 
 /** When the next rotation is due; it may be in the past. */

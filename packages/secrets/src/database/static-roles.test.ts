@@ -137,6 +137,9 @@ describe("a static role", () => {
     expect(await refusal("static-roles/app", { alternate_username: name })).toContain("rotate the role twice");
     for (const password of ["second", "third"])
       staticRow("app").confirm(mount.storage, row(), { password, busyUntilMs: 0, nowMs: mount.nowMs });
+    // The sessions of the two users have not been ended.
+    expect(await refusal("static-roles/app", { alternate_username: name })).toContain("rotate the role twice");
+    exposureHooks(EXPOSED_PASSWORD).dismiss(context, "static-creds/app");
     await write("static-roles/app", { alternate_username: name });
     expect(row().alternate?.username ?? "").toBe(name);
   });

@@ -8,14 +8,23 @@ import {
   rotatePassword,
   rotationFreeMs,
 } from "@strongroom/logical";
-import { rotatedUser } from "./alternate-user.ts";
+import { changeExposure, isMarked } from "../common/exposures.ts";
 import { requireAllowed, requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { waitForConsumers } from "./consumer-wait.ts";
 import { credentialFor, newSecretLater } from "./credentials.ts";
 import { DatabaseError } from "./database-error.ts";
 import { firstAccepted, type RotationParts, requireLogin, warnAboutUsers } from "./login-check.ts";
-import { nextRotationMs, STATIC_ROLES, STATIC_ROW, type StaticRoleRow, staticRow } from "./static-role-row.ts";
+import {
+  nextRotationMs,
+  rotatedDigest,
+  rotatedUser,
+  STATIC_ROLES,
+  STATIC_ROW,
+  type StaticRoleRow,
+  sessionsDigest,
+  staticRow,
+} from "./static-role-row.ts";
 
 /** A role whose login has failed stays this close to the start of the scheduler's index, where `sys/expiring` finds it. */
 const FAILED_CHECK_MS = 86_400_000;
@@ -55,7 +64,10 @@ export function staticPassword(context: EngineTransactions, parts: RotationParts
   };
 }
 
-/** Rotates the password that `role` has. A rotation that another request completes meanwhile counts. */
+/**
+ * Rotates the password that `role` has. A rotation that another request completes meanwhile counts. By default it ends the
+ * user's sessions if an offboarded client may have one.
+ */
 export async function rotateStatic(
   context: EngineTransactions,
   role: StaticRoleRow,
@@ -67,17 +79,33 @@ export async function rotateStatic(
   const password = await newSecretLater(context, row, role.credential);
   const isWanted = (now: StaticRoleRow): boolean =>
     now.paused !== true && now.password === role.password && now.credential.type === role.credential.type;
-  await rotatePassword(context, staticPassword(context, parts), { password, isWanted });
-  if (parts.endsSessions) await endSessions(context, role, parts);
+  const { name } = parts;
+  const sessions = sessionsDigest(rotatedUser(role));
+  const isKnown = () =>
+    context.read((storage) => [rotatedDigest(role), sessions].some((digest) => isMarked(storage, name, digest)));
+  const endsSessions = parts.endsSessions ?? (await isKnown());
+  await rotatePassword(context, staticPassword(context, { ...parts, endsSessions }), { password, isWanted });
+  const hasEnded = endsSessions && (await endSessions(context, role, parts));
+  // A client that asks to keep the sessions accepts them.
+  if ((hasEnded || parts.endsSessions === false) && (await isKnown()))
+    await context.write((storage) => changeExposure(storage, name, sessions, []));
   await warnAboutUsers(context, parts);
 }
 
-/** Ends the sessions of the user whose password a rotation of `role` has replaced. The rotation stands, so a failure is a warning. */
+/**
+ * Ends the sessions of the user whose password a rotation of `role` has replaced. The rotation stands, so a failure is a
+ * warning. Returns true if there was none.
+ */
 async function endSessions(
   context: EngineTransactions,
   role: StaticRoleRow,
-  { connections, warn }: RotationParts,
-): Promise<void> {
+  { connections, warn: report }: RotationParts,
+): Promise<boolean> {
+  let hasEnded = true;
+  const warn = (text: string): void => {
+    hasEnded = false;
+    report(text);
+  };
   const [name, username] = [role.connection, rotatedUser(role)];
   const stay = `open sessions of the user ${JSON.stringify(username)} may go on`;
   const row = await context.read((storage) => requireConnection(storage, name));
@@ -92,6 +120,7 @@ async function endSessions(
     if (!(error instanceof DatabaseError)) throw error;
     warn(`${stay}: ${error.message}`);
   }
+  return hasEnded;
 }
 
 export function staticRoleJob(connections: Connections): JobKind {
