@@ -14,6 +14,7 @@ import type { FieldSchemas, Fields } from "./field.ts";
 import type { FormHints } from "./form.ts";
 import type { HeldLease, HeldLogin, LeaseGrant, TokenGrant } from "./grant.ts";
 import type { ImportedLeaseHooks, ImportedLogin, ImportedSecretIdHooks, VaultLogin } from "./imported.ts";
+import type { IrrevocableHooks } from "./irrevocable-credential.ts";
 import type { CredentialHooks } from "./issued-credential.ts";
 import type { JobKind, RowReader } from "./job.ts";
 import type { MissingOperations } from "./missing-operation.ts";
@@ -259,6 +260,8 @@ export interface Backend {
   readonly standing?: StandingHooks;
   /** Set by an auth method whose credentials are made by tokens. */
   readonly credentials?: CredentialHooks;
+  /** Set by an engine that issues credentials for days which it cannot revoke. */
+  readonly irrevocable?: IrrevocableHooks;
   /** Set by an auth method whose `stored` users have passwords, and log in at `login/NAME`. */
   readonly passwords?: PasswordHooks;
   /** Set by a backend whose credentials an import leaves at the old server. */

@@ -120,6 +120,7 @@ export {
   type VaultLogin,
   type VaultSecretId,
 } from "./imported.ts";
+export type { IrrevocableCredential, IrrevocableHooks, IrrevocableKind } from "./irrevocable-credential.ts";
 export type { CredentialHooks, IssuedCredential } from "./issued-credential.ts";
 export type { JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from "./job.ts";
 export { expiringRows, jobAt, jobsAffectedBy } from "./job.ts";

@@ -661,7 +661,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"public_key","operations":["read"]},
     {"pattern":"issuer/:issuer_ref/public_key","operations":["read"]},
     {"pattern":"roles","operations":["list"]},
-    {"pattern":"roles/:role","operations":["read","update","delete"],"object":{"noun":"role","list":"roles"},"fields":{"key":{"lacking":"no-effect"},"admin_user":{"lacking":"no-effect"},"key_bits":{"lacking":"no-effect"},"install_script":{"lacking":"no-effect"},"key_option_specs":{"lacking":"no-effect"}},"required":["key_type"],"rewrite":"whole","effects":{"update":{"class":"setting"},"delete":{"class":"setting"}}},
+    {"pattern":"roles/:role","operations":["read","update","patch","delete"],"object":{"noun":"role","list":"roles"},"fields":{"key":{"lacking":"no-effect"},"admin_user":{"lacking":"no-effect"},"key_bits":{"lacking":"no-effect"},"install_script":{"lacking":"no-effect"},"key_option_specs":{"lacking":"no-effect"}},"required":["key_type"],"rewrite":"whole","effects":{"update":{"class":"setting"},"patch":{"class":"setting"},"delete":{"class":"setting"}}},
     {"pattern":"sign/:role","operations":["update"],"task":{"title":"Sign a key","names":"roles"},"effects":{"update":{"class":"certificate"}}},
     {"pattern":"issue/:role","operations":["update"],"effects":{"update":{"class":"certificate","sameAs":"sign/:role"}}},
     {"pattern":"creds/:role","operations":["update"],"leased":true,"effects":{"update":{"class":"credential"}}},

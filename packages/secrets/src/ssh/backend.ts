@@ -1,5 +1,6 @@
 /** Certificates and one-time passwords for SSH. The API is that of Vault's ssh engine. */
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { IRREVOCABLE_JOB, irrevocableHooks } from "../common/irrevocable.ts";
 import { deleteOtp, type LeasedOtp, MOVED_OTPS } from "./otp-row.ts";
 import { pathConfigCa } from "./path-config-ca.ts";
 import { pathConfigIssuers } from "./path-config-issuers.ts";
@@ -21,8 +22,6 @@ const backend: Backend = defineBackend({
   type: "ssh",
   title: "SSH certificates",
   help: "This backend signs SSH keys for users and hosts, and issues one-time passwords for hosts.",
-  // Most requests sign.
-  mostlyReads: true,
   paths: [
     pathConfigCa,
     pathZeroAddress,
@@ -40,6 +39,12 @@ const backend: Backend = defineBackend({
     pathVerify,
     pathTidy,
   ],
+  irrevocable: irrevocableHooks({
+    noun: "SSH certificate",
+    idNoun: "serial",
+    remedy: "let the hosts refuse it with RevokedKeys",
+  }),
+  jobs: [IRREVOCABLE_JOB],
   importedLeases: MOVED_OTPS,
   forget(storage, { internal }) {
     const { otp } = internal as LeasedOtp;

@@ -9,18 +9,19 @@ import {
   type RequestContext,
   refused,
 } from "@strongroom/logical";
+import { IRREVOCABLE_TTL_SECONDS, recordIrrevocable } from "../common/irrevocable.ts";
 import { checkKey } from "./allowed-keys.ts";
 import { type Certificate, type RsaAlgorithm, signCertificate } from "./certificate.ts";
 import { requireIssuer, signingKeyOf } from "./issuer-rows.ts";
 import { principalsOf, rendered } from "./principals.ts";
 import type { SshPublicKey } from "./public-key.ts";
-import type { CaRole } from "./role-row.ts";
+import { type CaRole, ROLES, usesMountTtl } from "./role-row.ts";
 
 export const ROLE = { type: "string", description: "The name of the role." } as const;
 
 export const REQUEST_FIELDS = {
   role: ROLE as typeof ROLE,
-  ttl: { type: "duration", description: "The lifetime (default: the role's, else the mount's)." },
+  ttl: { type: "duration", description: "The lifetime (default: the role's ttl)." },
   valid_principals: {
     type: "string",
     meaning: "comma-separated",
@@ -29,7 +30,7 @@ export const REQUEST_FIELDS = {
   },
   cert_type: { type: "string", choices: ["user", "host"], description: '"user" or "host".', default: "user" },
   key_id: { type: "string", description: "The name in the logs of sshd, if the role allows to choose it." },
-  critical_options: { type: "object", size: "medium", description: "Critical options, in place of the role's." },
+  critical_options: { type: "object", size: "medium", description: "Critical options, besides the role's." },
   extensions: { type: "object", size: "medium", description: "Extensions, in place of the role's." },
 } as const;
 
@@ -54,6 +55,7 @@ export function certify(
   const { extensions, warnings } = extensionsOf(context, role, given.get("extensions"));
   const nowSeconds = Math.floor(context.presentMs() / 1000);
   const serial = context.entropy.bytes(SERIAL_BYTES);
+  const ttlSeconds = ttlOf(context, role, kind, given.get("ttl"));
   const certificate: Certificate = {
     kind,
     key,
@@ -61,7 +63,7 @@ export function certify(
     keyId: keyIdOf(role, given, { displayName: caller?.displayName ?? "", key }),
     principals: principalsOf(context, role, { kind, given: given.get("valid_principals") }),
     validAfter: Math.max(0, nowSeconds - role.not_before_duration),
-    validBefore: nowSeconds + ttlOf(context, role, given.get("ttl")),
+    validBefore: nowSeconds + ttlSeconds,
     criticalOptions: criticalOptionsOf(role, given.get("critical_options")),
     extensions,
   };
@@ -70,6 +72,14 @@ export function certify(
   const issuer = requireIssuer(storage, role.issuer_ref);
   const text = signCertificate(certificate, signingKeyOf(storage, issuer), { entropy, algorithm });
   const number = Buffer.from(serial).readBigUInt64BE().toString(16);
+  if (kind === "user") {
+    recordIrrevocable(storage, number, {
+      rolePath: ROLES.path(given.get("role") ?? ""),
+      origin: context.origin?.(),
+      endMs: certificate.validBefore * 1000,
+      expiresMs: context.nowMs + ttlSeconds * 1000,
+    });
+  }
   return { data: { issuer_id: issuer.issuer_id, serial_number: number, signed_key: text }, warnings };
 }
 
@@ -80,9 +90,10 @@ function kindOf(role: CaRole, given: string): Certificate["kind"] {
   return given;
 }
 
-function ttlOf({ mount }: RequestContext, role: CaRole, given: number | undefined): number {
+function ttlOf({ mount }: RequestContext, role: CaRole, kind: Certificate["kind"], given: number | undefined): number {
   const max = role.max_ttl || mount.config.maxLeaseTtlSeconds;
-  const ttl = given || role.ttl || mount.config.defaultLeaseTtlSeconds;
+  const longestDefault = kind === "user" && !usesMountTtl(role) ? IRREVOCABLE_TTL_SECONDS : Infinity;
+  const ttl = given || role.ttl || Math.min(mount.config.defaultLeaseTtlSeconds, longestDefault);
   // Only a lifetime that was requested is an error; a default is shortened.
   if (given && given > max) throw refused(`ttl is larger than maximum allowed ${max}`);
   return Math.min(ttl, max);
@@ -113,12 +124,20 @@ function keyIdOf(
 
 function criticalOptionsOf(role: CaRole, given: JsonNode | undefined): ReadonlyMap<string, string> {
   const requested = optionsOf(given, "critical_options");
-  if (requested.size === 0) return new Map(Object.entries(role.default_critical_options));
-  if (role.allowed_critical_options === "") return requested;
+  const own = new Map(Object.entries(role.default_critical_options));
   const allowed = new Set(commaSeparated(role.allowed_critical_options));
-  const others = [...requested.keys()].filter((name) => !allowed.has(name));
-  if (others.length > 0) throw refused(`critical options not on allowed list: [${others.join(" ")}]`);
-  return requested;
+  // An option restricts the certificate, so an empty list lets a request add any. It replaces none.
+  const isAllowed = (name: string): boolean =>
+    allowed.has(name) ||
+    own.get(name) === requested.get(name) ||
+    (role.allowed_critical_options === "" && !own.has(name));
+  const others = [...requested.keys()].filter((name) => !isAllowed(name));
+  if (others.length > 0) {
+    throw refused(
+      `critical options not on allowed list: [${others.join(" ")}]: add them to the role's allowed_critical_options`,
+    );
+  }
+  return new Map([...own, ...requested]);
 }
 
 function extensionsOf(

@@ -5,7 +5,10 @@ import {
   type FieldSchemas,
   type Fields,
   invalid,
+  type LogicalRequest,
+  type LogicalResponse,
   type PathDefinition,
+  type RequestContext,
   updatedSettings,
   warningsOf,
 } from "@strongroom/logical";
@@ -13,7 +16,7 @@ import { Networks } from "@strongroom/runtime";
 import { keyLengthsOf } from "./allowed-keys.ts";
 import { optionsOf, ROLE } from "./certificate-request.ts";
 import { DEFAULT_REF } from "./issuer-rows.ts";
-import { type CaRole, type OtpRole, portOf, ROLES, type Role } from "./role-row.ts";
+import { type CaRole, type OtpRole, portOf, ROLES, type Role, usesMountTtl } from "./role-row.ts";
 import { readZeroAddressRoles, writeZeroAddressRoles } from "./zero-address-row.ts";
 
 const SIGNERS = new Set(["default", "rsa-sha2-256", "rsa-sha2-512", "ssh-rsa"]);
@@ -48,15 +51,22 @@ const CA_FIELDS = {
   allow_user_key_ids: flag("ca: Allow requests to set key_id."),
   issuer_ref: { type: "string", description: "ca: The id or name of the issuer that signs.", default: DEFAULT_REF },
   key_id_format: text("ca: The key_id, with {{token_display_name}}, {{role_name}} and {{public_key_hash}}."),
-  ttl: { type: "duration", description: "ca: The lifetime of certificates; 0 for the mount's.", default: 0 },
+  ttl: {
+    type: "duration",
+    description: "ca: The lifetime of certificates; 0 for the mount's, but at most 8 hours for a user.",
+    default: 0,
+  },
   max_ttl: { type: "duration", description: "ca: The longest lifetime; 0 for the mount's.", default: 0 },
   not_before_duration: { type: "duration", description: "ca: How long before now a certificate begins.", default: 30 },
-  allowed_critical_options: list("ca: The critical options that may be requested, separated by commas; all if empty."),
+  allowed_critical_options: list(
+    "ca: The critical options that may be requested, separated by commas. If empty, all that the role does not set.",
+  ),
   allowed_extensions: list("ca: The extensions that may be requested, separated by commas; * for all."),
   default_critical_options: {
     type: "object",
     size: "medium",
-    description: "ca: The critical options of a request that names none.",
+    description:
+      "ca: The critical options of each certificate. A request replaces only those in allowed_critical_options.",
   },
   default_extensions: {
     type: "object",
@@ -71,6 +81,12 @@ const CA_FIELDS = {
   },
 } as const satisfies FieldSchemas;
 
+const USE_MOUNT_TTL = {
+  type: "bool",
+  description:
+    "ca: Without a ttl, user certificates last as long as the mount's leases, also beyond 8 hours. A write that omits it keeps it.",
+} as const;
+
 const FIELDS = {
   role: ROLE,
   key_type: {
@@ -80,6 +96,7 @@ const FIELDS = {
   },
   ...USER_FIELDS,
   ...CA_FIELDS,
+  use_mount_ttl: USE_MOUNT_TTL,
   cidr_list: { ...list("otp: The networks of the hosts, separated by commas."), ...UNREAD },
   exclude_cidr_list: { ...list("otp: Networks that are left out."), ...UNREAD },
   port: { type: "int", description: "otp: The port of sshd, for information.", default: SSH_PORT },
@@ -91,6 +108,7 @@ const FIELDS = {
 } as const satisfies FieldSchemas;
 
 type Given = Fields<typeof FIELDS>;
+type Kept = Partial<Omit<CaRole, "key_type"> & Omit<OtpRole, "key_type"> & Pick<Role, "key_type">>;
 
 export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:role",
@@ -109,26 +127,18 @@ export const pathRoles: PathDefinition = definePath({
       "max_ttl",
     ],
     conditions: [
-      { when: "key_type", is: ["ca"], fields: Object.keys(CA_FIELDS) },
+      { when: "key_type", is: ["ca"], fields: [...Object.keys(CA_FIELDS), "use_mount_ttl"] },
       { when: "key_type", is: ["otp"], fields: ["exclude_cidr_list", "cidr_list", "port"] },
     ],
   },
   rewrite: "whole",
-  comparison: { uncompared: ["algorithm_signer"] },
+  comparison: { uncompared: ["algorithm_signer", "use_mount_ttl"] },
   emptyIsAbsent: true,
   fields: FIELDS,
   operations: {
-    read: ROLES.readOperation("Show the role.", roleName, (role) => ({ ...role })),
-    update: {
-      summary: "Write the role. Fields that are not given get their default values.",
-      handler({ storage }, _request, given) {
-        const name = roleName(given);
-        if (!NAME.test(name)) throw invalid("a role's name consists of letters, digits and _ . @ -");
-        const role = roleOf(given);
-        ROLES.write(storage, name, role);
-        return { kind: "empty", warnings: warningsOf("creds/", () => role.key_type === "otp" && portOf(role)) };
-      },
-    },
+    read: ROLES.readOperation("Show the role.", roleName, (role) => ({ ...withMountTtl(role, usesMountTtl(role)) })),
+    update: { summary: "Write the role. Fields that are not given get their default values.", handler: write },
+    patch: { summary: "Change some fields of the role.", handler: write },
     delete: {
       summary: "Delete the role. Its certificates stay valid until they expire.",
       handler({ storage }, _request, given) {
@@ -177,27 +187,46 @@ function roleName(given: Given): string {
   return given.get("role") ?? "";
 }
 
-function roleOf(given: Given): Role {
-  const type = given.get("key_type").toLowerCase();
+function write({ storage }: RequestContext, { operation }: LogicalRequest, given: Given): LogicalResponse {
+  const name = roleName(given);
+  if (!NAME.test(name)) throw invalid("a role's name consists of letters, digits and _ . @ -");
+  const stored = ROLES.read(storage, name);
+  const patched = operation === "patch" ? Object.entries(ROLES.require(storage, name)) : [];
+  const kept = Object.fromEntries(patched.filter(([field]) => !given.isNull(field as keyof typeof FIELDS)));
+  const usesMount = given.get("use_mount_ttl") ?? (stored && usesMountTtl(stored)) ?? false;
+  const role = withMountTtl(roleOf(given, kept), usesMount);
+  ROLES.write(storage, name, role);
+  return { kind: "empty", warnings: warningsOf("creds/", () => role.key_type === "otp" && portOf(role)) };
+}
+
+/** Only a role to which `use_mount_ttl` applies has the member. */
+function withMountTtl(role: Role, isUsed = false): Role {
+  return role.key_type === "ca" && usesMountTtl(role) !== undefined ? { ...role, use_mount_ttl: isUsed } : role;
+}
+
+/** `kept` has the stored values that stay unless the request gives others. */
+function roleOf(given: Given, kept: Kept): Role {
+  const type = given.get("key_type").toLowerCase() || (kept.key_type ?? "");
   if (type === "") throw invalid("missing key type: ca or otp");
-  if (type === "ca") return caRole(given);
-  if (type === "otp") return otpRole(given);
+  if (type === "ca") return caRole(given, kept);
+  if (type === "otp") return otpRole(given, kept);
   throw invalid(
     type === "dynamic" ? "dynamic key type roles are no longer supported" : "invalid key type: use ca or otp",
   );
 }
 
-function caRole(given: Given): CaRole {
+function caRole(given: Given, kept: Kept): CaRole {
   const options = (field: "default_critical_options" | "default_extensions") =>
-    Object.fromEntries(optionsOf(given.get(field), field));
-  const settings = updatedSettings({ ...USER_FIELDS, ...CA_FIELDS }, undefined, given);
+    given.has(field) ? Object.fromEntries(optionsOf(given.get(field), field)) : (kept[field] ?? {});
+  const settings = updatedSettings({ ...USER_FIELDS, ...CA_FIELDS }, kept, given);
+  const lengths = given.get("allowed_user_key_lengths");
   // The row and its read have the members in the order of their names.
   const sorted = Object.entries(settings).sort(([a], [b]) => (a < b ? -1 : 1));
   const role: CaRole = {
     key_type: "ca",
     ...(Object.fromEntries<unknown>(sorted) as typeof settings),
     algorithm_signer: settings.algorithm_signer || "default",
-    allowed_user_key_lengths: keyLengthsOf(given.get("allowed_user_key_lengths")),
+    allowed_user_key_lengths: lengths ? keyLengthsOf(lengths) : (kept.allowed_user_key_lengths ?? {}),
     default_critical_options: options("default_critical_options"),
     default_extensions: options("default_extensions"),
   };
@@ -211,15 +240,10 @@ function caRole(given: Given): CaRole {
   return role;
 }
 
-function otpRole(given: Given): OtpRole {
-  const role: OtpRole = {
-    key_type: "otp",
-    allowed_users: given.get("allowed_users"),
-    cidr_list: given.get("cidr_list"),
-    default_user: given.get("default_user"),
-    exclude_cidr_list: given.get("exclude_cidr_list"),
-    port: given.get("port") || SSH_PORT,
-  };
+function otpRole(given: Given, kept: Kept): OtpRole {
+  const { allowed_users, cidr_list, default_user, exclude_cidr_list, port } = FIELDS;
+  const settings = updatedSettings({ allowed_users, cidr_list, default_user, exclude_cidr_list, port }, kept, given);
+  const role: OtpRole = { key_type: "otp", ...settings, port: settings.port || SSH_PORT };
   if (role.default_user === "") throw invalid("missing default user");
   for (const field of ["cidr_list", "exclude_cidr_list"] as const) {
     const wrong = commaSeparated(role[field]).find((entry) => Networks.parse([entry]) === undefined);

@@ -30,6 +30,8 @@ export interface CaRole {
   readonly max_ttl: number;
   readonly not_before_duration: number;
   readonly ttl: number;
+  /** Absent if the role signs no user certificates or has a `ttl`, and in a role of 0.7.0 or earlier. */
+  readonly use_mount_ttl?: boolean;
 }
 
 /** Issues one-time passwords. */
@@ -56,6 +58,12 @@ export function requireRole<Kind extends Role["key_type"]>(
   if (role.key_type === kind) return role as Extract<Role, { readonly key_type: Kind }>;
   const use = role.key_type === "ca" ? "signs keys with sign/ and issue/" : "issues one-time passwords with creds/";
   throw refused(`role key type '${role.key_type}' not allowed here: the role ${use}`);
+}
+
+/** Whether user certificates last as long as the mount's leases. Undefined for a role to which that does not apply. */
+export function usesMountTtl(role: Role): boolean | undefined {
+  if (role.key_type !== "ca" || !role.allow_user_certificates || role.ttl !== 0) return undefined;
+  return role.use_mount_ttl ?? true;
 }
 
 export function portOf({ port }: OtpRole): number {

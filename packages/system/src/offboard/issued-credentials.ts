@@ -82,6 +82,12 @@ export async function reportCredentials(
   }
 }
 
+/** Returns the accessors of the valid credentials that are not the client's. */
+export async function credentialsOfOthers(run: Offboarding, client: Client): Promise<ReadonlySet<string>> {
+  const { own, valid } = await credentialsOf(run, client);
+  return valid.difference(new Set(own.map(({ accessor }) => accessor)));
+}
+
 function credentialsOf(run: Offboarding, client: Client): Promise<Credentials> {
   return run.review(async (review) => {
     const own: Found[] = [];

@@ -5,6 +5,7 @@ import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPat
 import { dismissTimedChanges } from "@strongroom/core/expiring";
 import { invalidField, refused } from "@strongroom/logical";
 import { namedSecret } from "../access/secret-names.ts";
+import { dismissIrrevocable } from "./irrevocable.ts";
 import type { CredentialWish } from "./issued-credentials.ts";
 import { markPath } from "./mark.ts";
 import { Offboarding } from "./offboarding.ts";
@@ -98,7 +99,9 @@ function dismissPath(services: Services): SystemPath {
     pattern: "expiring/dismiss",
     effect: "setting",
     access: "sudo",
-    fields: { path: { type: "string", description: "The item as sys/expiring names it.", default: "" } },
+    fields: {
+      path: { type: "string", description: "The item as sys/expiring or an offboarding names it.", default: "" },
+    },
     operations: {
       update: {
         summary: "Accept that an offboarded client knows a secret, or what a temporary member has set up.",
@@ -111,6 +114,7 @@ function dismissPath(services: Services): SystemPath {
             );
             if (isDismissed === true) return { kind: "empty" };
           }
+          if (dismissIrrevocable({ services, tx }, namespace, path)) return { kind: "empty" };
           if (await dismissTimedChanges(services, { tx, namespace, nowMs }, path)) return { kind: "empty" };
           throw refused(
             `no offboarding has marked ${JSON.stringify(path)} as due, and no temporary member has left it`,
@@ -121,6 +125,6 @@ function dismissPath(services: Services): SystemPath {
     synopsis: "Accept a due secret, or what a temporary member has set up.",
     description:
       "The secret is no longer due. This is for values that are not confidential, and so will not change. " +
-      "An item of the kind left_access leaves the list, and its object stays.",
+      "An item of the kind left_access leaves the list, and its object stays. A credential that cannot be revoked no longer counts against an offboarding.",
   });
 }

@@ -13,6 +13,7 @@ import { reportLeases } from "./await-leases.ts";
 import { endHoldings, endLogins, heldBy } from "./end-access.ts";
 import { History } from "./history.ts";
 import { holdingsOf, ownerTest } from "./holdings.ts";
+import { reportIrrevocable } from "./irrevocable.ts";
 import { type CredentialWish, settleCredentials } from "./issued-credentials.ts";
 import type { Offboarding } from "./offboarding.ts";
 import { rolePoliciesOf } from "./readable-secrets.ts";
@@ -44,6 +45,7 @@ export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since">)
   if (isSelf) report.problems.add("the client has the token of this request");
   for (const lease of leases) report.lease(lease);
   await reportPlanned(run, { ...target, client }, holdings);
+  await reportIrrevocable(run, client);
   reportSealed(run, holdings);
   const found = { target, history, holdings, leases, tokens: holdings.tokens, rolePolicies };
   await listToReplace(run, found, "list");
@@ -72,7 +74,7 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   const client = history?.client ?? target.client;
   const issued = await settleCredentials(run, client, wish.credentials);
   const holdings = await reportRemains(run, { ...target, client });
-  // A lease reads no secret, and a sealed namespace none outside of it. So neither holds a rotation back.
+  // A lease or a certificate reads no secret, and a sealed namespace none outside of it. So none holds a rotation back.
   const rotates = wish.rotates && report.verdict().answer === "yes";
   if (wish.rotates && !rotates)
     report.warnings.add("Nothing was rotated, because the client could read the new values.");
@@ -81,6 +83,7 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   await listToReplace(run, found, rotates ? "rotate" : "mark");
   await listToReview(run, found);
   await reportLeases(run, client, { own: leases, holdings, sinceMs });
+  await reportIrrevocable(run, client);
   reportSealed(run, holdings);
   const problems = report.problems.size + report.doubts.size;
   services.dependencies.logger.info("offboarded a client", { client: target.client.name, problems });

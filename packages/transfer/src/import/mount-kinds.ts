@@ -14,6 +14,7 @@ import {
   accountsOfRole,
   audiencesOfRole,
   caseOfAliases,
+  lifetimeOfSshRole,
   limitOfVersions,
   nameOfDatabase,
   subjectsOfRole,
@@ -259,7 +260,7 @@ const ENGINES: Readonly<Record<string, Particulars>> = {
   ldap: LDAP,
   pki: PKI,
   // The report has the command that enters the CA again. `config/zeroaddress` names roles, so they come first.
-  ssh: { "roles/": {}, "issuer/": null, "config/issuers": null },
+  ssh: { "roles/": { body: lifetimeOfSshRole }, "issuer/": null, "config/issuers": null },
   totp: {
     "keys/": unexportable(
       "keys",

@@ -61,3 +61,8 @@ export function accountsOfRole(data: Body): Body {
   const isUnbound = data["type"] === "gce" && !isSet(data["bound_projects"]) && !isSet(data["bound_service_accounts"]);
   return isUnbound ? { bound_service_accounts: ["*"] } : {};
 }
+
+/** Without a `ttl`, their user certificates last as long as the mount's leases. A read by Strongroom says whether its do. */
+export function lifetimeOfSshRole(data: Body): Body {
+  return data["allow_user_certificates"] === true && !isSet(data["ttl"]) ? { use_mount_ttl: true, ...data } : data;
+}
