@@ -74,6 +74,7 @@ describe("the vectors of docs/formats/audit.md", () => {
           clearResponseKeys: new Set(),
         },
         body: utf8('{"data":{"password":"correct horse"},"options":{"cas":0}}'),
+        fields: { options: { type: "object", description: "Options of the write." } },
       },
       {
         caller: {},

@@ -104,7 +104,7 @@ describe("a record", () => {
     expect(JSON.parse(json)).toMatchObject({
       client_id: "e1",
       namespace: { id: "root" },
-      data: { note: "clear", data: { pw: hmac("s3cret"), n: 1 } },
+      data: { note: "clear", data: { pw: hmac("s3cret"), n: hmac("1") } },
     });
   });
 

@@ -218,9 +218,9 @@ function isLongList(data: JsonValue): data is { readonly [key: string]: JsonValu
   return keys.length > MAX_LIST_KEYS || (info !== undefined && encodedLength(info) > MAX_LIST_INFO_BYTES);
 }
 
-function requestData({ body, query, mount }: AuditRequest, salt: AuditSalt): string {
+function requestData({ body, fields, query, mount }: AuditRequest, salt: AuditSalt): string {
   const { clearRequestKeys } = mount ?? {};
-  if (body !== undefined && body.length > 0) return hashedData(new RawJson(body), salt, clearRequestKeys);
+  if (body !== undefined && body.length > 0) return hashedData(new RawJson(body), salt, clearRequestKeys, fields);
   if (query === undefined || query.size === 0) return "";
   const members = new Map([...query].map(([name, values]) => [name, values.length === 1 ? (values[0] ?? "") : values]));
   // Text from the client, like a body: what looks like a time in it may be something else.

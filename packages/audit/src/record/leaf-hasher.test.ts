@@ -14,22 +14,23 @@ const plain = (data: JsonValue, clear?: readonly string[]): unknown =>
   JSON.parse(hashedData(data, salt, clear === undefined ? undefined : new Set(clear)));
 
 /** The rules, applied to a parsed value. */
-function model(value: unknown, clear: ReadonlySet<string>, key = ""): unknown {
-  if (typeof value === "string") return clear.has(key) ? value : hmac(value);
-  if (Array.isArray(value)) return value.map((one) => model(one, clear, key));
+function model(value: unknown, source: "client" | "server"): unknown {
+  if (typeof value === "string") return hmac(value);
+  if (typeof value === "number") return source === "client" ? hmac(JSON.stringify(value)) : value;
+  if (Array.isArray(value)) return value.map((one) => model(one, source));
   if (typeof value !== "object" || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, model(one, clear, name)]));
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, model(one, source)]));
 }
 
 describe("hashedData", () => {
-  it("replaces each string of a client's JSON by an HMAC and keeps the rest, like its model", () => {
+  it("replaces each string and number of a client's JSON by an HMAC and keeps the rest, like its model", () => {
     const json = fc.json({ noUnicodeString: false, maxDepth: 4 }).filter((text) => !/\\ud[89a-f]|\p{Cs}/iu.test(text));
     fc.assert(
       fc.property(json, fc.boolean(), (text, spaced) => {
         const body = spaced ? JSON.stringify(JSON.parse(text), null, "\t \n") : text;
         const out = hashedData(raw(body), salt);
         expect(out).not.toMatch(/[\n\t]/);
-        expect(JSON.parse(out)).toEqual(model(JSON.parse(text), new Set()));
+        expect(JSON.parse(out)).toEqual(model(JSON.parse(text), "client"));
       }),
     );
   });
@@ -38,7 +39,7 @@ describe("hashedData", () => {
     fc.assert(
       fc.property(fc.jsonValue({ noUnicodeString: false, maxDepth: 4 }), (value) => {
         fc.pre(!JSON.stringify(value).includes("__proto__"));
-        expect(plain(value as JsonValue)).toEqual(model(JSON.parse(JSON.stringify(value)), new Set()));
+        expect(plain(value as JsonValue)).toEqual(model(JSON.parse(JSON.stringify(value)), "server"));
       }),
     );
   });
@@ -57,18 +58,21 @@ describe("hashedData", () => {
     });
   });
 
-  it("keeps the digits of numbers", () => {
-    expect(hashedData(raw('{"n":12345678901234567890.10}'), salt)).toBe('{"n":12345678901234567890.10}');
-  });
-
-  it("replaces a password that is a number, however its name is escaped, and no other number", () => {
-    expect(plain(raw('{"password":12345678,"ttl":60}'))).toEqual({ password: hmac("12345678"), ttl: 60 });
-    expect(plain(raw('{ "pass\\u0077ord" : -1.50e3 , "passwords" : 5 }'))).toEqual({
-      password: hmac("-1.50e3"),
-      passwords: 5,
+  it("keeps the digits of a number in a field that is no secret, and replaces all others", () => {
+    const fields = {
+      ttl: { type: "json", description: "" },
+      password: { type: "json", secret: true, description: "" },
+    } as const;
+    const body = (text: string) => hashedData(raw(text), salt, undefined, fields);
+    expect(body('{"ttl":[12345678901234567890.10,{"password":-1e+3}]}')).toBe(
+      '{"ttl":[12345678901234567890.10,{"password":-1e+3}]}',
+    );
+    expect(JSON.parse(body('{ "t\\u0074l" : 60, "password" : {"ttl":-1.50e3} , "toString" : 5 }'))).toEqual({
+      ttl: 60,
+      password: { ttl: hmac("-1.50e3") },
+      toString: hmac("5"),
     });
-    expect(plain(raw('{"password":[1,2],"b":[3]}'))).toEqual({ password: [hmac("1"), hmac("2")], b: [3] });
-    expect(plain(raw('{"password":12}'), ["password"])).toEqual({ password: 12 });
+    expect(plain(raw('{"port":5432,"pin":12}'), ["port"])).toEqual({ port: 5432, pin: hmac("12") });
   });
 
   it("hashes the decoded string, not its escaped form", () => {

@@ -1,9 +1,9 @@
 /**
  * Converts the data of a request or response for a record: every string value becomes its HMAC, and so does a number
- * under "password", which logins accept. Keys, other numbers, booleans and null stay. A client's JSON was validated on
- * arrival, so one pass over its bytes finds the strings without parsing it again.
+ * that a client has sent or stored, unless it is a setting. Keys, the server's numbers, booleans and null stay. A client's
+ * JSON was validated on arrival, so one pass over its bytes finds the values without parsing it again.
  */
-import { encodeJson, isArray, type JsonValue, RawJson } from "@strongroom/logical";
+import { encodeJson, type FieldSchemas, isArray, type JsonValue, RawJson } from "@strongroom/logical";
 import { assert } from "@strongroom/runtime";
 import type { AuditSalt } from "../salt.ts";
 import { onOneLine, quote } from "./quote.ts";
@@ -16,12 +16,22 @@ const MAX_DEPTH = 100;
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
+const NO_FIELD = { at: 0, isSetting: false };
+const NUMBER_BYTES: ReadonlySet<number | undefined> = new Set(Buffer.from("0123456789+-.eE"));
 const NO_KEYS: ReadonlySet<string> = new Set();
 
-/** `data` as JSON with HMACs, or `{"elided":true,"hmac":…}` if that would be too long. */
-export function hashedData(data: JsonValue, salt: AuditSalt, clearKeys: ReadonlySet<string> = NO_KEYS): string {
+/**
+ * `data` as JSON with HMACs, or `{"elided":true,"hmac":…}` if that would be too long. For the body of a request, the numbers in
+ * those of `fields` that are no secrets stay readable.
+ */
+export function hashedData(
+  data: JsonValue,
+  salt: AuditSalt,
+  clearKeys: ReadonlySet<string> = NO_KEYS,
+  fields?: FieldSchemas,
+): string {
   try {
-    return new LeafHasher(salt, clearKeys).value(data, "", 0);
+    return new LeafHasher(salt, clearKeys, fields).value(data, "", 0);
   } catch (error) {
     if (!(error instanceof TooMuch)) throw error;
     const whole = data instanceof RawJson ? data.bytes : encodeJson(data);
@@ -34,12 +44,16 @@ class TooMuch extends Error {}
 class LeafHasher {
   readonly #salt: AuditSalt;
   readonly #clearKeys: ReadonlySet<string>;
+  readonly #fields: FieldSchemas | undefined;
   #leaves = 0;
   #characters = 0;
+  /** A long name before many numbers is decoded only once. */
+  #lastField = NO_FIELD;
 
-  constructor(salt: AuditSalt, clearKeys: ReadonlySet<string>) {
+  constructor(salt: AuditSalt, clearKeys: ReadonlySet<string>, fields: FieldSchemas | undefined) {
     this.#salt = salt;
     this.#clearKeys = clearKeys;
+    this.#fields = fields;
   }
 
   /** Adds a value of the server. `key` is the nearest member that contains it. */
@@ -87,7 +101,7 @@ class LeafHasher {
     let key = outerKey;
     let inObject = false;
     let keyNext = false;
-    let password = false;
+    let fieldAt = 0;
     let text = "";
     let from = 0;
     let at = 0;
@@ -96,7 +110,7 @@ class LeafHasher {
         case QUOTE: {
           const end = endOfString(json, at);
           if (keyNext) {
-            password = isPassword(json, at, end);
+            if (objects.length === 1) fieldAt = at;
             if (this.#clearKeys.size > 0) key = decoded(json, at, end).toString();
           } else if (!this.#clearKeys.has(key)) {
             text += between(json, from, at) + this.#hash(decoded(json, at, end));
@@ -136,11 +150,13 @@ class LeafHasher {
           break;
         default: {
           // What is left is a number, or the letters of true, false and null, which lie above the digits.
-          if (!password || (json[at] as number) > 0x39 || this.#clearKeys.has(key)) break;
+          if ((json[at] as number) > 0x39) break;
           const end = endOfNumber(json, at);
-          text += between(json, from, at) + this.#hash(json.subarray(at, end));
-          this.#grow(at - from);
-          from = end;
+          if (!this.#showsNumber(key, json, fieldAt)) {
+            text += between(json, from, at) + this.#hash(json.subarray(at, end));
+            this.#grow(at - from);
+            from = end;
+          }
           at = end;
           continue;
         }
@@ -149,6 +165,17 @@ class LeafHasher {
     }
     this.#grow(json.length - from);
     return text + between(json, from, json.length);
+  }
+
+  /** `key` names the nearest member around a number. The name of the outermost one begins at `at`, which is 0 without one. */
+  #showsNumber(key: string, json: Buffer, at: number): boolean {
+    if (this.#clearKeys.has(key)) return true;
+    if (this.#fields === undefined || at === 0) return false;
+    if (at !== this.#lastField.at) {
+      const name = decoded(json, at, endOfString(json, at)).toString();
+      this.#lastField = { at, isSetting: Object.hasOwn(this.#fields, name) && !this.#fields[name]?.secret };
+    }
+    return this.#lastField.isSetting;
   }
 }
 
@@ -174,17 +201,9 @@ function endOfString(json: Buffer, start: number): number {
   }
 }
 
-/** True if the key from `start` to `end` is "password", with any escapes. */
-function isPassword(json: Buffer, start: number, end: number): boolean {
-  const first = json[start + 1];
-  const second = json[start + 2];
-  const mayBe = first === BACKSLASH || (first === 0x70 && (second === 0x61 || second === BACKSLASH));
-  return mayBe && decoded(json, start, end).toString() === "password";
-}
-
 function endOfNumber(json: Buffer, start: number): number {
   let end = start;
-  while (end < json.length && !/[\s,\]}]/.test(String.fromCharCode(json[end] as number))) end++;
+  while (NUMBER_BYTES.has(json[end])) end++;
   return end;
 }
 

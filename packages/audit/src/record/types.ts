@@ -1,5 +1,5 @@
 /** The content of a record in clear. HMACs are computed when it is written. */
-import type { Ended, JsonValue, Origin } from "@strongroom/logical";
+import type { Ended, FieldSchemas, JsonValue, Origin } from "@strongroom/logical";
 
 /** The caller, or the identity created by a login. Empty and absent members are left out of the record. */
 export interface AuditAuth {
@@ -73,6 +73,8 @@ export interface AuditRequest {
   readonly mount?: AuditMount | undefined;
   /** Validated JSON; absent if the request had no readable body. */
   readonly body?: Uint8Array | undefined;
+  /** The declared members of the body. Without them, each of its numbers may be a secret. */
+  readonly fields?: FieldSchemas | undefined;
   readonly query?: ReadonlyMap<string, readonly string[]> | undefined;
   readonly wrapTtlSeconds?: number | undefined;
   readonly headers?: ReadonlyMap<string, readonly string[]> | undefined;

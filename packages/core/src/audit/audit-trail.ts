@@ -12,7 +12,14 @@ import {
   REFUSED_OWNER,
   type RecordedRequest,
 } from "@strongroom/audit";
-import { CONSUMER_HEADER, consumerHeaderIn, type Ended, type JsonObject, type Operation } from "@strongroom/logical";
+import {
+  CONSUMER_HEADER,
+  consumerHeaderIn,
+  type Ended,
+  type JsonObject,
+  type Operation,
+  type PathDefinition,
+} from "@strongroom/logical";
 import { asError, StrongroomError } from "@strongroom/runtime";
 import { OutcomeUnknownError } from "@strongroom/storage";
 import { outermost, ownerId, ROOT_NAMESPACE } from "../common/namespace.ts";
@@ -62,6 +69,7 @@ export class AuditTrail {
   entry: TokenEntry | undefined;
   identity: Identity = EMPTY_IDENTITY;
   body: JsonObject | undefined;
+  route: PathDefinition | undefined;
   grantedBy: readonly string[] = [];
   approvedBy: AuditRequest["approvedBy"];
   ended: Ended | undefined;
@@ -209,6 +217,8 @@ export class AuditTrail {
       clientTokenAccessor: entry?.accessor,
       mount: mount && auditMount(mount, this.#version),
       body: body?.bytes(),
+      // Such a body is stored whole, also a member that is named like a field.
+      fields: this.route?.takesArbitraryInput ? undefined : this.route?.fields,
       query,
       wrapTtlSeconds,
       // A token with limited uses makes no reports, so none may stand for its reads.

@@ -64,6 +64,7 @@ export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Q
     operation === "list" && target && authorization ? keyFilter(attempt, target, authorization) : undefined;
   if (!recovers) trail.operation = operation;
   if (target?.kind !== "system" || target.declared?.omitsAuditedBody !== true) trail.body = body;
+  trail.route = target?.match?.route;
   trail.grantedBy = authorization?.grantedBy ?? [];
   requireImport(attempt);
   const allowed = { ...asked, operation, body };
