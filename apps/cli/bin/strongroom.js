@@ -43,6 +43,9 @@ const FLAGS_OF_SERVICES = new Map([
   ["proxy", AGENT_FLAGS],
   ["kubernetes", AGENT_FLAGS],
 ]);
+const SERVICES_WITH_CONFIG = ["server", "agent", "proxy"];
+/** The flags of these services whose values are credentials. */
+const CREDENTIAL_FLAG = /^--?(?:join|dev-root-token-id)(?:=|$)/;
 /** An import keeps a whole Vault in memory. By default, the command would need twice as much. */
 const IMPORT_FLAGS = "--heap-growing-percent=12 --semi-space-growth-factor=1";
 /** These end by themselves, and a small heap would only slow them down. */
@@ -66,6 +69,7 @@ const isOneTime = ONE_TIME_COMMANDS.includes(commandArguments.slice(0, 2).join("
 const flags = (isOneTime ? undefined : FLAGS_OF_SERVICES.get(commandArguments[0])) ?? BASE_FLAGS;
 
 if (flags.every((flag) => process.execArgv.includes(flag))) {
+  hideArguments();
   enableCompileCache();
   if (flags === BASE_FLAGS) (await import("@strongroom/os/ignored-signals")).keepIgnoredSignals();
   // A service may still run when the next release is installed.
@@ -81,6 +85,18 @@ if (flags.every((flag) => process.execArgv.includes(flag))) {
 } else {
   // Without "--", Node would take an argument --env-file for its own.
   await restartWith([...flags, "--", script, ...commandArguments]);
+}
+
+/**
+ * Overwrites the arguments in the list of processes, since any of them may be a secret. A service keeps its own unless one is a
+ * credential, because operators and `diagnose` find it by its -config.
+ */
+function hideArguments() {
+  const [command = "", ...rest] = commandArguments;
+  // On Windows the title is that of the console.
+  if (IS_WINDOWS || rest.length === 0) return;
+  if (SERVICES_WITH_CONFIG.includes(command) && !rest.some((word) => CREDENTIAL_FLAG.test(word))) return;
+  process.title = `strongroom ${command}`;
 }
 
 /**

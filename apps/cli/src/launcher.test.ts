@@ -1,5 +1,6 @@
 import { execFile, spawn, spawnSync } from "node:child_process";
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
+import { once } from "node:events";
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -34,6 +35,22 @@ describe("the launcher", () => {
     expect(await launch(["version"])).toMatchObject({ code: 0, out: expect.stringMatching(/^Strongroom v/) });
     expect(await launch(["no-such-command"])).toMatchObject({ code: 1 });
     expect(await launch(["server", "-help"])).toMatchObject({ code: 0, out: expect.stringContaining("-config") });
+  });
+
+  it.each([
+    ["write", "-address=http://127.0.0.1:1", "secret/app", "password=hunter2", "key=-"],
+    ["server", "-dev", "-dev-listen-address=127.0.0.1:0", "-dev-no-store-token", "-dev-root-token-id=hunter2"],
+  ])("takes the arguments of %s out of the list of processes", async (...args) => {
+    // Its standard input stays open, so the write waits.
+    const child = spawn(process.execPath, [LAUNCHER, ...args], { env: { HOME: home } });
+    const closed = once(child, "close");
+    try {
+      const shown = () => readFileSync(`/proc/${child.pid}/cmdline`, "utf8").replaceAll("\0", "");
+      await expect.poll(shown, { timeout: 10_000 }).toBe(`strongroom ${args[0]}`);
+    } finally {
+      child.kill("SIGKILL");
+      await closed;
+    }
   });
 
   it("caches compiled code only where no other user can write", async () => {

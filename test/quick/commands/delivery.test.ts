@@ -124,7 +124,7 @@ describe("run", () => {
     ["-cache=cache -cache-key-file=/dev/null", "-cache-key-file must have at least 16 bytes."],
     ["-login=role=web", "-login and -path need -method=TYPE."],
     ["-path=web", "-login and -path need -method=TYPE."],
-    ["-method=approle -login=secret_id=", "-method=approle needs -login=secret_id=VALUE."],
+    ["-method=approle -login=secret_id=", "-method=approle needs -login=secret_id=@FILE."],
     ["-method=userpass -login=hunter2", "Invalid -login: give KEY=VALUE, where KEY is one of username, password."],
   ])("refuses %s before it sends anything", async (flags, message) => {
     const harness = await startHarness();

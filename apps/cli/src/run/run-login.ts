@@ -25,7 +25,8 @@ export function loginFrom(
   if (method === undefined)
     throw new LocalError(`Invalid -method "${type}": use one of ${RUN_LOGIN_METHODS.join(", ")}.`);
   const keys = [...method.names, ...method.credentials];
-  const missing = (key: string): Error => new LocalError(`-method=${type} needs -login=${key}=VALUE.`);
+  const missing = (key: string): Error =>
+    new LocalError(`-method=${type} needs -login=${key}=${method.credentials.includes(key) ? "@FILE" : "VALUE"}.`);
   const values = login.map((pair) => {
     const [key, value] = [pair.slice(0, Math.max(0, pair.indexOf("="))), pair.slice(pair.indexOf("=") + 1)];
     // The message does not repeat the argument: it may be a secret whose key was forgotten.
