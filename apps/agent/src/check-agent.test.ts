@@ -10,6 +10,20 @@ const check = (...sources: string[]) =>
   );
 
 describe("checkAgent", () => {
+  it("names the templates that do not say who reads their files, unless the environment does", async () => {
+    const templates = ['"a"', '"b", perms = "0644"', '"c", group = "app"', '"/dev/null"'];
+    const source = [LOGIN, ...templates.map((rest) => `template { contents = "x", destination = ${rest} }`)].join("\n");
+    expect((await check(source)).warnings).toEqual([expect.stringMatching(/^the template for a has no perms/)]);
+    const withPerms = (STRONGROOM_AGENT_PERMS: string) =>
+      checkAgent([{ name: "0.hcl", source }], {
+        program: "agent",
+        overrides: {},
+        environment: { STRONGROOM_AGENT_PERMS },
+      });
+    expect(await withPerms("0644")).toEqual({ mistakes: [], warnings: [] });
+    expect((await withPerms("rw")).mistakes).toEqual([expect.stringContaining("must be a file mode")]);
+  });
+
   it("reports every mistake of a configuration and its templates, with hints", async () => {
     const { mistakes } = await check(
       `vault { retry { backoff = "1s" } }
@@ -62,7 +76,7 @@ rollout { max_unavailable = 2 }`,
   });
 
   it("finds nothing in a correct configuration", async () => {
-    const template = `template { destination = "a", contents = "{{ sockaddr \`GetPrivateIP\` }}", exec { splay = "5s" } }`;
+    const template = `template { destination = "a", perms = "0640", contents = "{{ sockaddr \`GetPrivateIP\` }}", exec { splay = "5s" } }`;
     const rollout = 'rollout { group = "web", health_url = "http://127.0.0.1:8080/health" }';
     expect(await check(LOGIN, template, rollout)).toEqual({ mistakes: [], warnings: [] });
   });

@@ -1,7 +1,10 @@
 /** Finds the mistakes of a configuration and its templates, without a login and without writing anything. */
 import { readFileSync } from "node:fs";
+import { HAS_FILE_MODES } from "@strongroom/os";
 import { asError, asUtf8 } from "@strongroom/runtime";
 import { type ConfigContext, type ConfigSource, examineAgentConfig } from "./config/agent-config.ts";
+import type { TemplateConfig } from "./config/template-config.ts";
+import { DISCARDED } from "./host/output-file.ts";
 
 export interface Findings {
   /** Each of these keeps the agent from starting. */
@@ -32,5 +35,12 @@ export async function checkAgent(
       return [`the template for ${name} cannot be read: ${asError(error).message}`];
     }
   });
-  return { mistakes: [...mistakes, ...new Set(ofTemplates)], warnings: config?.warnings ?? [] };
+  const warnings = [...(config?.warnings ?? []), ...(config?.templates ?? []).flatMap(unstatedReaders)];
+  return { mistakes: [...mistakes, ...new Set(ofTemplates)], warnings };
+}
+
+/** An existing file keeps its mode, so its reader may fail only on a new host, or after a reboot has emptied the folder. */
+function unstatedReaders({ destination, mode, user, group }: TemplateConfig): string | [] {
+  if ((mode ?? user ?? group) !== undefined || destination === DISCARDED || !HAS_FILE_MODES) return [];
+  return `the template for ${destination} has no perms, so only the agent's user and group can read a new file. For another reader, set user, group or perms`;
 }

@@ -10,7 +10,11 @@ export interface FileRights {
   readonly gid: number | undefined;
 }
 
+export const HAS_FILE_MODES: boolean = SYSTEM !== "windows";
+
 const MODE_BITS = 0o7777;
+const OTHERS_READ = 0o004;
+const UNLISTED_FOLDER = 0o751;
 const UNCHANGED = -1;
 
 export function rightsOf({ mode, uid, gid }: Stats): FileRights {
@@ -32,6 +36,12 @@ export function rightsOfReplacement(
   if (SYSTEM === "windows") return { mode: wanted.mode ?? MODE.private };
   const mode = wanted.mode ?? (existing === undefined ? modeOfNewFile(path) : existing.mode & MODE_BITS);
   return { mode, owner: { uid: wanted.uid ?? keptUser(existing), gid: wanted.gid ?? keptGroup(existing, mode) } };
+}
+
+/** Others may always pass through the new folder of a file, since the next file in it may be meant for them. */
+export function modeOfNewFolder({ mode = MODE.group, uid, gid }: FileRights): number {
+  const isForOthers = (mode & OTHERS_READ) !== 0 || uid !== undefined || gid !== undefined;
+  return isForOthers ? MODE.sharedScript : UNLISTED_FOLDER;
 }
 
 /** Gives an open file the wanted rights in place. Throws errors of the file system. */
@@ -56,7 +66,7 @@ export async function createSocket(path: string, wanted: FileRights, listen: () 
 
 /** A file that replaces a link is no more readable than the link's target. */
 function modeOfNewFile(path: string): number {
-  return (statSync(path, { throwIfNoEntry: false })?.mode ?? MODE.shared) & MODE.shared;
+  return (statSync(path, { throwIfNoEntry: false })?.mode ?? MODE.group) & MODE.shared;
 }
 
 /** Only root can give a file to another user. */

@@ -7,7 +7,9 @@ export {
   adjustRights,
   createSocket,
   type FileRights,
+  HAS_FILE_MODES,
   isOwnFile,
+  modeOfNewFolder,
   rightsOf,
   rightsOfReplacement,
 } from "./file-rights.ts";

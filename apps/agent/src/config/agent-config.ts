@@ -31,6 +31,7 @@ import { readRollout } from "./rollout-config.ts";
 import { Notes, Section } from "./section.ts";
 import {
   type ExecConfig,
+  readDefaultMode,
   readEnvTemplate,
   readExec,
   readTemplate,
@@ -190,10 +191,11 @@ function readRoot(root: Section, { program, overrides, environment }: ConfigCont
   const autoAuth = root.optional("auto_auth", (section) => readAutoAuth(section, environment));
   const apiProxy = root.merged("api_proxy", readApiProxy);
   const cache = root.optional("cache", readCache);
+  const defaultMode = readDefaultMode(root, environment);
   const config = {
     cluster: root.merged("vault", (section) => readCluster(section, overrides, autoAuth?.method.namespace)),
     autoAuth,
-    templates: root.each("template", readTemplate),
+    templates: root.each("template", (section) => readTemplate(section, defaultMode)),
     envTemplates: root.labelled("env_template", readEnvTemplate),
     templateSettings: root.merged("template_config", readTemplateSettings),
     exec: root.optional("exec", readExec),

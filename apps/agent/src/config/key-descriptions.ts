@@ -172,7 +172,7 @@ export const AGENT_BLOCKS: readonly BlockDescription[] = [
       ...TEMPLATE_SOURCE,
       destination: "The file to write. Required.",
       create_dest_dirs: ["Creates the file's folders.", "`true`"],
-      perms: ["The file's mode.", "that of the existing file, or `0644`"],
+      perms: ["The file's mode.", "that of the existing file, or `0640`"],
       user: ["The file's user.", "that of the existing file"],
       group: ["The file's group.", "that of the existing file"],
       uid: "Another name of `user`.",

@@ -1,5 +1,6 @@
 /** The blocks `template`, `env_template`, `template_config` and `exec`. */
 import { parseDurationMs } from "@strongroom/runtime";
+import type { Environment } from "./auto-auth-config.ts";
 import type { Section } from "./section.ts";
 
 /** The settings that templates of files and of variables have in common. */
@@ -76,13 +77,20 @@ export interface ExecConfig {
 
 const TIMEOUT_MS = 30_000;
 
-export function readTemplate(section: Section): TemplateConfig {
+/** Reads the variable with the mode of templates without `perms`. */
+export function readDefaultMode(root: Section, environment: Environment): number | undefined {
+  const text = environment["STRONGROOM_AGENT_PERMS"] ?? "";
+  if (/^0?[0-7]{3}$/.test(text)) return Number.parseInt(text, 8);
+  return text === "" ? undefined : root.report("STRONGROOM_AGENT_PERMS must be a file mode such as 0640");
+}
+
+export function readTemplate(section: Section, defaultMode: number | undefined): TemplateConfig {
   const destination = section.required("destination");
   return {
     ...readSource(section, destination),
     destination,
     createsDirectories: section.boolean("create_dest_dirs") ?? true,
-    mode: section.mode("perms"),
+    mode: section.mode("perms") ?? defaultMode,
     user: section.text("user") ?? section.text("uid"),
     group: section.text("group") ?? section.text("gid"),
     backup: section.boolean("backup") ?? false,

@@ -20,6 +20,19 @@ beforeEach(() => {
 });
 
 describe("writeOutput", () => {
+  it("hides a new file and the names in its folder from other users, unless the file is for them", () => {
+    const mask = process.umask(0o022);
+    onTestFinished(() => void process.umask(mask));
+    const modesOf = (name: string, more: object = {}) => {
+      const file = join(folder, name, "file");
+      writeOutput({ path: file, bytes: utf8("secret"), createsDirectories: true, ...more });
+      return [file, join(folder, name)].map((each) => fs.statSync(each).mode & 0o777);
+    };
+    expect(modesOf("default")).toEqual([0o640, 0o751]);
+    expect(modesOf("open", { mode: 0o644 })).toEqual([0o644, 0o755]);
+    expect(modesOf("given", { group: String(process.getgid?.()) })).toEqual([0o640, 0o755]);
+  });
+
   it("keeps the owner, group and mode of an existing file", () => {
     fs.writeFileSync(path, "old", { mode: 0o440 });
     if (process.getuid?.() === 0) fs.chownSync(path, 1234, 4321);

@@ -2,7 +2,7 @@
 
 import { closeSync, constants, fstatSync, lstatSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { adjustRights, type FileRights, MODE, rightsOfReplacement } from "@strongroom/os";
+import { adjustRights, type FileRights, modeOfNewFolder, rightsOfReplacement } from "@strongroom/os";
 import { replaceFile, type StagedFile, stageFile } from "@strongroom/os/files";
 import { asError, orUndefined } from "@strongroom/runtime";
 import { AgentError } from "../errors.ts";
@@ -23,7 +23,7 @@ export interface OutputFile {
 }
 
 /** Templates that only call `writeToFile` often have this destination. */
-const DISCARDED = "/dev/null";
+export const DISCARDED = "/dev/null";
 
 interface Replacement {
   readonly file: OutputFile;
@@ -113,7 +113,7 @@ function stage(file: OutputFile): Replacement | undefined {
   const previous = existing && readAndAdjust(file, wanted);
   if (previous?.equals(bytes) === true) return undefined;
   if (found === undefined && file.createsDirectories === true)
-    mkdirSync(dirname(path), { recursive: true, mode: MODE.sharedScript });
+    mkdirSync(dirname(path), { recursive: true, mode: modeOfNewFolder(wanted) });
   const { mode, owner } = rightsOfReplacement(path, existing, wanted);
   if (file.backup === true && previous !== undefined) replaceFile(`${path}.bak`, previous, mode, { owner });
   return { file, previous, staged: stageFile(path, bytes, mode, { flush: true, owner }) };

@@ -25,6 +25,7 @@ export const VARIABLES: Readonly<Record<string, Variables>> = {
     NODE_OPTIONS: "With `--inspect` the server refuses to start, because a debugger can read all keys.",
   },
   "Variables of single programs": {
+    STRONGROOM_AGENT_PERMS: "The `perms` of the agent's templates that have none. The injector sets it to 0644.",
     STRONGROOM_AGENT_CONFIG: "Configuration of an agent without `-config`, as text or in base64.",
     VAULT_CONFIG: "The same, unless STRONGROOM_AGENT_CONFIG is set.",
     VAULT_CACERT_BYTES: "CA of the server in PEM, for the agent and the proxy.",

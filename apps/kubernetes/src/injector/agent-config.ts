@@ -64,8 +64,10 @@ export function readAgentConfig(annotations: Annotations, parts: ConfigParts): A
         max_backoff: annotations.duration("auth-max-backoff"),
         exit_on_err: annotations.boolean("agent-auto-auth-exit-on-err"),
       },
-      // The application usually runs as another user.
-      sink: [sink(`${HOME}/.vault-token`, "0600"), ...(files.tokenFile ? [sink(files.tokenFile, "0644")] : [])],
+      sink: [
+        sink(`${HOME}/.vault-token`, "0600"),
+        ...(files.tokenFile ? [sink(files.tokenFile.path, files.tokenFile.mode)] : []),
+      ],
       revoke_on_shutdown: isSidecar ? annotations.boolean("agent-revoke-on-shutdown") : undefined,
     },
     template: files.templates,

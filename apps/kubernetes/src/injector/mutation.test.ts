@@ -49,6 +49,26 @@ describe("patchFor", () => {
     expect(injected(podWith(status)).agent).toBeDefined();
   });
 
+  it("opens the token's file to all only where a single user gets the folder, unless a mode is given", () => {
+    const modeIn = (annotations: Texts, spec?: Partial<Pod["spec"]>) => {
+      const { config, warnings } = injected(podWith({ "agent-inject-token": "true", ...annotations }, spec));
+      const { sink } = config["auto_auth"] as { sink: { config: { mode: string } }[] };
+      return [sink[1]?.config.mode, ...warnings];
+    };
+    expect(modeIn({})).toEqual(["0640", expect.stringContaining("agent-inject-perms-token is 0640")]);
+    expect(modeIn({ "agent-inject-perms-token": "0400" })).toEqual(["0400"]);
+    expect(modeIn({}, { securityContext: { runAsUser: 1000 } })).toEqual(["0644"]);
+    const alone = { "agent-inject-containers": "app" };
+    const init = (runAsUser: number) => ({ initContainers: [{ name: "setup", securityContext: { runAsUser } }] });
+    expect([modeIn(alone), modeIn(alone, init(0)), modeIn(alone, init(5))[0]]).toEqual([["0644"], ["0644"], "0640"]);
+    expect(() => modeIn({ "agent-inject-perms-token": "rw" })).toThrow("a mode such as 0640");
+  });
+
+  it("lets the application read the files of templates, also those of a ConfigMap", () => {
+    for (const annotations of [FILE, { "agent-configmap": "agent" }])
+      expect(injected(podWith(annotations)).variable("STRONGROOM_AGENT_PERMS")).toBe("0644");
+  });
+
   it("names files and folders as Vault's injector does", () => {
     const { config, containers } = injected(
       podWith({
@@ -141,7 +161,7 @@ describe("patchFor", () => {
   it("passes the server and the TLS annotations to an agent with a ConfigMap", () => {
     const variables = (annotations: Texts) => {
       const { agent } = injected(podWith({ "agent-configmap": "agent", ...annotations }));
-      return Object.fromEntries(agent?.env?.slice(4).map(({ name, value }) => [name, value]) ?? []);
+      return Object.fromEntries(agent?.env?.slice(4, -1).map(({ name, value }) => [name, value]) ?? []);
     };
     expect(variables({})).toEqual({
       VAULT_ADDR: "https://strongroom:8200",

@@ -16,6 +16,7 @@ import { type Container, containersOf, type Pod, type Volume, type VolumeMount }
 import { checkSignalling, RELOAD_PREFIX, type ReloadParts } from "./reload.ts";
 import { type ResourceDefaults, readResources } from "./resources.ts";
 import { defaultFolder, readSecretFiles } from "./secret-files.ts";
+import { chosenContainers } from "./token-file.ts";
 
 export interface InjectionSettings {
   /** The injector's name, by which it finds the pods that have its CA. */
@@ -82,7 +83,13 @@ export function patchFor(
   const configMap = annotations.text("agent-configmap");
   const setup =
     configMap === undefined
-      ? fromAnnotations(annotations, { ...settings, isSidecar, accountToken, reloads, hasShell: image !== undefined })
+      ? fromAnnotations(annotations, pod, {
+          ...settings,
+          isSidecar,
+          accountToken,
+          reloads,
+          hasShell: image !== undefined,
+        })
       : fromConfigMap(annotations, configMap, { ...settings, isSidecar });
   const aws = annotations.raw("auth-type")?.toLowerCase() === "aws" ? awsIdentityOf(pod) : { env: [], mounts: [] };
   const proxy = annotations.checked(
@@ -108,6 +115,8 @@ export function patchFor(
       ...setup.env,
       ...files.env,
       ...aws.env,
+      // The application usually runs as another user, and only the pod has the folder.
+      { name: "STRONGROOM_AGENT_PERMS", value: "0644" },
     ],
     volumeMounts: withoutRepeats([...own, ...setup.mounts, ...files.mounts, ...aws.mounts, ...attached.mounts]),
     resources: readResources(annotations, settings.resources),
@@ -181,9 +190,10 @@ function readImage(annotations: Annotations): string | undefined {
 
 function fromAnnotations(
   annotations: Annotations,
+  pod: Pod,
   parts: InjectionSettings & ReloadParts & { readonly accountToken: string | undefined },
 ): Setup {
-  const files = readSecretFiles(annotations, parts);
+  const files = readSecretFiles(annotations, pod, parts);
   const { config, caCert } = readAgentConfig(annotations, { ...parts, files });
   // The kubelet would expand `$(NAME)` in plain text.
   const value = Buffer.from(JSON.stringify(config)).toString("base64");
@@ -237,10 +247,7 @@ function withFolders(
   shared: readonly VolumeMount[],
 ): { readonly inits: Container[]; readonly containers: Container[] } {
   const key = "agent-inject-containers";
-  const chosen = annotations
-    .text(key)
-    ?.split(",")
-    .map((name) => name.trim());
+  const chosen = chosenContainers(annotations);
   if (chosen?.some((name) => name !== "" && !containersOf(pod).some((container) => container.name === name))) {
     annotations.warn(key, "names a container that the pod does not have");
   }

@@ -9,6 +9,7 @@ export interface VolumeMount {
 
 export interface Container {
   readonly name: string;
+  readonly image?: string;
   readonly env?: readonly { readonly name: string; readonly value?: string }[];
   readonly volumeMounts?: readonly VolumeMount[];
   readonly securityContext?: { readonly runAsUser?: number };

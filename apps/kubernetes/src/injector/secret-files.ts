@@ -1,13 +1,15 @@
 /** The annotations that describe files, as the agent's `template` blocks. */
 import { posix } from "node:path";
 import { type Annotations, refuse } from "./annotations.ts";
+import type { Pod } from "./pod.ts";
 import { type Reload, type ReloadParts, readReload } from "./reload.ts";
+import { permsOf, readTokenFile, type TokenFile } from "./token-file.ts";
 
 export interface SecretFiles {
   /** The folders that the agent shares with the application, each a volume. The first is the default one. */
   readonly folders: readonly [string, ...string[]];
   readonly templates: readonly Reload[];
-  readonly tokenFile: string | undefined;
+  readonly tokenFile: TokenFile | undefined;
 }
 
 const DEFAULT_FOLDER = "/vault/secrets";
@@ -20,13 +22,13 @@ export function defaultFolder(annotations: Annotations): string {
 }
 
 /** Throws `SetupError`. */
-export function readSecretFiles(annotations: Annotations, parts: ReloadParts): SecretFiles {
+export function readSecretFiles(annotations: Annotations, pod: Pod, parts: ReloadParts): SecretFiles {
   const shared = defaultFolder(annotations);
   const format = annotations.choice("agent-inject-default-template", ["map", "json"]) ?? "map";
   const preservesCase = annotations.boolean("preserve-secret-case") ?? false;
-  const tokenFile = annotations.boolean("agent-inject-token") ? posix.join(shared, "token") : undefined;
+  const tokenFile = readTokenFile(annotations, pod, shared);
   const folders = new Set<string>();
-  const destinations = new Set([tokenFile]);
+  const destinations = new Set([tokenFile?.path]);
   const templates = namesOf(annotations).map((name) => {
     const folder = folderIn(annotations, `secret-volume-path-${name}`) ?? shared;
     const keepsCase = annotations.boolean(`preserve-secret-case-${name}`) ?? preservesCase;
@@ -41,11 +43,7 @@ export function readSecretFiles(annotations: Annotations, parts: ReloadParts): S
     return {
       destination,
       ...readSource(annotations, name, format),
-      perms: annotations.checked(
-        `agent-inject-perms-${name}`,
-        (text) => /^0?[0-7]{3}$/.test(text),
-        "a mode such as 0640",
-      ),
+      perms: permsOf(annotations, name),
       error_on_missing_key: annotations.boolean(`error-on-missing-key-${name}`),
       ...readReload(annotations, name, parts),
     };
