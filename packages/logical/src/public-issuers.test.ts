@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { bindsNoOwner, publicIssuerOf } from "./public-issuers.ts";
 
 const GITHUB = "token.actions.githubusercontent.com";
+const ENTRA_KEYS = "https://login.microsoftonline.com/4711/discovery/v2.0/keys";
 
 describe("publicIssuerOf", () => {
   it.each([
@@ -13,6 +14,8 @@ describe("publicIssuerOf", () => {
     [{ oidc_discovery_url: `https://${GITHUB}/shop` }, undefined],
     [{ jwks_url: `https://${GITHUB}/.well-known/jwks`, bound_issuer: `https://${GITHUB}/shop` }, undefined],
     [{ oidc_discovery_url: "https://gitlab.com.shop.test" }, undefined],
+    [{ jwks_url: ENTRA_KEYS }, "login.microsoftonline.com"],
+    [{ jwks_url: ENTRA_KEYS, bound_issuer: "https://login.microsoftonline.com/4711/v2.0" }, undefined],
     [{}, undefined],
   ])("of %j is %s", (config, issuer) => {
     expect(publicIssuerOf(config)).toBe(issuer);

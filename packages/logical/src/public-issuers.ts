@@ -13,6 +13,8 @@ const KEY_SETS_BY_ISSUER: ReadonlyMap<string, string> = new Map([
   ["app.terraform.io", "app.terraform.io/"],
   ["app.eu.terraform.io", "app.eu.terraform.io/"],
   ["agent.buildkite.com", "agent.buildkite.com/"],
+  // All tenants of Entra ID share their keys, also those at a tenant's own URL. Only the issuer tells them apart.
+  ["login.microsoftonline.com", "login.microsoftonline.com/"],
 ]);
 
 /** The claims of these issuers that name a customer. The name of a branch or an environment does not: any customer can choose it. */
@@ -29,6 +31,8 @@ const OWNER_CLAIMS: ReadonlySet<string> = new Set(
     "email hd azp google/compute_engine/project_id google/compute_engine/project_number google/compute_engine/instance_id",
     // HCP Terraform
     "terraform_organization_id terraform_organization_name terraform_project_id terraform_workspace_id terraform_full_workspace",
+    // Entra ID
+    "tid oid xms_mirid",
     // Buildkite
     "organization_id organization_slug pipeline_id cluster_id",
   ].flatMap((names) => names.split(" ")),

@@ -85,7 +85,7 @@ describe("a certificate login", () => {
   });
 
   it.each(["ocsp_servers_override", "ocsp_ca_certificates"])("keeps a useless %s only without OCSP", async (field) => {
-    await mount.write("certs/shop", { ocsp_servers_override: "http://127.0.0.1:1", [field]: "x" });
+    await mount.write("certs/shop", { ocsp_enabled: false, ocsp_servers_override: "http://127.0.0.1:1", [field]: "x" });
     await expect(mount.write("certs/shop", { ocsp_enabled: true, ocsp_fail_open: true })).rejects.toThrow(field);
   });
 
@@ -285,6 +285,17 @@ describe("OCSP", () => {
       ocsp_servers_override: await Promise.all(responders.map(start)),
     });
   }
+
+  it("is turned on by a role's first responder, and stays off where it was off beside one", async () => {
+    const ocsp_servers_override = await serve(
+      (request, response) => void buffer(request).then((body) => response.end(honest(body))),
+    );
+    await mount.write("certs/shop", { ocsp_servers_override });
+    await expect(login(sibling)).rejects.toThrow("revoked");
+    await mount.write("certs/shop", { ocsp_enabled: false });
+    await mount.write("certs/shop", { ocsp_servers_override });
+    await login(sibling);
+  });
 
   it("asks the issuer's responder once in five minutes", async () => {
     const delegate = newCertificate("/CN=responder", { by: root, extensions: ["extendedKeyUsage=OCSPSigning"] });

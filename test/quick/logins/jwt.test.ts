@@ -364,6 +364,16 @@ describe("a CEL role", () => {
     await expect(celLogin({})).rejects.toThrow("error executing cel program");
   });
 
+  it("takes a token for any audience only if it says so, and then keeps that", async () => {
+    const role = { cel_program: { expression: "pb.Auth{policies: ['app']}" } };
+    await mount.write("cel/role/ci", role);
+    await celLogin({ aud: undefined });
+    await expect(celLogin({ aud: "vendor" })).rejects.toThrow("needs bound_audiences, or allow_any_audience=true");
+    await mount.write("cel/role/ci", { ...role, allow_any_audience: true });
+    await mount.write("cel/role/ci", role);
+    await celLogin({ aud: "vendor" });
+  });
+
   it("stops the webhooks of its logins when it is deleted", async () => {
     const { world } = mount;
     await world.write("sys/mounts/kv", { type: "kv-v2" });
@@ -389,7 +399,7 @@ describe("a CEL role", () => {
     ["pb.Auth{entity_id: 'x'}", "error executing"],
     ["pb.Auth{num_uses: -1}", "out of range"],
   ])("grants nothing for %s", async (expression, reason) => {
-    await mount.write("cel/role/ci", { cel_program: { expression } });
+    await mount.write("cel/role/ci", { cel_program: { expression }, bound_audiences: "vault" });
     await mount.world.call("patch", "auth/it/cel/role/ci", {
       body: { message: "closed" },
       contentType: "application/merge-patch+json",

@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { run } from "@strongroom/cli/testing";
 import { SERVICE_START_MS } from "@strongroom/network/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { VAULTS } from "../../support/peers.ts";
 import { DevServer } from "../dev-process.ts";
 
 const home = mkdtempSync(join(tmpdir(), "strongroom-open-roles-"));
@@ -19,13 +18,14 @@ const importAll = (...flags: string[]) =>
   });
 
 beforeAll(async () => {
-  [vault, ours] = await Promise.all([DevServer.start(home, VAULTS[0]), DevServer.start(home)]);
+  [vault, ours] = await Promise.all([DevServer.start(home, "OpenBao"), DevServer.start(home)]);
   const key = generateKeyPairSync("ed25519").publicKey.export({ type: "spki", format: "pem" });
   for (const [path, issuer] of Object.entries({ public: "https://gitlab.com", own: "https://ci.shop.test" })) {
     await vault.ask("POST", `sys/auth/${path}`, { type: "jwt" });
     await vault.ask("POST", `auth/${path}/config`, { jwt_validation_pubkeys: key, bound_issuer: issuer });
     await vault.ask("POST", `auth/${path}/role/ci`, { role_type: "jwt", user_claim: "sub", bound_audiences: "vault" });
   }
+  await vault.ask("POST", "auth/own/cel/role/any", { cel_program: { expression: "false" } });
   await vault.ask("POST", "sys/auth/kubernetes", { type: "kubernetes" });
   const account = { bound_service_account_names: "web", bound_service_account_namespaces: "shop" };
   await vault.ask("POST", "auth/kubernetes/role/any", account);
@@ -45,8 +45,10 @@ it("lets a role of a public issuer admit any subject, and shows that only there"
   expect(await shown("allow_any_subject", ["public/role/ci", "own/role/ci"])).toEqual([true, undefined]);
 });
 
-it("lets a Kubernetes role without an audience admit any", async () => {
-  expect(await shown("allow_any_audience", ["kubernetes/role/any", "kubernetes/role/mesh"])).toEqual([true, undefined]);
+it("lets a Kubernetes or CEL role without an audience admit any", async () => {
+  expect(
+    await shown("allow_any_audience", ["kubernetes/role/any", "own/cel/role/any", "kubernetes/role/mesh"]),
+  ).toEqual([true, true, undefined]);
 });
 
 it("has nothing to change when it is repeated", async () => {

@@ -74,7 +74,9 @@ export function checkRole(role: RoleRow): void {
   if (role.roleId.length > 4096) throw invalidField("role_id has at most 4096 characters");
   if (role.secretIdNumUses < 0) throw invalidField("secret_id_num_uses cannot be negative");
   if (!role.bindSecretId && role.secretIdBoundCidrs.length === 0 && role.token.boundCidrs.length === 0) {
-    throw invalid("at least one constraint should be enabled on the role");
+    throw invalid(
+      "at least one constraint should be enabled on the role: bind_secret_id, secret_id_bound_cidrs or token_bound_cidrs",
+    );
   }
 }
 

@@ -75,6 +75,9 @@ export const pathCerts: PathDefinition = definePath({
           token: changedSettings({ ...token, ttlSeconds: fields.get("lease") ?? token.ttlSeconds }, fields),
         };
         role.display_name ||= name;
+        // A role that names its first responders is meant to ask them.
+        if (!fields.has("ocsp_enabled") && !before?.ocsp_servers_override.length)
+          role.ocsp_enabled ||= role.ocsp_servers_override.length > 0;
         for (const field of ["certificate", "ocsp_ca_certificates"] as const) {
           if (role[field] !== before?.[field]) role[field] = storedForm(field, role[field]);
         }

@@ -39,7 +39,10 @@ export const ROLE_FIELDS = {
   allowed_organizational_units: { type: "comma-string-slice", description: "Globs, one of which an OU must match." },
   required_extensions: { type: "comma-string-slice", description: "Required extensions, as oid:glob or hex:oid:glob." },
   allowed_metadata_extensions: { type: "comma-string-slice", description: "Extensions to copy into the metadata." },
-  ocsp_enabled: { type: "bool", description: "Ask an OCSP responder whether the certificate is revoked." },
+  ocsp_enabled: {
+    type: "bool",
+    description: "Ask an OCSP responder whether the certificate is revoked (default: if the role names one).",
+  },
   ocsp_servers_override: {
     type: "comma-string-slice",
     secret: publicAddress as PublicPart,

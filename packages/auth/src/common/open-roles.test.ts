@@ -120,3 +120,20 @@ describe("a Kubernetes role of 0.7.0 without an audience", () => {
     }
   });
 });
+
+describe("a CEL role of 0.7.0 without bound_audiences", () => {
+  it("admits any audience until it is narrowed, also after it is replaced", async () => {
+    const mount = mountOf(jwtFactory);
+    const after = async (body: object) => {
+      await mount.write("cel/role/ci", { cel_program: { expression: "false" }, ...body });
+      return mount.read("cel/role/ci", "allow_any_audience");
+    };
+    expect(await after({})).toBeUndefined();
+    mount.edit("cel-role/ci", ',"allowsAnyAudience":false', "");
+    expect([await after({}), await after({ bound_audiences: "vault" }), await after({})]).toEqual([
+      true,
+      undefined,
+      undefined,
+    ]);
+  });
+});

@@ -21,7 +21,7 @@ export const ANY_SUBJECT_FIELD = {
 } as const;
 
 const REMEDY =
-  "set bound_subject, or bound_claims with your repository, project or organization. allow_any_subject=true admits them all";
+  "set bound_subject, or bound_claims with your repository, project, organization or tenant. allow_any_subject=true admits them all";
 const MAX_NAMED = 10;
 
 /** Counts the writes of roles without an owner. A listing guards nothing, so a write of the configuration reads this row. */

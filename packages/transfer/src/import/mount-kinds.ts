@@ -279,7 +279,11 @@ const MAPPINGS: Partial<Kind> = {
   }),
 };
 
-const JWT: Particulars = { config: { inherited: caseOfAliases }, "role/": { inherited: subjectsOfRole } };
+const JWT: Particulars = {
+  config: { inherited: caseOfAliases },
+  "role/": { inherited: subjectsOfRole },
+  "cel/role/": { inherited: audiencesOfRole },
+};
 
 const AUTH_METHODS: Readonly<Record<string, Particulars>> = {
   approle: {

@@ -43,9 +43,11 @@ export async function nameOfDatabase(api: PacedApi, _place: Place, data: Body): 
   return skipsName && !(await api.isStrongroom()) ? { tls_skip_name_verify: true } : {};
 }
 
-/** Their Kubernetes roles without an `audience` admit a token for any service. */
+/** Their Kubernetes roles without an `audience`, and their CEL roles without `bound_audiences`, admit a token for any service. */
 export async function audiencesOfRole(api: PacedApi, _place: Place, data: Body): Promise<Body> {
-  return isSet(data["audience"]) || (await api.isStrongroom()) ? {} : { allow_any_audience: true };
+  return isSet(data["audience"] ?? data["bound_audiences"]) || (await api.isStrongroom())
+    ? {}
+    : { allow_any_audience: true };
 }
 
 /** Their JWT roles need not name a customer of a public issuer. */

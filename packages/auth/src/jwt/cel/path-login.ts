@@ -3,7 +3,7 @@ import { NEEDS_PREPARE, OUTSIDE_LIMIT_MS, type PathDefinition, refused } from "@
 import { loginPath } from "../../common/login-path.ts";
 import { LOGIN_FIELDS, verifiedLogin, verifyLogin } from "../path-login.ts";
 import type { ProviderCache } from "../provider.ts";
-import { checkValidity } from "../registered-claims.ts";
+import { audiencesOf, checkValidity } from "../registered-claims.ts";
 import { CEL_ROLES } from "./path-role.ts";
 
 export function pathCelLogin(providers: ProviderCache): PathDefinition {
@@ -22,6 +22,8 @@ export function pathCelLogin(providers: ProviderCache): PathDefinition {
       const role = CEL_ROLES.read(storage, roleName);
       if (role === undefined) throw refused(`role "${roleName}" could not be found`);
       checkValidity(claims, role, presentMs());
+      if (role.bound_audiences.length === 0 && !role.allowsAnyAudience && audiencesOf(claims).length > 0)
+        throw refused("the JWT names an audience, so the role needs bound_audiences, or allow_any_audience=true");
       const { AUTH_DIALECT, authGrant } = await import("./auth-message.ts");
       const input = { claims, operation: "update" };
       const decision = await AUTH_DIALECT.runPaced(role.cel_program, input, context, (auth) =>

@@ -1,6 +1,7 @@
 /** `cel/role/:name`: roles whose program, in the Common Expression Language, decides on a login. */
 import {
   definePath,
+  type Fields,
   type LogicalResponse,
   type LogicalStorage,
   NamedRows,
@@ -20,15 +21,26 @@ const PROGRAM_FIELDS = {
   message: { type: "string", description: "The error of a login for which the program returns false." },
 } as const;
 const SETTINGS = { ...PROGRAM_FIELDS, ...VALIDITY_FIELDS };
-const FIELDS = { name: { type: "string", description: "The role's name; case-insensitive." }, ...SETTINGS } as const;
+const FIELDS = {
+  name: { type: "string", description: "The role's name; case-insensitive." },
+  ...SETTINGS,
+  allow_any_audience: {
+    type: "bool",
+    description: "Whether a role without bound_audiences leaves the aud claim to its program. Kept if omitted.",
+  },
+} as const;
 
-type CelRole = SettingsOf<typeof PROGRAM_FIELDS> & Validity;
+type CelSettings = SettingsOf<typeof PROGRAM_FIELDS> & Validity;
 
-export const CEL_ROLES: NamedRows<CelRole> = new NamedRows({
+/** `allowsAnyAudience` has no effect beside `bound_audiences`. It is true in the rows of earlier releases. */
+type CelRole = CelSettings & { readonly allowsAnyAudience: boolean };
+
+export const CEL_ROLES: NamedRows<CelRole> = new NamedRows<CelRole>({
   folder: "cel-role/",
   noun: "CEL role",
   version: 1,
   cached: true,
+  defaults: { allowsAnyAudience: true },
 });
 
 export const pathCelRole: PathDefinition = definePath({
@@ -37,11 +49,10 @@ export const pathCelRole: PathDefinition = definePath({
   caseless: true,
   fields: FIELDS,
   operations: {
-    read: CEL_ROLES.readOperation("Show a CEL role.", roleName, (role, name) => ({ name, ...role })),
+    read: CEL_ROLES.readOperation("Show a CEL role.", roleName, bodyOf),
     update: {
       summary: "Create or replace a CEL role.",
-      handler: ({ storage }, _request, fields) =>
-        write(storage, roleName(fields), updatedSettings(SETTINGS, undefined, fields)),
+      handler: ({ storage }, _request, fields) => write(storage, fields, updatedSettings(SETTINGS, undefined, fields)),
     },
     patch: {
       summary: "Change a CEL role; omitted settings are kept.",
@@ -49,9 +60,9 @@ export const pathCelRole: PathDefinition = definePath({
         const before = CEL_ROLES.read(storage, roleName(fields));
         if (before === undefined) return { kind: "not-found" };
         // In a merge patch, null restores the default.
-        const kept = Object.entries(before).filter(([name]) => !fields.isNull(name as keyof CelRole));
-        const role = updatedSettings(SETTINGS, Object.fromEntries(kept) as CelRole, fields);
-        return write(storage, roleName(fields), {
+        const kept = Object.entries(before).filter(([name]) => !fields.isNull(name as keyof CelSettings));
+        const role = updatedSettings(SETTINGS, Object.fromEntries(kept) as CelSettings, fields);
+        return write(storage, fields, {
           ...role,
           cel_program: { ...before.cel_program, ...role.cel_program },
         });
@@ -66,10 +77,28 @@ export const pathCelRole: PathDefinition = definePath({
   description: "The program sees claims and now. It returns a pb.Auth to grant the login, else a string or false.",
 });
 
-async function write(storage: LogicalStorage, name: string, role: CelRole): Promise<LogicalResponse> {
+async function write(
+  storage: LogicalStorage,
+  fields: Fields<typeof FIELDS>,
+  settings: CelSettings,
+): Promise<LogicalResponse> {
   // Imported on first use, because the evaluator is large.
   const { AUTH_DIALECT } = await import("./auth-message.ts");
-  await AUTH_DIALECT.checkPaced(role.cel_program, storage.pacer);
+  await AUTH_DIALECT.checkPaced(settings.cel_program, storage.pacer);
+  const name = roleName(fields);
+  const before = CEL_ROLES.read(storage, name);
+  const isKept = !fields.isNull("allow_any_audience") && before !== undefined && admitsAnyAudience(before);
+  const allowsAnyAudience = settings.bound_audiences.length === 0 && (fields.get("allow_any_audience") ?? isKept);
+  const role = { ...settings, allowsAnyAudience };
   CEL_ROLES.write(storage, name, role);
-  return { kind: "data", data: { name, ...role } };
+  return { kind: "data", data: bodyOf(role, name) };
+}
+
+function admitsAnyAudience(role: CelRole): boolean {
+  return role.allowsAnyAudience && role.bound_audiences.length === 0;
+}
+
+function bodyOf(role: CelRole, name: string) {
+  const { allowsAnyAudience: _, ...settings } = role;
+  return { name, ...settings, ...(admitsAnyAudience(role) && { allow_any_audience: true }) };
 }
