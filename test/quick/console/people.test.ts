@@ -296,7 +296,7 @@ describe("second factors", () => {
     await confirm("Save");
     await shows(rows("Methods"), ["Shop | Authenticator app | Edit Delete"]);
     await press("Add enforcement");
-    await fill({ Name: "all", "Also in the namespaces below": true });
+    await fill({ Name: "all" });
     await pick("Methods", "Shop");
     await pick("People", "tom");
     await pick("Logins", "auth/userpass/");
@@ -322,6 +322,11 @@ describe("second factors", () => {
     await sees("A login that needs them fails until the person is enrolled again.");
     await confirm("Reset");
     await sees("enforced, not enrolled");
+    await press("Delete");
+    await sees("Deleting tom would lift a second factor. First remove tom from the enforcement all");
+    await fill({ "Type tom to confirm": "tom" });
+    await press("Delete", "Delete tom?");
+    await sees("first remove it from identity_entity_ids");
     await site.open("people/mfa");
     await press("Delete all");
     await confirm("Delete");

@@ -1,5 +1,6 @@
 /** `identity/entity`: entities by id and by name. */
 
+import { requireUnenforcedEntity } from "./enforced.ts";
 import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type Entity, freeName, PLAIN_ENTITY } from "@strongroom/core/identity";
@@ -249,6 +250,7 @@ async function remove(
     await transaction.pacer.step();
     const entity = entities.get(transaction, id);
     if (entity === undefined) continue;
+    requireUnenforcedEntity(services.identities, transaction, entity);
     entities.save(transaction, entity, undefined);
     groups.touch(transaction, entity.groupIds);
     warnings.push(...releaseNames(services, transaction, entity));

@@ -1,5 +1,6 @@
 /** `identity/group`: groups by id and by name. */
 
+import { requireUnenforcedGroup } from "./enforced.ts";
 import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { Group, GroupStore } from "@strongroom/core/identity";
@@ -120,7 +121,7 @@ export function groupPaths(services: Services): readonly SystemPath[] {
         delete: {
           summary: "Delete a group.",
           handler: ({ transaction }, fields) =>
-            remove(groups, transaction, groups.get(transaction, fields.get("id") ?? "")),
+            remove(services, transaction, groups.get(transaction, fields.get("id") ?? "")),
         },
       },
       synopsis: "Read, change and delete a group by its id.",
@@ -169,7 +170,7 @@ export function groupPaths(services: Services): readonly SystemPath[] {
         delete: {
           summary: "Delete a group.",
           handler: ({ transaction }, fields) =>
-            remove(groups, transaction, groups.byName(transaction, fields.get("name") ?? "")),
+            remove(services, transaction, groups.byName(transaction, fields.get("name") ?? "")),
         },
       },
       synopsis: "Read, write and delete a group by its name.",
@@ -222,8 +223,10 @@ async function write(
   return known === undefined ? { kind: "data", data: { id: group.id, name: group.name } } : { kind: "empty" };
 }
 
-function remove(groups: GroupStore, tx: Transaction, group: Group | undefined): LogicalResponse {
-  if (group !== undefined) groups.save(tx, group, undefined);
+function remove({ identities }: Services, tx: Transaction, group: Group | undefined): LogicalResponse {
+  if (group === undefined) return { kind: "empty" };
+  requireUnenforcedGroup(identities, tx, group);
+  identities.groups.save(tx, group, undefined);
   return { kind: "empty" };
 }
 

@@ -120,7 +120,7 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
                 "the enforcement would apply to no login: set auth_method_accessors, auth_method_types, identity_group_ids or identity_entity_ids",
               );
             }
-            checkSubjects(services, transaction, enforcement);
+            checkSubjects(services, transaction, addedTo(known, enforcement));
             mfa.save(transaction, { ...settings, enforcements: { ...settings.enforcements, [name]: enforcement } });
             return { kind: "empty" };
           },
@@ -137,9 +137,23 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
       },
       synopsis: "Which logins need a second factor.",
       description:
-        "A login that matches one of the lists needs one of the methods. If several enforcements match, it needs all of them.",
+        "A login that matches one of the lists needs one of the methods. If several enforcements match, it needs all of them. A group, entity or auth method that it names cannot be deleted.",
     }),
   ];
+}
+
+/** Leaves out the subjects that the enforcement has had, so that one which is gone prevents no change. */
+function addedTo(known: Enforcement | undefined, next: Enforcement): Enforcement {
+  if (known === undefined || (known.inheritable && !next.inheritable)) return next;
+  const added = (list: "mountAccessors" | "mountTypes" | "groupIds" | "entityIds"): readonly string[] =>
+    next[list].filter((each) => !known[list].includes(each));
+  return {
+    ...next,
+    mountAccessors: added("mountAccessors"),
+    mountTypes: added("mountTypes"),
+    groupIds: added("groupIds"),
+    entityIds: added("entityIds"),
+  };
 }
 
 /** Throws `LogicalError` unless all that the enforcement names exists in a namespace that it covers. */
@@ -151,9 +165,11 @@ function checkSubjects(services: Services, tx: Transaction, enforcement: Enforce
   const below = inheritable === true ? namespaces.tree(tx, "read").descendants(own) : [];
   const covered = [own, ...below.filter((namespace) => namespaceKeys.isOpen(namespace))];
   const exist = (ids: readonly string[], find: (id: string) => unknown): boolean =>
-    ids.every((id) =>
-      covered.some((namespace) => inNamespace(tx, namespace, () => tx.unguarded(() => find(id))) !== undefined),
-    );
+    ids.every((id) => {
+      const home = covered.find((namespace) => inNamespace(tx, namespace, () => tx.unguarded(() => find(id))) !== undefined);
+      // The second read is guarded, against a deletion at the same time.
+      return home !== undefined && inNamespace(tx, home, () => find(id)) !== undefined;
+    });
   if (!exist(mountAccessors, (accessor) => authMountOf(mounts.table(tx, "read"), accessor))) {
     throw refused("one of the auth method accessors provided is invalid");
   }

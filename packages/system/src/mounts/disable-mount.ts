@@ -11,10 +11,11 @@ import { pathSubject } from "@strongroom/core/token";
 import { StrongroomError } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { withoutMount } from "../common/mount-change.ts";
+import { requireUnenforcedMount } from "../identity/enforced.ts";
 import { awaitRevocation } from "../leases/await-revocation.ts";
 import { type RevocationProgress, revokePrefixes } from "../leases/prefix-revocation.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "tokens">;
+type Services = Pick<CoreServices, "dependencies" | "identities" | "leases" | "mounts" | "tokens">;
 
 /** The request fails after its commit while credentials from the path `at` remain, also from a mount that was disabled earlier. */
 export async function disableMount(services: Services, context: SystemContext, at: string): Promise<void> {
@@ -25,6 +26,7 @@ export async function disableMount(services: Services, context: SystemContext, a
   const disable = (tx: Transaction): void => {
     const entry = mounts.table(tx, "write").state.mounts.find((each) => each.uuid === uuid);
     if (entry === undefined) return;
+    if (isAuthMount(entry)) requireUnenforcedMount(services.identities, tx, entry);
     // Batch tokens end with their auth method, but only a cutoff finds their leases.
     if (isAuthMount(entry)) tokens.cutoffs.set(tx, [pathSubject({ mount: entry, prefix: "" })], nowMs);
     mounts.change(tx, (current) => withoutMount(current, entry.path));

@@ -38,7 +38,7 @@ import { leftBehindWarnings } from "./left-behind.ts";
 import { mountBody } from "./mount-body.ts";
 import { CONFIG_FIELDS, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "namespaces" | "tokens">;
+type Services = Pick<CoreServices, "dependencies" | "identities" | "leases" | "mounts" | "namespaces" | "tokens">;
 
 const CONFIG_MEMBERS = {
   ...CONFIG_FIELDS,

@@ -15,10 +15,9 @@ import { References } from "../../components/references.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { Loaded, Notice } from "../../components/states.tsx";
 import type { Closable } from "./dialogs.tsx";
+import { ENFORCEMENT_LIST } from "./enforced.tsx";
 import { METHOD_LIST, Methods, methodName, useMethods } from "./mfa-methods.tsx";
 import { change, changeCommand, create, createCommand, merged, NAME_TAKEN } from "./records.ts";
-
-const ENFORCEMENT_LIST = "identity/mfa/login-enforcement/";
 
 const NO_LISTS = {
   mfa_method_ids: [] as readonly string[],

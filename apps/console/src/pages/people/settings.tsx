@@ -10,6 +10,7 @@ import { Card, Facts } from "../../components/layout.tsx";
 import { ReferencePicker } from "../../components/reference-picker.tsx";
 import { Moment } from "../../components/time.tsx";
 import { ChangeDialog, type Closable } from "./dialogs.tsx";
+import { Enforced } from "./enforced.tsx";
 import { type Identity, merged } from "./records.ts";
 
 interface IdentityProps {
@@ -34,6 +35,7 @@ export function Details({ list, children, ...props }: IdentityProps & { list: st
       {may(path, "delete") && (
         <DeleteButton path={path} icon={Trash2} title={`Delete ${name}?`} typed={name} onDone={() => goTo(list)}>
           <p>{children} This cannot be undone.</p>
+          {!("disabled" in stored && stored.disabled) && <Enforced id={stored.id} name={name} />}
         </DeleteButton>
       )}
     </>

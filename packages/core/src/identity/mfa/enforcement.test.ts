@@ -1,5 +1,6 @@
 /** Which logins an enforcement covers: after a merge of entities, and in the namespaces below its own. */
 import { codeOf, fromBase32 } from "@strongroom/logical";
+import { OFFBOARDED } from "@strongroom/logical/bridge";
 import { present } from "@strongroom/runtime";
 import type { MemoryCluster } from "@strongroom/system/testing";
 import { addTenant, authOf, tenantScene } from "@strongroom/system/testing";
@@ -50,6 +51,51 @@ it("exempts an entity until the list is cleared", async () => {
   expect(await constraints("")).toEqual([]);
   await world.write(RULE, { exempt_entity_ids: "" });
   expect(await constraints("")).toEqual(["all"]);
+});
+
+describe("a deletion", () => {
+  const remove = (path: string) => world.code("delete", path);
+  const group = async (name: string, more: object, prefix = "") =>
+    String((await world.write(`${prefix}identity/group`, { name, ...more }))["id"]);
+
+  it("lifts no second factor: it is refused until no enforcement names the group, entity or auth method", async () => {
+    const { entityId } = await logIn("");
+    const inner = await group("inner", { member_entity_ids: entityId });
+    const outer = await group("outer", { member_group_ids: inner });
+    await world.write(RULE, {
+      mfa_method_ids: methodId,
+      identity_group_ids: outer,
+      identity_entity_ids: entityId,
+      auth_method_accessors: await world.accessor("userpass"),
+    });
+    const fields = {
+      "identity/group/name/inner": "member_group_ids",
+      [`identity/group/id/${outer}`]: "identity_group_ids",
+      [`identity/entity/id/${entityId}`]: "identity_entity_ids",
+      "sys/auth/userpass": "auth_method_accessors",
+    };
+    for (const [path, field] of Object.entries(fields)) expect(await remove(path)).toMatch(new RegExp(`"all".*${field}`));
+    await expect(world.write("identity/entity/batch-delete", { entity_ids: entityId })).rejects.toThrow("second factor");
+    expect(await constraints("")).toEqual(["all"]);
+    // Terraform destroys an enforcement before all that it refers to.
+    for (const path of [RULE, ...Object.keys(fields)]) expect(await remove(path)).toBe("ok");
+  });
+
+  it("is also refused for the enforcement of a parent namespace", async () => {
+    await addTenant(world, "a/");
+    await world.write(RULE, { mfa_method_ids: methodId, identity_group_ids: await group("ops", {}, "a/") });
+    expect(await remove("a/identity/group/name/ops")).toContain('"../all"');
+  });
+
+  it("of an offboarded entity succeeds, and the enforcement can still be changed", async () => {
+    const { entityId } = await logIn("");
+    await world.write(RULE, { mfa_method_ids: methodId, identity_entity_ids: entityId });
+    await world.write(`identity/entity/id/${entityId}`, { disabled: true, metadata: { [OFFBOARDED]: "2026-01-01T00:00:00Z" } });
+    expect(await remove(`identity/entity/id/${entityId}`)).toBe("ok");
+    await expect(logIn("")).rejects.toThrow("offboarded");
+    await world.write(RULE, { auth_method_types: "userpass" });
+    expect(await world.read(RULE)).toMatchObject({ identity_entity_ids: [entityId], auth_method_types: ["userpass"] });
+  });
 });
 
 describe("a merge", () => {

@@ -127,6 +127,15 @@ export class MfaStore {
     return required;
   }
 
+  /** The enforcements that cover the transaction's namespace, under the names that `requirements` gives them. */
+  covering(tx: Transaction): readonly (readonly [string, Enforcement])[] {
+    return this.#levels(tx).flatMap(({ enforcements }, level) =>
+      Object.entries(enforcements)
+        .filter(([, { inheritable }]) => level === 0 || inheritable === true)
+        .map(([name, enforcement]) => ["../".repeat(level) + name, enforcement] as const),
+    );
+  }
+
   /** A method of the transaction's namespace, or one that an inheritable enforcement of an ancestor names. */
   usableMethod(tx: Transaction, id: string): MfaMethod | undefined {
     const isInherited = ({ enforcements }: MfaSettings): boolean =>
