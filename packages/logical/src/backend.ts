@@ -172,8 +172,8 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
 }
 
 /**
- * `ignored`: a name matches its alias in any case. `significant`: only the exact spelling matches, and a login warns about
- * an alias that differs only in case.
+ * `ignored`: a name matches its alias in any case. `significant`: only the exact spelling matches, and a login creates
+ * no alias that differs from another only in case.
  */
 export type AliasCase = "ignored" | "significant";
 

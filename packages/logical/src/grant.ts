@@ -38,8 +38,8 @@ export interface TokenGrant {
    * a generated one. It is not an identifier. Absent: the method names no entities.
    */
   readonly entityName?: string;
-  /** The custom metadata of the alias, if the login creates it. Afterwards it is the operators'. */
-  readonly aliasCustomMetadata?: Readonly<Record<string, string>>;
+  /** The keys that each login sets in the custom metadata of the alias. */
+  readonly aliasCustomMetadata?: Readonly<Record<string, string>> | undefined;
   /**
    * The user's groups in the method's own source. The entity becomes a member of the external groups that have such an
    * alias on this mount, and leaves all others with an alias there, at a login and at a renewal alike. Absent: the method

@@ -103,7 +103,7 @@ describe("a JWT login", () => {
     expect(auth).toMatchObject({ displayName: "it-ada", policies: ["default", "team-red"] });
     expect(auth.metadata).toEqual({ job: "7", role: "ci" });
     await expect(login()).rejects.toThrow('claim "job.team" of a policy template not found');
-    expect((await login(signed({ sub: "Ada", job: { team: "red" } }))).entityId).not.toBe(auth.entityId);
+    await expect(login(signed({ sub: "Ada", job: { team: "red" } }))).rejects.toThrow("differs only in case");
   });
 
   it("joins and leaves external groups, and keeps them at a renewal", async () => {

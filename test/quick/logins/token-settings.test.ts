@@ -38,7 +38,7 @@ describe.each(ROLES)("on the %s", (asked) => {
       });
     });
 
-    it("is the custom metadata of a new alias, which policies can deny by", async () => {
+    it("is the custom metadata of the alias after each login, which policies can deny by", async () => {
       const settings = { role_id: "web", token_policies: "app", alias_metadata: { barred: "prod" } };
       expect(await write(ROLE, { alias_metadata: {} })).toBe("ok");
       expect(await write(ROLE, { alias_metadata: { a: "x".repeat(513) } })).toContain("values of at most 512");
@@ -59,7 +59,7 @@ describe.each(ROLES)("on the %s", (asked) => {
       };
       expect(await allowed()).toEqual({ "kv/prod/db": ["deny"], "kv/dev/db": ["read"] });
       await write(ROLE, { alias_metadata: { barred: "dev" } });
-      expect(await allowed()).toEqual({ "kv/prod/db": ["deny"], "kv/dev/db": ["read"] });
+      expect(await allowed()).toEqual({ "kv/prod/db": ["read"], "kv/dev/db": ["deny"] });
     });
   });
 

@@ -101,7 +101,7 @@ export const TOKEN_FIELDS = {
   },
   alias_metadata: {
     type: "kv-pairs",
-    description: "The custom_metadata of an alias that a login creates, which templates in policies can use.",
+    description: "Keys that each login sets in the custom_metadata of its alias, which templates in policies can use.",
   },
   policies: { type: "comma-string-slice", namesPolicies: true, description: "Older name of token_policies." },
   ttl: { type: "duration", description: "Older name of token_ttl." },

@@ -95,12 +95,14 @@ describe("a JWT login", () => {
   it.each([
     ["bob@example.org", "dev", "Bob@Example.org", "Dev"],
     ["Bob@Example.org", "Dev", "BOB@example.org", "dev"],
-  ])("warns that %s and %s differ only in case, until the mount ignores it", async (user, group, sub, claimed) => {
+  ])("refuses a twin of %s without an alias, and warns of it and of %s until the mount ignores case", async (user, group, sub, claimed) => {
     const { id } = await create("entity", user);
     await create("group", group);
     expect(await logIn(user, [group])).toMatchObject({ entityId: id, warnings: [] });
+    await expect(logIn(sub)).rejects.toThrow("aliases_ignore_case=true");
+    await create("entity", sub);
     const other = await logIn(sub, [claimed]);
-    expect(other.identityPolicies).toEqual([]);
+    expect(other.identityPolicies).toEqual(["entity"]);
     expect(other.warnings).toEqual([
       expect.stringContaining(`"${sub}" only in case`),
       expect.stringContaining(`"${claimed}" only in case`),
@@ -114,6 +116,29 @@ describe("a JWT login", () => {
     });
   });
 
+  it("of a leaver is refused in another case, also after the entity was deleted", async () => {
+    const { entityId } = await logIn("bo@x.org");
+    await world.write(`sys/offboard/${entityId}`);
+    await expect(logIn("Bo@x.org")).rejects.toThrow("differs only in case");
+    await world.call("delete", `identity/entity/id/${entityId}`);
+    await expect(logIn("Bo@x.org")).rejects.toThrow("differs only in case");
+  });
+
+  it("gets the alias_metadata of its role, loses what that role has lost, and keeps other keys", async () => {
+    await world.write("auth/jwt/role/r", { ...ROLE, alias_metadata: { team: "red", floor: "2" } });
+    const { entityId } = await logIn("bo");
+    const alias = async () => (await world.read<{ aliases: [{ id: string; custom_metadata: object }] }>(`identity/entity/id/${entityId}`)).aliases[0];
+    const { id, custom_metadata } = await alias();
+    await world.write(`identity/entity-alias/id/${id}`, { custom_metadata: { ...custom_metadata, desk: "7" } });
+    await world.write("auth/jwt/role/r", { ...ROLE, alias_metadata: { team: "blue" } });
+    await logIn("bo");
+    const changed = await alias();
+    expect(changed.custom_metadata).toEqual({ team: "blue", desk: "7" });
+    await world.pass(1);
+    await logIn("bo");
+    expect(await alias()).toEqual(changed);
+  });
+
   it("of a disabled entity is refused in every case, also after the configuration was replaced", async () => {
     await ignoreCase();
     await world.write("auth/jwt/config", KEYS);
@@ -122,7 +147,7 @@ describe("a JWT login", () => {
     await world.write(`identity/entity/id/${entityId}`, { disabled: true });
     await expect(logIn("Bo@x.org")).rejects.toThrow("permission denied");
     await world.write("auth/jwt/config", { ...KEYS, aliases_ignore_case: false });
-    expect((await logIn("Bo@x.org")).entityId).not.toBe(entityId);
+    await expect(logIn("Bo@x.org")).rejects.toThrow("permission denied");
   });
 
   it("creates one entity when its spellings race on two nodes", async () => {
@@ -132,6 +157,7 @@ describe("a JWT login", () => {
   });
 
   it("keeps the entity of each spelling that had its own before, and warns", async () => {
+    for (const name of ["Bo", "bo"]) await create("entity", name);
     const before = [await logIn("Bo"), await logIn("bo")];
     await ignoreCase();
     const after = [await logIn("Bo"), await logIn("bo")];

@@ -34,8 +34,10 @@ export interface Alias {
   readonly mountAccessor: string;
   /** The metadata from the last login. */
   readonly metadata: Readonly<Record<string, string>>;
-  /** The metadata from operators. */
+  /** The metadata from operators, written here or as `alias_metadata` of a role. */
   readonly customMetadata: Readonly<Record<string, string>>;
+  /** The keys of `customMetadata` that a login has set, with the path of its role. */
+  readonly setBy?: Readonly<Record<string, string>> | undefined;
   /** The user at an identity provider, as an operator has named both. Logins do not use them. */
   readonly externalId?: string;
   readonly issuer?: string;

@@ -17,6 +17,7 @@ export {
   newEntity,
   PLAIN_ENTITY,
   refuseLeaver,
+  withRoleMetadata,
   syncGroups,
 } from "./login-entity.ts";
 export { MFA_PROVIDERS, type ProviderMethod, type ProviderType, parseUsernameFormat } from "./mfa/approvals.ts";

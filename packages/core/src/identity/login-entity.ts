@@ -13,6 +13,9 @@ import type { GroupStore } from "./group-store.ts";
 
 const LEAVER = "permission denied: this name was offboarded. To admit it, write its entity alias with readmit=true";
 
+const TWIN =
+  "permission denied: this name differs only in case from that of another entity alias. For the same person, set aliases_ignore_case=true in the config of a jwt or oidc mount. For another one, write its alias at identity/entity-alias";
+
 /** An entity that was imported from OpenBao has the ID of its namespace there as a suffix. */
 export const GENERATED_NAME: RegExp = /^entity_[0-9a-f]{8}(?:\.[0-9A-Za-z]{1,16})?$/;
 /** A name from another system must not read as a path, a pattern or a kind of holder. */
@@ -31,7 +34,7 @@ interface Login {
   readonly nowMs: number;
 }
 
-type Reported = Pick<TokenGrant, "aliasName" | "aliasMetadata" | "aliasCustomMetadata" | "entityName" | "groupAliases">;
+type Reported = Pick<TokenGrant, "aliasName" | "aliasMetadata" | "aliasCustomMetadata" | "entityName" | "groupAliases" | "rolePath">;
 
 export interface LoginEntity {
   readonly entity: Entity;
@@ -39,20 +42,25 @@ export interface LoginEntity {
   readonly warnings: readonly string[];
 }
 
-/** Undefined for a login without an alias. Throws `LogicalError` for a name that is too long, or was a leaver's. */
+/** Undefined for a login without an alias. Throws `LogicalError` for a name that is too long, was a leaver's, or is new
+ * and differs from a known one only in case. */
 export function entityOfLogin(
   tx: Transaction,
   { entities, groups, requireSpellings }: Stores,
   grant: Reported,
   login: Login,
 ): LoginEntity | undefined {
-  const { aliasName, aliasMetadata, aliasCustomMetadata, groupAliases } = grant;
+  const { aliasName, aliasMetadata, groupAliases } = grant;
   if (aliasName === "") return undefined;
   const { mount, aliasCase, entropy, nowMs } = login;
   const alias = { mountAccessor: mount.accessor, name: aliasName, aliasCase };
   const { ownerIds, hasLookalike } = entities.aliasNames.match(tx, alias);
   const known = entities.get(tx, ownerIds[0] ?? "");
-  if (known === undefined) refuseLeaver(entities, tx, alias);
+  if (known === undefined) {
+    refuseLeaver(entities, tx, alias);
+    // A new entity would have none of the other's restrictions.
+    if (hasLookalike || entities.leaverNames.match(tx, alias).hasLookalike) throw new LogicalError("permission_denied", TWIN);
+  }
   // A second entity for the same person would last, while a group that is missed returns with the next login.
   if (known === undefined && aliasCase === "ignored") requireSpellings(tx);
   const metadata = Object.fromEntries(aliasMetadata ?? []);
@@ -61,7 +69,6 @@ export function entityOfLogin(
     newEntity(tx, entities, {
       aliasName,
       mountAccessor: mount.accessor,
-      customMetadata: aliasCustomMetadata,
       entropy,
       nowMs,
     });
@@ -70,7 +77,7 @@ export function entityOfLogin(
   const entity: Entity = {
     ...before,
     name: naming.name,
-    aliases: withMetadata(before.aliases, mount.accessor, metadata, nowMs),
+    aliases: withMetadata(before.aliases, { mountAccessor: mount.accessor, metadata, grant, nowMs }),
     groupIds: reported === undefined ? before.groupIds : synced(tx, groups, before, mount.accessor, reported.ids),
   };
   const isChanged = (["name", "aliases", "groupIds"] as const).some((member) => entity[member] !== before[member]);
@@ -132,12 +139,11 @@ export function newEntity(
   parts: {
     readonly aliasName: string;
     readonly mountAccessor: string;
-    readonly customMetadata?: Alias["customMetadata"] | undefined;
     readonly entropy: Entropy;
     readonly nowMs: number;
   },
 ): Entity {
-  const { aliasName, mountAccessor, customMetadata = {}, entropy, nowMs } = parts;
+  const { aliasName, mountAccessor, entropy, nowMs } = parts;
   const creationTimeMs = Math.floor(nowMs);
   const times = { creationTimeMs, lastUpdateTimeMs: creationTimeMs };
   const alias: Alias = {
@@ -145,7 +151,7 @@ export function newEntity(
     name: aliasName,
     mountAccessor,
     metadata: {},
-    customMetadata,
+    customMetadata: {},
     mergedFromIds: [],
     ...times,
   };
@@ -178,14 +184,33 @@ export function freeName(tx: Transaction, entities: EntityStore, entropy: Entrop
 /** The same array if nothing changes. */
 function withMetadata(
   aliases: readonly Alias[],
-  mountAccessor: string,
-  metadata: Readonly<Record<string, string>>,
-  nowMs: number,
+  login: Pick<Alias, "mountAccessor" | "metadata"> & { readonly grant: Reported; readonly nowMs: number },
 ): readonly Alias[] {
+  const { mountAccessor, metadata, grant, nowMs } = login;
   const at = aliases.findIndex((alias) => alias.mountAccessor === mountAccessor);
   const alias = aliases[at];
-  if (alias === undefined || sameMembers(alias.metadata, metadata)) return aliases;
-  return aliases.with(at, { ...alias, metadata, lastUpdateTimeMs: Math.floor(nowMs) });
+  if (alias === undefined) return aliases;
+  const customized = withRoleMetadata(alias, grant);
+  if (customized === alias && sameMembers(alias.metadata, metadata)) return aliases;
+  return aliases.with(at, { ...customized, metadata, lastUpdateTimeMs: Math.floor(nowMs) });
+}
+
+/**
+ * Sets the keys of a role's `alias_metadata`, and removes those that this role has set earlier and lacks now. Several roles can share an
+ * alias, so the keys of the others stay. The same alias if nothing changes.
+ */
+export function withRoleMetadata(alias: Alias, role: Pick<TokenGrant, "aliasCustomMetadata" | "rolePath">): Alias {
+  if (role.aliasCustomMetadata === undefined && alias.setBy === undefined) return alias;
+  const { aliasCustomMetadata: given = {}, rolePath = "" } = role;
+  const others = Object.entries(alias.setBy ?? {}).filter(([, path]) => path !== rolePath);
+  const setBy = Object.fromEntries([...others, ...Object.keys(given).map((key) => [key, rolePath] as const)]);
+  const kept = Object.entries(alias.customMetadata).filter(([key]) => alias.setBy?.[key] !== rolePath);
+  const customMetadata = { ...Object.fromEntries(kept), ...given };
+  const isSame =
+    sameMembers(alias.customMetadata, customMetadata) &&
+    Object.keys(setBy).length === Object.keys(alias.setBy ?? {}).length &&
+    Object.keys(setBy).every((key) => Object.hasOwn(alias.setBy ?? {}, key));
+  return isSame ? alias : { ...alias, customMetadata, setBy: Object.keys(setBy).length === 0 ? undefined : setBy };
 }
 
 function sameMembers(a: Readonly<Record<string, string>>, b: Readonly<Record<string, string>>): boolean {

@@ -9,6 +9,7 @@ import {
   type Identity,
   identityOf,
   identityPolicies,
+  withRoleMetadata,
 } from "@strongroom/core/identity";
 import type { Mount } from "@strongroom/core/mounts";
 import {
@@ -298,13 +299,21 @@ async function* tokenRoles(
 function identityOfRole(
   { services: { identities }, tx }: Review,
   { entry }: Mount,
-  { alias, aliasCustomMetadata }: LoginRole,
+  { alias, aliasCustomMetadata, path: rolePath }: LoginRole,
   even: Even,
 ): Identity | undefined {
   if (alias === undefined && aliasCustomMetadata === undefined) return EMPTY_IDENTITY;
   const name = alias && { mountAccessor: entry.accessor, name: alias.name, aliasCase: undefined };
   const known = name && identities.entities.byAliasName(tx, name);
-  if (known !== undefined) return identities.of(tx, known.id, even);
+  if (known !== undefined) {
+    const aliases = known.aliases.map((each) =>
+      each.mountAccessor === entry.accessor ? withRoleMetadata(each, { aliasCustomMetadata, rolePath }) : each,
+    );
+    const identity = identities.of(tx, known.id, even);
+    if (identity === undefined || aliases.every((each, i) => each === known.aliases[i])) return identity;
+    const { direct, inherited } = identities.groups.ofEntity(tx, known);
+    return identityOf({ ...known, aliases }, [...direct, ...inherited]);
+  }
   if (name && identities.entities.isLockedOut(tx, name)) return undefined;
   // The first login creates an entity with a random id and name.
   const customMetadata = new Map(Object.entries(aliasCustomMetadata ?? {}));
