@@ -25,7 +25,7 @@ const VALUES = [
 ] as const;
 const BODIES = ["", "null", "{}", "[]", '"x"', "{", '{"a":1,"a":2}', '{"constructor":1,"__proto__":2}'] as const;
 /** Endpoints that would end the node, or the token that the other calls use. */
-const ENDS = new Set(["seal", "revoke-self", "logout"]);
+const ENDS = new Set(["seal", "revoke-self", "logout", "logout-after"]);
 const WRITES: readonly Operation[] = ["update", "patch"];
 
 let node: TestNode;

@@ -132,7 +132,7 @@ import { watchPath } from "./streams/watch.ts";
 import { websocketTicketPath } from "./streams/websocket-ticket.ts";
 import { tokenAccessorsPath } from "./token/accessors.ts";
 import { tokenCreatePaths } from "./token/create.ts";
-import { tokenLogoutPath } from "./token/logout.ts";
+import { tokenLogoutAfterPath, tokenLogoutPath } from "./token/logout.ts";
 import { tokenLookupAccessorPath, tokenLookupPath, tokenLookupSelfPath } from "./token/lookup.ts";
 import { tokenRenewAccessorPath, tokenRenewPath, tokenRenewSelfPath } from "./token/renew.ts";
 import { tokenRevokeAccessorPath, tokenRevokePaths, tokenRevokeSelfPath } from "./token/revoke.ts";
@@ -319,6 +319,7 @@ const TOKEN_PATHS = [
   tokenRevokePaths,
   tokenRevokeSelfPath,
   tokenLogoutPath,
+  tokenLogoutAfterPath,
   tokenRolePath,
   tokenRolesPath,
 ];

@@ -1,5 +1,5 @@
 import { authOf, wrapOf } from "@strongroom/system/testing";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   actions,
   address,
@@ -87,6 +87,24 @@ describe("the login", () => {
     await press("Log out");
     await shows(labels, ["Username", "Password", "Namespace", "Mount path"]);
     await shows(() => isValid(token), false);
+  });
+
+  it("is ended by the server unless the page reports activity, but not that of a pasted token", async () => {
+    const logoutOf = async (token: string) => (await site.read("auth/token/lookup-self", { token }))["logout_time"];
+    await logIn("mia");
+    const token = await copied("the token");
+    await expect.poll(() => logoutOf(token)).toBeDefined();
+    await site.write("auth/token/logout-after", { ttl: 300 }, { token });
+    const soon = String(await logoutOf(token));
+    vi.setSystemTime(Date.now() + 120_000);
+    onTestFinished(() => void vi.useRealTimers());
+    await press("Access");
+    await key("Shift");
+    await expect
+      .poll(async () => Date.parse(String(await logoutOf(token))))
+      .toBeGreaterThan(Date.parse(soon) + 600_000);
+    await site.open("token");
+    expect(await logoutOf(site.node.rootToken)).toBeUndefined();
   });
 
   it.each([

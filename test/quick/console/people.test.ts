@@ -325,7 +325,7 @@ describe("second factors", () => {
     await press("Delete");
     await sees("Deleting tom would lift a second factor. First remove tom from the enforcement all");
     await fill({ "Type tom to confirm": "tom" });
-    await press("Delete", "Delete tom?");
+    await press("Delete");
     await sees("first remove it from identity_entity_ids");
     await site.open("people/mfa");
     await press("Delete all");

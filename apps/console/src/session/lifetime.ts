@@ -8,6 +8,10 @@ import { type EndReason, type LoginWay, type Session, sessions } from "./store.t
 export const IDLE_MS: number = 15 * 60_000;
 /** Activity is passed to the other tabs at most this often. */
 const ACTIVITY_STEP_MS = 5000;
+/** Activity is passed to the server at most this often, since that is a write. */
+const REPORT_STEP_MS = 60_000;
+/** The server waits longer than the page, which has not reported the last activity, and may still have to log out. */
+const SERVER_IDLE_SECONDS = (IDLE_MS + 2 * REPORT_STEP_MS) / 1000;
 const RENEWAL_RETRY_MS = 10_000;
 /** The first pages take about as many requests. */
 const FEWEST_USES = 20;
@@ -67,7 +71,7 @@ export async function begin(token: string, login?: Login, way?: LoginWay): Promi
     facts === undefined ? login?.lease_duration || undefined : facts.expire_time ? facts.ttl : undefined;
   const lifetime = ttlSeconds === undefined ? undefined : lifetimeOf(ttlSeconds, facts?.renewable === true);
   const entityId = (facts ?? login)?.entity_id ?? "";
-  sessions.set({
+  const session: Session = {
     token,
     namespace: home === undefined ? namespace : (home.namespace_path ?? "").replace(/\/$/, ""),
     name: (facts?.meta ?? login?.metadata)?.username || facts?.display_name || "token",
@@ -76,8 +80,11 @@ export async function begin(token: string, login?: Login, way?: LoginWay): Promi
     isOwned: login !== undefined,
     way,
     activeAtMs: Date.now(),
+    reportedAtMs: Date.now(),
     ...(lifetime ?? { expiresAtMs: null, renewAtMs: null }),
-  });
+  };
+  sessions.set(session);
+  await reportActivity(session);
 }
 
 /**
@@ -103,6 +110,14 @@ async function logOut(session: Session): Promise<unknown> {
   if (Date.now() + increment * 1000 > (session.expiresAtMs ?? Infinity))
     await send(session, "renew-self", { increment: increment + 1 }).catch(() => undefined);
   return send(session, "logout");
+}
+
+/** Postpones the logout by the server, which happens also if all tabs are closed. A pasted token is not the console's to end. */
+async function reportActivity(session: Session): Promise<void> {
+  if (!session.isOwned) return;
+  change(session, { reportedAtMs: Date.now() });
+  // The next activity tries again.
+  await send(session, "logout-after", { ttl: SERVER_IDLE_SECONDS }).catch(() => undefined);
 }
 
 function send({ token, namespace }: Session, action: string, body: object = {}): Promise<unknown> {
@@ -132,8 +147,9 @@ function noteActivity(): void {
   // A render during an input event would reset the field before React has seen its new value.
   setTimeout(() => {
     const session = sessions.current;
-    if (session && Date.now() - session.activeAtMs > ACTIVITY_STEP_MS)
-      sessions.set({ ...session, activeAtMs: Date.now() });
+    if (session === undefined || Date.now() - session.activeAtMs <= ACTIVITY_STEP_MS) return;
+    sessions.set({ ...session, activeAtMs: Date.now() });
+    if (Date.now() - session.reportedAtMs >= REPORT_STEP_MS) void reportActivity(session);
   });
 }
 

@@ -27,6 +27,8 @@ export interface Session {
   /** When the token should next be renewed; null if it cannot be. */
   readonly renewAtMs: number | null;
   readonly activeAtMs: number;
+  /** When the server was last told that the user is active. It ends an owned login that no longer tells it so. */
+  readonly reportedAtMs: number;
 }
 
 export type EndReason = "logout" | "idle" | "expired";

@@ -255,6 +255,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"revoke","operations":["update"],"effects":{"update":{"class":"revocation"}}},
     {"pattern":"revoke-self","operations":["update"],"effects":{"update":{"class":"revocation"}}},
     {"pattern":"logout","operations":["read","update"],"effects":{"update":{"class":"session"}}},
+    {"pattern":"logout-after","operations":["update"],"effects":{"update":{"class":"session"}}},
     {"pattern":"roles/:role_name","operations":["read","create","update","delete"],"object":{"noun":"token role","list":"roles","grantsLogins":true},"fields":{"allowed_policies":{"namesPolicies":true},"disallowed_policies":{"namesPolicies":true,"restricts":true},"allowed_policies_glob":{"namesPolicies":"patterns"},"disallowed_policies_glob":{"namesPolicies":"patterns","restricts":true},"token_strictly_bind_ip":{"lacking":"refused"}},"effects":{"create":{"class":"access"},"update":{"class":"access"},"delete":{"class":"access"}}},
     {"pattern":"roles","operations":["list"]},
     {"pattern":"tidy","operations":["update"],"effects":{"update":{"class":"session"}}},

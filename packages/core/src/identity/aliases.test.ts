@@ -95,26 +95,29 @@ describe("a JWT login", () => {
   it.each([
     ["bob@example.org", "dev", "Bob@Example.org", "Dev"],
     ["Bob@Example.org", "Dev", "BOB@example.org", "dev"],
-  ])("refuses a twin of %s without an alias, and warns of it and of %s until the mount ignores case", async (user, group, sub, claimed) => {
-    const { id } = await create("entity", user);
-    await create("group", group);
-    expect(await logIn(user, [group])).toMatchObject({ entityId: id, warnings: [] });
-    await expect(logIn(sub)).rejects.toThrow("aliases_ignore_case=true");
-    await create("entity", sub);
-    const other = await logIn(sub, [claimed]);
-    expect(other.identityPolicies).toEqual(["entity"]);
-    expect(other.warnings).toEqual([
-      expect.stringContaining(`"${sub}" only in case`),
-      expect.stringContaining(`"${claimed}" only in case`),
-    ]);
-    await world.data("delete", `identity/entity/id/${other.entityId}`);
-    await ignoreCase();
-    expect(await logIn(sub, [claimed])).toMatchObject({
-      entityId: id,
-      identityPolicies: ["entity", "group"],
-      warnings: [],
-    });
-  });
+  ])(
+    "refuses a twin of %s without an alias, and warns of it and of %s until the mount ignores case",
+    async (user, group, sub, claimed) => {
+      const { id } = await create("entity", user);
+      await create("group", group);
+      expect(await logIn(user, [group])).toMatchObject({ entityId: id, warnings: [] });
+      await expect(logIn(sub)).rejects.toThrow("aliases_ignore_case=true");
+      await create("entity", sub);
+      const other = await logIn(sub, [claimed]);
+      expect(other.identityPolicies).toEqual(["entity"]);
+      expect(other.warnings).toEqual([
+        expect.stringContaining(`"${sub}" only in case`),
+        expect.stringContaining(`"${claimed}" only in case`),
+      ]);
+      await world.data("delete", `identity/entity/id/${other.entityId}`);
+      await ignoreCase();
+      expect(await logIn(sub, [claimed])).toMatchObject({
+        entityId: id,
+        identityPolicies: ["entity", "group"],
+        warnings: [],
+      });
+    },
+  );
 
   it("of a leaver is refused in another case, also after the entity was deleted", async () => {
     const { entityId } = await logIn("bo@x.org");
@@ -127,7 +130,9 @@ describe("a JWT login", () => {
   it("gets the alias_metadata of its role, loses what that role has lost, and keeps other keys", async () => {
     await world.write("auth/jwt/role/r", { ...ROLE, alias_metadata: { team: "red", floor: "2" } });
     const { entityId } = await logIn("bo");
-    const alias = async () => (await world.read<{ aliases: [{ id: string; custom_metadata: object }] }>(`identity/entity/id/${entityId}`)).aliases[0];
+    const alias = async () =>
+      (await world.read<{ aliases: [{ id: string; custom_metadata: object }] }>(`identity/entity/id/${entityId}`))
+        .aliases[0];
     const { id, custom_metadata } = await alias();
     await world.write(`identity/entity-alias/id/${id}`, { custom_metadata: { ...custom_metadata, desk: "7" } });
     await world.write("auth/jwt/role/r", { ...ROLE, alias_metadata: { team: "blue" } });

@@ -17,8 +17,8 @@ export {
   newEntity,
   PLAIN_ENTITY,
   refuseLeaver,
-  withRoleMetadata,
   syncGroups,
+  withRoleMetadata,
 } from "./login-entity.ts";
 export { MFA_PROVIDERS, type ProviderMethod, type ProviderType, parseUsernameFormat } from "./mfa/approvals.ts";
 export type { Enforcement, MfaMethod, Passcodes, TotpMethod } from "./mfa/mfa-store.ts";

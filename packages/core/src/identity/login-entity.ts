@@ -34,7 +34,10 @@ interface Login {
   readonly nowMs: number;
 }
 
-type Reported = Pick<TokenGrant, "aliasName" | "aliasMetadata" | "aliasCustomMetadata" | "entityName" | "groupAliases" | "rolePath">;
+type Reported = Pick<
+  TokenGrant,
+  "aliasName" | "aliasMetadata" | "aliasCustomMetadata" | "entityName" | "groupAliases" | "rolePath"
+>;
 
 export interface LoginEntity {
   readonly entity: Entity;
@@ -59,7 +62,8 @@ export function entityOfLogin(
   if (known === undefined) {
     refuseLeaver(entities, tx, alias);
     // A new entity would have none of the other's restrictions.
-    if (hasLookalike || entities.leaverNames.match(tx, alias).hasLookalike) throw new LogicalError("permission_denied", TWIN);
+    if (hasLookalike || entities.leaverNames.match(tx, alias).hasLookalike)
+      throw new LogicalError("permission_denied", TWIN);
   }
   // A second entity for the same person would last, while a group that is missed returns with the next login.
   if (known === undefined && aliasCase === "ignored") requireSpellings(tx);

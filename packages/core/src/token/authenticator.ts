@@ -13,7 +13,7 @@ import { PermissionDeniedError } from "../request/errors.ts";
 import type { BatchTokens } from "./batch-tokens.ts";
 import type { Cutoffs } from "./cutoffs.ts";
 import type { LoginEnds } from "./login-ends.ts";
-import type { TokenEntry } from "./token-entry.ts";
+import { isLoggedOut, type TokenEntry } from "./token-entry.ts";
 import { isBatchId } from "./token-id.ts";
 import { hasExpired, type Mode, type TokenStore } from "./token-store.ts";
 
@@ -108,7 +108,9 @@ export class Authenticator {
   #find(tx: Transaction, { hash, batch }: Presented, mode: Mode, nowMs: number): TokenEntry | undefined {
     if (batch === undefined) {
       const entry = this.#tokens.unrevoked(tx, hash, mode, nowMs);
-      return entry?.isLoggedOut ? undefined : entry;
+      if (entry?.logoutMs === undefined) return entry?.isLoggedOut ? undefined : entry;
+      noteEnd(tx, entry.logoutMs);
+      return isLoggedOut(entry, nowMs) ? undefined : entry;
     }
     if (hasExpired(batch, nowMs)) return undefined;
     noteEnd(tx, batch.expireTimeMs);

@@ -18,7 +18,7 @@ export {
   roleSubject,
 } from "./subjects.ts";
 export type { Closing } from "./token-closing.ts";
-export { decodeTokenEntry, encodeTokenEntry, PLAIN_TOKEN, type TokenEntry } from "./token-entry.ts";
+export { decodeTokenEntry, encodeTokenEntry, isLoggedOut, PLAIN_TOKEN, type TokenEntry } from "./token-entry.ts";
 export { isBatchId, SERVICE_TOKEN_CHARACTERS } from "./token-id.ts";
 export type { NewToken } from "./token-issuer.ts";
 export { ACCESSOR_RANGE, childHashOf, childrenRange } from "./token-keys.ts";

@@ -49,6 +49,8 @@ export interface TokenEntry extends Owned {
   readonly closing: boolean;
   /** Set if no request may use it any more, while its children and leases last. */
   readonly isLoggedOut?: true;
+  /** The time from which it counts as logged out, unless its client has set a later one by then. */
+  readonly logoutMs?: number;
   /** The result of `LeaseStore.register` for the token's own expiry; empty if it does not expire. */
   readonly leaseHandle: string;
   /** A batch token's record in `BatchLogins`, and the latest cutoff at its issue. Missing before cluster version 9. */
@@ -57,6 +59,11 @@ export interface TokenEntry extends Owned {
   readonly origin?: Origin | undefined;
   /** The ID of the complete move that has brought it. */
   readonly move?: string;
+}
+
+/** True if the token's client has logged out, or has let the time of its logout pass. */
+export function isLoggedOut({ isLoggedOut, logoutMs }: TokenEntry, nowMs: number): boolean {
+  return isLoggedOut === true || (logoutMs !== undefined && logoutMs <= nowMs);
 }
 
 /** Version 1 supported only root tokens. */

@@ -18,6 +18,7 @@ import {
   cleanPolicies,
   DEFAULT_POLICY,
   isBounded,
+  isLoggedOut,
   liveTokens,
   matcher,
   ownerOfCredential,
@@ -178,7 +179,7 @@ async function* tokens(review: Review, home: Namespace, { even, among }: HolderS
     )
       continue;
     const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry, even));
-    if (identity === undefined || entry.isLoggedOut) continue;
+    if (identity === undefined || isLoggedOut(entry, nowMs)) continue;
     yield tokenHolder(review, home, { kind: "token", id: accessor, entry }, identity);
   }
 }

@@ -29,7 +29,11 @@ export function requireUnenforcedGroup(identities: Identities, tx: Transaction, 
 /** The names of an offboarded entity stay locked out after its deletion. */
 export function requireUnenforcedEntity(identities: Identities, tx: Transaction, entity: Entity): void {
   if (isOffboarded(entity)) return;
-  requireUnnamed(identities, tx, { list: "entityIds", ids: idsOf(entity), what: `the entity ${JSON.stringify(entity.name)}` });
+  requireUnnamed(identities, tx, {
+    list: "entityIds",
+    ids: idsOf(entity),
+    what: `the entity ${JSON.stringify(entity.name)}`,
+  });
 }
 
 export function requireUnenforcedMount(

@@ -1,6 +1,5 @@
 /** `identity/entity`: entities by id and by name. */
 
-import { requireUnenforcedEntity } from "./enforced.ts";
 import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type Entity, freeName, PLAIN_ENTITY } from "@strongroom/core/identity";
@@ -17,6 +16,7 @@ import {
 import { briefList, ENTITY_LIST_FIELDS, isBrief } from "./brief-list.ts";
 import { entitySource } from "./brief-sources.ts";
 import { differsFrom, entityDigest, requireCas } from "./check-and-set.ts";
+import { requireUnenforcedEntity } from "./enforced.ts";
 import { briefAlias, entityBody } from "./identity-body.ts";
 import { namedByFields, namesIn } from "./identity-effects.ts";
 import { listPage, namesPath, PUBLIC_ID, policiesOf } from "./identity-fields.ts";

@@ -1,6 +1,5 @@
 /** `identity/group`: groups by id and by name. */
 
-import { requireUnenforcedGroup } from "./enforced.ts";
 import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { Group, GroupStore } from "@strongroom/core/identity";
@@ -18,6 +17,7 @@ import type { Transaction } from "@strongroom/storage";
 import { briefList, GROUP_LIST_FIELDS, isBrief } from "./brief-list.ts";
 import { groupSource } from "./brief-sources.ts";
 import { differsFrom, requireCas } from "./check-and-set.ts";
+import { requireUnenforcedGroup } from "./enforced.ts";
 import { ACCESS_FIELDS, accessOf } from "./group-access.ts";
 import { groupBody } from "./identity-body.ts";
 import { namedByFields, namesIn } from "./identity-effects.ts";

@@ -166,7 +166,9 @@ function checkSubjects(services: Services, tx: Transaction, enforcement: Enforce
   const covered = [own, ...below.filter((namespace) => namespaceKeys.isOpen(namespace))];
   const exist = (ids: readonly string[], find: (id: string) => unknown): boolean =>
     ids.every((id) => {
-      const home = covered.find((namespace) => inNamespace(tx, namespace, () => tx.unguarded(() => find(id))) !== undefined);
+      const home = covered.find(
+        (namespace) => inNamespace(tx, namespace, () => tx.unguarded(() => find(id))) !== undefined,
+      );
       // The second read is guarded, against a deletion at the same time.
       return home !== undefined && inNamespace(tx, home, () => find(id)) !== undefined;
     });

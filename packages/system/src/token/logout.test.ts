@@ -37,6 +37,27 @@ async function issueAndLogOut() {
 }
 
 describe("a logout", () => {
+  it("happens at the time that the client has last set, whatever else the token does", async () => {
+    await open();
+    await world.callAs("ann", "read", "db/creds/app");
+    const [token, child] = [world.tokenOf("ann"), authOf(await create({})).token];
+    const { accessor } = await world.read("auth/token/lookup-self", { token });
+    for (let round = 0; round < 2; round++) {
+      await world.callAs("ann", "update", `${LOGOUT}-after`);
+      await world.pass(600);
+      expect(await worksOn(token)).toEqual([true, true]);
+    }
+    await world.callAs("ann", "update", "auth/token/renew-self");
+    await world.pass(301);
+    expect([await worksOn(token), await worksOn(child), world.outside.live.size]).toEqual([
+      [false, false],
+      [true, true],
+      1,
+    ]);
+    await expect(world.callAs("ann", "update", `${LOGOUT}-after`)).rejects.toThrow("permission denied");
+    expect(await world.write("auth/token/lookup-accessor", { accessor })).toMatchObject({ logged_out: true });
+  });
+
   it("makes every worker refuse the token, and keeps its leases and children", async () => {
     await open();
     const { accessor, left } = await issueAndLogOut();

@@ -1,4 +1,4 @@
-/** `auth/token/logout`: ends a login but not what it has issued, and lists what a revocation would end. */
+/** `auth/token/logout` and `logout-after`: end a login but not what it has issued, and list what a revocation would end. */
 import { inNamespace, isBehindSeal } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { leaseIdOf, leaseOwner, tokenRange } from "@strongroom/core/lease";
@@ -58,6 +58,34 @@ export function tokenLogoutPath(services: Services): SystemPath {
     },
     synopsis: "End a login, and keep its leases and child tokens.",
     description: `Every node then refuses the token. Its leases and children last until it expires, is revoked by its accessor, or its client is offboarded. It needs no rule of its own, but update on ${REVOKE_SELF}.`,
+  });
+}
+
+export function tokenLogoutAfterPath(services: Services): SystemPath {
+  return defineSystemPath({
+    pattern: "logout-after",
+    effect: "session",
+    access: "authenticated",
+    follows: "token",
+    fields: { ttl: { type: "duration", description: "The time from now until the logout.", default: 900 } },
+    operations: {
+      update: {
+        summary: "Set the time at which the server logs this request's token out.",
+        handler(context, fields) {
+          const { transaction: tx, bearer, nowMs } = context;
+          const { store } = services.tokens;
+          requireRevocable(services, context, "write");
+          if (fields.get("ttl") <= 0) throw invalid("ttl must be positive: auth/token/logout logs out at once");
+          const entry = store.lookup(tx, bearer.hash, "write");
+          const logoutMs = Math.floor(nowMs) + fields.get("ttl") * 1000;
+          if (entry !== undefined) store.put(tx, bearer.hash, { ...entry, logoutMs });
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "End a login whose client has gone.",
+    description:
+      "Each request replaces the time, and nothing else does. The console repeats it while its user is active. It needs the same right as auth/token/logout, and then has the same effect.",
   });
 }
 

@@ -7,7 +7,7 @@ import { inNamespace, ROOT_NAMESPACE, textJson } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { grantingIdentity } from "@strongroom/core/identity";
 import { PermissionDeniedError } from "@strongroom/core/request";
-import type { TokenEntry } from "@strongroom/core/token";
+import { isLoggedOut, type TokenEntry } from "@strongroom/core/token";
 import {
   type DataResponse,
   encodeJson,
@@ -134,7 +134,8 @@ function tokenBody(
       last_renewal: formatTimestamp(entry.issueTimeMs),
       last_renewal_time: Math.floor(entry.issueTimeMs / 1000),
     }),
-    ...(entry.isLoggedOut && { logged_out: true }),
+    ...(isLoggedOut(entry, nowMs) && { logged_out: true }),
+    ...(entry.logoutMs !== undefined && { logout_time: formatTimestamp(entry.logoutMs) }),
     meta: Object.keys(entry.meta).length === 0 ? null : new RawJson(encodeJson(new Map(Object.entries(entry.meta)))),
     ...(home === ROOT_NAMESPACE ? undefined : { namespace_path: home.path }),
     ...(entry.noIdentityPolicies && { no_identity_policies: true }),

@@ -21,7 +21,8 @@ export function Enforced({ id, name }: { readonly id: string; readonly name: str
   if (names.length === 0) return null;
   return (
     <Notice tone="warn">
-      Deleting {name} would lift a second factor. First remove {name} from <Link href="/people/mfa">the enforcement {names.join(" and ")}</Link>.
+      Deleting {name} would lift a second factor. First remove {name} from{" "}
+      <Link href="/people/mfa">the enforcement {names.join(" and ")}</Link>.
     </Notice>
   );
 }

@@ -74,8 +74,11 @@ describe("a deletion", () => {
       [`identity/entity/id/${entityId}`]: "identity_entity_ids",
       "sys/auth/userpass": "auth_method_accessors",
     };
-    for (const [path, field] of Object.entries(fields)) expect(await remove(path)).toMatch(new RegExp(`"all".*${field}`));
-    await expect(world.write("identity/entity/batch-delete", { entity_ids: entityId })).rejects.toThrow("second factor");
+    for (const [path, field] of Object.entries(fields))
+      expect(await remove(path)).toMatch(new RegExp(`"all".*${field}`));
+    await expect(world.write("identity/entity/batch-delete", { entity_ids: entityId })).rejects.toThrow(
+      "second factor",
+    );
     expect(await constraints("")).toEqual(["all"]);
     // Terraform destroys an enforcement before all that it refers to.
     for (const path of [RULE, ...Object.keys(fields)]) expect(await remove(path)).toBe("ok");
@@ -90,7 +93,10 @@ describe("a deletion", () => {
   it("of an offboarded entity succeeds, and the enforcement can still be changed", async () => {
     const { entityId } = await logIn("");
     await world.write(RULE, { mfa_method_ids: methodId, identity_entity_ids: entityId });
-    await world.write(`identity/entity/id/${entityId}`, { disabled: true, metadata: { [OFFBOARDED]: "2026-01-01T00:00:00Z" } });
+    await world.write(`identity/entity/id/${entityId}`, {
+      disabled: true,
+      metadata: { [OFFBOARDED]: "2026-01-01T00:00:00Z" },
+    });
     expect(await remove(`identity/entity/id/${entityId}`)).toBe("ok");
     await expect(logIn("")).rejects.toThrow("offboarded");
     await world.write(RULE, { auth_method_types: "userpass" });
