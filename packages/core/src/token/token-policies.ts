@@ -7,7 +7,7 @@ import { canonicalPolicyName, checkMatchCost, invalid, matchesGlob } from "@stro
 import { isAllowedByPatterns, ROOT_POLICY } from "@strongroom/policy";
 import { cleanPolicies, DEFAULT_POLICY } from "./policy-names.ts";
 import type { TokenEntry } from "./token-entry.ts";
-import type { TokenRole } from "./token-role.ts";
+import { restricts, type TokenRole } from "./token-role.ts";
 
 export interface PolicyWish {
   readonly policies: readonly string[];
@@ -24,7 +24,8 @@ export function grantPolicies(
   if (policies.includes(ROOT_POLICY) && !parent.policies.includes(ROOT_POLICY)) {
     throw invalid("root tokens may not be created without parent token being root");
   }
-  return wish.noDefaultPolicy ? policies.filter((name) => name !== DEFAULT_POLICY) : policies;
+  const omitsDefault = wish.noDefaultPolicy || (role?.noDefaultPolicy === true && !restricts(role));
+  return omitsDefault ? policies.filter((name) => name !== DEFAULT_POLICY) : policies;
 }
 
 function byParent({ policies }: PolicyWish, parent: TokenEntry, sudo: boolean): readonly string[] {
@@ -36,11 +37,6 @@ function byParent({ policies }: PolicyWish, parent: TokenEntry, sudo: boolean): 
     throw invalid("child policies must be subset of parent");
   }
   return cleanPolicies(asked, held.has(DEFAULT_POLICY));
-}
-
-export function restricts(role: TokenRole): boolean {
-  const lists = [role.allowedPolicies, role.disallowedPolicies, role.allowedPoliciesGlob, role.disallowedPoliciesGlob];
-  return lists.some((list) => list.length > 0);
 }
 
 /** True if the role has names or patterns of allowed policies. */

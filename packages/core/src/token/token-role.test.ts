@@ -120,7 +120,7 @@ describe.each(ROLES)("on the %s", (role) => {
     });
 
     it("create batch tokens too, whose only TTL their period and explicit maximum limit", async () => {
-      const limits = { token_num_uses: 3, token_period: "1h", token_explicit_max_ttl: "20m" };
+      const limits = { token_period: "1h", token_explicit_max_ttl: "20m" };
       await world.call("update", "auth/token/roles/any", { body: limits });
       await world.call("update", "auth/token/roles/batch", { body: { ...limits, token_type: "default-batch" } });
       for (const [name, body] of [
@@ -131,7 +131,6 @@ describe.each(ROLES)("on the %s", (role) => {
           body: { policies: ["app"], ...body },
         });
         expect(authOf(result)).toMatchObject({ tokenType: "batch", leaseDurationSeconds: 1200, numUses: 0 });
-        expect(result).toMatchObject({ warnings: [expect.stringMatching(/token_num_uses does not apply/)] });
       }
       // The client's own invalid options are rejected as before.
       const body = { policies: ["app"], type: "batch", num_uses: 1 };

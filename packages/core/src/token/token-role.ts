@@ -46,6 +46,12 @@ export const NEW_ROLE: TokenRole = {
   tokenType: "default-service",
 };
 
+/** True if the role allows or forbids any policy. */
+export function restricts(role: TokenRole): boolean {
+  const lists = [role.allowedPolicies, role.disallowedPolicies, role.allowedPoliciesGlob, role.disallowedPoliciesGlob];
+  return lists.some((list) => list.length > 0);
+}
+
 const DIRECTORY = "core/token-roles/";
 const ROW = new JsonRow<TokenRole>("a token role", { version: 1, defaults: { allowsOthers: true } });
 
@@ -58,7 +64,9 @@ export class TokenRoles {
 
   /** Guarded. */
   get(tx: Transaction, name: string): TokenRole | undefined {
-    return ROW.read(this.#view(tx), DIRECTORY + name);
+    const role = ROW.read(this.#view(tx), DIRECTORY + name);
+    // In 0.7.0, a role that restricted no policy did not omit `default` either. Its tokens may need that to renew themselves.
+    return role?.allowsOthers && !restricts(role) ? { ...role, noDefaultPolicy: false } : role;
   }
 
   put(tx: Transaction, name: string, role: TokenRole): void {

@@ -56,7 +56,7 @@ export function decideToken(wish: TokenWish, maker: Maker): DecidedToken {
   const type = typeOf(wish.type, role);
   const policies = grantPolicies(wish, { parent, role, sudo });
   const root = policies.includes(ROOT_POLICY);
-  if (type === "batch") checkBatch(wish, root);
+  if (type === "batch") checkBatch(wish, root, role);
   const { explicitMaxTtlSeconds, periodSeconds, numUses } = type === "batch" ? NO_LIMITS : limitsOf(wish, role);
   const endless = root && wish.ttlSeconds === 0 && explicitMaxTtlSeconds === 0 && periodSeconds === 0;
   if (endless && parent.expireTimeMs !== 0) {
@@ -148,6 +148,7 @@ function parentOf(wish: TokenWish, { bearer: { entry }, namespace, sudo }: Maker
   return { ...entry, policies: [DEFAULT_POLICY], entityId: "" };
 }
 
+/** Only 0.7.0 and earlier releases have stored a role for batch tokens with a number of uses. */
 const UNCOUNTED = "The role's token_num_uses does not apply: the uses of a batch token are not counted";
 
 type Limits = Pick<TokenWish, "explicitMaxTtlSeconds" | "periodSeconds" | "numUses">;
@@ -182,8 +183,8 @@ function typeOf(asked: string, role: TokenRole | undefined): "service" | "batch"
   }
 }
 
-/** Checks only the client's request: a role's settings for service tokens do not prevent batch tokens. */
-function checkBatch(wish: TokenWish, root: boolean): void {
+/** A role's period and explicit maximum do not prevent batch tokens, since they limit the TTL. */
+function checkBatch(wish: TokenWish, root: boolean, role: TokenRole | undefined): void {
   const forbidden = [
     ["id", wish.id !== ""],
     ["explicit_max_ttl", wish.explicitMaxTtlSeconds > 0],
@@ -192,6 +193,11 @@ function checkBatch(wish: TokenWish, root: boolean): void {
   ] as const;
   for (const [name, has] of forbidden) if (has) throw invalid(`batch tokens cannot have "${name}" set`);
   if (root) throw invalid("batch tokens cannot be root tokens");
+  if (role?.tokenType === "default-service" && role.numUses > 0) {
+    throw invalid(
+      "the uses of a batch token are not counted, and the role limits them: omit type, or set its token_num_uses=0",
+    );
+  }
 }
 
 const ID = /^[!#-[\]-~]{1,512}$/;

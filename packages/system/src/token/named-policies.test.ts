@@ -151,6 +151,26 @@ describe("a child with named policies", () => {
   });
 });
 
+describe("a token role", () => {
+  const ROLE = "auth/token/roles/jobs";
+
+  it("omits the default policy also without a list of policies, unless 0.7.0 has stored it", async () => {
+    const write = () => world.write(ROLE, { token_no_default_policy: true });
+    await storedWithout(["allowsOthers"], write);
+    await world.write(ROLE, { renewable: true });
+    expect(await world.read(ROLE)).toMatchObject({ token_no_default_policy: false });
+    expect((await create({}, ann.token, "create/jobs")).tokenPolicies).toEqual(["default", "mailer"]);
+    await write();
+    expect((await create({}, ann.token, "create/jobs")).tokenPolicies).toEqual(["mailer"]);
+  });
+
+  it("with a number of uses gives no batch token, which would have no limit", async () => {
+    await world.write(ROLE, { token_num_uses: 1 });
+    await expect(create({ type: "batch" }, ann.token, "create/jobs")).rejects.toThrow("token_num_uses=0");
+    await expect(world.write(ROLE, { token_type: "default-batch" })).rejects.toThrow("token_num_uses=0");
+  });
+});
+
 describe("a token role that only forbids policies", () => {
   const ROLE = "auth/token/roles/jobs";
   const policiesOf = async (body: object) => (await create(body, ann.token, "create/jobs")).tokenPolicies;

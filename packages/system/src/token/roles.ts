@@ -1,7 +1,7 @@
 /** `auth/token/roles`: roles, which determine the properties of tokens created with them. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { allowsAllOthers, isBounded, NEW_ROLE, restricts, type TokenRole } from "@strongroom/core/token";
+import { allowsAllOthers, isBounded, NEW_ROLE, type TokenRole } from "@strongroom/core/token";
 import { type FieldSchemas, type Fields, invalid, type JsonValue, unsupported } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
 import { nameListPath } from "../common/name-list.ts";
@@ -178,6 +178,9 @@ function changed(role: TokenRole, fields: Fields<typeof FIELDS>): TokenRole {
     tokenType: typeOf(fields.get("token_type")) ?? role.tokenType,
   };
   checkBatch(next);
+  if (hasUncountedUses(next) && !hasUncountedUses(role)) {
+    throw invalid("the uses of a batch token are not counted: set token_num_uses=0, or token_type=service");
+  }
   return withOthers(role, next, fields);
 }
 
@@ -207,6 +210,10 @@ function checkBatch(role: TokenRole): void {
   throw invalid(`a role with token_type batch cannot create ${wrong[0]}`);
 }
 
+function hasUncountedUses({ tokenType, numUses }: TokenRole): boolean {
+  return numUses > 0 && (tokenType === "batch" || tokenType === "default-batch");
+}
+
 function duration(
   fields: Fields<typeof FIELDS>,
   name: "token_period" | "token_explicit_max_ttl",
@@ -228,7 +235,7 @@ function roleBody(name: string, role: TokenRole): { readonly [key: string]: Json
     allowed_entity_aliases: role.allowedEntityAliases.toSorted(),
     allowed_policies: role.allowedPolicies.toSorted(),
     allowed_policies_glob: allowsAllOthers(role) ? ["*"] : role.allowedPoliciesGlob.toSorted(),
-    ...(restricts(role) && !isBounded(role) && { default_to_creator_policies: true }),
+    ...(!isBounded(role) && { default_to_creator_policies: true }),
     disallowed_policies: role.disallowedPolicies.toSorted(),
     disallowed_policies_glob: role.disallowedPoliciesGlob.toSorted(),
     ...(role.boundCidrs.length > 0 && { bound_cidrs: role.boundCidrs }),

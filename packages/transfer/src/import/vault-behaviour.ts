@@ -22,11 +22,15 @@ export async function reachOfEnforcement(api: PacedApi, { namespace }: Place): P
   return status === 403 || strings(json?.data?.["keys"]).length > 0 ? { inheritable: true } : {};
 }
 
-/** Their token roles that only forbid policies give all others. So do those of 0.7.0, whose reads lack the same field. */
+/**
+ * Their token roles that only forbid policies give all others, and those without any list give `default` whatever they say. So do
+ * those of 0.7.0, whose reads lack the same field.
+ */
 export function policiesOfRole(data: Body): Body {
   const has = (name: string): boolean => strings(data[name]).length + strings(data[`${name}_glob`]).length > 0;
-  if (has("allowed_policies") || !has("disallowed_policies") || "default_to_creator_policies" in data) return {};
-  return { allowed_policies_glob: ["*"], default_to_creator_policies: true };
+  if (has("allowed_policies") || "default_to_creator_policies" in data) return {};
+  const wider = has("disallowed_policies") ? { allowed_policies_glob: ["*"] } : { token_no_default_policy: false };
+  return { ...wider, default_to_creator_policies: true };
 }
 
 /** They store a CA that the connection does not use. The field has no effect on a connection that uses its CA. */
