@@ -63,6 +63,16 @@ describe("an authorization request", () => {
     expect(await authorize(fields)).toEqual({ ...refusal(error, text), state: "s" });
   });
 
+  it("counts max_age from the login, and not from a child that its token has made since", async () => {
+    const policy =
+      'path "identity/oidc/*" { capabilities = ["update"] } path "auth/token/create" { capabilities = ["update"] }';
+    await world.write("sys/policies/acl/default", { policy });
+    await world.pass(120);
+    const child = (await world.createToken({}, { token })).token;
+    expect(await authorize({ max_age: 60 }, "open", child)).toMatchObject(refusal("max_age_violation", "max_age"));
+    expect(await authorize({ max_age: 3600 }, "open", child)).toHaveProperty("code");
+  });
+
   it("needs a provider that allows the client, and an entity that is assigned to it", async () => {
     expect(await authorize({}, "missing")).toMatchObject(refusal("invalid_request", "provider not found"));
     expect(await authorize({}, "closed")).toMatchObject(refusal("unauthorized_client", "not authorized"));

@@ -2,6 +2,7 @@
  * The OpenID Connect provider: `authorize`, `token`, `userinfo` and the discovery documents. Errors have the format of
  * RFC 6749. An authorization code is a row that lives for five minutes and is deleted by its first use.
  */
+
 import { createHash } from "node:crypto";
 import { namespaceOf } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
@@ -20,6 +21,7 @@ import {
   signToken,
 } from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
+import type { TokenEntry } from "@strongroom/core/token";
 import { aheadMs, type DataResponse, type FieldSchemas, type Fields, type LogicalRequest } from "@strongroom/logical";
 import { equalBytes, utf8 } from "@strongroom/runtime";
 import { type AccessGrant, openAccessToken, sealAccessToken } from "./access-tokens.ts";
@@ -27,7 +29,9 @@ import { fullIssuer } from "./oidc-common.ts";
 import { ALLOW_ALL, builtIn, OPENID } from "./provider-settings.ts";
 import { clientCredentials, isRedirectAllowed, verifiesChallenge } from "./rfc6749.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "identities">;
+const MOST_ANCESTORS = 100;
+
+type Services = Pick<CoreServices, "dependencies" | "identities" | "tokens">;
 
 const CODE_LIFE_MS = 300_000;
 const CHALLENGE = /^[\w.~-]{43,128}$/;
@@ -207,7 +211,7 @@ function discovery(issuer: string, { scopes }: Provider): JsonMembers {
 }
 
 function authorize(
-  { identities }: Services,
+  { identities, tokens }: Services,
   { transaction, bearer, identity, entropy, nowMs, presentMs }: SystemContext,
   fields: Fields<typeof AUTHORIZE_FIELDS>,
 ): DataResponse {
@@ -260,7 +264,7 @@ function authorize(
   }
   const maxAge = fields.get("max_age");
   if (maxAge !== undefined && maxAge < 1) return fail("invalid_request", "max_age must be greater than zero");
-  const loginMs = bearer.entry.creationTimeMs;
+  const loginMs = maxAge === undefined ? 0 : loginTimeMs(tokens.store, transaction, bearer.entry);
   if (maxAge !== undefined && nowMs - loginMs > maxAge * 1000) {
     return fail("max_age_violation", "active re-authentication is required by max_age");
   }
@@ -278,6 +282,17 @@ function authorize(
   };
   expiring.put(transaction, code, grant);
   return { kind: "data", data: { code, state } };
+}
+
+/** Creating a child is no authentication, so the oldest ancestor with the same entity counts. 0 if it lies too far up. */
+function loginTimeMs(store: Services["tokens"]["store"], tx: SystemContext["transaction"], token: TokenEntry): number {
+  let oldest = token;
+  for (let generation = 0; generation < MOST_ANCESTORS; generation++) {
+    const parent = oldest.parentHash && store.lookup(tx, oldest.parentHash, "read");
+    if (parent?.entityId !== token.entityId) return oldest.creationTimeMs;
+    oldest = parent;
+  }
+  return 0;
 }
 
 async function exchange(
