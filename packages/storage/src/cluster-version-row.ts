@@ -6,16 +6,16 @@ import type { Transaction } from "./transaction.ts";
 export const CLUSTER_VERSION_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(2));
 
 /** The newest version that this software supports. */
-export const SUPPORTED_VERSION = 12;
+export const SUPPORTED_VERSION = 13;
 
 /** The oldest release that can be a member beside this one, and the version that it supports. */
 export const PREVIOUS_RELEASE = { name: "0.7.0", clusterVersion: 12 } as const;
 
 /**
- * The cluster version that each feature of this release waits for, such as `{ signedExports: 13 }`. Every check of the version names
+ * The cluster version that each feature of this release waits for. Every check of the version names
  * an entry. An entry goes, with its checks, once the previous release has reached its version.
  */
-export const VERSION_OF = {} as const;
+export const VERSION_OF = { trash: 13 } as const;
 
 /** The version of data without the row. */
 const FIRST_VERSION = 1;
