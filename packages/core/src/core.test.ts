@@ -1,7 +1,7 @@
 import { present } from "@strongroom/runtime";
 import { kvFactory } from "@strongroom/secrets";
 import { KEY_KIND, runTransaction } from "@strongroom/storage";
-import { bodyOf, TestNode, wireCode } from "@strongroom/system/testing";
+import { bodyOf, emptyTrash, TestNode, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
 let node: TestNode;
@@ -206,7 +206,7 @@ describe("mounts", () => {
       await node.call("update", `secret/data/dir${i % 7}/k${i}`, { body: { data: { i } } });
     }
     await node.call("delete", "sys/mounts/secret");
-    await node.core.background.run("mount-sweep");
+    await emptyTrash(node);
     expect(await node.store.rowCount()).toBe(before);
     await mountKv();
     expect(await node.call("list", "secret/metadata/")).toEqual({ kind: "not-found" });
@@ -228,7 +228,7 @@ describe("mounts", () => {
       const codes = new Set((await Promise.all(writes)).map((code) => code.split(":")[0]));
       expect(await removal).toBe("ok");
       expect([...codes].every((code) => code === "ok" || code === "unsupported_path")).toBe(true);
-      await other.core.background.run("mount-sweep");
+      await emptyTrash(node);
       expect(await node.store.rowCount()).toBe(before);
     }
   });

@@ -68,7 +68,10 @@ export class Core {
     const { store, barrier, timers, logger, metrics } = dependencies;
     this.#dependencies = dependencies;
     this.background = new BackgroundWork({ store, barrier, budgets: dependencies.budgets, logger, metrics });
-    const services = createServices(dependencies, endpoints, this.background, (request) => this.handle(request));
+    const services = createServices(dependencies, endpoints, this.background, {
+      handle: (request) => this.handle(request),
+      systems: () => this.systems,
+    });
     this.#services = services;
     this.systems = endpoints.backends(services);
     this.#pipeline = new Pipeline(services, this.systems);

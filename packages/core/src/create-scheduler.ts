@@ -8,7 +8,7 @@ import type { LeaderStore } from "./background/leader-store.ts";
 import { backupJobs } from "./backup/backup-job.ts";
 import { accountIn } from "./budgets/budgets.ts";
 import { Hold } from "./budgets/pool.ts";
-import { enterNamespace, isBehindSeal, lockedBy, type Namespace, ROOT_NAMESPACE } from "./common/namespace.ts";
+import { enterNamespace, isBehindSeal, lockedBy, type Namespace, ownerId, ROOT_NAMESPACE } from "./common/namespace.ts";
 import { IDENTITY_MOUNT_UUID, SYSTEM_SCOPE, scopesOf } from "./common/system-scope.ts";
 import type { CoreServices } from "./endpoint/services.ts";
 import { JobKeeper } from "./jobs/job-keeper.ts";
@@ -31,6 +31,7 @@ export interface SchedulerServices
     | "budgets"
     | "namespaces"
     | "namespaceKeys"
+    | "trashedNamespaces"
     | "mounts"
     | "identities"
     | "bounds"
@@ -76,9 +77,11 @@ export function ownersOf(services: SchedulerServices): JobOwners {
     find(tx, ref, pathOfJob) {
       if (ref.uuid === SYSTEM_MOUNT.uuid && ref.namespaceId === undefined) return system;
       const namespace = namespaces.tree(tx, "read").ownerOf(ref);
-      if (namespace === undefined || namespace.closing) return "gone";
+      if (namespace === undefined || namespace.closing)
+        return deleted(services.trashedNamespaces.has(tx, ownerId(ref)));
       const all = mounts.all(tx, "read");
-      if (ref.uuid !== IDENTITY_MOUNT_UUID && all.entries.enabled(ref.uuid) === undefined) return "gone";
+      if (ref.uuid !== IDENTITY_MOUNT_UUID && all.entries.enabled(ref.uuid) === undefined)
+        return deleted(all.entries.trashed(ref.uuid) !== undefined);
       if (isBehindSeal(namespace) || !namespaceKeys.isOpen(namespace)) return "waits";
       const mayBeExempt = ref.uuid === IDENTITY_MOUNT_UUID && lockedBy(namespace) !== undefined;
       const job = mayBeExempt && pathOfJob ? jobAt(services.identityJobs, pathOfJob()) : undefined;
@@ -89,6 +92,10 @@ export function ownersOf(services: SchedulerServices): JobOwners {
       return mount === undefined ? "waits" : mountOwner(services, namespace, mount);
     },
   };
+}
+
+function deleted(isTrashed: boolean): "gone" | "trashed" {
+  return isTrashed ? "trashed" : "gone";
 }
 
 /** Its rows are newer than the index of jobs, so it never needs a backfill. */

@@ -13,6 +13,7 @@ import { createScheduler, ownersOf, type SchedulerServices } from "./create-sche
 import type { CoreDependencies } from "./endpoint/dependencies.ts";
 import type { Endpoints } from "./endpoint/endpoints.ts";
 import type { CoreServices } from "./endpoint/services.ts";
+import type { SystemBackend } from "./endpoint/system-path.ts";
 import { authoritySource, listenerSource } from "./expiring/certificate-sources.ts";
 import { ExpiringCounter } from "./expiring/expiring-metrics.ts";
 import { jobSource } from "./expiring/job-source.ts";
@@ -27,7 +28,7 @@ import { Idempotency } from "./idempotency/idempotency.ts";
 import { IdempotencySweeper } from "./idempotency/idempotency-sweeper.ts";
 import { Bounds } from "./identity/bounds.ts";
 import { EXPIRY_JOBS } from "./identity/expiring-rows.ts";
-import { groupSweepJobs } from "./identity/group-sweeper.ts";
+import { groupSweepJobs, trashedGroupJobs } from "./identity/group-sweeper.ts";
 import { Identities } from "./identity/identities.ts";
 import { IdentityRows } from "./identity/identity-rows.ts";
 import { keyRotationJobs } from "./identity/oidc/key-rotation.ts";
@@ -47,6 +48,7 @@ import { NamespaceSeals } from "./namespaces/namespace-seals.ts";
 import { NamespaceStore } from "./namespaces/namespace-store.ts";
 import { namespaceSweeper } from "./namespaces/namespace-sweeper.ts";
 import { ShareCollection } from "./namespaces/share-collection.ts";
+import { TrashedNamespaces } from "./namespaces/trashed-namespaces.ts";
 import { VolatileSecrets } from "./namespaces/volatile-secrets.ts";
 import { keyRotation } from "./node/key-rotation.ts";
 import { VersionRecorder } from "./node/version-history.ts";
@@ -66,13 +68,14 @@ import { TokenRoles } from "./token/token-role.ts";
 import { tokenServices } from "./token/token-services.ts";
 import { TokenSweeper } from "./token/token-sweeper.ts";
 import { TokenTidier } from "./token/token-tidier.ts";
+import { TrashStore } from "./trash/trash-store.ts";
 import { ResponseWrapper } from "./wrapping/response-wrapper.ts";
 
 export function createServices(
   dependencies: CoreDependencies,
   endpoints: Endpoints,
   background: BackgroundWork,
-  handle: CoreServices["handle"],
+  { handle, systems }: Pick<CoreServices, "handle"> & { readonly systems: () => readonly SystemBackend[] },
 ): CoreServices {
   const { store, barrier, backends, budgets, entropy, logger, metrics } = dependencies;
   const namespaces = new NamespaceStore(barrier);
@@ -94,13 +97,14 @@ export function createServices(
   const identityJobs: readonly CoreJobKind[] = [
     EXPIRY_JOBS,
     groupSweepJobs(identities.groups),
+    trashedGroupJobs(identityRows, identities.groups),
     keyRotationJobs(identities.oidc, entropy),
     cutoffJobs(identities.rows, (leader) => standing.stopEnded(leader)),
     BATCH_LOGIN_JOBS,
     TIMED_CHANGE_JOBS,
     moveSweepJob(identityRows, () => dependencies.auditMembers()),
     SHARE_JOBS,
-    ...endpoints.identityJobs(() => services),
+    ...endpoints.identityJobs(() => services, systems),
   ];
   const schedules = new Schedules({ barrier, planner });
   const shares = new ShareStore({
@@ -150,7 +154,14 @@ export function createServices(
   const loadedSnapshots = new LoadedSnapshots(dependencies);
   const { configuredAuditDevices = [] } = dependencies;
   const roles = new TokenRoles(keys);
+  const trashedNamespaces = new TrashedNamespaces({
+    barrier,
+    namespaces,
+    deleteRows: (leader, prefix) => jobs.deleteWithRows(leader, prefix),
+    forgetMounts: (tx, id) => mounts.forgetNamespace(tx, id),
+  });
   const shared = {
+    trashedNamespaces,
     dependencies,
     budgets,
     namespaces,
@@ -188,7 +199,7 @@ export function createServices(
     mountSweeper,
     namespaceSweeper({
       namespaces,
-      deleteRows: (leader, prefix) => jobs.deleteWithRows(leader, prefix),
+      trashed: trashedNamespaces,
       hasMounts: (tx) => mounts.table(tx, "read").state.closing.length > 0,
       logger,
       metrics,
@@ -232,6 +243,7 @@ export function createServices(
     limiter: new RateLimiter(),
     shares,
     jobs,
+    trash: new TrashStore({ barrier, views: keys, rows: identityRows }),
     standing,
     wrapper: new ResponseWrapper({ keys, tokens, namespaces }),
     gatekeeper: endpoints.gatekeeper,

@@ -30,6 +30,7 @@ import { captureNames } from "./router.ts";
 import type { StandingHooks, StandingScope } from "./standing.ts";
 import type { LogicalStorage } from "./storage.ts";
 import type { Times } from "./times.ts";
+import type { TrashRule } from "./trash.ts";
 
 export interface OperationDefinition<S extends FieldSchemas = FieldSchemas> {
   /** One line for help and OpenAPI. */
@@ -120,6 +121,10 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
   readonly leased?: true;
   /** Set on the one route that reads and writes such objects as a whole. Its writes then need no `effect`. */
   readonly object?: ObjectKind;
+  /** Says how a deletion is undone. An `object` goes to the trash without it, and its deleted rows are put back. */
+  readonly trash?: TrashRule;
+  /** The reason why what the route deletes does not go to the trash. */
+  readonly withoutTrash?: string;
   /** What the operations do. Its class is that of the writes; a read has the class `none` unless it `writes`. */
   readonly effect?: DeclaredEffect<S>;
   readonly operations: Readonly<Partial<Record<Operation, OperationDefinition<S>>>>;

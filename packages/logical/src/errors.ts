@@ -7,10 +7,12 @@ export type RefusalSubcode =
   | "extension_not_allowed"
   | "no_password_login"
   | "not_counted"
+  | "not_in_trash"
   | "object_changed"
   | "older_cluster"
   | `request_${"done" | "refused" | "withdrawn"}`
   | "root_namespace_only"
+  | "still_deleting"
   | "too_many_requests"
   | `unknown_${"issuer" | "request" | "snapshot"}`;
 

@@ -212,5 +212,14 @@ export type { OneTimeCodeAlgorithm, OneTimeCodeSettings } from "./totp/one-time-
 export { codeOf, ONE_TIME_CODE_ALGORITHMS, periodAt, periodsToKeep } from "./totp/one-time-code.ts";
 export { type OtpauthKey, readOtpauthUrl, type UrlParts, writeOtpauthUrl } from "./totp/otpauth-url.ts";
 export { qrImage } from "./totp/qr-image.ts";
+export {
+  type Captures,
+  type DeletedRows,
+  nameTaken,
+  type RestoreContext,
+  type Trashing,
+  type TrashRule,
+  trashRuleOf,
+} from "./trash.ts";
 export type { WebhookCall, WebhookFailure, WebhookReceiver } from "./webhook.ts";
 export { checkWebhookSecret, checkWebhookUrl, newWebhookSecret, sendWebhook, WEBHOOK_CA } from "./webhook.ts";

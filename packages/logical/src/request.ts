@@ -9,6 +9,7 @@ import type { Operation } from "./operation.ts";
 import type { Origin } from "./origin.ts";
 import type { LogicalStorage } from "./storage.ts";
 import type { Times } from "./times.ts";
+import type { Trashing } from "./trash.ts";
 
 /** The mount that serves a request. */
 export interface MountInfo {
@@ -131,6 +132,8 @@ export interface RequestContext extends Mounted, Times {
   readonly recordEnd?: ((ended: Ended) => void) | undefined;
   /** Refuses the tokens of a user whose password has changed, except the login behind the request. Takes a `rolePath`. */
   readonly endOtherLogins?: (rolePath: string) => void;
+  /** Present if the request deletes an object, and that goes to the trash. */
+  readonly trash?: Trashing;
   /** Returns the origin to store with a credential that the request makes. */
   readonly origin?: () => Origin;
   /**

@@ -12,15 +12,17 @@ import { MigrationRunner } from "./migrations/runner.ts";
 import { MIGRATIONS, requireAliasSpellings } from "./migrations/steps.ts";
 import { expiringPolicySource, policyEndJobs } from "./policies/policy-ends.ts";
 import { systemBackends } from "./system-backend.ts";
+import { purgeJobs } from "./trash/trash-purge.ts";
 
 export const ENDPOINTS: Endpoints = {
   backends: systemBackends,
-  identityJobs: (services) => [
+  identityJobs: (services, systems) => [
     ROLLOUT_JOBS,
     ...REQUEST_JOBS,
     noticeJobs(services),
     membershipJobs(services),
     policyEndJobs(services),
+    purgeJobs(services, systems),
   ],
   background: (services) => [new MigrationRunner(services, MIGRATIONS)],
   requireAliasSpellings,

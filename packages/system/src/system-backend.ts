@@ -53,7 +53,7 @@ import { leaseRevokePaths } from "./leases/leases-revoke.ts";
 import { leaseRevokePrefixPaths } from "./leases/leases-revoke-prefix.ts";
 import { formerSharesPath } from "./migrations/former-shares.ts";
 import { migrationsPath } from "./migrations/migrations.ts";
-import { startCluster, startNamespace } from "./migrations/steps.ts";
+import { resumeNamespace, startCluster, startNamespace, suspendNamespace } from "./migrations/steps.ts";
 import { internalUiMountPath, internalUiMountsPath } from "./mounts/internal-ui-mounts.ts";
 import { mountPath } from "./mounts/mount.ts";
 import { mountTunePath } from "./mounts/mount-tune.ts";
@@ -141,6 +141,10 @@ import { tokenRolePath, tokenRolesPath } from "./token/roles.ts";
 import { tokenTidyPath } from "./token/tidy.ts";
 import { hashPaths } from "./tools/hash.ts";
 import { randomPaths } from "./tools/random.ts";
+import { trashConfigPath } from "./trash/trash-config.ts";
+import { trashListPaths } from "./trash/trash-list.ts";
+import { trashPurgePath } from "./trash/trash-purge.ts";
+import { trashRestorePath } from "./trash/trash-restore.ts";
 import { wrappingLookupPath } from "./wrapping/lookup.ts";
 import { rewrapPath } from "./wrapping/rewrap.ts";
 import { unwrapPath } from "./wrapping/unwrap.ts";
@@ -222,6 +226,7 @@ const SYSTEM_PATHS = [
   snapshotLoadPaths,
   replicationStatusPath,
   stepDownPath,
+  trashConfigPath,
   unsealPath,
   memberUnsealPath,
 ];
@@ -256,7 +261,8 @@ const NAMESPACE_PATHS = [
   mfaValidatePath,
   mountPaths("secret"),
   namespaceLockPaths,
-  (services: CoreServices) => namespacePath(services, startNamespace),
+  (services: CoreServices) =>
+    namespacePath(services, { onCreate: startNamespace, onTrash: suspendNamespace, onRestore: resumeNamespace }),
   namespaceSealPaths,
   namespacesPath,
   policiesAclPath,
@@ -302,6 +308,9 @@ const PATHS_ABOUT_PATHS = [
   policiesValidatePath,
   policiesWhoCanPath,
   policyNamePath,
+  trashListPaths,
+  trashPurgePath,
+  trashRestorePath,
   turnPaths,
 ];
 

@@ -168,6 +168,8 @@ export const SAMPLE_CHANGES: Readonly<Record<string, Change>> = {
     const { keys } = bodyOf(await table.call("list", "sys/leases/lookup/auth/token/create/")) as { keys: string[] };
     return { lease_id: `auth/token/create/${keys[0]}` };
   },
+  "sys/trash/restore/*path": (table) => trashedPolicy(table),
+  "sys/trash/purge/*path": (table) => trashedPolicy(table),
   "sys/policies/diff": { name: SAMPLE_NAME, ...SAMPLE_BODIES["sys/policies/acl/*name"] },
   ...each(["sys/policies/explain", "sys/policies/who-can"], { path: "sample/a" }),
   ...each(["sys/tools/random/:source/:urlbytes", "transit/random/:source/:urlbytes"], { source: "platform" }),
@@ -284,3 +286,10 @@ export const NOT_WALKED: Readonly<Record<string, RegExp>> = {
     /^sys\/(?:storage\/raft\/hold\/hashes|namespaces\/api-lock\/unlock|control-group\/request)$/,
   "It only explains a mistake.": /^(?:sys\/storage\/raft\/snapshot(?:-force)?|kv2\/\*path)$/,
 };
+
+async function trashedPolicy(table: RouteTable): Promise<Body> {
+  const path = "sys/policies/acl/trashed";
+  await table.call("update", path, SAMPLE_BODIES["sys/policies/acl/*name"]);
+  await table.call("delete", path);
+  return { path };
+}

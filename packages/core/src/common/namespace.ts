@@ -17,6 +17,8 @@ export interface Namespace {
   readonly closing: boolean;
   /** True if it is being deleted without its key, so that its leases cannot be revoked. */
   readonly discarded?: true | undefined;
+  /** Set once it has returned from the trash: the applied index that the restore has read. Earlier tokens stay ended. */
+  readonly restoredAt?: number | undefined;
   /** Undefined unless it was created with a seal of its own. */
   readonly seal?: NamespaceSeal | undefined;
 }

@@ -15,8 +15,8 @@ import type { SystemBackend } from "./system-path.ts";
 export interface Endpoints {
   /** Creates the backends of `sys/`, `auth/token/` and `identity/`. */
   backends(services: CoreServices): readonly SystemBackend[];
-  /** The jobs of the rows that endpoints keep in the identity store. `services` works once a job runs. */
-  identityJobs(services: () => CoreServices): readonly CoreJobKind[];
+  /** The jobs of the rows that endpoints keep in the identity store. The functions work once a job runs. */
+  identityJobs(services: () => CoreServices, systems: () => readonly SystemBackend[]): readonly CoreJobKind[];
   /** Creates the endpoints' own tasks of the leader. */
   background(services: CoreServices): readonly BackgroundTask[];
   /** Throws while a migration has still to list the spellings of the aliases in the transaction's namespace. */

@@ -17,5 +17,6 @@ export {
   type SystemPath,
   type SystemTouchContext,
 } from "./system-path.ts";
-export { aclPathOf, sealableSystemTarget, type Target, takesPolicy, targetOf } from "./target.ts";
+export { aclPathOf, engineTarget, sealableSystemTarget, type Target, takesPolicy, targetOf } from "./target.ts";
 export { withoutTrailingSlash } from "./trailing-slash.ts";
+export type { Gain, RestoreReport, TrashKind } from "./trash-kind.ts";

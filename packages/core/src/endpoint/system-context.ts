@@ -13,6 +13,7 @@ import type { Bearer } from "../token/authenticator.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
 import type { Commands } from "../token/token-revoker.ts";
 import type { BatchWriter } from "./batch-writer.ts";
+import type { PutInTrash } from "./trash-kind.ts";
 
 /** Besides returning a response, a handler can add a token, a lease or a wrapping to it. */
 export class SystemContext implements RequestContext {
@@ -38,6 +39,8 @@ export class SystemContext implements RequestContext {
   origin: (uses?: "sudo" | "memberships") => Origin;
   /** Returns writes that can be made in the request's transaction, for a path that declares a batch of writes. */
   batchOf: BatchWriter = noBatch;
+  /** Set for a path that declares `trash`, once the cluster has one. A deletion without it is final. */
+  putInTrash: PutInTrash | undefined;
   /** A handler sets it to answer with the response to this request, which runs after the transaction. */
   forwarded: CoreRequest | undefined;
   /** Set if the policy hides keys from this list. The pipeline removes them, whether or not the handler does. */

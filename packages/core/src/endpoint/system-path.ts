@@ -26,6 +26,7 @@ import type { ReplyForm } from "../request/result.ts";
 import type { ConditionSource } from "./condition-source.ts";
 import type { PublicPart } from "./public-part.ts";
 import { SystemContext } from "./system-context.ts";
+import type { TrashKind } from "./trash-kind.ts";
 
 interface SystemAccess {
   /**
@@ -85,6 +86,10 @@ interface SystemAccess {
   readonly omitsAuditedData?: true;
   /** Returns what approvers need to know about a held write besides its fields, as further members of its `change`. */
   readonly explain?: (context: SystemContext, write: ExplainedWrite) => Promise<JsonMembers>;
+  /** Restores what the handler gives to `SystemContext.putInTrash`. */
+  readonly trash?: TrashKind;
+  /** A token needs no rule for the path, because the handler asks the policies about its object. Denies and gates apply. */
+  readonly needsNoRule?: true;
   /** Finds the conditions that follow from the rows which the endpoint shows or mends. */
   readonly conditions?: ConditionSource;
 }
@@ -143,6 +148,7 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
       | "takesArbitraryInput"
       | "returnsSecrets"
       | "object"
+      | "withoutTrash"
       | "comparison"
       | "move"
     >,
@@ -169,8 +175,8 @@ export function defineSystemPath<
   const S extends FieldSchemas = Record<never, never>,
   const R extends Run = "transaction",
 >(definition: SystemPathDefinition<S, R>): SystemPath {
-  // The router's `access` is that of engines, and has other values.
-  const { access: _access, fields = {} as S, existence, ...declared } = definition;
+  // The router's `access` and `trash` are those of engines, and have other values.
+  const { access: _access, trash: _trash, fields = {} as S, existence, ...declared } = definition;
   const operations = Object.entries(definition.operations).map(([name, operation]) => [name, forRouter(operation)]);
   const path = definePath<S>({
     ...declared,

@@ -56,7 +56,7 @@ export function systemTarget(systems: readonly SystemBackend[], path: string): S
 }
 
 /** Throws `LogicalError` invalid_path. */
-function engineTarget(engine: Mount, path: string): EngineTarget {
+export function engineTarget(engine: Mount, path: string): EngineTarget {
   const { info: mount, backend } = engine;
   const { match, below, path: resolved, spelling } = routeBelow(engine.entry.path, backend, path);
   return { kind: "engine", mount, backend, below, match, path: resolved, spelling, engine };

@@ -19,6 +19,8 @@ export interface Entity {
   readonly groupGrants?: Readonly<Record<string, readonly string[]>> | undefined;
   /** Entities that were merged into this one, and whose tokens are now its own. */
   readonly mergedIds: readonly string[];
+  /** Set once it has returned from the trash: the applied index that the restore has read. Earlier tokens stay ended. */
+  readonly restoredAt?: number | undefined;
   /** The time of creation, in log time, like all times here. */
   readonly creationTimeMs: number;
   readonly lastUpdateTimeMs: number;

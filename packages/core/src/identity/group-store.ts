@@ -19,8 +19,17 @@ import { checkName, NameIndex } from "./names.ts";
 const names = new NameIndex("group");
 /** Has a row for each deleted group whose id is still in the rows of entities. */
 export const DELETED = "deleted-group/";
+/** Has a row for each group in the trash. Its members keep its id. */
+export const TRASHED = "trashed-group/";
 /** Each takes two rows, and a command has a limited number. */
 const MAX_CHANGED_MEMBERS = 1500;
+
+export interface TrashedGroup {
+  /** The auth method that reports the members of an external group. */
+  readonly mountAccessor?: string | undefined;
+  /** True once its memberships with an end have new grants, so that nothing revives that has ended with them. */
+  readonly hasNewGrants: boolean;
+}
 
 export class GroupStore {
   readonly aliasNames: AliasNames;
@@ -219,6 +228,44 @@ export class GroupStore {
   /** True if the group was deleted, and entities may still have its id. */
   awaitsSweep(tx: Transaction, id: string): boolean {
     return this.#rows.view(tx).get(DELETED + id) !== undefined;
+  }
+
+  trashed(tx: Transaction, id: string): TrashedGroup | undefined {
+    return readJson<TrashedGroup>(this.#rows.view(tx), TRASHED + id);
+  }
+
+  /** Puts off the sweep of a group that the transaction has deleted, until `releaseMembers`. */
+  keepMembers(tx: Transaction, { id, alias }: Group): void {
+    const view = this.#rows.view(tx);
+    view.delete(DELETED + id);
+    writeJson(view, TRASHED + id, { mountAccessor: alias?.mountAccessor, hasNewGrants: false });
+  }
+
+  releaseMembers(tx: Transaction, id: string): void {
+    if (this.trashed(tx, id) === undefined) return;
+    const view = this.#rows.view(tx);
+    view.delete(TRASHED + id);
+    view.put(DELETED + id, NO_BYTES);
+  }
+
+  /** Creates a group of the trash again, with the members that it has kept. Throws like `save`. */
+  async restore(tx: Transaction, group: Group): Promise<void> {
+    this.save(tx, undefined, group);
+    if (this.trashed(tx, group.id)?.hasNewGrants === false)
+      await this.renewGrants(tx, group.id, [...(await this.memberEnds(tx, group.id)).keys()]);
+    this.#rows.view(tx).delete(TRASHED + group.id);
+  }
+
+  /** Ends the memberships that have an end, and grants those that are running again. */
+  async renewGrants(tx: Transaction, groupId: string, entityIds: readonly string[]): Promise<void> {
+    for (const id of entityIds) {
+      const entity = this.#entities.get(tx, id);
+      const endMs = entity?.groupEndsMs?.[groupId];
+      await tx.pacer.step();
+      if (entity === undefined || endMs === undefined) continue;
+      this.setMember(tx, entity, groupId, "none");
+      if (endMs > this.#nowMs()) this.setMember(tx, this.#entities.get(tx, id) ?? entity, groupId, endMs);
+    }
   }
 
   /** Removes a deleted group from entities that were its members; without any, forgets the group. */

@@ -66,15 +66,21 @@ export class Identities {
 
   /**
    * Works like `of`, from the token's own namespace. Also undefined if the token is not valid in the transaction's
-   * namespace: its own does not enclose that one, or is being deleted.
+   * namespace: its own does not enclose that one, or is being deleted. A token stays ended with an entity or a namespace
+   * that has returned from the trash.
    */
-  ofToken(tx: Transaction, token: Owned & { readonly entityId: string }, even?: "disabled"): Identity | undefined {
+  ofToken(
+    tx: Transaction,
+    token: Owned & { readonly entityId: string; readonly issuedAt?: number },
+    even?: "disabled",
+  ): Identity | undefined {
+    const { issuedAt = Number.POSITIVE_INFINITY } = token;
     const home = enclosingOwner(namespaceOf(tx), token);
-    if (home === undefined || home.closing) return undefined;
+    if (home === undefined || home.closing || issuedAt < (home.restoredAt ?? 0)) return undefined;
     if (token.entityId === "") return EMPTY_IDENTITY;
     const identity = inNamespace(tx, home, () => this.of(tx, token.entityId, even));
     noteEnd(tx, identity?.endMs);
-    return identity;
+    return issuedAt < (identity?.entity?.restoredAt ?? 0) ? undefined : identity;
   }
 
   onInvalidation(event: Invalidation): void {

@@ -1,5 +1,5 @@
 import { runTransaction, type Transaction } from "@strongroom/storage";
-import { authOf, firstAliasId, identityScene } from "@strongroom/system/testing";
+import { authOf, emptyTrash, firstAliasId, identityScene } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 import { Identities } from "./identities.ts";
 import { IdentityRows } from "./identity-rows.ts";
@@ -239,17 +239,16 @@ describe("groups", () => {
     );
   });
 
-  it("that were deleted are removed from their members", async () => {
+  it("that were purged are removed from their members", async () => {
     const world = await identityScene();
     const { entityId } = await world.logInAs("alice");
+    const [node] = world.nodes;
+    const rows = await node.store.rowCount();
     await world.write("identity/group", { name: "g", member_entity_ids: [entityId] });
     await world.data("delete", "identity/group/name/g");
-    const [node] = world.nodes;
-    const rows = (await node.store.rows()).length;
-    await node.core.background.run("scheduler");
+    await emptyTrash(node);
     expect(await world.read(`identity/entity/id/${entityId}`)).toMatchObject({ direct_group_ids: [] });
-    // The membership, the mark of the deletion, and the two rows of its job.
-    expect((await node.store.rows()).length).toBe(rows - 4);
+    expect(await node.store.rowCount()).toBe(rows);
   });
 });
 

@@ -258,9 +258,12 @@ function synced(
   reported: ReadonlySet<string>,
 ): readonly string[] {
   const kept = groupIds.filter((id) => {
-    const group = reported.has(id) ? undefined : groups.get(tx, id);
+    if (reported.has(id)) return true;
+    const group = groups.get(tx, id);
+    // The login cannot confirm a group in the trash, so a restore must not give it back to this entity.
+    if (group === undefined) return groups.trashed(tx, id)?.mountAccessor !== accessor;
     // No auth method reports an external group that has lost its alias.
-    return group?.type !== "external" || (group.alias !== undefined && group.alias.mountAccessor !== accessor);
+    return group.type !== "external" || (group.alias !== undefined && group.alias.mountAccessor !== accessor);
   });
   const added = [...reported].filter((id) => !groupIds.includes(id));
   return added.length === 0 && kept.length === groupIds.length ? groupIds : [...kept, ...added];

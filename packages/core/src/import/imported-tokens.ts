@@ -67,7 +67,7 @@ export const TOKENS: ImportedKind<OldToken, TokenPlace> = {
   presence({ services, tx }, { hash, lease }) {
     const entry = services.tokens.store.lookup(tx, fromHex(hash), "write");
     if (entry === undefined || entry.closing || entry.isLoggedOut) return "ended";
-    if (entry.loginMountUuid !== "" && !services.mounts.isEnabled(tx, entry.loginMountUuid)) return "ended";
+    if (entry.loginMountUuid !== "" && !services.mounts.keepsLogin(tx, entry)) return "ended";
     return lease === undefined || services.leases.rows.get(tx, lease)?.state === "live" ? "here" : "ended";
   },
   put(scope, token, earlier) {
@@ -177,6 +177,7 @@ function entryOf(scope: ImportScope, token: OldToken, { issuer, lease, parent, b
     ...copied,
     ...ownedBy(namespaceOf(scope.tx)),
     ...(isRenewedHere && { issueTimeMs: before.issueTimeMs, expireTimeMs: before.expireTimeMs }),
+    issuedAt: before?.issuedAt ?? scope.tx.appliedIndex,
     orphan: parent === undefined,
     parentHash: parent?.hash,
     renewable: token.renewable && (login === undefined || login.internal !== undefined),

@@ -33,7 +33,8 @@ export class JobKeeper implements BackgroundTask {
     const { owners, metrics } = this.#parts;
     for await (const { first, range } of DUE_JOBS.parkedByOwner(store)) {
       const mount = mountOfJob(DUE_JOBS.idOf(first.key));
-      if ((await store.readLocally((tx) => owners.find(tx, mount))) !== "waits") await this.#unpark(store, range);
+      const owner = await store.readLocally((tx) => owners.find(tx, mount));
+      if (owner !== "waits" && owner !== "trashed") await this.#unpark(store, range);
     }
     if (store.monotonicMs() < this.#countAtMs) return;
     this.#countAtMs = store.monotonicMs() + COUNT_EVERY_MS;

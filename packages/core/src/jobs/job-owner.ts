@@ -37,9 +37,9 @@ export type MountRef = Owned & { readonly uuid: string };
 export interface JobOwners {
   /**
    * `waits`: this node cannot do the mount's jobs, because its namespace is sealed or locked, or this release lacks its engine.
-   * `pathOfJob` asks about the one job of that row, which may be exempt from a lock.
+   * `trashed`: the jobs sleep until the mount is restored. `pathOfJob` asks about the one job of that row, which may be exempt from a lock.
    */
-  find(tx: Transaction, mount: MountRef, pathOfJob?: () => string): JobOwner | "gone" | "waits";
+  find(tx: Transaction, mount: MountRef, pathOfJob?: () => string): JobOwner | "gone" | "waits" | "trashed";
 }
 
 /** A page of the jobs that the owner's rows may have, and the position after it, if there is more. */

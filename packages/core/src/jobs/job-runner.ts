@@ -114,7 +114,7 @@ export class JobRunner {
     return [...this.#longRuns].some((begun) => equalBytes(begun.id, id));
   }
 
-  #find(tx: Transaction, id: JobId): FoundJob | "gone" | "waits" {
+  #find(tx: Transaction, id: JobId): FoundJob | "gone" | "waits" | "trashed" {
     const { rows, owners } = this.#parts;
     const state = rows.get(tx, id);
     if (state === undefined) return "gone";
@@ -139,7 +139,7 @@ export class JobRunner {
     }
     const found = this.#find(tx, due.id);
     if (found === "gone") rows.remove(tx, due.id);
-    if (found === "waits") rows.put(tx, due.id, { ...state, dueMs: PARKED_MS });
+    if (found === "waits" || found === "trashed") rows.put(tx, due.id, { ...state, dueMs: PARKED_MS });
     if (typeof found === "string") return undefined;
     const { id, owner, job } = found;
     if (job === undefined) return { ...found, plan: { dueMs: 0 } };

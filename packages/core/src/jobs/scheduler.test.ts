@@ -1,6 +1,6 @@
 import { metricsText } from "@strongroom/runtime";
 import type { MemoryCluster } from "@strongroom/system/testing";
-import { forgetJobIndex, SealedNamespace, sweepTenants, type TestNode } from "@strongroom/system/testing";
+import { emptyTrash, forgetJobIndex, SealedNamespace, sweepTenants, type TestNode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { LeaderStore } from "../background/leader-store.ts";
 import { FAILING_JOBS } from "./job-keys.ts";
@@ -128,6 +128,7 @@ describe("a job", () => {
     await world.data("delete", "sys/namespaces/a");
     await pass(6);
     await sweepTenants(world.node);
+    await emptyTrash(world.node);
     expect([world.outside.rotations, await jobRows()]).toEqual([[], rows]);
   });
 });

@@ -112,15 +112,16 @@ export class LeaseTasks implements BackgroundTask {
 
   /**
    * Ends all leases of a closing mount, which cannot get new ones. Skips those that were already tried, unless their
-   * namespace is discarded: no operator could force them there.
+   * namespace is discarded: no operator could force them there. Leases after the log index `index` are from after a restore.
    */
-  async endAll(store: LeaderStore, mount: Pick<MountEntry, "uuid" | "namespaceId">): Promise<number> {
+  async endAll(store: LeaderStore, mount: Pick<MountEntry, "uuid" | "namespaceId">, index: number): Promise<number> {
     const owner = await store.read((tx) => this.#parts.namespaces.tree(tx, "read").ownerOf(mount));
     const all = { mountUuid: mount.uuid, prefix: "", force: false, dropsDormant: true } as const;
     return this.#queueBelow(
       store,
       all,
-      (entry) => entry.state === "live" || entry.isDormant === true || owner?.discarded === true,
+      (entry) =>
+        entry.madeAtIndex <= index && (entry.state === "live" || entry.isDormant === true || owner?.discarded === true),
     );
   }
 

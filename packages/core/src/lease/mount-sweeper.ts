@@ -4,7 +4,7 @@
  * that entry on its leases and rows can only become fewer. Its rows are kept while it has leases, because its engine
  * needs them for revocation; a lease that cannot be revoked keeps the mount closing until an operator forces it. Rows
  * are read from a state that is proven to contain the closing entry, and are deleted in commands of limited size. If a
- * sweep dies half-way, the next one finishes it.
+ * sweep dies half-way, the next one finishes it. A mount in the trash keeps its rows, and closes again when it is purged.
  */
 
 import { scopeKey } from "@strongroom/barrier";
@@ -15,8 +15,8 @@ import type { LeaderStore } from "../background/leader-store.ts";
 import { changesEpoch, MOUNTS_EPOCH } from "../common/epochs.ts";
 import { scopeOf } from "../common/system-scope.ts";
 import type { JobRows } from "../jobs/job-rows.ts";
-import { isAuthMount, type MountEntry } from "../mounts/mount-entry.ts";
-import type { Mounts } from "../mounts/mounts.ts";
+import { isAuthMount } from "../mounts/mount-entry.ts";
+import type { Mounts, SweptMount } from "../mounts/mounts.ts";
 import { closingMounts } from "./lease-metrics.ts";
 import type { LeaseTasks } from "./lease-tasks.ts";
 
@@ -58,7 +58,11 @@ export class MountSweeper implements BackgroundTask {
 
   /** Sweeps all mounts that are closing now. */
   async run(store: LeaderStore): Promise<void> {
-    const closing = await store.read((tx) => this.#parts.mounts.all(tx, "read").entries.closing);
+    const { table, index } = await store.read((tx) => ({
+      table: this.#parts.mounts.all(tx, "read").entries,
+      index: tx.appliedIndex,
+    }));
+    const { closing } = table;
     this.#waitsForTokens = closing.some(isAuthMount);
     let open = closing.length;
     let failure: unknown;
@@ -67,7 +71,9 @@ export class MountSweeper implements BackgroundTask {
     for (const uuid of this.#waiting) if (!left.has(uuid)) this.#waiting.delete(uuid);
     for (let at = 0; at < closing.length; at += MOUNTS_AT_A_TIME) {
       const swept = await Promise.allSettled(
-        closing.slice(at, at + MOUNTS_AT_A_TIME).map((mount) => this.#sweep(store, mount)),
+        closing
+          .slice(at, at + MOUNTS_AT_A_TIME)
+          .map((entry) => this.#sweep(store, { entry, isKept: table.trashed(entry.uuid) !== undefined }, index)),
       );
       const emptied = swept.flatMap((result) => (result.status === "fulfilled" ? (result.value ?? []) : []));
       if (emptied.length > 0) await store.write((tx) => this.#parts.mounts.remove(tx, emptied));
@@ -84,17 +90,19 @@ export class MountSweeper implements BackgroundTask {
     this.#closing.set(0);
   }
 
-  /** Returns the mount's UUID if its leases and rows are gone. */
-  async #sweep(store: LeaderStore, mount: MountEntry): Promise<string | undefined> {
+  /** Returns the mount if nothing is left to do for it. It was closing at the log index `index`. */
+  async #sweep(store: LeaderStore, swept: SweptMount, index: number): Promise<SweptMount | undefined> {
+    const mount = swept.entry;
     const { uuid } = mount;
     // Added before the check: leases that are revoked from here on request another pass.
     this.#waiting.add(uuid);
     if (await this.#parts.leases.hasLeases(store, mount)) {
-      await this.#parts.leases.endAll(store, mount);
+      await this.#parts.leases.endAll(store, mount, index);
       if (await this.#parts.leases.hasLeases(store, mount)) return undefined;
     }
+    if (swept.isKept) return swept;
     const deleted = await this.#parts.jobs.deleteWithRows(store, scopeKey(scopeOf(mount)));
     this.#parts.logger.info("deleted the data of a disabled mount", { mount: uuid, rows: deleted });
-    return uuid;
+    return swept;
   }
 }

@@ -14,6 +14,7 @@ export {
   PLAIN_MOUNT,
   SYSTEM_MOUNT,
   TOKEN_MOUNT,
+  tokenMountOf,
 } from "./mount-entry.ts";
 export type { Mount, MountTable, MountView } from "./mount-table.ts";
 export { createMountTable, findMount, Mounts } from "./mounts.ts";

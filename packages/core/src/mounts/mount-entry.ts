@@ -34,6 +34,8 @@ export interface MountEntry extends Owned {
   readonly unusedSettings: Internal;
   /** Earlier paths, newest first: the ids of leases from that time contain them. */
   readonly formerPaths: readonly string[];
+  /** Set once it has returned from the trash: the applied index that the restore has read. Earlier tokens stay ended. */
+  readonly restoredAt?: number;
 }
 
 export interface MountTableState {
@@ -43,11 +45,13 @@ export interface MountTableState {
    * their UUIDs are never reused.
    */
   readonly closing: readonly MountEntry[];
+  /** Disabled mounts whose rows the trash keeps. Each is also closing until its leases are revoked. */
+  readonly trashed: readonly MountEntry[];
   /** Changed settings of the built-in mounts, which the table does not list. */
   readonly tuned: readonly MountEntry[];
 }
 
-export const EMPTY_MOUNT_TABLE: MountTableState = { mounts: [], closing: [], tuned: [] };
+export const EMPTY_MOUNT_TABLE: MountTableState = { mounts: [], closing: [], trashed: [], tuned: [] };
 
 export const AUTH_PREFIX = "auth/";
 
@@ -132,7 +136,12 @@ export function builtInMount(state: MountTableState, mount: MountEntry): MountEn
 }
 
 /** Entries without the settings that have their defaults. */
-type StoredTable = Readonly<Record<keyof MountTableState, readonly Partial<MountEntry>[]>>;
+type StoredList = readonly Partial<MountEntry>[];
+
+interface StoredTable extends Readonly<Record<"mounts" | "closing" | "tuned", StoredList>> {
+  /** Missing if it is empty. */
+  readonly trashed?: StoredList;
+}
 
 /** Version 1 had fewer settings, and stored only the UUIDs of closing mounts. */
 interface StoredV1 {
@@ -151,14 +160,20 @@ const ROW = new JsonRow<StoredTable>("the mount table", {
 });
 
 /** Omits defaults, so that a row can hold thousands of mounts. */
-export function encodeMountTable({ mounts, closing, tuned }: MountTableState): Uint8Array {
-  const brief = (entries: readonly MountEntry[]): StoredTable["mounts"] => entries.map(withoutDefaults);
-  return ROW.encode({ mounts: brief(mounts), closing: brief(closing), tuned: brief(tuned) });
+export function encodeMountTable({ mounts, closing, trashed, tuned }: MountTableState): Uint8Array {
+  const brief = (entries: readonly MountEntry[]): StoredList => entries.map(withoutDefaults);
+  const stored = { mounts: brief(mounts), closing: brief(closing), tuned: brief(tuned) };
+  return ROW.encode(trashed.length === 0 ? stored : { ...stored, trashed: brief(trashed) });
 }
 
 export function decodeMountTable(bytes: Uint8Array): MountTableState {
-  const { mounts, closing, tuned } = ROW.decode(bytes);
-  return { mounts: mounts.map(whole), closing: closing.map(whole), tuned: tuned.map(whole) };
+  const { mounts, closing, trashed = [], tuned } = ROW.decode(bytes);
+  return {
+    mounts: mounts.map(whole),
+    closing: closing.map(whole),
+    trashed: trashed.map(whole),
+    tuned: tuned.map(whole),
+  };
 }
 
 function whole(stored: Partial<MountEntry>): MountEntry {

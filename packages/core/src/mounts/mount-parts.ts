@@ -5,32 +5,27 @@
 import { ownerId } from "../common/namespace.ts";
 import { EMPTY_MOUNT_TABLE, type MountEntry, type MountTableState } from "./mount-entry.ts";
 
-const LISTS = ["mounts", "closing", "tuned"] as const;
+const LISTS = ["mounts", "closing", "trashed", "tuned"] as const;
 
 type List = (typeof LISTS)[number];
 
 export class MountPart {
   readonly state: MountTableState;
-  #byNamespace: Record<List, ReadonlyMap<string, readonly MountEntry[]>> | undefined;
-  #enabled: ReadonlyMap<string, MountEntry> | undefined;
+  readonly #byNamespace: Partial<Record<List, ReadonlyMap<string, readonly MountEntry[]>>> = {};
+  readonly #byUuid: Partial<Record<List, ReadonlyMap<string, MountEntry>>> = {};
 
   constructor(state: MountTableState) {
     this.state = state;
   }
 
   of(namespaceId: string, list: List): readonly MountEntry[] {
-    const { mounts, closing, tuned } = this.state;
-    this.#byNamespace ??= {
-      mounts: Map.groupBy(mounts, ownerId),
-      closing: Map.groupBy(closing, ownerId),
-      tuned: Map.groupBy(tuned, ownerId),
-    };
+    this.#byNamespace[list] ??= Map.groupBy(this.state[list], ownerId);
     return this.#byNamespace[list].get(namespaceId) ?? EMPTY_MOUNT_TABLE[list];
   }
 
-  enabled(uuid: string): MountEntry | undefined {
-    this.#enabled ??= new Map(this.state.mounts.map((entry) => [entry.uuid, entry]));
-    return this.#enabled.get(uuid);
+  find(uuid: string, list: List): MountEntry | undefined {
+    this.#byUuid[list] ??= new Map(this.state[list].map((entry) => [entry.uuid, entry]));
+    return this.#byUuid[list].get(uuid);
   }
 }
 
@@ -47,19 +42,20 @@ export class MountParts {
 
   /** The entries of one namespace. */
   of(namespaceId: string): MountTableState {
-    const [mounts = [], closing = [], tuned = []] = LISTS.map((list) =>
-      this.parts.flatMap((part) => part.of(namespaceId, list)),
-    );
-    return { mounts, closing, tuned };
+    return stateOf((list) => this.parts.flatMap((part) => part.of(namespaceId, list)));
   }
 
   enabled(uuid: string): MountEntry | undefined {
-    return this.#partOf(uuid)?.enabled(uuid);
+    return this.#partOf(uuid)?.find(uuid, "mounts");
+  }
+
+  trashed(uuid: string): MountEntry | undefined {
+    return this.#partOf(uuid)?.find(uuid, "trashed");
   }
 
   /** An enabled or closing mount. */
   find(uuid: string): MountEntry | undefined {
-    return this.enabled(uuid) ?? this.#partOf(uuid)?.state.closing.find((entry) => entry.uuid === uuid);
+    return this.enabled(uuid) ?? this.#partOf(uuid)?.find(uuid, "closing");
   }
 
   /** The table without the entries of `removed`, and with those of `added`. Other parts stay the same objects. */
@@ -68,11 +64,11 @@ export class MountParts {
     return new MountParts(
       this.parts.map((part, index) => {
         if (!changed.has(index)) return part;
-        const [mounts = [], closing = [], tuned = []] = LISTS.map((list) => [
+        const state = stateOf((list) => [
           ...without(part.state[list], removed[list]),
           ...added[list].filter(({ uuid }) => this.#indexOf(uuid) === index),
         ]);
-        return new MountPart({ mounts, closing, tuned });
+        return new MountPart(state);
       }),
     );
   }
@@ -93,16 +89,22 @@ export interface MountChange {
 
 /** Entries are compared by identity. */
 export function changeBetween(before: MountTableState, after: MountTableState): MountChange {
-  const only = (a: MountTableState, b: MountTableState): MountTableState => ({
-    mounts: without(a.mounts, b.mounts),
-    closing: without(a.closing, b.closing),
-    tuned: without(a.tuned, b.tuned),
-  });
+  const only = (a: MountTableState, b: MountTableState): MountTableState =>
+    stateOf((list) => without(a[list], b[list]));
   return { removed: only(before, after), added: only(after, before) };
 }
 
 export function entriesOf(...states: readonly MountTableState[]): readonly MountEntry[] {
   return states.flatMap((state) => LISTS.flatMap((list) => state[list]));
+}
+
+function stateOf(entries: (list: List) => readonly MountEntry[]): MountTableState {
+  return {
+    mounts: entries("mounts"),
+    closing: entries("closing"),
+    trashed: entries("trashed"),
+    tuned: entries("tuned"),
+  };
 }
 
 function without(entries: readonly MountEntry[], others: readonly MountEntry[]): readonly MountEntry[] {

@@ -64,6 +64,12 @@ export class ClusterMounts {
     return entry && this.#builder.mountOf(entry);
   }
 
+  /** The mount of any namespace that has this UUID and lies in the trash. It serves no request. */
+  trashed(uuid: string): Mount | undefined {
+    const entry = this.entries.trashed(uuid);
+    return entry && this.#builder.mountOf(entry);
+  }
+
   #tableOf(id: string): MountTable {
     const builder = this.#builder;
     const state = this.entries.of(id);

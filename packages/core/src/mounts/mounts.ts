@@ -66,6 +66,13 @@ interface Revoker {
   readonly mount: Mount;
 }
 
+/** A closing mount without leases. */
+export interface SweptMount {
+  readonly entry: MountEntry;
+  /** True if its rows stay for the trash. */
+  readonly isKept: boolean;
+}
+
 /** The default lockout settings, by the type of an auth mount. */
 export type LockoutDefaults = Readonly<Record<string, UserLockout>>;
 
@@ -164,6 +171,13 @@ export class Mounts {
     return this.all(tx, "read").entries.enabled(uuid) !== undefined;
   }
 
+  /** True if the auth method behind a token is enabled, and has not been in the trash since the token's issue. Guarded. */
+  keepsLogin(tx: Transaction, token: { readonly loginMountUuid: string; readonly issuedAt: number }): boolean {
+    this.guard(tx, token.loginMountUuid);
+    const entry = this.all(tx, "read").entries.enabled(token.loginMountUuid);
+    return entry !== undefined && token.issuedAt >= (entry.restoredAt ?? 0);
+  }
+
   /** The mount at `path` in the newest table that this worker has read. A hint: it may have changed since. */
   likelyAt({ id }: Namespace, path: string): Mount | undefined {
     return this.#latest && findMount(this.#latest.of(id), path);
@@ -195,16 +209,29 @@ export class Mounts {
     const states = open.map(({ id }) => table.of(id));
     const mounts = states.flatMap((state) => state.mounts);
     this.#change(tx, {
-      removed: { mounts, closing: [], tuned: states.flatMap(({ tuned }) => tuned) },
+      removed: { ...EMPTY_MOUNT_TABLE, mounts, tuned: states.flatMap(({ tuned }) => tuned) },
       added: { ...EMPTY_MOUNT_TABLE, closing: [...mounts, ...open.map(ownedBy).map(tokenMountOf)] },
     });
   }
 
-  /** Removes closing mounts of any namespace, once their leases and rows are deleted. */
-  remove(tx: Transaction, uuids: readonly string[]): void {
-    for (const uuid of uuids) this.guard(tx, uuid);
-    const closing = this.#tableRows.load(tx).closing.filter(({ uuid }) => uuids.includes(uuid));
+  /** Ends the closing of swept mounts of any namespace, unless the trash has restored or purged one since its sweep began. */
+  remove(tx: Transaction, swept: readonly SweptMount[]): void {
+    for (const { entry } of swept) this.guard(tx, entry.uuid);
+    const table = this.#tableRows.load(tx);
+    const isSwept = ({ uuid, restoredAt }: MountEntry): boolean => {
+      const found = swept.find(({ entry }) => entry.uuid === uuid && entry.restoredAt === restoredAt);
+      return found?.isKept === (table.trashed(uuid) !== undefined);
+    };
+    const closing = table.closing.filter(isSwept);
     if (closing.length > 0) this.#change(tx, { removed: { ...EMPTY_MOUNT_TABLE, closing }, added: EMPTY_MOUNT_TABLE });
+  }
+
+  /** Forgets what the table has kept of a namespace whose rows are being erased. */
+  forgetNamespace(tx: Transaction, namespaceId: string): void {
+    this.#epochs.guard(tx, mountTableEpoch(namespaceId));
+    const { trashed, tuned } = this.#tableRows.load(tx).of(namespaceId);
+    if (trashed.length + tuned.length === 0) return;
+    this.#change(tx, { removed: { ...EMPTY_MOUNT_TABLE, trashed, tuned }, added: EMPTY_MOUNT_TABLE });
   }
 
   #change(tx: Transaction, change: MountChange): void {

@@ -21,7 +21,7 @@ const RECORD_PATH = "record";
 const KEY_BYTES = 32;
 const SEAL_ID_BYTES = 16;
 const PURPOSE = "unseal";
-const SEALED: NamespaceSeal = { keyId: "", sharesUntilMs: 0 };
+export const SEALED: NamespaceSeal = { keyId: "", sharesUntilMs: 0 };
 
 export interface NamespaceSealStatus extends ShareProgress {
   readonly sealed: boolean;

@@ -99,9 +99,14 @@ export class NamespaceStore {
     const id = (Math.imul(created, ID_FACTOR) >>> 0).toString(16).padStart(8, "0");
     const parent = namespaceOf(tx);
     const namespace = { id, path: `${parent.path}${name}/`, parent, lockHash: "", closing: false };
-    this.put(tx, namespace);
-    raiseEpochs(tx, [mountTableEpoch(parent.id)]);
+    this.attach(tx, namespace);
     return namespace;
+  }
+
+  /** Adds a child of the transaction's namespace to the tree. */
+  attach(tx: Transaction, namespace: NamespaceEntry): void {
+    this.put(tx, namespace);
+    raiseEpochs(tx, [mountTableEpoch(namespaceOf(tx).id)]);
   }
 
   /** True for a namespace that was created with cluster version 9 or later. */
@@ -112,12 +117,13 @@ export class NamespaceStore {
   }
 
   put(tx: Transaction, ...namespaces: readonly NamespaceEntry[]): void {
-    const entries = namespaces.map(({ id, path, lockHash, closing, discarded, seal }) => ({
+    const entries = namespaces.map(({ id, path, lockHash, closing, discarded, restoredAt, seal }) => ({
       id,
       path,
       lockHash,
       closing,
       discarded,
+      restoredAt,
       seal,
     }));
     for (const [part, changed] of Map.groupBy(entries, ({ id }) => partOf(id))) {
@@ -126,10 +132,14 @@ export class NamespaceStore {
     if (entries.length > 0) raiseEpochs(tx, [NAMESPACES_EPOCH, ...entries.map(({ id }) => namespaceEpoch(id))]);
   }
 
-  /** Removes a namespace whose contents are deleted. */
+  /** Takes a closing namespace out of the tree, which frees its name. Its details stay until `forget`. */
   remove(tx: Transaction, { id }: Namespace): void {
     this.#replace(tx, partOf(id), new Set([id]), []);
     raiseEpochs(tx, [NAMESPACES_EPOCH, namespaceEpoch(id)]);
+  }
+
+  /** Deletes the details of a namespace whose contents are erased. */
+  forget(tx: Transaction, id: string): void {
     this.#view(tx).delete(`${DETAILS_PATH}/${id}`);
   }
 

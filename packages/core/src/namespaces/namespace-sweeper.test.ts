@@ -15,7 +15,9 @@ beforeEach(async () => {
 describe("the deletion of a namespace", () => {
   it("is continued by the next leader, revokes all leases and leaves no row behind", async () => {
     const { store, outside } = world;
-    const before = await store.rowCount();
+    await world.write("sys/trash/config", { retention: 0 });
+    // The first deletion also writes the count of the namespaces in the trash.
+    const before = (await store.rowCount()) + 1;
     for (let dies = 1; dies < 40; dies++) {
       const token = await addTenant(world, "b/");
       await world.write("b/secret/x", { value: "1" });
@@ -31,10 +33,12 @@ describe("the deletion of a namespace", () => {
         return commit(draft, options);
       };
       await sweepTenants(world.node);
+      await world.node.core.background.run("scheduler");
       store.commit = commit;
       // Claims of the node that died become due again after their timeout.
       world.time.advance(120_000);
       await sweepTenants(world.other);
+      await world.other.core.background.run("scheduler");
       expect([await store.rowCount(), outside.live.size], `died at command ${dies}`).toEqual([before, 0]);
       if (commits < dies) return;
     }

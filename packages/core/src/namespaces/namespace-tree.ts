@@ -77,11 +77,12 @@ export class NamespaceTree {
       replaced.size === 0
         ? []
         : this.#byId.values().filter((each) => isBelow(each) && !changed.has(each.id) && !byId.has(each.id));
-    const made = inOrder([...changed.values(), ...below]).map(({ id, path, lockHash, closing, discarded, seal }) => {
+    const made = inOrder([...changed.values(), ...below]).map((entry) => {
+      const { id, path, lockHash, closing, discarded, restoredAt, seal } = entry;
       const parentPath = path.slice(0, path.lastIndexOf("/", path.length - 2) + 1);
       const parent = byPath.has(parentPath) ? byPath.get(parentPath) : this.at(parentPath);
       assert(parent !== undefined, "a namespace is deleted only after its children");
-      const namespace = { id, path, parent, lockHash, closing, discarded, seal };
+      const namespace = { id, path, parent, lockHash, closing, discarded, restoredAt, seal };
       byPath.set(path, namespace);
       byId.set(id, namespace);
       return namespace;
@@ -138,6 +139,7 @@ function isSame(a: NamespaceEntry, b: NamespaceEntry | undefined): boolean {
     a.path === b?.path &&
     a.lockHash === b.lockHash &&
     a.closing === b.closing &&
+    a.restoredAt === b.restoredAt &&
     a.discarded === b.discarded &&
     a.seal?.keyId === b.seal?.keyId &&
     a.seal?.sharesUntilMs === b.seal?.sharesUntilMs

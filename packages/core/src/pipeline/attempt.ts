@@ -32,6 +32,7 @@ import { resolve } from "./resolve.ts";
 import { watchRoleDeletion } from "./role-deletion.ts";
 import { enterRoute } from "./route.ts";
 import { changeRecorder } from "./timed-change.ts";
+import { watchDeletion } from "./trash-deletion.ts";
 
 export function runAttempt({ services, systems, state, tx, mode, preparing }: Run): Outcome | Promise<Outcome> {
   if (state.parts !== undefined) for (const part of state.parts) part.end = undefined;
@@ -121,15 +122,17 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
   if (turn !== undefined) await turn;
   const record = changeRecorder(attempt, admitted);
   const endLogins = asked.operation === "delete" ? watchRoleDeletion(attempt, admitted) : undefined;
+  const deletion = state.changes ? watchDeletion(attempt, admitted) : undefined;
   let response: ReturnType<typeof callHandler>;
   try {
     state.request.batch?.requireRoom();
-    response = callHandler(attempt, admitted, call);
+    response = callHandler(attempt, deletion?.admitted ?? admitted, call);
   } finally {
     meter.pacer.endStage();
   }
   const handled = response instanceof Promise ? await meter.pacer.timed(() => response) : response;
   endLogins?.();
+  deletion?.finish(handled);
   const outcome = grant(attempt, admitted, handled);
   if (attempt.mode === "write") {
     record?.(tx, handled);

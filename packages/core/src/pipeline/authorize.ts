@@ -51,7 +51,7 @@ export class Authorization {
       query = { ...query, pastGates: true };
       decision = acl.check(query);
     }
-    if (decision.outcome === "denied")
+    if (decision.outcome === "denied" && !passesWithoutRule(target, decision))
       throw acl === OVERSIZED_ACL ? new PermissionDeniedError(OVERSIZED_MESSAGE) : deniedByPolicy();
     return new Authorization(acl, query, decision, gate);
   }
@@ -78,6 +78,11 @@ export class Authorization {
     if (this.#decision.outcome !== "parameters") return;
     if (this.acl.checkParameters(this.#query, parameters).outcome !== "allowed") throw deniedByPolicy();
   }
+}
+
+function passesWithoutRule(target: Target | undefined, { reason }: Decision): boolean {
+  const lacksRule = reason.type === "no-rule" || reason.type === "missing-capability";
+  return lacksRule && target?.kind === "system" && target.declared?.needsNoRule === true;
 }
 
 /**

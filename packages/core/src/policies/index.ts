@@ -2,5 +2,5 @@
 
 export { checkApproved } from "./permission.ts";
 export { isOversized } from "./policy-size.ts";
-export { PolicyStore, selectorsOf } from "./policy-store.ts";
+export { PolicyStore, type StoredPolicy, selectorsOf } from "./policy-store.ts";
 export { overlapping } from "./reach.ts";

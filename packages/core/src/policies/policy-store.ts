@@ -64,7 +64,7 @@ const REACHES_BYTES = 16 * 1024 * 1024;
 const GUARDED_POLICIES = 8;
 const GUARDED_POLICIES_AFTER_CONFLICT = 4_096;
 
-interface StoredPolicy {
+export interface StoredPolicy {
   readonly text: string;
   /** The log time from which the policy counts as deleted. */
   readonly expiresMs?: number | undefined;
@@ -307,6 +307,12 @@ export class PolicyStore {
     this.#view(tx).put(pathOf(name), ROW.encode({ text, expiresMs, incarnation }));
     this.#raise(tx, name);
     return policy;
+  }
+
+  /** Stores a deleted policy again, with its incarnation. */
+  restore(tx: Transaction, name: string, policy: StoredPolicy): void {
+    this.#view(tx).put(pathOf(name), ROW.encode(policy));
+    this.#raise(tx, name);
   }
 
   /** Deleting a missing policy is no error. Throws `LogicalError` for a policy that cannot be deleted. */

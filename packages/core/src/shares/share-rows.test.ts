@@ -4,7 +4,7 @@ import { approversIn, deleteShare, originOf, type Share, sharesOf, writeShare } 
 
 const holder = { kind: "entity", id: "ann", name: "ann" } as const;
 const SHARE: Share = { mountUuid: "m", folder: "a/", role: "viewer", holder };
-const MOUNTS = new Set(["m", "n"]);
+const MOUNTS = (uuid: string) => ["m", "n"].includes(uuid);
 
 function newStorage() {
   const rows = new Map<string, Uint8Array>();
@@ -51,7 +51,7 @@ describe("the rows of shares", () => {
     );
     expect(() => writeShare(storage, SHARE, MOUNTS)).toThrow("a holder can have at most 1000");
     expect(originOf(storage, old)).toEqual({ role: "giver" });
-    writeShare(storage, SHARE, new Set(["m"]));
+    writeShare(storage, SHARE, (uuid) => uuid === "m");
     expect([sharesOf(storage, holder).length, originOf(storage, old)]).toEqual([1000, undefined]);
   });
 });

@@ -84,14 +84,14 @@ export async function sharesAt(
 }
 
 /**
- * Also deletes the shares of disabled mounts and of earlier policies from the indexes that it writes. Throws `LogicalError` if
+ * Also deletes the shares of erased mounts and of earlier policies from the indexes that it writes. Throws `LogicalError` if
  * one is full.
  */
-export function writeShare(storage: Storage, share: Share, mountUuids: ReadonlySet<string>): void {
+export function writeShare(storage: Storage, share: Share, hasMount: (uuid: string) => boolean): void {
   if (approversIn(storage) === undefined) INDEX.write(storage, APPROVERS, { shares: [] });
   for (const path of indexesOf(share)) {
     const others = othersIn(storage, path, share);
-    const dead = others.find((each) => !mountUuids.has(each.mountUuid) || each.incarnation !== share.incarnation);
+    const dead = others.find((each) => !hasMount(each.mountUuid) || each.incarnation !== share.incarnation);
     // One for each write keeps the command small, and always makes room.
     if (dead !== undefined) deleteShare(storage, dead);
     else if (others.length >= INDEXED_MAX) {

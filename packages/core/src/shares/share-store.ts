@@ -188,7 +188,9 @@ export class ShareStore implements ShareSource {
 
   /** Throws `LogicalError` if the holder has too many. */
   put(tx: Transaction, share: Share): void {
-    writeShare(this.#parts.rows.view(tx), share, this.#parts.mounts.table(tx, "write").uuids);
+    const { uuids } = this.#parts.mounts.table(tx, "write");
+    const { entries } = this.#parts.mounts.all(tx, "read");
+    writeShare(this.#parts.rows.view(tx), share, (uuid) => uuids.has(uuid) || entries.trashed(uuid) !== undefined);
     raiseEpochs(tx, [sharesEpoch(namespaceOf(tx).id)]);
   }
 

@@ -102,7 +102,7 @@ export class Authenticator {
     const entry = this.#find(tx, presented, mode, nowMs);
     // Disabling an auth method invalidates its tokens at once, batch tokens included; the sweep follows.
     if (entry === undefined || entry.loginMountUuid === "") return entry;
-    return this.#mounts.isEnabled(tx, entry.loginMountUuid) ? entry : undefined;
+    return this.#mounts.keepsLogin(tx, entry) ? entry : undefined;
   }
 
   #find(tx: Transaction, { hash, batch }: Presented, mode: Mode, nowMs: number): TokenEntry | undefined {

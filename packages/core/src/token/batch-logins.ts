@@ -25,7 +25,15 @@ const SLACK_SHARE = 1 / 8;
 const MIN_SLACK_MS = 300_000;
 /** The entries of the version history whose programs kept no records. */
 const UNRECORDING = /^0\.[0-3]\./;
-const UNSHARED = { meta: {}, displayName: "", creationTimeMs: 0, issueTimeMs: 0, ttlSeconds: 0, expireTimeMs: 0 };
+const UNSHARED = {
+  meta: {},
+  displayName: "",
+  creationTimeMs: 0,
+  issuedAt: 0,
+  issueTimeMs: 0,
+  ttlSeconds: 0,
+  expireTimeMs: 0,
+};
 
 interface BatchLoginsParts extends Pick<CutoffsParts, "rows" | "mounts" | "namespaces" | "barrier"> {
   readonly cutoffs: Cutoffs;

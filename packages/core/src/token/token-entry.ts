@@ -23,6 +23,8 @@ export interface TokenEntry extends Owned {
   readonly parentHash: Uint8Array | undefined;
   /** The time of creation, in log time, like all times here. */
   readonly creationTimeMs: number;
+  /** The applied index that its creation has read, or 0. What has returned from the trash since does not revive it. */
+  readonly issuedAt: number;
   /** Time of the creation or of the last renewal. */
   readonly issueTimeMs: number;
   /** The lifetime as granted at the creation or the last renewal. A token with 0 does not expire. */
@@ -72,7 +74,8 @@ type StoredV1 = Pick<
   "accessor" | "policies" | "creationTimeMs" | "ttlSeconds" | "displayName" | "path" | "orphan"
 >;
 
-type StoredV2 = Omit<TokenEntry, "parentHash" | "loginMountUuid" | "origin"> & {
+type StoredV2 = Omit<TokenEntry, "parentHash" | "loginMountUuid" | "origin" | "issuedAt"> & {
+  readonly issuedAt?: number;
   readonly parent: string;
   /** The `loginMountUuid`. */
   readonly origin: string;
@@ -87,6 +90,7 @@ export const PLAIN_TOKEN: Omit<TokenEntry, "accessor" | "policies" | "path" | "d
   numUses: 0,
   orphan: true,
   parentHash: undefined,
+  issuedAt: 0,
   issueTimeMs: 0,
   ttlSeconds: 0,
   expireTimeMs: 0,
@@ -120,5 +124,11 @@ export function encodeTokenEntry({ parentHash, loginMountUuid, origin, ...entry 
 
 export function decodeTokenEntry(bytes: Uint8Array): TokenEntry {
   const { parent, origin, lineage, ...entry } = ROW.decode(bytes);
-  return { ...entry, loginMountUuid: origin, origin: lineage, parentHash: parent === "" ? undefined : fromHex(parent) };
+  return {
+    issuedAt: 0,
+    ...entry,
+    loginMountUuid: origin,
+    origin: lineage,
+    parentHash: parent === "" ? undefined : fromHex(parent),
+  };
 }

@@ -23,6 +23,7 @@ export interface NewToken
     | "accessor"
     | "orphan"
     | "creationTimeMs"
+    | "issuedAt"
     | "issueTimeMs"
     | "expireTimeMs"
     | "closing"
@@ -82,6 +83,7 @@ export class TokenIssuer {
       accessor: token.type === "batch" ? "" : randomAccessor(entropy),
       orphan: token.parentHash === undefined,
       creationTimeMs,
+      issuedAt: tx.appliedIndex,
       issueTimeMs: creationTimeMs,
       expireTimeMs: token.ttlSeconds === 0 ? 0 : creationTimeMs + token.ttlSeconds * 1000,
       closing: false,

@@ -14,6 +14,7 @@ import {
   NamedRows,
   type PastRead,
   type RowReader,
+  type Trashing,
 } from "@strongroom/logical";
 
 /** Audit records have the time of a node's clock, and rows the log time. A write this close to a read may precede it. */
@@ -111,6 +112,18 @@ export function copyExposure(from: Pick<Secret, "storage" | "name">, storage: Lo
   if (row === undefined) return 0;
   EXPOSED.write(storage, name, row);
   return JSON.stringify(row).length;
+}
+
+/** Gives the mark of a deleted secret to the trash, since its job removes it here. */
+export function keepExposure(trash: Trashing, name: string): void {
+  trash.keep(EXPOSED.path(name));
+}
+
+/** Gives a restored secret its mark again, beside any that its name has got since. */
+export function restoreExposure(storage: LogicalStorage, deleted: RowReader, name: string): void {
+  const [kept, current] = [EXPOSED.read(deleted, name), EXPOSED.read(storage, name)];
+  if (kept === undefined) return;
+  EXPOSED.write(storage, name, { ...kept, digests: [...new Set([...kept.digests, ...(current?.digests ?? [])])] });
 }
 
 /** Returns the digests of the values that an offboarded client knows, and that the secret no longer has. */

@@ -27,6 +27,7 @@ const METADATA: KeyMetadata = {
   currentVersion: 7,
   oldestVersion: 6,
   maxVersions: 5,
+  generation: 0,
   casRequired: true,
   deleteVersionAfterSeconds: 12_345,
   customMetadata: utf8('{"a":"b"}'),
@@ -80,8 +81,14 @@ describe("the row of a secret's metadata", () => {
     expect(decodeKeyMetadata(row)).toEqual(metadata);
   });
 
+  it("has a generation other than 0 after the format 5", () => {
+    const row = fromHex(`0500000007${VECTOR.slice(2)}`);
+    expect(decodeKeyMetadata(row)).toEqual({ ...decodeKeyMetadata(fromHex(VECTOR)), generation: 7 });
+    expect(Buffer.from(encodeKeyMetadata(decodeKeyMetadata(row)))).toEqual(Buffer.from(row));
+  });
+
   it("in an unknown format fails an assertion", () => {
-    expect(() => decodeKeyMetadata(fromHex(`05${VECTOR.slice(2)}`))).toThrow(AssertionError);
+    expect(() => decodeKeyMetadata(fromHex(`06${VECTOR.slice(2)}`))).toThrow(AssertionError);
   });
 });
 

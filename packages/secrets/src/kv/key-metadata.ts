@@ -2,6 +2,7 @@
  * A secret's metadata without its data, and its row: format (4), cas_required, created and updated (u48), current and
  * oldest version (u48), max_versions (u32), delete_version_after in seconds (u48), custom metadata (u32 length, JSON,
  * or nothing), the authors (u32 length), `hadWebhook`, the deletions (u32 length), and the table of versions to the row's end.
+ * Format 5 has the generation (u32) after the format.
  */
 import { assert, ByteReader, ByteWriter } from "@strongroom/runtime";
 import { NO_AUTHORS } from "./version-authors.ts";
@@ -27,13 +28,16 @@ export interface KeyMetadata {
   /** The encoded clients that have deleted versions, or empty. */
   readonly deletions: Uint8Array;
   readonly versions: VersionTable;
+  /** Tells its versions from those of earlier secrets of its name in the trash. `KvRows` sets it. */
+  readonly generation: number;
   /** Set once the secret gets a webhook. Only the writes of such a secret need to read its rotation. */
   readonly hadWebhook?: true;
 }
 
 const FORMAT = 4;
-/** The size of a row without custom metadata, authors, deletions and versions. */
-const HEAD_BYTES = 49;
+const WITH_GENERATION = 5;
+/** The greatest size of a row without custom metadata, authors, deletions and versions. */
+const HEAD_BYTES = 53;
 
 export const NO_DELETIONS: Uint8Array = new Uint8Array(0);
 
@@ -50,16 +54,19 @@ export function newKeyMetadata(nowMs: number): KeyMetadata {
     authors: NO_AUTHORS,
     deletions: NO_DELETIONS,
     versions: VersionTable.EMPTY,
+    generation: 0,
   };
 }
 
 /** Returns a new buffer. */
 export function encodeKeyMetadata(metadata: KeyMetadata): Uint8Array {
-  const { customMetadata, authors, deletions, versions, hadWebhook } = metadata;
-  return new ByteWriter(
+  const { customMetadata, authors, deletions, versions, generation, hadWebhook } = metadata;
+  const writer = new ByteWriter(
     HEAD_BYTES + customMetadata.length + authors.length + deletions.length + versions.records.length,
-  )
-    .u8(FORMAT)
+  );
+  if (generation === 0) writer.u8(FORMAT);
+  else writer.u8(WITH_GENERATION).u32(generation);
+  return writer
     .u8(metadata.casRequired ? 1 : 0)
     .u48(metadata.createdMs)
     .u48(metadata.updatedMs)
@@ -79,7 +86,8 @@ export function encodeKeyMetadata(metadata: KeyMetadata): Uint8Array {
 export function decodeKeyMetadata(row: Uint8Array): KeyMetadata {
   const reader = new ByteReader(row);
   const format = reader.u8();
-  assert(format >= 1 && format <= FORMAT, "the metadata of a secret has an unknown format");
+  assert(format >= 1 && format <= WITH_GENERATION, "the metadata of a secret has an unknown format");
+  const generation = format === WITH_GENERATION ? reader.u32() : 0;
   const casRequired = reader.u8() === 1;
   const createdMs = reader.u48();
   const updatedMs = reader.u48();
@@ -90,8 +98,8 @@ export function decodeKeyMetadata(row: Uint8Array): KeyMetadata {
   const customMetadata = reader.bytes();
   // Format 1 has no authors. Formats 1 to 3 have no deletions, and 3 stands for `hadWebhook`.
   const authors = format === 1 ? NO_AUTHORS : reader.bytes();
-  const hadWebhook = format === FORMAT ? reader.u8() === 1 : format === 3;
-  const deletions = format === FORMAT ? reader.bytes() : NO_DELETIONS;
+  const hadWebhook = format >= FORMAT ? reader.u8() === 1 : format === 3;
+  const deletions = format >= FORMAT ? reader.bytes() : NO_DELETIONS;
   const versions = VersionTable.ending(currentVersion, reader.raw(reader.remaining));
   return {
     createdMs,
@@ -105,6 +113,7 @@ export function decodeKeyMetadata(row: Uint8Array): KeyMetadata {
     authors,
     deletions,
     versions,
+    generation,
     ...(hadWebhook && { hadWebhook }),
   };
 }

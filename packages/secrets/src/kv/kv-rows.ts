@@ -13,6 +13,7 @@ import {
 } from "@strongroom/logical";
 import { assert, compareBytes, present, utf8 } from "@strongroom/runtime";
 import { DEFAULT_CONFIG, decodeConfig, encodeConfig, type KvConfig } from "./config.ts";
+import { nextGeneration, versionPath } from "./generations.ts";
 import { decodeKeyMetadata, encodeKeyMetadata, type KeyMetadata, newKeyMetadata } from "./key-metadata.ts";
 import { FOLDERS, queueForPushes } from "./links/link-rows.ts";
 import { deletePlain, listPlain, readPlain } from "./plain-rows.ts";
@@ -31,6 +32,9 @@ export class KvRows {
   readonly #storage: LogicalStorage;
   /** True if the mount once had no versions: what was written then is version 1 of each such secret. */
   readonly #upgraded: boolean;
+  /** The secret that was last used, and its generation. */
+  #key: string | undefined;
+  #generation = 0;
 
   private constructor(storage: LogicalStorage, upgraded: boolean) {
     this.#storage = storage;
@@ -61,7 +65,11 @@ export class KvRows {
 
   metadata(key: string): KeyMetadata | undefined {
     const metadata = storedMetadata(this.#storage, key);
-    if (metadata !== undefined) return metadata;
+    if (metadata !== undefined) {
+      this.#key = key;
+      this.#generation = metadata.generation;
+      return metadata;
+    }
     const plain = this.#upgraded ? readPlain(this.#storage, key) : undefined;
     return plain === undefined ? undefined : metadataOfPlain(plain.createdMs);
   }
@@ -76,12 +84,19 @@ export class KvRows {
 
   /** Returns undefined in a mount without references. */
   putMetadata(key: string, metadata: KeyMetadata): Ties | undefined {
-    this.#storage.put(`metadata/${key}`, encodeKeyMetadata(metadata));
+    const generation = this.#generationOf(key);
+    this.#storage.put(`metadata/${key}`, encodeKeyMetadata({ ...metadata, generation }));
     return wakeJobs(this.#storage, key);
+  }
+
+  /** Tells links and references of a secret whose rows have returned from the trash. */
+  wake(key: string): void {
+    wakeJobs(this.#storage, key);
   }
 
   /** Ends the secret's rotation and reference too, so that a later secret with this name has neither. */
   deleteMetadata(key: string): void {
+    this.#key = undefined;
     this.#storage.delete(`metadata/${key}`);
     if (wakeJobs(this.#storage, key)?.reference !== undefined) endReference(this.#storage, key);
     if (this.#storage.get(ROTATIONS.path(key)) !== undefined) ROTATIONS.delete(this.#storage, key);
@@ -89,7 +104,7 @@ export class KvRows {
 
   /** The JSON text of a version that is neither deleted nor destroyed according to its metadata. */
   data(key: string, version: number): Uint8Array {
-    const stored = this.#storage.get(`versions/${key}/${version}`);
+    const stored = this.#storage.get(versionPath(key, this.#generationOf(key), version));
     if (stored === undefined && this.#upgraded && version === 1) {
       return present(readPlain(this.#storage, key), "a secret's first version has metadata but no data").json;
     }
@@ -109,11 +124,11 @@ export class KvRows {
     const row = new Uint8Array(json.length + 1);
     row[0] = VERSION_FORMAT;
     row.set(json, 1);
-    this.#storage.put(`versions/${key}/${version}`, row, { isNew: true });
+    this.#storage.put(versionPath(key, this.#generationOf(key), version), row, { isNew: true });
   }
 
   deleteData(key: string, version: number): void {
-    this.#storage.delete(`versions/${key}/${version}`);
+    this.#storage.delete(versionPath(key, this.#generationOf(key), version));
     if (this.#upgraded && version === 1) deletePlain(this.#storage, key);
   }
 
@@ -128,6 +143,14 @@ export class KvRows {
   /** As `list`, but the secrets at any depth. */
   async scan(prefix: string, options: ListOptions): Promise<string[]> {
     return pageOf(await scanNames((folder) => this.list(prefix + folder, {})), options);
+  }
+
+  #generationOf(key: string): number {
+    if (key !== this.#key) {
+      this.#generation = storedMetadata(this.#storage, key)?.generation ?? nextGeneration(this.#storage, key);
+      this.#key = key;
+    }
+    return this.#generation;
   }
 }
 

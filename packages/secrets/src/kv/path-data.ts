@@ -53,6 +53,7 @@ type DataFields = Fields<typeof fields>;
 
 export const pathData: PathDefinition = definePath({
   pattern: "data/*path",
+  withoutTrash: "The version stays with its secret, and undelete/ brings it back.",
   object: { noun: "secret", list: "metadata/*path" },
   effect: "secret",
   fields,

@@ -23,6 +23,7 @@ import { deletionWarnings } from "./references/followers.ts";
 import { authorReply, customMetadataReply } from "./replies.ts";
 import { checkMaxVersions } from "./retention.ts";
 import { asFolder, PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
+import { deleteSecret, TRASHED_VERSIONED } from "./trashed-secret.ts";
 import { authorOfVersion, decodeAuthors } from "./version-authors.ts";
 import { decodeDeletions } from "./version-deletions.ts";
 
@@ -72,12 +73,13 @@ export const pathMetadata: PathDefinition = definePath({
     update: { summary: "Change what is given of a secret's metadata.", handler: (c, _r, f) => write(c, f) },
     patch: { summary: "Change a secret's metadata; null removes.", handler: (c, _r, f) => patch(c, f) },
     delete: {
-      summary: "Remove a secret with all its versions, for good.",
+      summary: "Delete a secret with all its versions. The trash keeps it, by default for seven days.",
       effect: { class: "deletion", sameAs: "data/*path" },
       handler: (c, _r, f) => remove(c, f),
     },
   },
   snapshots: {},
+  trash: TRASHED_VERSIONED,
   rewrite: "given",
   comparison: {
     dependsOn: { delete: ["current_version"] },
@@ -206,11 +208,9 @@ function save(rows: KvRows, key: string, metadata: KeyMetadata, given: MetadataF
 
 async function remove(context: RequestContext, given: MetadataFields): Promise<LogicalResponse> {
   const key = secretKey(given);
-  const rows = KvRows.of(context);
-  const metadata = rows.metadata(key);
+  const metadata = KvRows.of(context).metadata(key);
   if (metadata === undefined) return { kind: "empty" };
-  for (const number of metadata.versions.versions()) rows.deleteData(key, number);
-  rows.deleteMetadata(key);
+  deleteSecret(context, key);
   announce(context, { name: key, operation: "metadata-delete", before: metadata, after: undefined });
   return withWarnings({ kind: "empty" }, await deletionWarnings(context, key));
 }

@@ -15,9 +15,11 @@ import {
   STORED_JSON_LIMITS,
   scanNames,
 } from "@strongroom/logical";
+import { keepExposure } from "../common/exposures.ts";
 import { deletePlain, listPlain, readPlain, writePlain } from "./plain-rows.ts";
 import { recoverIf } from "./recovery.ts";
 import { asFolder, PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
+import { TRASHED_PLAIN } from "./trashed-secret.ts";
 
 export const pathPlain: PathDefinition = definePath({
   pattern: "*path",
@@ -26,6 +28,7 @@ export const pathPlain: PathDefinition = definePath({
   fields: { path: PATH_FIELD },
   takesArbitraryInput: true,
   batchable: true,
+  trash: TRASHED_PLAIN,
   comparison: { contents: true },
   operations: {
     read: {
@@ -45,11 +48,12 @@ export const pathPlain: PathDefinition = definePath({
     create: { summary: "Write a secret.", handler: (c, request, fields) => write(c, request, secretKey(fields)) },
     update: { summary: "Write a secret anew.", handler: (c, request, fields) => write(c, request, secretKey(fields)) },
     delete: {
-      summary: "Remove a secret for good.",
-      handler: ({ storage, nowMs }, _request, fields) => {
+      summary: "Delete a secret. The trash keeps it, by default for seven days.",
+      handler: ({ storage, nowMs, trash }, _request, fields) => {
         const name = secretKey(fields);
         if (readPlain(storage, name) === undefined) return { kind: "empty" };
         deletePlain(storage, name);
+        if (trash !== undefined) keepExposure(trash, name);
         storage.announce?.([{ name, kind: "delete", operation: "delete" }], nowMs);
         return { kind: "empty" };
       },

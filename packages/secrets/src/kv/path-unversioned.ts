@@ -1,5 +1,6 @@
 /** All other paths: tells clients of version 1 which path to use. */
 import { definePath, type LogicalResponse, type Operation, type PathDefinition } from "@strongroom/logical";
+import { TRASHED_VERSIONED } from "./trashed-secret.ts";
 
 const COMMANDS: Readonly<Record<Operation, string>> = {
   read: "get",
@@ -18,6 +19,8 @@ const effect = { class: "none", rehearses: true } as const;
 export const pathUnversioned: PathDefinition = definePath({
   pattern: "*path",
   fallback: true,
+  // The trash may have secrets that were deleted at this pattern before the mount had versions.
+  trash: TRASHED_VERSIONED,
   effect,
   fields: { path: { type: "string", description: "Any path that is none of the others." } },
   operations: {

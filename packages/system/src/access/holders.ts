@@ -173,11 +173,7 @@ async function* tokens(review: Review, home: Namespace, { even, among }: HolderS
     : liveTokens(store, tx, nowMs);
   for await (const { accessor, entry } of live) {
     await review.pacer.step();
-    if (
-      ownerId(entry) !== home.id ||
-      (entry.loginMountUuid !== "" && !services.mounts.isEnabled(tx, entry.loginMountUuid))
-    )
-      continue;
+    if (ownerId(entry) !== home.id || (entry.loginMountUuid !== "" && !services.mounts.keepsLogin(tx, entry))) continue;
     const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry, even));
     if (identity === undefined || isLoggedOut(entry, nowMs)) continue;
     yield tokenHolder(review, home, { kind: "token", id: accessor, entry }, identity);

@@ -356,7 +356,8 @@ describe("the creators of a token", () => {
       token = await create(token, "create/admin", { entity_alias: `job-${i}` });
       sizes.push((await create(token, "create", { type: "batch" })).length);
     }
-    expect(new Set(sizes.slice(20)).size).toBe(1);
+    // A token has its log index, which may gain a digit.
+    expect(Math.max(...sizes.slice(20)) - Math.min(...sizes.slice(20))).toBeLessThanOrEqual(2);
     await expect(read(token)).rejects.toThrow("too many entities");
     await world.policy("admin", CREATE);
     const lengthen = async () => {

@@ -70,13 +70,18 @@ export function withMount(state: MountTableState, entry: MountEntry): MountTable
   return { ...state, mounts: [...state.mounts, entry] };
 }
 
-/** Moves the mount at `at`, if there is one, to the closing ones. */
-export function withoutMount(state: MountTableState, at: string): MountTableState {
+/** Moves the mount at `at`, if there is one, to the closing ones. `rows` says what becomes of its data. */
+export function withoutMount(
+  state: MountTableState,
+  at: string,
+  rows: "erased" | "trashed" = "erased",
+): MountTableState {
   const gone = state.mounts.filter(({ path }) => path === at);
   return {
     ...state,
     mounts: state.mounts.filter(({ path }) => path !== at),
     closing: [...state.closing, ...gone],
+    trashed: rows === "trashed" ? [...state.trashed, ...gone] : state.trashed,
   };
 }
 
@@ -88,9 +93,12 @@ export function withMountMoved(state: MountTableState, from: string, to: string)
   }
   const others = state.mounts.filter((entry) => entry !== moved);
   checkFree(others, to);
-  const formerPaths = [from, ...moved.formerPaths.filter((path) => path !== from && path !== to)];
-  const entry = { ...moved, path: to, formerPaths: formerPaths.slice(0, FORMER_PATHS) };
-  return { ...state, mounts: [...others, entry] };
+  return { ...state, mounts: [...others, movedTo(moved, to)] };
+}
+
+export function movedTo(entry: MountEntry, to: string): MountEntry {
+  const formerPaths = [entry.path, ...entry.formerPaths.filter((path) => path !== entry.path && path !== to)];
+  return { ...entry, path: to, formerPaths: formerPaths.slice(0, FORMER_PATHS) };
 }
 
 /** Replaces the settings of the mount with the entry's UUID, built-in or not. */
@@ -101,8 +109,13 @@ export function withMountTuned(state: MountTableState, entry: MountEntry): Mount
   return { ...state, tuned: [...state.tuned.filter(({ uuid }) => uuid !== entry.uuid), entry] };
 }
 
+/** Returns the mount at, above or below a path. */
+export function findConflict(mounts: readonly MountEntry[], at: string): MountEntry | undefined {
+  return [...mounts, TOKEN_MOUNT].find(({ path }) => path.startsWith(at) || at.startsWith(path));
+}
+
 function checkFree(mounts: readonly MountEntry[], at: string): void {
-  const conflict = [...mounts, TOKEN_MOUNT].find(({ path }) => path.startsWith(at) || at.startsWith(path));
+  const conflict = findConflict(mounts, at);
   if (conflict !== undefined) {
     const shown = isAuthMount(conflict) ? conflict.path.slice(AUTH_PREFIX.length) : conflict.path;
     throw refused(`path is already in use at ${shown}`);

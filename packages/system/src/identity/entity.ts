@@ -21,8 +21,9 @@ import { briefAlias, entityBody } from "./identity-body.ts";
 import { namedByFields, namesIn } from "./identity-effects.ts";
 import { listPage, namesPath, PUBLIC_ID, policiesOf } from "./identity-fields.ts";
 import { releaseNames } from "./offboarded.ts";
+import { trashEntity, trashedEntityKind } from "./trashed-identities.ts";
 
-type Services = Pick<CoreServices, "budgets" | "dependencies" | "identities" | "mounts">;
+type Services = Pick<CoreServices, "budgets" | "dependencies" | "identities" | "mounts" | "shares">;
 
 const SETTINGS = {
   metadata: { type: "kv-pairs", description: "Facts about the entity, which templates in policies can use." },
@@ -94,6 +95,7 @@ export function entityPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "entity/id/:id",
+      trash: trashedEntityKind(services),
       object: { noun: "entity", list: "entity/id" },
       effect: { class: "access", names: namedByFields(entities) },
       access: "policy",
@@ -122,6 +124,7 @@ export function entityPaths(services: Services): readonly SystemPath[] {
     namesPath({ pattern: "entity/name", what: "entities" }, entities),
     defineSystemPath({
       pattern: "entity/name/*name",
+      trash: trashedEntityKind(services),
       effect: {
         class: "access",
         sameAs: "entity/id/:id",
@@ -165,6 +168,7 @@ export function entityPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "entity/batch-delete",
+      trash: trashedEntityKind(services),
       effect: {
         class: "access",
         sameAs: "entity/id/:id",
@@ -239,11 +243,8 @@ async function write(
   return { kind: "data", data: { aliases: null, id: entity.id, name: entity.name } };
 }
 
-async function remove(
-  services: Services,
-  { transaction }: SystemContext,
-  ids: readonly string[],
-): Promise<LogicalResponse> {
+async function remove(services: Services, context: SystemContext, ids: readonly string[]): Promise<LogicalResponse> {
+  const { transaction } = context;
   const { entities, groups } = services.identities;
   const warnings: string[] = [];
   for (const id of new Set(ids)) {
@@ -253,6 +254,7 @@ async function remove(
     requireUnenforcedEntity(services.identities, transaction, entity);
     entities.save(transaction, entity, undefined);
     groups.touch(transaction, entity.groupIds);
+    trashEntity(context, entity);
     warnings.push(...releaseNames(services, transaction, entity));
   }
   return withWarnings({ kind: "empty" }, warnings);

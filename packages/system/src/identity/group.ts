@@ -22,8 +22,9 @@ import { ACCESS_FIELDS, accessOf } from "./group-access.ts";
 import { groupBody } from "./identity-body.ts";
 import { namedByFields, namesIn } from "./identity-effects.ts";
 import { listPage, namesPath, PUBLIC_ID, policiesOf } from "./identity-fields.ts";
+import { deleteGroup, trashedGroupKind } from "./trashed-identities.ts";
 
-type Services = Pick<CoreServices, "budgets" | "dependencies" | "identities" | "mounts">;
+type Services = Pick<CoreServices, "budgets" | "dependencies" | "identities" | "mounts" | "shares">;
 
 const SETTINGS = {
   type: {
@@ -101,6 +102,7 @@ export function groupPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "group/id/:id",
+      trash: trashedGroupKind(services),
       object: { noun: "group", list: "group/id" },
       effect: { class: "access", names: namedByFields(groups) },
       access: "policy",
@@ -120,8 +122,8 @@ export function groupPaths(services: Services): readonly SystemPath[] {
         },
         delete: {
           summary: "Delete a group.",
-          handler: ({ transaction }, fields) =>
-            remove(services, transaction, groups.get(transaction, fields.get("id") ?? "")),
+          handler: (context, fields) =>
+            remove(services, context, groups.get(context.transaction, fields.get("id") ?? "")),
         },
       },
       synopsis: "Read, change and delete a group by its id.",
@@ -130,6 +132,7 @@ export function groupPaths(services: Services): readonly SystemPath[] {
     namesPath({ pattern: "group/name", what: "groups" }, groups),
     defineSystemPath({
       pattern: "group/name/*name",
+      trash: trashedGroupKind(services),
       effect: {
         class: "access",
         sameAs: "group/id/:id",
@@ -169,8 +172,8 @@ export function groupPaths(services: Services): readonly SystemPath[] {
         },
         delete: {
           summary: "Delete a group.",
-          handler: ({ transaction }, fields) =>
-            remove(services, transaction, groups.byName(transaction, fields.get("name") ?? "")),
+          handler: (context, fields) =>
+            remove(services, context, groups.byName(context.transaction, fields.get("name") ?? "")),
         },
       },
       synopsis: "Read, write and delete a group by its name.",
@@ -223,10 +226,10 @@ async function write(
   return known === undefined ? { kind: "data", data: { id: group.id, name: group.name } } : { kind: "empty" };
 }
 
-function remove({ identities }: Services, tx: Transaction, group: Group | undefined): LogicalResponse {
+function remove(services: Services, context: SystemContext, group: Group | undefined): LogicalResponse {
   if (group === undefined) return { kind: "empty" };
-  requireUnenforcedGroup(identities, tx, group);
-  identities.groups.save(tx, group, undefined);
+  requireUnenforcedGroup(services.identities, context.transaction, group);
+  deleteGroup(services, context, group);
   return { kind: "empty" };
 }
 

@@ -21,7 +21,7 @@ describe("identity/import", () => {
     const group = await world.write("identity/group", { name: "old", member_entity_ids: [alice] });
     await world.data("delete", "identity/group/name/old");
     await expect(world.write("identity/import/group", { id: group?.["id"], name: "new" })).rejects.toThrow(
-      "still being deleted",
+      "in the trash",
     );
     await world.write("identity/entity/merge", { from_entity_ids: [alice], to_entity_id: bob });
     await expect(world.write("identity/import/entity", { id: alice, name: "new" })).rejects.toThrow("merged");

@@ -66,6 +66,7 @@ export function importIdentityPaths(
             checkRequest(context, { id, name });
             if (groups.get(tx, id) !== undefined) throw refused("a group has this ID");
             // The members of the deleted group would belong to the new one.
+            if (groups.trashed(tx, id)) throw refused("a group with this ID is in the trash: restore or purge it");
             if (groups.awaitsSweep(tx, id)) throw refused("a group with this ID is still being deleted: try again");
             const type = typeOf(fields.get("type"), undefined);
             groups.save(tx, undefined, { ...newGroup(tx, groups, { name, entropy, nowMs }), id, type });

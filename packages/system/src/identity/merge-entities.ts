@@ -50,6 +50,7 @@ export function mergeEntities(
     aliases: [...aliases.values()],
     ...groups.joinedMemberships([to, ...from]),
     mergedIds: [...to.mergedIds, ...from.flatMap(({ id, mergedIds }) => [id, ...mergedIds])],
+    restoredAt: Math.max(...[to, ...from].map(({ restoredAt = 0 }) => restoredAt)) || undefined,
     lastUpdateTimeMs: Math.floor(nowMs),
   };
   entities.save(tx, to, merged, check);

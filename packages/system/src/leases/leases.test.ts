@@ -156,8 +156,9 @@ describe.each(["leader", "follower"] as const)("on the %s", (which) => {
     await node().call("delete", "sys/mounts/db");
     expect(await wireCode(node().call("read", "db/creds/app"))).toMatch(/^unsupported_path/);
     expect(outside.live.size).toBe(0);
-    // The mount had a row of its own, for the role.
-    await expect.poll(() => leader.store.rowCount(), { timeout: 10_000 }).toBe(before - 1);
+    await node().call("update", "sys/trash/purge/sys/mounts/db");
+    // The role is gone too, and so is the mount's part of the table.
+    await expect.poll(() => leader.store.rowCount(), { timeout: 10_000 }).toBe(before - 2);
   });
 });
 
@@ -277,8 +278,9 @@ describe("leases", () => {
     expect(await failure("sys/leases/renew", { lease_id: id })).toContain("lease not found");
     expect(await follower.call("update", "sys/leases/revoke-force/db")).toEqual({ kind: "empty" });
     await leader.call("delete", "sys/mounts/db");
+    await leader.call("update", "sys/trash/purge/sys/mounts/db");
     // The role is gone too, and so is the mount's part of the table.
-    await expect.poll(() => leader.store.rowCount()).toBe(rows - 2);
+    await expect.poll(() => leader.store.rowCount(), { timeout: 10_000 }).toBe(rows - 2);
     expect(outside.live.size).toBe(1);
   });
 

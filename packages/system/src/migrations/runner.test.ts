@@ -8,6 +8,7 @@ import fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { type MemoryCluster, openCluster } from "../testing/memory-cluster.ts";
 import { sweepTenants } from "../testing/scenes/tenants.ts";
+import { emptyTrash } from "../testing/scenes/trash.ts";
 import { SealedNamespace } from "../testing/sealed-namespace.ts";
 import { forgetMigrations } from "../testing/unmigrated.ts";
 import type { Migration, MigrationWork } from "./migration.ts";
@@ -208,6 +209,7 @@ describe("the runner of migrations", () => {
       deleted.push(namespace);
       await world.call("delete", "sys/namespaces/a");
       await sweepTenants(world.leader);
+      await emptyTrash(world.leader);
     });
     await leaderWith(world, [step])();
     const rows = (await world.store.rows()).filter(

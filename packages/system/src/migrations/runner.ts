@@ -38,8 +38,8 @@ export class MigrationRunner implements BackgroundTask {
   /** The last failure of each namespace, by its ID. */
   readonly #failures = new Map<string, Failure>();
   #survey: Survey | undefined;
-  /** The Raft term in which the whole list was found finished. Only a restore undoes that, and it ends the term. */
-  #finishedIn: number | undefined;
+  /** When the whole list was found finished. A restored snapshot ends the term, and a restored namespace changes the tree. */
+  #finished: Pick<Survey, "raftTerm" | "tree"> | undefined;
 
   constructor(services: MigrationServices, steps: readonly Migration[]) {
     this.#services = services;
@@ -52,9 +52,10 @@ export class MigrationRunner implements BackgroundTask {
 
   async run(store: LeaderStore): Promise<void> {
     const { timers, logger } = this.#services.dependencies;
-    if (this.#finishedIn === store.raftTerm) return;
+    const tree = this.#services.namespaces.latest;
+    if (this.#finished?.raftTerm === store.raftTerm && this.#finished.tree === tree) return;
     const { step, goal } = await store.readLocally((tx) => ({ step: this.#rows.everywhere(tx), goal: this.#goal(tx) }));
-    if (step >= this.#steps.length) this.#finishedIn = store.raftTerm;
+    if (step >= this.#steps.length) this.#finished = { raftTerm: store.raftTerm, tree };
     if (step >= goal) return this.standBy();
     const lanes = new Lanes<() => Promise<void>>(store, timers, async ([migrate]) => migrate?.());
     await lanes.run(async () => {

@@ -63,7 +63,7 @@ describe("the list of migrations", () => {
   it("splits a mount table that is a single row, and loses no mount that was added before or after", async () => {
     const world = await openCluster();
     const { barrier, services } = world.leader;
-    const empty = encodeMountTable({ mounts: [], closing: [], tuned: [] });
+    const empty = encodeMountTable({ mounts: [], closing: [], trashed: [], tuned: [] });
     await write(world, (tx) => barrier.view(tx, SYSTEM_SCOPE).put("core/mounts", empty));
     await forgetMigrations(world.leader);
     for (const at of ["a", "b", "c"]) await world.write(`sys/mounts/${at}`, { type: "kv" });

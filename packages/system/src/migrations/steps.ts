@@ -28,6 +28,19 @@ export function startNamespace(tx: Transaction, barrier: Barrier, namespace: Nam
   new ProgressRows(barrier).put(tx, namespace, { step: lastStepAt(MIGRATIONS, clusterVersionOf(tx)) });
 }
 
+/** Records how far a namespace has come that goes to the trash, where no step runs. */
+export function suspendNamespace(tx: Transaction, barrier: Barrier, namespace: Namespace): void {
+  const rows = new ProgressRows(barrier);
+  rows.put(tx, namespace, rows.of(tx, namespace));
+}
+
+/** Lets a namespace that returns from the trash make up for the steps that it has missed. */
+export function resumeNamespace(tx: Transaction, barrier: Barrier, namespace: Namespace): void {
+  const rows = new ProgressRows(barrier);
+  const { step } = rows.of(tx, namespace, 0);
+  if (step < rows.everywhere(tx)) rows.putEverywhere(tx, step);
+}
+
 /** Throws `UnavailableError` while an alias of the transaction's namespace may be missing under its other spellings. */
 export function requireAliasSpellings(tx: Transaction, barrier: Barrier): void {
   // The release that began to record spellings also brought the index of jobs.

@@ -14,12 +14,13 @@ import { withoutMount } from "../common/mount-change.ts";
 import { requireUnenforcedMount } from "../identity/enforced.ts";
 import { awaitRevocation } from "../leases/await-revocation.ts";
 import { type RevocationProgress, revokePrefixes } from "../leases/prefix-revocation.ts";
+import { pathInSys, type TrashedMount } from "./trashed-mount.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "leases" | "mounts" | "tokens">;
 
 /** The request fails after its commit while credentials from the path `at` remain, also from a mount that was disabled earlier. */
 export async function disableMount(services: Services, context: SystemContext, at: string): Promise<void> {
-  const { transaction, namespace, request, nowMs } = context;
+  const { transaction, namespace, request, nowMs, putInTrash } = context;
   const { mounts, dependencies, tokens } = services;
   const { state } = mounts.table(transaction, "write");
   const uuid = state.mounts.find(({ path }) => path === at)?.uuid;
@@ -29,7 +30,8 @@ export async function disableMount(services: Services, context: SystemContext, a
     if (isAuthMount(entry)) requireUnenforcedMount(services.identities, tx, entry);
     // Batch tokens end with their auth method, but only a cutoff finds their leases.
     if (isAuthMount(entry)) tokens.cutoffs.set(tx, [pathSubject({ mount: entry, prefix: "" })], nowMs);
-    mounts.change(tx, (current) => withoutMount(current, entry.path));
+    mounts.change(tx, (current) => withoutMount(current, entry.path, putInTrash === undefined ? "erased" : "trashed"));
+    putInTrash?.(tx, { paths: [pathInSys(entry.path)], value: { uuid: entry.uuid } satisfies TrashedMount });
   };
   const revoke = async (tx: Transaction) => {
     const leased = await withCredentials(services, tx, at);

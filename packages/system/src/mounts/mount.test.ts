@@ -344,7 +344,7 @@ describe.each(ROLES)("on the %s", (role) => {
         path: `team-${i}/kv/`,
         options: { version: "2" },
       }));
-      const state = { mounts, closing: [], tuned: [{ ...entry, forceNoCache: true }] };
+      const state = { mounts, closing: [], trashed: [], tuned: [{ ...entry, forceNoCache: true }] };
       const bytes = encodeMountTable(state);
       expect(bytes.length).toBeLessThan(LIMITS.rowBytes);
       expect(decodeMountTable(bytes)).toEqual(state);

@@ -1,5 +1,5 @@
 /**
- * `sys/mounts/:path` and `sys/auth/:path`: enable an engine or auth method, show it, or disable it and delete its data.
+ * `sys/mounts/:path` and `sys/auth/:path`: enable an engine or auth method, show it, or disable it.
  */
 
 import { namespaceOf, ownedBy, randomUuid } from "@strongroom/core/common";
@@ -37,6 +37,7 @@ import { disableMount } from "./disable-mount.ts";
 import { leftBehindWarnings } from "./left-behind.ts";
 import { mountBody } from "./mount-body.ts";
 import { CONFIG_FIELDS, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
+import { trashedMountKind } from "./trashed-mount.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "leases" | "mounts" | "namespaces" | "tokens">;
 
@@ -83,6 +84,7 @@ export function mountPath(services: Services, category: MountCategory): SystemPa
       sharesRows: "one row holds all mounts",
       touches: (_context, fields, operation) => otherSpelling(category, fields.get("path"), operation),
     },
+    trash: trashedMountKind(services, category),
     comparison: { dependsOn: { delete: ["uuid"] } },
     names: { path: withoutTrailingSlash },
     // Enabling an auth method decides who can log in.
@@ -140,7 +142,7 @@ export function mountPath(services: Services, category: MountCategory): SystemPa
         },
       },
       delete: {
-        summary: "Disable it and delete its data.",
+        summary: "Disable it. The trash keeps it with its data, by default for seven days.",
         handler: async (context, fields) => {
           const at = mountPathOf(category, fields.get("path"));
           checkReserved(category, at, "unmount");
@@ -154,7 +156,7 @@ export function mountPath(services: Services, category: MountCategory): SystemPa
     synopsis: auth ? "Enable and disable auth methods." : "Mount and unmount engines.",
     description:
       "Credentials in other systems are revoked first; if that fails, the mount stays. A disabled mount is unavailable " +
-      "as soon as the response is sent, and its data is deleted in the background. The path can be reused at once.",
+      "as soon as the response is sent, and its data is deleted when the trash purges it. The path can be reused at once.",
   });
 }
 

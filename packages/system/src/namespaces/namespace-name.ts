@@ -33,3 +33,9 @@ export function childNamed(
   if (child !== undefined) namespaces.guard(tx, child);
   return child;
 }
+
+/** Throws `LogicalError` if a mount of the transaction's namespace lies below the name. Guarded. */
+export function requireFreeOfMounts({ mounts }: Pick<CoreServices, "mounts">, tx: Transaction, name: string): void {
+  const mount = mounts.table(tx, "write").state.mounts.find((entry) => entry.path.startsWith(`${name}/`));
+  if (mount !== undefined) throw refused(`new namespace conflicts with existing mount: ${mount.path}`);
+}

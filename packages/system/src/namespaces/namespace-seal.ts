@@ -10,7 +10,10 @@ import { shareOf } from "../seal/share-field.ts";
 import { NO_SUCH_NAMESPACE } from "./namespace-body.ts";
 import { childNamed, NAME_FIELD, nameOf } from "./namespace-name.ts";
 
-type Services = Pick<CoreServices, "leases" | "mounts" | "namespaceSeals" | "namespaces" | "volatileSecrets">;
+type Services = Pick<
+  CoreServices,
+  "leases" | "mounts" | "namespaceSeals" | "namespaces" | "trashedNamespaces" | "volatileSecrets"
+>;
 
 export function namespaceSealPaths(services: Services): readonly SystemPath[] {
   return [statusPath, sealPath, unsealPath, deleteSealedPath].map((make) => make(services));
@@ -96,6 +99,7 @@ function deleteSealedPath(services: Services): SystemPath {
   const { namespaces, namespaceSeals: seals, mounts } = services;
   return defineSystemPath({
     pattern: "namespaces/*path/delete-sealed",
+    withoutTrash: "Nothing can open the namespace without its key shares.",
     effect: { class: "access", sameAs: "namespaces/*path" },
     access: "sudo",
     fields: { ...NAME_FIELD, force: { type: "bool", description: "Also delete its descendants.", default: false } },
@@ -112,6 +116,8 @@ function deleteSealedPath(services: Services): SystemPath {
             );
           }
           const warnings = await droppedLeaseWarnings(services, transaction, namespace);
+          // An ordinary deletion may have begun.
+          services.trashedNamespaces.remove(transaction, namespace.id);
           if (!namespace.discarded) mounts.disableAll(transaction, seals.discard(transaction, namespace));
           return { kind: "data", data: { status: "in-progress" }, warnings };
         },

@@ -1,8 +1,13 @@
 /** `sys/namespaces/:name`: create, read, change and delete a child of the request's namespace. */
 
-import type { Barrier } from "@strongroom/barrier";
 import { hexJson, type Namespace, namespaceOf, randomUuid } from "@strongroom/core/common";
-import { type CoreServices, defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
+import {
+  type CoreServices,
+  defineSystemPath,
+  type SystemContext,
+  type SystemPath,
+  withoutTrailingSlash,
+} from "@strongroom/core/endpoint";
 import type { NamespaceDetails } from "@strongroom/core/namespaces";
 import type { JsonMembers } from "@strongroom/core/request";
 import { type JsonNode, refused } from "@strongroom/logical";
@@ -10,10 +15,14 @@ import type { Transaction } from "@strongroom/storage";
 import { leftBehindWarnings } from "../mounts/left-behind.ts";
 import { deliverShares, PGP_KEYS_FIELD, pgpKeysOf } from "../seal/pgp-keys.ts";
 import { NO_SUCH_NAMESPACE, namespaceBody } from "./namespace-body.ts";
-import { childNamed, NAME_FIELD, nameOf } from "./namespace-name.ts";
+import { childNamed, NAME_FIELD, nameOf, requireFreeOfMounts } from "./namespace-name.ts";
 import { parseSealConfig } from "./seal-config.ts";
+import { type NamespaceHook, trashedNamespaceKind, trashNamespace } from "./trashed-namespace.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaceKeys" | "namespaceSeals" | "namespaces">;
+type Services = Pick<
+  CoreServices,
+  "dependencies" | "mounts" | "namespaceKeys" | "namespaceSeals" | "namespaces" | "trashedNamespaces"
+>;
 
 const MAX_PATH_LENGTH = 512;
 const MAX_DEPTH = 16;
@@ -21,16 +30,16 @@ const MAX_DEPTH = 16;
 const MAX_NAMESPACES = 20_000;
 const MAX_METADATA_BYTES = 8192;
 
-/** `onCreate` adds rows to the command that creates a namespace. */
 export function namespacePath(
   services: Services,
-  onCreate: (tx: Transaction, barrier: Barrier, namespace: Namespace) => void,
+  { onCreate, onTrash, onRestore }: Readonly<Record<"onCreate" | "onTrash" | "onRestore", NamespaceHook>>,
 ): SystemPath {
   const { namespaces } = services;
   return defineSystemPath({
     pattern: "namespaces/*path",
     object: { noun: "namespace", list: "namespaces" },
     effect: "access",
+    trash: trashedNamespaceKind(services, onRestore),
     names: { path: withoutTrailingSlash },
     access: "policy",
     fields: {
@@ -88,13 +97,13 @@ export function namespacePath(
         },
       },
       delete: {
-        summary: "Delete a namespace with all its data.",
+        summary: "Delete a namespace. The trash keeps it with its data, by default for seven days.",
         handler: async (context, fields) => {
           const { transaction } = context;
           const namespace = childNamed(services, transaction, nameOf(fields.get("path")));
           if (namespace === undefined) return { kind: "empty", warnings: [NO_SUCH_NAMESPACE] };
           const warnings = await leftBehindWarnings(services, context, namespace);
-          if (!namespace.closing) close(services, transaction, namespace);
+          if (!namespace.closing) close(services, context, namespace, onTrash);
           return { kind: "data", data: { status: "in-progress" }, ...(warnings.length > 0 && { warnings }) };
         },
       },
@@ -102,20 +111,19 @@ export function namespacePath(
     synopsis: "A tenant with its own mounts, policies, identities and tokens.",
     description:
       "A deleted namespace is unavailable as soon as the response is sent. It is shown as tainted until its leases " +
-      "are revoked and its data is deleted.",
+      "are revoked.",
   });
 }
 
-function create({ namespaces, mounts }: Services, tx: Transaction, name: string): Namespace {
+function create({ namespaces, mounts, trashedNamespaces }: Services, tx: Transaction, name: string): Namespace {
   const path = namespaceOf(tx).path + name;
   if (path.length > MAX_PATH_LENGTH || path.split("/").length > MAX_DEPTH) {
     throw refused(`the path of a namespace may have ${MAX_PATH_LENGTH} characters and ${MAX_DEPTH} levels`);
   }
-  if (namespaces.tree(tx, "write").size >= MAX_NAMESPACES) {
-    throw refused(`a cluster may have ${MAX_NAMESPACES} namespaces`);
+  if (namespaces.tree(tx, "write").size + trashedNamespaces.count(tx) >= MAX_NAMESPACES) {
+    throw refused(`a cluster may have ${MAX_NAMESPACES} namespaces, with those in the trash`);
   }
-  const mount = mounts.table(tx, "write").state.mounts.find((entry) => entry.path.startsWith(`${name}/`));
-  if (mount !== undefined) throw refused(`new namespace conflicts with existing mount: ${mount.path}`);
+  requireFreeOfMounts({ mounts }, tx, name);
   return namespaces.create(tx, name);
 }
 
@@ -125,7 +133,8 @@ function save({ namespaces }: Services, tx: Transaction, namespace: Namespace, d
   return namespaceBody(namespace, details);
 }
 
-function close(services: Services, tx: Transaction, namespace: Namespace): void {
+function close(services: Services, context: SystemContext, namespace: Namespace, onTrash: NamespaceHook): void {
+  const tx = context.transaction;
   const { namespaces, namespaceKeys, mounts } = services;
   // Throws if the namespace is sealed: revoking its leases needs its key.
   namespaceKeys.of(tx, namespace);
@@ -134,7 +143,11 @@ function close(services: Services, tx: Transaction, namespace: Namespace): void 
   }
   if (namespace.lockHash !== "") throw refused(`the namespace "${namespace.path}" is locked; unlock it first`);
   namespaces.put(tx, { ...namespace, closing: true });
-  mounts.disableAll(tx, [namespace]);
+  if (context.putInTrash === undefined) mounts.disableAll(tx, [namespace]);
+  else {
+    trashNamespace(services, context, namespace);
+    onTrash(tx, services.dependencies.barrier, namespace);
+  }
 }
 
 /** Throws `LogicalError`. */

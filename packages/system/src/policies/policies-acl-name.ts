@@ -13,10 +13,11 @@ import { policyTextOf } from "../access/policy-body.ts";
 import type { ReviewServices } from "../access/review.ts";
 import { policiesBelow } from "./policies-acl.ts";
 import { policyChange } from "./policy-change.ts";
-import { type HistoryServices, VersionedPolicy } from "./policy-history.ts";
+import type { HistoryServices } from "./policy-history.ts";
 import { READ_FIELDS, readPolicy } from "./policy-read.ts";
 import { SETTING_FIELDS } from "./policy-settings.ts";
 import { putPolicy } from "./policy-write.ts";
+import { deletePolicy, trashedPolicyKind } from "./trashed-policy.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces"> & HistoryServices & ReviewServices;
 
@@ -41,6 +42,7 @@ export function policiesAclNamePath(services: Services, systems: () => readonly 
   return defineSystemPath({
     pattern: "policies/acl/*name",
     ...ON_BOTH_ROUTES,
+    trash: trashedPolicyKind(services),
     object: { noun: "policy", list: "policies/acl" },
     effect: { class: "access", rehearses: true },
     access: "policy",
@@ -77,7 +79,7 @@ export function policiesAclNamePath(services: Services, systems: () => readonly 
       },
       delete: {
         summary: "Delete a policy.",
-        handler: (context, fields) => deletePolicy(services, context, nameOf(fields)),
+        handler: (context, fields) => remove(services, context, nameOf(fields)),
       },
     },
     synopsis: "Read, write and delete policies.",
@@ -91,6 +93,7 @@ export function policyNamePath(services: Services, systems: () => readonly Syste
   return defineSystemPath({
     pattern: "policy/*name",
     ...ON_BOTH_ROUTES,
+    trash: trashedPolicyKind(services),
     effect: { class: "access", sameAs: "policies/acl/*name", rehearses: true },
     access: "policy",
     reply: "top-level",
@@ -124,7 +127,7 @@ export function policyNamePath(services: Services, systems: () => readonly Syste
       },
       delete: {
         summary: "Delete a policy.",
-        handler: (context, fields) => deletePolicy(services, context, nameOf(fields)),
+        handler: (context, fields) => remove(services, context, nameOf(fields)),
       },
     },
     synopsis: "Read, write and delete policies.",
@@ -136,7 +139,7 @@ function nameOf(fields: { get(name: "name"): string | undefined }): string {
   return requirePolicyName(fields.get("name") ?? "");
 }
 
-function deletePolicy(services: Services, { transaction, nowMs }: SystemContext, name: string): LogicalResponse {
-  new VersionedPolicy(services, transaction, name, nowMs).delete();
+function remove(services: Services, context: SystemContext, name: string): LogicalResponse {
+  deletePolicy(services, context, name);
   return { kind: "empty" };
 }

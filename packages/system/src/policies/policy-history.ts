@@ -3,6 +3,7 @@
  * the policy's own row, so a request reads nothing of this.
  */
 import { createHash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { JsonRow } from "@strongroom/logical";
 import { BUILT_IN_POLICIES, isImmutablePolicy } from "@strongroom/policy";
@@ -127,6 +128,14 @@ export class VersionedPolicy {
       this.#write({ ...history, endedMs }, endedMs + KEPT_AFTER_END_MS);
     }
     this.#services.policies.delete(this.#tx, this.#name);
+  }
+
+  /** Gives a deleted policy its history again. It keeps only its last version if its name has had another history since. */
+  revive(history: History): void {
+    const { endedMs: _ended, ...found } = this.history() ?? UNRECORDED;
+    const isSame = isDeepStrictEqual(found, history);
+    this.#deleteTexts(isSame ? history.versions.slice(-1) : found.versions);
+    this.#write(isSame ? history : { ...history, versions: history.versions.slice(-1) }, history.expiresMs);
   }
 
   /** Deletes the versions of a policy that has ended. */

@@ -1,0 +1,95 @@
+/** A mount in the trash. It is only detached: its rows stay under its UUID, and its jobs sleep. */
+import type { CoreServices, TrashKind } from "@strongroom/core/endpoint";
+import { addLeaseTask } from "@strongroom/core/lease";
+import { isAuthMount, type MountEntry, type MountTableState } from "@strongroom/core/mounts";
+import { nameTaken, refused } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
+import {
+  checkOutsideChildren,
+  checkReserved,
+  findConflict,
+  type MountCategory,
+  mountPathOf,
+  movedTo,
+} from "../common/mount-change.ts";
+
+type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces">;
+
+export interface TrashedMount {
+  readonly uuid: string;
+}
+
+const ENDED_TOKENS = "Its tokens and their leases do not return: its clients must log in again.";
+const ENDED_LEASES =
+  "Its leases do not return, and neither do the credentials that went with them, such as database users.";
+
+export function trashedMountKind(services: Services, category: MountCategory): TrashKind<TrashedMount> {
+  const { mounts, namespaces } = services;
+  return {
+    noun: category === "auth" ? "auth method" : "secrets engine",
+    isMovable: true,
+    restore({ transaction: tx }, { uuid }, to) {
+      const trashed = mounts.table(tx, "write").state.trashed.find((entry) => entry.uuid === uuid);
+      if (trashed === undefined) throw refused("the mount has been erased");
+      const at = to === undefined ? trashed.path : mountPathOf(category, to);
+      checkReserved(category, at, "mount");
+      checkOutsideChildren(namespaces, tx, at);
+      const revokes = mounts.all(tx, "read").trashed(uuid)?.backend.revoke !== undefined;
+      attachMounts(services, tx, [at === trashed.path ? trashed : movedTo(trashed, at)]);
+      const warnings = isAuthMount(trashed) ? [ENDED_TOKENS] : revokes ? [ENDED_LEASES] : [];
+      return { path: pathInSys(at), warnings };
+    },
+    async purge(store, { uuid }) {
+      await store.write((tx) => mounts.change(tx, (state) => withMountPurged(state, uuid)));
+      return true;
+    },
+  };
+}
+
+/** Returns the path below `sys/` at which a mount is enabled and disabled. */
+export function pathInSys(mountPath: string): string {
+  return (isAuthMount({ path: mountPath }) ? "" : "mounts/") + mountPath.slice(0, -1);
+}
+
+/** Enables mounts of the trash again, in the transaction's namespace. Throws `LogicalError` if a path or an accessor is taken. */
+export function attachMounts(
+  { dependencies, mounts }: Services,
+  tx: Transaction,
+  entries: readonly MountEntry[],
+): void {
+  const { state } = mounts.table(tx, "write");
+  const uuids = new Set(entries.map(({ uuid }) => uuid));
+  const others = (list: readonly MountEntry[]) => list.filter(({ uuid }) => !uuids.has(uuid));
+  const accessors = new Set(state.mounts.map(({ accessor }) => accessor));
+  for (const { path, accessor } of entries) {
+    const conflict = findConflict(state.mounts, path);
+    if (conflict !== undefined) {
+      const advice = `disable that mount, or restore this one at another path with "to"`;
+      throw refused(`the path is in use by ${conflict.path}, and a restore never overwrites: ${advice}`);
+    }
+    // An import can give a mount the accessor that it had at the source.
+    if (accessors.has(accessor)) throw nameTaken(`the accessor ${accessor}`);
+  }
+  // The sweeper may not have ended all leases yet. The task leaves later ones alone.
+  for (const { uuid: mountUuid } of state.closing.filter(({ uuid }) => uuids.has(uuid))) {
+    const task = { type: "revoke-prefix", mountUuid, prefix: "", force: false, dropsDormant: true } as const;
+    addLeaseTask(tx, dependencies.barrier, task, dependencies.entropy);
+  }
+  mounts.change(tx, (current) => ({
+    ...current,
+    mounts: [...current.mounts, ...entries.map((entry) => ({ ...entry, restoredAt: tx.appliedIndex }))],
+    closing: others(current.closing),
+    trashed: others(current.trashed),
+  }));
+}
+
+/** Hands a mount of the trash to the sweeper, which deletes its rows. */
+function withMountPurged(state: MountTableState, uuid: string): MountTableState {
+  const purged = state.trashed.filter((entry) => entry.uuid === uuid);
+  const isClosing = state.closing.some((entry) => entry.uuid === uuid);
+  return {
+    ...state,
+    closing: isClosing ? state.closing : [...state.closing, ...purged],
+    trashed: state.trashed.filter((entry) => entry.uuid !== uuid),
+  };
+}

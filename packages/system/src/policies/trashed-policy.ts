@@ -1,0 +1,37 @@
+/** An ACL policy in the trash. It returns with its incarnation, and so with its shares. */
+import type { CoreServices, SystemContext, TrashKind } from "@strongroom/core/endpoint";
+import type { StoredPolicy } from "@strongroom/core/policies";
+import { nameTaken, refused } from "@strongroom/logical";
+import { type History, type HistoryServices, VersionedPolicy } from "./policy-history.ts";
+
+type Services = HistoryServices & Pick<CoreServices, "policies">;
+
+interface TrashedPolicy {
+  readonly name: string;
+  readonly policy: StoredPolicy;
+  readonly history: History;
+}
+
+/** `name` is in canonical form. Throws `LogicalError` for a built-in policy. */
+export function deletePolicy(services: Services, context: SystemContext, name: string): void {
+  const { transaction: tx, nowMs } = context;
+  const versioned = new VersionedPolicy(services, tx, name, nowMs);
+  const [policy, history] = [services.policies.stored(tx, name), versioned.current()];
+  versioned.delete();
+  if (policy === undefined || history === undefined) return;
+  const value: TrashedPolicy = { name, policy, history };
+  context.putInTrash?.(tx, { paths: [`policies/acl/${name}`, `policy/${name}`], value });
+}
+
+export function trashedPolicyKind(services: Services): TrashKind<TrashedPolicy> {
+  return {
+    noun: "policy",
+    restore({ transaction: tx, nowMs }, { name, policy, history }) {
+      if (services.policies.exists(tx, name)) throw nameTaken();
+      if ((policy.expiresMs ?? Number.POSITIVE_INFINITY) <= nowMs) throw refused("the policy has expired meanwhile");
+      new VersionedPolicy(services, tx, name, nowMs).revive(history);
+      services.policies.restore(tx, name, policy);
+      return {};
+    },
+  };
+}
