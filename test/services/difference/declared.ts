@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { matchesGlob } from "@strongroom/logical";
 import { matchesPattern, type ParameterValue, type PathRule, widestPattern } from "@strongroom/policy";
 import { OF_PKI } from "./declared-pki.ts";
+import { OF_TOKEN_ROLES } from "./declared-token-roles.ts";
 import { type Evidence, tokenOf } from "./evidence.ts";
 import {
   type Declared,
@@ -359,38 +360,10 @@ const OF_TOKENS: readonly Declared[] = [
     explains: (it) => isAt(it, /token\/create\//) && isLifetime(it) && it.ours.facts["token_type"] === "batch",
   },
   {
-    name: "a role for batch tokens with settings of service tokens",
-    manual: [TOKENS, "A role for batch tokens may have a period"],
-    effect: "lenient",
-    explains: (it) => isAt(it, /token\/roles\//) && vaultSays(it, /cannot be 'batch'/),
-  },
-  {
     name: "the lifetime of a root token with an explicit maximum",
     manual: [TOKENS, "A root token with an explicit maximum gets the mount's lifetimes"],
     effect: "stricter",
     explains: (it) => isLifetime(it) && texts(it.ours.facts["token_policies"]).includes("root"),
-  },
-  {
-    name: "a policy that the creator lacks, from a role that only forbids others",
-    manual: [TOKENS, "A role with only `disallowed_policies` gives no policy that the creator lacks"],
-    effect: "stricter",
-    explains: (it) => isAt(it, /token\/create\//) && weSay(it, /subset of parent, which lacks/),
-  },
-  {
-    name: "a batch token from a role with a number of uses",
-    manual: [TOKENS, "A role with a number of uses gives no batch token"],
-    effect: "stricter",
-    explains: (it) => weSay(it, /uses of a batch token are not counted/),
-  },
-  {
-    name: "the default policy from a role without a list of policies",
-    manual: [TOKENS, "`token_no_default_policy` applies also to a role without a list of policies"],
-    effect: "stricter",
-    explains: (it) =>
-      isAt(it, /token\/create\//) &&
-      it.gap.about === "token_policies" &&
-      it.role["token_no_default_policy"] === true &&
-      !texts(it.ours.facts["token_policies"]).includes("default"),
   },
   {
     name: "the entity of a root token",
@@ -508,7 +481,14 @@ const OF_KV: readonly Declared[] = [
   },
 ];
 
-export const DECLARED: readonly Declared[] = [...OF_POLICIES, ...OF_TOKENS, ...OF_LOGINS, ...OF_KV, ...OF_PKI];
+export const DECLARED: readonly Declared[] = [
+  ...OF_POLICIES,
+  ...OF_TOKENS,
+  ...OF_TOKEN_ROLES,
+  ...OF_LOGINS,
+  ...OF_KV,
+  ...OF_PKI,
+];
 
 /** Returns the difference that explains a gap. One that is `stricter` explains no gap in which Strongroom is wider. */
 export function declaredFor(evidence: Evidence): Declared | undefined {

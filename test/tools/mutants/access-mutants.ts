@@ -15,7 +15,26 @@ const BATCH_WRITES = `${SYSTEM}/batch/batch-write.test.ts`;
 const STREAMS = `${SYSTEM}/streams/streams.test.ts`;
 const WRAPPING = `${CORE}/wrapping/wrapping.test.ts`;
 
+const NAMED = `${SYSTEM}/token/named-policies.test.ts`;
+
 const TOKEN_MUTANTS = [
+  ...mutantsOf({ file: `${CORE}/policies/policy-store.ts`, test: NAMED }, [
+    [
+      "named-child-gains-share",
+      "a child with named policies has its entity's shares",
+      "home, EMPTY_IDENTITY);",
+      "home, identity);",
+    ],
+    ["named-child-sheds-deny", "a child with named policies loses its entity's denies", "own.within(acl)", "own"],
+  ]),
+  ...mutantsOf({ file: `${CORE}/token/token-policies.ts`, test: NAMED }, [
+    [
+      "forbidding-role-widens",
+      "a role that only forbids policies gives all others",
+      "|| role.allowsOthers || sudo",
+      "|| restricts(role) || sudo",
+    ],
+  ]),
   ...mutantsOf({ file: `${CORE}/token/token-store.ts`, test: TOKENS }, [
     [
       "expired-token-accepted",

@@ -253,18 +253,11 @@ function authorize(
   if (challenge !== "" && !CHALLENGE.test(challenge)) return fail("invalid_request", "invalid code_challenge");
   const { entity } = identity;
   if (entity === undefined) return fail("access_denied", "identity entity must be associated with the request");
-  if (bearer.entry.noIdentityPolicies) {
-    return fail(
-      "access_denied",
-      "this token has only its named policies: log in, or create it with no_identity_policies=false",
-    );
-  }
-  if (!isAssigned(identities.oidc, transaction, client, identity)) {
-    return fail("access_denied", "identity entity not authorized by client assignment");
-  }
+  const obstacle = whyUnadmitted(bearer.entry, isAssigned(oidc, transaction, client, identity));
+  if (obstacle !== undefined) return fail("access_denied", obstacle);
   const maxAge = fields.get("max_age");
   if (maxAge !== undefined && maxAge < 1) return fail("invalid_request", "max_age must be greater than zero");
-  const loginMs = maxAge === undefined ? 0 : loginTimeMs(tokens.store, transaction, bearer.entry);
+  const loginMs = loginTimeMs(tokens.store, transaction, bearer.entry);
   if (maxAge !== undefined && nowMs - loginMs > maxAge * 1000) {
     return fail("max_age_violation", "active re-authentication is required by max_age");
   }
@@ -282,6 +275,14 @@ function authorize(
   };
   expiring.put(transaction, code, grant);
   return { kind: "data", data: { code, state } };
+}
+
+/** An assignment is a grant to the entity, like a policy. */
+function whyUnadmitted({ noIdentityPolicies }: TokenEntry, hasAssignment: boolean): string | undefined {
+  if (!hasAssignment) return "identity entity not authorized by client assignment";
+  return (
+    noIdentityPolicies && "this token has only its named policies: log in, or create it with no_identity_policies=false"
+  );
 }
 
 /** Creating a child is no authentication, so the oldest ancestor with the same entity counts. 0 if it lies too far up. */
