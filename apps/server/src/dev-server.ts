@@ -146,6 +146,7 @@ async function serve(settings: NodeSettings, args: DevArguments, caFile: string 
       onFatal: fail,
       reusePort: false,
       loopbackHostsOnly: true,
+      isTemporary: true,
       // Scripts wait until the server answers, and then write to `secret/`.
       beforeListening: async (core) => {
         made = await initialise(core);

@@ -75,6 +75,11 @@ export class ConditionWatch {
     const { status, text, json } = await this.#cluster.call(place, { method: "GET", path: "sys/conditions" });
     if (status === 0) return undefined;
     const listed = json.data?.["conditions"] as readonly Condition[] | undefined;
-    return listed ?? [{ kind: `${status} ${text}`, severity: "warning", state: "unknown" }];
+    // The run takes no backups.
+    return (
+      listed?.filter(({ kind }) => kind !== "backup_unscheduled") ?? [
+        { kind: `${status} ${text}`, severity: "warning", state: "unknown" },
+      ]
+    );
   }
 }

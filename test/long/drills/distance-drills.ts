@@ -26,6 +26,7 @@ const distance: Drill = {
     announceProxies(cluster, network);
     await cluster.up();
     await site.admitScraper();
+    await site.saveSnapshot();
     network.delayAll(DISTANCE_MS);
     const remedy = await onCall.paged("member_too_distant");
     assert.match(remedy.finding, /node-1: \d+ ms, which the profile "far" allows/);

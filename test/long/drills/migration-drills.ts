@@ -33,6 +33,7 @@ const noRoom: Drill = {
       await eventually(async () => {
         for (const key of unsealKeys) await site.cluster.unseal(key, 0);
         await site.admitScraper();
+        await site.saveSnapshot();
       });
     },
   },

@@ -14,6 +14,7 @@ export const THREE_NODES: SitePlan = {
   async prepare(site) {
     await site.cluster.up();
     await site.admitScraper();
+    await site.saveSnapshot();
   },
 };
 
@@ -31,4 +32,5 @@ export async function startAlone(site: Site): Promise<void> {
   await site.cluster.waitUntilServing(0);
   await site.cluster.mountKv();
   await site.admitScraper();
+  await site.saveSnapshot();
 }

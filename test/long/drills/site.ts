@@ -129,6 +129,11 @@ export class Site {
     writeFileSync(this.#tokenFile, String(token["client_token"]));
   }
 
+  /** Keeps a site without a schedule free of `backup_unscheduled`. */
+  async saveSnapshot(): Promise<void> {
+    await this.shell(0, `strongroom operator raft snapshot save "${join(this.directory, "site.snap")}"`);
+  }
+
   /** Writes through the first node, and returns the data or the token of the response. Throws unless it succeeds. */
   async write(path: string, body: object = {}): Promise<Data> {
     const request = { method: "PUT", path, body: JSON.stringify(body), ...this.#asRoot } as const;

@@ -10,7 +10,7 @@ it("accepts a condition, which status and diagnose still show", async () => {
     expect(await shown(`operator accept ${flags} backup_unscheduled`)).toContain("Give either");
   expect(await shown("operator accept -reason=Soon -for=30d backup_unscheduled")).toContain("until 2030-01-31");
   const line =
-    "Backups are getting too old: the plan asks for them, but none is scheduled. Accepted until 2030-01-31T00:00:00Z. Soon";
+    "Backups are getting too old: none is scheduled. (the plan asks for a schedule) Accepted until 2030-01-31T00:00:00Z. Soon";
   expect(await shown("status")).toContain(`[accepted] backup_unscheduled: ${line}`);
   expect(await shown("operator diagnose")).toContain(`[skipped]  ${line}`);
   await site.run("operator accept -withdraw backup_unscheduled");

@@ -56,6 +56,10 @@ beforeAll(async () => {
   ({ rootToken: token, share } = await server.initialize());
   await call("POST", "sys/mounts/kv", { type: "kv" });
   expect(await status("POST", "kv/wide", WIDE)).toBe(204);
+  // Without a backup, the cluster would have a condition from the start.
+  await (
+    await fetch(`${server.address}/v1/sys/storage/raft/snapshot`, { headers: { "X-Vault-Token": token } })
+  ).bytes();
 }, 180_000);
 
 afterAll(async () => {

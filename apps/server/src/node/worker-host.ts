@@ -133,6 +133,7 @@ export class WorkerHost {
       metrics,
       allMetrics: parts.allMetrics,
       ...(parts.firstRootToken === undefined ? {} : { firstRootToken: parts.firstRootToken }),
+      isTemporary: parts.isTemporary === true,
       leaseTtls: settings.leaseTtls,
       userLockout: settings.userLockout,
       configuredAuditDevices: settings.configuredAuditDevices,

@@ -33,6 +33,8 @@ export interface WorkerHostParts extends RuntimeParts {
   readonly loopbackHostsOnly: boolean;
   /** Runs when the core can serve requests, before the listeners open. */
   readonly beforeListening?: (core: Core) => Promise<void>;
+  /** True in a development server, whose data ends with the process. */
+  readonly isTemporary?: boolean;
   /** The first root token, which only a development server sets. */
   readonly firstRootToken?: Uint8Array;
 }

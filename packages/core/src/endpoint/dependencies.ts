@@ -47,6 +47,8 @@ export interface CoreDependencies extends RuntimeParts {
   readonly allMetrics: () => Promise<readonly MetricsSnapshot[]>;
   /** The id of the root token that init creates, if configured: development servers only. */
   readonly firstRootToken?: Uint8Array;
+  /** True if the data ends with the process, as that of a development server does. */
+  readonly isTemporary?: boolean;
   /** Default lease TTLs (both 768 hours if missing). */
   readonly leaseTtls?: SystemTtls;
   /** Lockout settings of auth mounts without settings of their own. */

@@ -4,15 +4,23 @@
  */
 import { isHeld } from "@strongroom/core/background";
 import { ageSeconds, BACKUP_SHARES_DISK, BACKUP_UNREADABLE, type Schedule } from "@strongroom/core/backup";
-import { ROOT_NAMESPACE } from "@strongroom/core/common";
+import { inNamespace, isBehindSeal, ROOT_NAMESPACE } from "@strongroom/core/common";
 import type { ConditionSource, ConditionSurvey, CoreServices } from "@strongroom/core/endpoint";
+import { isAuthMount } from "@strongroom/core/mounts";
 import { readPlan } from "@strongroom/core/node";
 import { type ConditionKind, defineCondition } from "@strongroom/runtime";
+import type { Transaction } from "@strongroom/storage";
+import { lastSavedMs } from "../raft/saved-snapshot.ts";
 import { type MemberFindings, surveyBackups } from "./member-findings.ts";
+
+type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "schedules">;
 
 const STATUS = "sys/storage/raft/snapshot-auto/status";
 /** The time for the backup itself. */
 const GRACE_SECONDS = 600;
+/** A weekly snapshot may be a day late. */
+const SAVED_DAYS_MAX = 8;
+const DAY_MS = 86_400_000;
 
 export const BACKUP_FAILING: ConditionKind = defineCondition({
   name: "backup_failing",
@@ -43,16 +51,14 @@ export const BACKUP_UNSCHEDULED: ConditionKind = defineCondition({
   name: "backup_unscheduled",
   severity: "warning",
   scope: "cluster",
-  summary: "Backups are getting too old: the plan asks for them, but none is scheduled.",
+  summary: "Backups are getting too old: none is scheduled.",
   remedy:
-    "Create a schedule, as docs/guides/operate/backups.md says. If another system saves the snapshots, run " +
-    "`strongroom write sys/plan shared_backups=false`.",
+    "Create a schedule, as docs/guides/operate/backups.md says. If another system saves a snapshot at least every week, " +
+    "let it save one, and run `strongroom write sys/plan shared_backups=false`.",
 });
 
-export function backupConditions({
-  schedules,
-  dependencies,
-}: Pick<CoreServices, "dependencies" | "schedules">): ConditionSource {
+export function backupConditions(services: Services): ConditionSource {
+  const { schedules, dependencies } = services;
   const { barrier, cluster } = dependencies;
   const askMembers = surveyBackups(dependencies);
   return {
@@ -64,7 +70,10 @@ export function backupConditions({
       if (namespace.id !== ROOT_NAMESPACE.id) return;
       const names = schedules.names(tx);
       const mustBeShared = readPlan(tx, barrier)?.sharedBackups === true;
-      if (names.length === 0 && mustBeShared && viewer.may("read", "sys/plan")) add(BACKUP_UNSCHEDULED, { name: "" });
+      if (names.length === 0 && viewer.may("read", "sys/plan")) {
+        const detail = mustBeShared ? "the plan asks for a schedule" : await whyUnsaved(services, survey);
+        if (detail !== undefined) add(BACKUP_UNSCHEDULED, { name: "", detail });
+      }
       const visible = names.filter((name) => viewer.may("read", `${STATUS}/${name}`));
       if (visible.length === 0) return;
       const { members } = await cluster.status();
@@ -80,6 +89,32 @@ export function backupConditions({
       }
     },
   };
+}
+
+/** Undefined if a cluster without a schedule has nothing to lose, or a recent snapshot. A hold is a condition of its own. */
+async function whyUnsaved(services: Services, { tx, nowMs }: ConditionSurvey): Promise<string | undefined> {
+  const { barrier, isTemporary } = services.dependencies;
+  if (isTemporary || isHeld(tx)) return undefined;
+  const savedMs = lastSavedMs(tx, barrier);
+  if (savedMs !== undefined && nowMs - savedMs <= SAVED_DAYS_MAX * DAY_MS) return undefined;
+  if (!(await hasSecrets(services, tx))) return undefined;
+  return `the cluster has secrets, and no snapshot was saved in the last ${SAVED_DAYS_MAX} days`;
+}
+
+/** True if a secrets engine has stored anything. A sealed namespace cannot show that it is empty. */
+async function hasSecrets({ mounts, namespaces }: Services, tx: Transaction): Promise<boolean> {
+  for (const namespace of [ROOT_NAMESPACE, ...namespaces.tree(tx, "read").all]) {
+    if (isBehindSeal(namespace)) return true;
+    const { state, byUuid } = mounts.all(tx, "read").of(namespace.id);
+    for (const mount of state.mounts
+      .filter((entry) => !isAuthMount(entry))
+      .flatMap(({ uuid }) => byUuid.get(uuid) ?? [])) {
+      await tx.pacer.step();
+      const storage = inNamespace(tx, namespace, () => mounts.storage(tx, mount));
+      if ((await storage.walk("", { limit: 1 })).length > 0) return true;
+    }
+  }
+  return false;
 }
 
 function addRuns({ nowMs, add }: ConditionSurvey, name: string, schedule: Schedule): void {

@@ -20,7 +20,7 @@ import { backupConditions } from "./backup-conditions.ts";
 import { changedSettings, SCHEDULE_FIELDS, SCHEDULE_FORM, settingsBody } from "./schedule-fields.ts";
 import { takeBackupPath } from "./take-backup.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "schedules">;
+type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "schedules">;
 
 export function snapshotAutoPaths(services: Services): readonly SystemPath[] {
   return [schedulesPath(services), schedulePath(services), statusPath(services), takeBackupPath(services)];
@@ -99,11 +99,12 @@ function schedulePath({ schedules, dependencies: { backups } }: Services): Syste
   });
 }
 
-function statusPath({ schedules, dependencies }: Services): SystemPath {
+function statusPath(services: Services): SystemPath {
+  const { schedules } = services;
   return defineSystemPath({
     pattern: "storage/raft/snapshot-auto/status/:name",
     access: "sudo",
-    conditions: backupConditions({ schedules, dependencies }),
+    conditions: backupConditions(services),
     fields: { name: SCHEDULE_FIELDS.name },
     operations: {
       read: {

@@ -5,6 +5,7 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { invalid, type OperationDefinition } from "@strongroom/logical";
+import { notingSave } from "./saved-snapshot.ts";
 
 /** Accepts the file that Vault's clients send here, which may have gigabytes. */
 const RESTORE = {
@@ -17,7 +18,7 @@ const RESTORE = {
   },
 } satisfies OperationDefinition;
 
-export function raftSnapshotPath({ dependencies: { cluster } }: Pick<CoreServices, "dependencies">): SystemPath {
+export function raftSnapshotPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot",
     effect: "none",
@@ -28,7 +29,7 @@ export function raftSnapshotPath({ dependencies: { cluster } }: Pick<CoreService
       read: {
         summary: "Save the state.",
         handler: async ({ request }) => {
-          const body = await cluster.snapshot(request.deadlineMs);
+          const body = notingSave(dependencies, await dependencies.cluster.snapshot(request.deadlineMs));
           return { kind: "stream", contentType: "application/octet-stream", body };
         },
       },

@@ -127,6 +127,8 @@ export interface TestNodeOptions {
   readonly kdf?: PasswordHasher;
   readonly auditDevices?: AuditDevicesView;
   readonly backups?: CoreDependencies["backups"];
+  /** False for a node that stands for one with a disk, and so needs backups (default true). */
+  readonly isTemporary?: boolean;
   /** Returns the nodes whose audit streams a search reads (default: this one). */
   readonly members?: () => readonly TestNode[];
   /** Run background work, as one worker of a node does (default true); false if the test does that work itself. */
@@ -228,6 +230,7 @@ export class TestNode {
       cluster: this.cluster,
       workers: options.workers ?? new TestWorkerCalls(),
       backups: options.backups ?? NO_BACKUP_HOST,
+      isTemporary: options.isTemporary ?? true,
       backends,
       // Work that waits for its turn goes on while the test's time stands still, and does not fall behind when that runs fast.
       budgets: new Budgets(
