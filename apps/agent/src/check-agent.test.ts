@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { checkAgent } from "./check-agent.ts";
+import { parseAgentConfig } from "./config/agent-config.ts";
 
 const LOGIN = 'auto_auth { method "token_file" { config = { token_file_path = "t" } } }';
 
@@ -22,6 +23,14 @@ describe("checkAgent", () => {
       });
     expect(await withPerms("0644")).toEqual({ mistakes: [], warnings: [] });
     expect((await withPerms("rw")).mistakes).toEqual([expect.stringContaining("must be a file mode")]);
+  });
+
+  it("refuses a CA beside plain HTTP to another machine, with which an agent still starts", async () => {
+    const source = `${LOGIN}\nvault { address = "http://a.test", ca_cert = "ca.pem" }\ntemplate { destination = "a", contents = "b" }`;
+    const remedy = expect.stringContaining("use https:// in address, or remove ca_cert");
+    expect((await check(source)).mistakes).toEqual([remedy]);
+    const context = { program: "agent", overrides: {}, environment: {} } as const;
+    expect(parseAgentConfig([{ name: "0.hcl", source }], context).cluster.unusedCa).toEqual(remedy);
   });
 
   it("reports every mistake of a configuration and its templates, with hints", async () => {

@@ -7,7 +7,7 @@ import type { TemplateConfig } from "./config/template-config.ts";
 import { DISCARDED } from "./host/output-file.ts";
 
 export interface Findings {
-  /** Each of these keeps the agent from starting. */
+  /** Each of these keeps the agent from starting, except for an unused CA. */
   readonly mistakes: readonly string[];
   readonly warnings: readonly string[];
 }
@@ -36,7 +36,8 @@ export async function checkAgent(
     }
   });
   const warnings = [...(config?.warnings ?? []), ...(config?.templates ?? []).flatMap(unstatedReaders)];
-  return { mistakes: [...mistakes, ...new Set(ofTemplates)], warnings };
+  const unusedCa = config?.cluster.unusedCa;
+  return { mistakes: [...mistakes, ...(unusedCa ? [unusedCa] : []), ...new Set(ofTemplates)], warnings };
 }
 
 /** An existing file keeps its mode, so its reader may fail only on a new host, or after a reboot has emptied the folder. */

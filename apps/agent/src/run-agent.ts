@@ -33,6 +33,7 @@ export async function runAgent(options: AgentOptions): Promise<number> {
   };
   const logger = lineLogger({ level: () => level, format: config.log.format, write });
   for (const warning of config.warnings) logger.warn(warning);
+  if (config.cluster.unusedCa !== undefined) logger.warn(config.cluster.unusedCa);
   // The configuration may hold keys, which commands must not inherit.
   const environment = Object.fromEntries(
     Object.entries(options.environment).filter(([name]) => !CONFIG_VARIABLES.includes(name)),

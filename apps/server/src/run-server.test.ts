@@ -126,6 +126,27 @@ describe("a server", () => {
   });
 });
 
+describe("a CA beside plain HTTP to another machine", () => {
+  const ADDRESS = "http://other.invalid:8200";
+  const seal = `seal "transit" { address = "${ADDRESS}", key_name = "k", token = "t", tls_ca_cert = "ca.pem" }`;
+  const STATIC_SEAL = `\nseal "static" { current_key = "${"61".repeat(32)}", current_key_id = "one" }`;
+  const retryJoin = `retry_join { leader_api_addr = "${ADDRESS}", leader_ca_cert_file = "ca.pem" }`;
+
+  it.each([
+    ["address, or remove tls_ca_cert", (text: string) => `${text}\n${seal}`],
+    [
+      "leader_api_addr, or remove leader_ca_cert",
+      (text: string) => text.replace(/storage "raft" \{/, `$&\n${retryJoin}\n`) + STATIC_SEAL,
+    ],
+  ])("fails the check, and the start of a node without data: use https:// in %s", async (remedy, change) => {
+    const { args, threads, file } = await configured();
+    writeFileSync(file, change(readFileSync(file, "utf8")));
+    expect(() => checkConfig([file])).toThrow(remedy);
+    await expect(runServer(args, threads.start)).rejects.toThrow(remedy);
+    expect(threads.events).toEqual([]);
+  });
+});
+
 describe("a development server", () => {
   it("starts unsealed with the given root token and secret/, and leaves no data", async () => {
     const directory = temporaryDirectory();

@@ -24,6 +24,7 @@ import { createLogger, type LogFormat } from "./logger.ts";
 import { Admission } from "./node/admission.ts";
 import { createWithRoom } from "./node/full-disk.ts";
 import { trimIdleHeap } from "./node/idle-heap.ts";
+import { hasCluster } from "./node/retry-join.ts";
 import { startThread } from "./node/start-thread.ts";
 import type { Supervisor } from "./node/supervisor.ts";
 import { WaitingListener } from "./node/waiting-listener.ts";
@@ -34,6 +35,7 @@ import { requireFreeAddresses } from "./settings/free-addresses.ts";
 import { endOfGeneratedCa, generatedCaFingerprint, tlsReader } from "./settings/listener-tls.ts";
 import { type ListenerSettings, type NodeSettings, resolveSettings } from "./settings/settings.ts";
 import { SettingsError } from "./settings/settings-error.ts";
+import { CA_UNUSED, type UnusedCa, unusedCasOf } from "./settings/unused-ca-conditions.ts";
 import { SharedLog } from "./shared-log.ts";
 
 export interface ServerArguments extends Omit<DevArguments, "logLevel" | "logFormat"> {
@@ -83,6 +85,10 @@ export async function runServer(args: ServerArguments, threads: typeof startThre
     fields: { node: resolved.name, thread: "main" },
   });
   for (const warning of config.warnings) logger.warn(warning);
+  const unusedCas = unusedCasOf(resolved);
+  // A node with data may be restarted by an unattended upgrade, and must not lock its clients out.
+  if (unusedCas.length > 0 && !hasCluster(resolved.dataDirectory)) throw unusedCaError(unusedCas);
+  for (const { name, detail } of unusedCas) logger.warn(`${name}: ${detail}`);
   refuseInspector();
   keepMemoryOutOfCoreDumps();
   await requireFreeAddresses([...resolved.listeners, ...resolved.grpcListeners]);
@@ -90,6 +96,7 @@ export async function runServer(args: ServerArguments, threads: typeof startThre
   const ended = Promise.withResolvers<number>();
   const certified = Promise.withResolvers<void>();
   const main = { ...world, logger, metrics: new MetricsRegistry() };
+  main.metrics.condition(CA_UNUSED, nodeClock).set(unusedCas);
   let running: Supervisor | undefined;
   let hasFailed = false;
   const certificates: CertificateReloader = new CertificateReloader({
@@ -194,9 +201,16 @@ function reloadLogLevel(args: ServerArguments, logs: SharedLog, logger: Logger):
   }
 }
 
-/** The warnings of a start with these files. Throws the errors of a start, but starts nothing. */
+/** The warnings of a start with these files. Throws the errors of a new node's start, but starts nothing. */
 export function checkConfig(files: readonly string[], overrides?: ConfigOverrides): readonly string[] {
-  return readConfig(files, overrides).warnings;
+  const { seal, storage, warnings } = readConfig(files, overrides);
+  const unusedCas = unusedCasOf({ seal, retryJoin: storage.retryJoin });
+  if (unusedCas.length > 0) throw unusedCaError(unusedCas);
+  return warnings;
+}
+
+function unusedCaError(unusedCas: readonly UnusedCa[]): SettingsError {
+  return new SettingsError(unusedCas.map(({ name, detail }) => `${name}: ${detail}.`).join("\n"));
 }
 
 function readConfig(files: readonly string[], overrides: ConfigOverrides = {}): ServerConfig {

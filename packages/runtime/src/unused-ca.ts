@@ -1,6 +1,8 @@
 /**
  * The rule for every outgoing connection: a CA that is given takes effect, or the settings are refused. An operator who names
  * a CA believes that the connection is encrypted, and that its peer is verified.
+ *
+ * A service that an unattended upgrade may restart reports the reason in place of the refusal, and its check refuses.
  */
 import { endpointOf, isLoopback } from "./proxy-choice.ts";
 

@@ -122,6 +122,26 @@ const fresh: Drill = {
   },
 };
 
+const unusedCa: Drill = {
+  name: "a node with data restarts with a CA beside plain HTTP",
+  kinds: ["ca_unused"],
+  plan: ONE_NODE,
+  async run(site, onCall) {
+    // This is not a loopback address, but it leads to the node itself.
+    const leader = {
+      leader_api_addr: `http://0.0.0.0:${new URL(site.node(0).apiAddress).port}`,
+      leader_ca_cert_file: site.cluster.caCertificateFile,
+    };
+    site.configure(0, { retry_join: [leader] });
+    await site.restartWith(0, {});
+    const remedy = await onCall.paged("ca_unused");
+    remedy.says("remove the CA");
+    site.configure(0, { retry_join: undefined });
+    await site.restartWith(0, {});
+    await remedy.cleared();
+  },
+};
+
 const strangePeer: Drill = {
   name: "retry_join names a node of another cluster",
   kinds: ["peer_of_other_cluster"],
@@ -187,6 +207,7 @@ export const SET_UP_DRILLS: readonly Drill[] = [
   ),
   unusableCertificate,
   newRelease,
+  unusedCa,
   strangePeer,
   recoveryKey,
   fresh,

@@ -130,7 +130,6 @@ describe("parseAgentConfig", () => {
     [template('wait = "2s:1s"'), "wait must be a minimum and a maximum"],
     [template('wait = "1s:25h"'), "wait must be a minimum and a maximum"],
     ['vault { address = "ftp://a" }', "the address must be a URL"],
-    ['vault { address = "http://a.test", ca_cert = "ca.pem" }', "use https:// in address, or remove ca_cert"],
     ['listener "udp" {}', 'use "tcp" or "unix"'],
     ['listener "tcp" { address = "a:65536", tls_disable = true }', "address must be host:port"],
     [

@@ -64,6 +64,8 @@ export interface Overrides {
 }
 
 export interface ClusterConfig extends TlsFiles {
+  /** The reason why a given CA protects nothing. It fails the check, but not a start, which may be unattended. */
+  readonly unusedCa: string | undefined;
   readonly addresses: readonly string[];
   readonly namespace: string | undefined;
   /** The namespace of the auth method, if one is given. */
@@ -243,8 +245,8 @@ function readCluster(section: Section, overrides: Overrides, loginNamespace: str
     ca_path: caPath,
   };
   const unusedCa = findUnusedCa(addresses.map((address = "") => caOverRemoteHttp(authorities, "address", address)));
-  if (unusedCa !== undefined) section.report(unusedCa, overrides.address ? undefined : at);
   return {
+    unusedCa,
     addresses: addresses.filter((address) => address !== undefined),
     namespace: pick(section.text("namespace") ?? loginNamespace, overrides.namespace),
     loginNamespace: loginNamespace && pick(loginNamespace, overrides.namespace),

@@ -33,7 +33,7 @@ const DEFAULT_MODE = 0o644;
 export function runCsi(options: CsiOptions): Promise<void> {
   return runProgram(options, async (program) => {
     const path = socketPathOf(options.endpoint);
-    connectionOf(options.server);
+    connectionOf(options.server, program.logger);
     if (options.allowedAddresses.some((address) => parseHttpUrl(address) === undefined)) {
       throw new SetupError("an allowed address must be a URL such as https://strongroom:8200");
     }

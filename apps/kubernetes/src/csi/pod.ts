@@ -137,7 +137,7 @@ export class Pod {
     const { metrics, overlapMs } = this.#parts;
     return new Delivery(
       {
-        connection: connectionOf(server),
+        connection: connectionOf(server, this.#logger),
         login: auth.kubernetes({ mount, role, jwt: async () => sent() ?? this.#requestToken(audience) }),
         consumer: {
           host: `${this.#name.namespace}/${this.#name.name}`.slice(0, 253),

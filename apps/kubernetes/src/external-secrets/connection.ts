@@ -3,7 +3,7 @@ import { validateHeaderName, validateHeaderValue } from "node:http";
 import { Delivery, type LoginMethod } from "@strongroom/delivery";
 import { isLinkLocal } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
-import { asError, type Logger } from "@strongroom/runtime";
+import { asError, caOverRemoteHttp, findUnusedCa, type Logger } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
 import type { Term } from "../cluster/reconciler.ts";
 import type { Source } from "./catalog.ts";
@@ -138,6 +138,9 @@ export class Connection {
     this.#checkedAtMs = term.clock.monotonicMs();
     const { isLocal } = this.source;
     const isSecure = /^https:/i.test(server);
+    const { caBundle, caProvider } = this.#provider;
+    const unusedCa = findUnusedCa([caOverRemoteHttp({ caBundle, caProvider }, "server", server)]);
+    if (unusedCa !== undefined) this.#logger.warn(unusedCa);
     this.#delivery = new Delivery(
       {
         connection: {

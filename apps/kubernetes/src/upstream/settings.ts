@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { Delivery, type HttpConnection, type LoginMethod, loginOf } from "@strongroom/delivery";
 import { parseHttpUrl } from "@strongroom/network/http";
-import type { Logger } from "@strongroom/runtime";
+import { caOverRemoteHttp, findUnusedCa, type Logger } from "@strongroom/runtime";
 import { orFail, SetupError } from "../cluster/errors.ts";
 
 export interface ServerSettings {
@@ -39,7 +39,7 @@ const MAX_CA_FILES = 256;
 const DEADLINE_MS = 5000;
 
 /** Each request reads the files again, so a renewed certificate needs no restart. Throws `SetupError`. */
-export function connectionOf(server: ServerSettings): HttpConnection {
+export function connectionOf(server: ServerSettings, logger: Logger): HttpConnection {
   const { addresses, namespace, caPath, clientCertFile, clientKeyFile, serverName, skipVerify } = server;
   if (addresses.some((address) => parseHttpUrl(address) === undefined)) {
     throw new SetupError("an address must be a URL such as https://strongroom:8200");
@@ -50,6 +50,8 @@ export function connectionOf(server: ServerSettings): HttpConnection {
   const [caCert, clientCert, clientKey] = [caPath, clientCertFile, clientKeyFile].map((path) =>
     path === undefined ? undefined : () => readPemFiles(path),
   );
+  const unusedCa = findUnusedCa(addresses.map((address) => caOverRemoteHttp({ "the CA": caPath }, address, address)));
+  if (unusedCa !== undefined) logger.warn(unusedCa);
   for (const read of [caCert, clientCert, clientKey]) read?.();
   return { addresses, namespace, caCert, clientCert, clientKey, serverName, skipVerify };
 }
@@ -60,7 +62,7 @@ export function connect({ server, login }: UpstreamSettings, logger: Logger): De
   if (login.method === "cert" && server.clientCertFile === undefined) throw needsFlag(login, "client-cert");
   if (server.skipVerify === true) logger.warn("the server's certificate is not verified");
   return new Delivery({
-    connection: { ...connectionOf(server), deadlineMs: DEADLINE_MS },
+    connection: { ...connectionOf(server, logger), deadlineMs: DEADLINE_MS },
     login: methodOf(login),
     onError: (error) => logger.warn("the login has a problem", { error }),
     onDiscoveryProblem: (error) => logger.info("not all members can be used", { error }),

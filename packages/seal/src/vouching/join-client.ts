@@ -1,15 +1,7 @@
 /** The joining node's side: asks the members that its configuration names for a join token. */
 import { timingSafeEqual } from "node:crypto";
 import type { Json } from "@strongroom/network/provider";
-import {
-  asError,
-  caOverRemoteHttp,
-  type Entropy,
-  findUnusedCa,
-  fromUtf8,
-  type Timers,
-  toBase64,
-} from "@strongroom/runtime";
+import { asError, type Entropy, fromUtf8, type Timers, toBase64 } from "@strongroom/runtime";
 import { createEphemeralKey, openSealed } from "../ceremony/sealed-message.ts";
 import { KeyServiceError } from "../errors.ts";
 import type { KeyServices } from "../key-services/key-services.ts";
@@ -39,8 +31,6 @@ const PATH = "v1/sys/storage/raft/bootstrap";
 /** The join token that `leader` creates for this node. Throws an error that says why there is none. */
 export async function requestJoinToken(leader: JoinLeader, parts: JoinClientParts): Promise<string> {
   const { apiAddress, ...tls } = leader;
-  const unusedCa = findUnusedCa([caOverRemoteHttp({ leader_ca_cert: tls.ca }, "leader_api_addr", apiAddress)]);
-  if (unusedCa !== undefined) throw new KeyServiceError("misconfigured", unusedCa);
   const { keyServiceApi, post } = await import("@strongroom/cloud/tokens");
   const { objectOf, VAULT } = await import("@strongroom/network/provider");
   const api = keyServiceApi({ ...VAULT, name: apiAddress });

@@ -124,18 +124,3 @@ describe("a join that key services vouch for", () => {
     await expect(voucherOf(none).challenge()).rejects.toThrow("create a join token");
   });
 });
-
-describe("a join with a CA", () => {
-  it("asks no member on another machine over plain HTTP", async () => {
-    const leader = {
-      apiAddress: "http://node.test:8200",
-      ca: "pem",
-      cert: undefined,
-      key: undefined,
-      serverName: undefined,
-    };
-    await expect(requestJoinToken(leader, { nodeName: "n2", keyServices, timers: time, entropy })).rejects.toThrow(
-      "use https:// in leader_api_addr",
-    );
-  });
-});

@@ -8,7 +8,7 @@ export const operatorValidateConfig: Command = defineCommand({
   usage: "-config=FILE [options]",
   description: `Checks the syntax, names and values of a server's configuration without starting the server. Run it before a restart: a node does not start with an invalid configuration. Files that the configuration refers to, such as certificates, are not read.
 
-Exit codes: 0 if it is valid, 1 if the server would not start, 2 if it is valid but has warnings.
+Exit codes: 0 if it is valid, 1 if a new server would not start, 2 if it is valid but has warnings.
 
   strongroom operator validate-config -config=/etc/strongroom`,
   flags: {
