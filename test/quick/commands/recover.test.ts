@@ -34,20 +34,21 @@ describe("recover", () => {
   it("plans a folder, brings back what is missing, and then replaces newer values", async () => {
     const { site, recover, values } = await damaged();
     expect(
-      await site.session(`${recover} -plan secret/app/`, `${recover} -plan -missing-only secret/app/changed`),
+      await site.session(`${recover} -plan secret/app/`, `${recover} -plan -yes secret/app/changed`),
     ).toMatchInlineSnapshot(`
       "$ recover -snapshot-id=<id> -plan secret/app/
-      Would replace a newer value: secret/app/changed
+      Would keep a newer value: secret/app/changed
       Would recover: secret/app/deleted
       Skipped, deleted in the snapshot too: secret/app/gone
       Would recover: secret/app/sub/lost
       Equal to the snapshot, and not written: 1
-      $ recover -snapshot-id=<id> -plan -missing-only secret/app/changed
-      Kept a newer value: secret/app/changed"
+      $ recover -snapshot-id=<id> -plan -yes secret/app/changed
+      Would replace a newer value: secret/app/changed"
     `);
     expect(await values()).toBe("newer - saved - -");
     expect(await site.session(`${recover} -missing-only secret/metadata/app/`)).toMatchInlineSnapshot(`
       "$ recover -snapshot-id=<id> -missing-only secret/metadata/app/
+      ! Not recovered: history, shares, protections, rotations, references and marks. Set up again those that were deleted too.
       Kept a newer value: secret/app/changed
       Success! Recovered: secret/app/deleted
       Skipped, deleted in the snapshot too: secret/app/gone
@@ -67,45 +68,73 @@ describe("recover", () => {
     expect(await site.read("secret/metadata/app/equal")).toMatchObject({ current_version: 1 });
   });
 
+  it("writes only what is missing in a script, lists the rest, and names what it does not bring", async () => {
+    const { site, recover, values } = await damaged();
+    expect(await site.session(`${recover} secret/app/`, `${recover} secret/app/changed`)).toMatchInlineSnapshot(`
+      "$ recover -snapshot-id=<id> secret/app/
+      ! Not recovered: history, shares, protections, rotations, references and marks. Set up again those that were deleted too.
+      ! Newer values were kept. -yes replaces them, and -missing-only accepts that.
+      Kept a newer value: secret/app/changed
+      Success! Recovered: secret/app/deleted
+      Skipped, deleted in the snapshot too: secret/app/gone
+      Success! Recovered: secret/app/sub/lost
+      Equal to the snapshot, and not written: 1
+      exit 3
+      $ recover -snapshot-id=<id> secret/app/changed
+      ! Newer values were kept. -yes replaces them, and -missing-only accepts that.
+      Kept a newer value: secret/app/changed
+      exit 3"
+    `);
+    expect(await values()).toBe("newer saved saved - saved");
+  });
+
   it("asks at a terminal before it replaces a newer value, and only then", async () => {
     const { site, recover, values } = await damaged();
     expect(await site.session({ line: `${recover} secret/app/`, answer: "y" })).toMatchInlineSnapshot(`
       "$ recover -snapshot-id=<id> secret/app/
-      ! Would replace a newer value: secret/app/changed
-      ! Would recover: secret/app/deleted
-      ! Skipped, deleted in the snapshot too: secret/app/gone
-      ! Would recover: secret/app/sub/lost
-      ! Equal to the snapshot, and not written: 1
-      ! Replace 1 newer value? Type "yes": Nothing was changed. -missing-only keeps the newer values.
-      exit 1"
+      ! Has a newer value: secret/app/changed
+      ! Replace 1 newer value? Type "yes": Not recovered: history, shares, protections, rotations, references and marks. Set up again those that were deleted too.
+      ! Newer values were kept. -yes replaces them, and -missing-only accepts that.
+      Kept a newer value: secret/app/changed
+      Success! Recovered: secret/app/deleted
+      Skipped, deleted in the snapshot too: secret/app/gone
+      Success! Recovered: secret/app/sub/lost
+      Equal to the snapshot, and not written: 1
+      exit 3"
     `);
-    expect(await values()).toBe("newer - saved - -");
+    expect(await values()).toBe("newer saved saved - saved");
+    await site.data("delete", "secret/metadata/app/sub/lost");
     expect(await site.session({ line: `${recover} secret/app/sub/`, answer: "" })).toMatchInlineSnapshot(`
       "$ recover -snapshot-id=<id> secret/app/sub/
+      ! Not recovered: history, shares, protections, rotations, references and marks. Set up again those that were deleted too.
       Success! Recovered: secret/app/sub/lost"
     `);
     await site.put("app/sub/lost", { value: "newer" });
     const { code, err } = await site.run({ line: `${recover} secret/app/`, answer: " yes " });
-    expect([code, err.split("\n").at(-1)]).toEqual([0, 'Replace 2 newer values? Type "yes": ']);
+    expect([code, err]).toEqual([0, expect.stringContaining('Replace 2 newer values? Type "yes": ')]);
     expect(await values()).toBe("saved saved saved - saved");
   });
 
   it("recovers one secret, also without versions, and a folder under another name", async () => {
     const { site, recover, values } = await damaged();
     const shown = await site.session(
-      `${recover} secret/data/app/changed`,
+      `${recover} -yes secret/data/app/changed`,
       `${recover} -mount=secret app/deleted`,
       `${recover} old/db`,
       `${recover} -from=secret/app/ secret/then/`,
     );
     expect(shown).toMatchInlineSnapshot(`
-      "$ recover -snapshot-id=<id> secret/data/app/changed
-      Success! Recovered: secret/app/changed
+      "$ recover -snapshot-id=<id> -yes secret/data/app/changed
+      ! Not recovered: history, shares, protections, rotations, references and marks. Set up again those that were deleted too.
+      Success! Replaced a newer value: secret/app/changed
       $ recover -snapshot-id=<id> -mount=secret app/deleted
+      ! Not recovered: history, shares, protections, rotations, references and marks. Set up again those that were deleted too.
       Success! Recovered: secret/app/deleted
       $ recover -snapshot-id=<id> old/db
+      ! Not recovered: history, shares, protections, rotations, references and marks. Set up again those that were deleted too.
       Success! Recovered: old/db
       $ recover -snapshot-id=<id> -from=secret/app/ secret/then/
+      ! Not recovered: history, shares, protections, rotations, references and marks. Set up again those that were deleted too.
       Success! Recovered: secret/then/changed
       Success! Recovered: secret/then/deleted
       Success! Recovered: secret/then/equal
@@ -121,6 +150,7 @@ describe("recover", () => {
     const token = await site.token("helper", { "secret/metadata/app/": "list", "secret/data/app/deleted": "recover" });
     expect(await site.session({ line: `${recover} secret/app/`, token })).toMatchInlineSnapshot(`
       "$ recover -snapshot-id=<id> secret/app/
+      ! Not recovered: history, shares, protections, rotations, references and marks. Set up again those that were deleted too.
       Permission denied: secret/app/sub/ (a folder also needs list)
       Permission denied: secret/app/changed
       Success! Recovered: secret/app/deleted

@@ -194,15 +194,13 @@ describe("a loaded snapshot", { timeout: 120_000 }, () => {
       await command(`kv delete ${gone}`);
       await command(`kv put ${newer} v=rotated`);
       const equal = "Equal to the snapshot, and not written: 1\n";
-      const plan = `Would recover: ${gone}\nWould replace a newer value: ${newer}\n${equal}`;
+      const plan = `Would recover: ${gone}\nWould keep a newer value: ${newer}\n${equal}`;
       expect(await recover(["-plan"])).toEqual({ code: 0, out: plan, err: "" });
-      expect(await recover([], "no")).toMatchObject({
-        code: 1,
-        err: expect.stringContaining(`${plan}Replace 1 newer value?`),
+      expect(await recover([], "no")).toEqual({
+        code: 3,
+        out: `Success! Recovered: ${gone}\nKept a newer value: ${newer}\n${equal}`,
+        err: expect.stringContaining("Replace 1 newer value?"),
       });
-      expect((await recover(["-missing-only"], "no")).out).toBe(
-        `Success! Recovered: ${gone}\nKept a newer value: ${newer}\n${equal}`,
-      );
       expect([await value(gone), await value(newer)]).toEqual(["gone", "rotated"]);
       expect(JSON.parse((await recover(["-format=json"], "yes")).out)).toMatchObject({
         recovered: [newer],

@@ -2,20 +2,24 @@ import { scan } from "@strongroom/client/commands";
 import { EXIT, LocalError, RemoteError } from "../errors.ts";
 import { endpoint, type KvPath, kvPath, MOUNT_FLAG } from "../http/kv-path.ts";
 import type { ServerApi } from "../http/server-api.ts";
-import { confirm } from "../input/question.ts";
 import type { Terminal } from "../input/terminal.ts";
 import { FORMAT_FLAG } from "../output/format.ts";
 import { print } from "../output/output.ts";
 import { withoutControls } from "../output/stream-output.ts";
+import { EXIT_INCOMPLETE } from "../output/verdict.ts";
 import { type Command, defineApiCommand } from "./common/api-command.ts";
 
 const RECOVERIES_AT_ONCE = 8;
+const NOT_RECOVERED =
+  "Not recovered: history, shares, protections, rotations, references and marks. Set up again those that were deleted too.\n";
 
 export const recover: Command = defineApiCommand({
   usage: "[options] -snapshot-id=ID PATH",
-  description: `Writes a secret of a loaded snapshot back to the cluster, on a mount with versions as a new version. It replaces a newer value without asking. The token needs the recover capability on the secret's path. Load the snapshot with: strongroom operator raft snapshot load
+  description: `Writes a secret of a loaded snapshot back to the cluster, on a mount with versions as a new version. The token needs the recover capability on the secret's path. Load the snapshot with: strongroom operator raft snapshot load
 
-A PATH that ends in a slash recovers a folder, and also needs list. Secrets that equal the snapshot's are not written. At a terminal, the command asks before it replaces the newer values of a folder.
+A PATH that ends in a slash recovers a folder, and also needs list.
+
+It writes only what is missing. A secret that has a newer value is listed and kept, and the exit code is 3. At a terminal the command offers to replace such values, and -yes does so at once. History, shares, protections, rotations, references and marks do not come back.
 
 On a mount with versions, PATH may have data/ after the mount, as in the API. With -mount, PATH is the secret's name alone.
 
@@ -23,7 +27,7 @@ A mount that has moved since has its secrets at the new path. For a mount or a n
 
   strongroom recover -snapshot-id=ID secret/app/db
   strongroom recover -snapshot-id=ID -plan secret/app/
-  strongroom recover -snapshot-id=ID -missing-only secret/app/
+  strongroom recover -snapshot-id=ID -yes secret/app/
   strongroom recover -snapshot-id=ID -from=secret/app/ secret/app-yesterday/`,
   flags: {
     "snapshot-id": { kind: "string", value: "ID", help: "The loaded snapshot. Required." },
@@ -34,8 +38,8 @@ A mount that has moved since has its secrets at the new path. For a mount or a n
       default: "PATH",
     },
     plan: { kind: "switch", help: "Show what would be written, and change nothing." },
-    "missing-only": { kind: "switch", help: "Write only the secrets that have no value now." },
-    yes: { kind: "switch", help: "Do not ask at a terminal." },
+    "missing-only": { kind: "switch", help: "Keep newer values without a question, and exit with 0." },
+    yes: { kind: "switch", help: "Replace newer values too." },
     ...MOUNT_FLAG,
     ...FORMAT_FLAG,
   },
@@ -48,15 +52,14 @@ A mount that has moved since has its secrets at the new path. For a mount or a n
     const api = connect({ keepAlive: true });
     const target = await locate(api, typed, flags.mount);
     const source = from === typed ? target : await locate(api, from, flags.mount);
-    const recovery = { api, id, target, source, missingOnly };
-    const mode = plan ? "plan" : missingOnly ? "missing" : undefined;
-    const outcomes = typed.endsWith("/")
-      ? await recoverFolder(recovery, mode, flags.yes ? undefined : context.terminal)
-      : [await recoverSecret(recovery, "", mode)];
-    if (outcomes.every(({ result }) => result === "absent")) {
+    const recovery = { api, id, target, source, plan, replaces: flags.yes && !missingOnly };
+    const found = typed.endsWith("/") ? await recoverFolder(recovery) : [await recoverSecret(recovery, "")];
+    if (found.every(({ result }) => result === "absent")) {
       const advice = typed.endsWith("/") ? "" : " To recover a folder, end the path with a slash.";
       throw new RemoteError(`The snapshot holds no secret at ${from}.${advice}`, 404);
     }
+    const isDecided = plan || missingOnly;
+    const outcomes = isDecided ? found : await offerToReplace(recovery, found, context.terminal);
     const body = {
       recovered: pathsOf(outcomes, "recovered", "replaced"),
       replaced: pathsOf(outcomes, "replaced"),
@@ -66,7 +69,12 @@ A mount that has moved since has its secrets at the new path. For a mount or a n
       denied: pathsOf(outcomes, "denied"),
     };
     await print(context, format, { body, table: () => textOf(outcomes, { plan }) });
-    return body.denied.length === 0 ? EXIT.ok : EXIT.remote;
+    if (!plan && body.recovered.length > 0) context.terminal.error(NOT_RECOVERED);
+    const isIncomplete = body.kept.length > 0 && !isDecided;
+    if (isIncomplete)
+      context.terminal.error("Newer values were kept. -yes replaces them, and -missing-only accepts that.\n");
+    if (body.denied.length > 0) return EXIT.remote;
+    return isIncomplete ? EXIT_INCOMPLETE : EXIT.ok;
   },
 });
 
@@ -75,11 +83,10 @@ interface Recovery {
   readonly id: string;
   readonly source: KvPath;
   readonly target: KvPath;
-  readonly missingOnly: boolean;
+  readonly plan: boolean;
+  /** True if newer values are replaced too. */
+  readonly replaces: boolean;
 }
-
-/** The server compares and writes in one transaction. Without a mode it writes in any case. */
-type Mode = "changed" | "missing" | "plan" | undefined;
 
 interface Outcome {
   /** The name in the folder. */
@@ -97,11 +104,7 @@ async function locate(api: ServerApi, typed: string, mountFlag: string | undefin
   return { ...found, name: isFolder && name !== "" && !name.endsWith("/") ? `${name}/` : name };
 }
 
-async function recoverFolder(
-  recovery: Recovery,
-  mode: Mode,
-  terminal: Terminal | undefined,
-): Promise<readonly Outcome[]> {
+async function recoverFolder(recovery: Recovery): Promise<readonly Outcome[]> {
   const { api, id, source, target } = recovery;
   const query = { read_snapshot_id: id };
   const { body, denied } = await scan(api, endpoint(source, "metadata"), { query, skipDenied: true });
@@ -109,22 +112,24 @@ async function recoverFolder(
   const hidden = denied.map(
     (below): Outcome => ({ below, path: target.mount + target.name + below, result: "denied" }),
   );
-  if (mode !== undefined || terminal?.ask === undefined) {
-    return [...hidden, ...(await inGroups(names, (name) => recoverSecret(recovery, name, mode ?? "changed")))];
-  }
-  const planned = await inGroups(names, (name) => recoverSecret(recovery, name, "plan"));
-  const newer = pathsOf(planned, "replaced").length;
-  if (newer > 0) {
-    terminal.error(textOf([...hidden, ...planned], { plan: true }));
-    const question = `Replace ${newer} newer ${newer === 1 ? "value" : "values"}?`;
-    await confirm(terminal, { question, refusal: "Nothing was changed. -missing-only keeps the newer values." });
-  }
-  // A secret that was written while the question was open is not replaced unless the plan said so.
-  const apply = async (each: Outcome): Promise<Outcome> => {
-    if (each.result !== "recovered" && each.result !== "replaced") return each;
-    return await recoverSecret(recovery, each.below, each.result === "replaced" ? "changed" : "missing");
-  };
-  return [...hidden, ...(await inGroups(planned, apply))];
+  return [...hidden, ...(await inGroups(names, (name) => recoverSecret(recovery, name)))];
+}
+
+/** At a terminal, replaces the newer values that were kept if the person says so. */
+async function offerToReplace(
+  recovery: Recovery,
+  found: readonly Outcome[],
+  terminal: Terminal,
+): Promise<readonly Outcome[]> {
+  const kept = found.filter(({ result }) => result === "kept");
+  if (kept.length === 0 || terminal.ask === undefined) return found;
+  terminal.error(kept.map(({ path }) => `Has a newer value: ${withoutControls(path)}\n`).join(""));
+  const answer = await terminal.ask(
+    `Replace ${kept.length} newer ${kept.length === 1 ? "value" : "values"}? Type "yes": `,
+  );
+  if (answer?.trim() !== "yes") return found;
+  const replacing = { ...recovery, replaces: true };
+  return inGroups(found, async (each) => (each.result === "kept" ? recoverSecret(replacing, each.below) : each));
 }
 
 async function inGroups<T>(items: readonly T[], work: (item: T) => Promise<Outcome>): Promise<readonly Outcome[]> {
@@ -136,10 +141,12 @@ async function inGroups<T>(items: readonly T[], work: (item: T) => Promise<Outco
 }
 
 /** `below` is the name of a secret in the folder, or empty for a single secret, whose refusal is an error. */
-async function recoverSecret(recovery: Recovery, below: string, mode: Mode): Promise<Outcome> {
-  const { api, id, source, target, missingOnly } = recovery;
+async function recoverSecret(recovery: Recovery, below: string): Promise<Outcome> {
+  const { api, id, source, target, plan, replaces } = recovery;
+  // The server compares and writes in one transaction.
+  const mode = plan ? "plan" : replaces ? "changed" : "missing";
   const query = {
-    recover_snapshot_id: mode === undefined ? id : `${id}:${mode}`,
+    recover_snapshot_id: `${id}:${mode}`,
     ...(source !== target && { recover_source_path: endpoint(source, "data") + below }),
   };
   const request = { method: "PUT", path: endpoint(target, "data") + below, query } as const;
@@ -152,8 +159,8 @@ async function recoverSecret(recovery: Recovery, below: string, mode: Mode): Pro
     throw new RemoteError("The snapshot was unloaded. Load it again, and repeat the command.", 400);
   }
   if (status === 403 || status === 404) return { ...place, result: status === 404 ? "absent" : "denied" };
-  const found = mode === undefined ? "missing" : json?.data?.["found"];
-  if (found === "different") return { ...place, result: missingOnly || mode === "missing" ? "kept" : "replaced" };
+  const found = json?.data?.["found"];
+  if (found === "different") return { ...place, result: replaces ? "replaced" : "kept" };
   return { ...place, result: found === "equal" ? "equal" : "recovered" };
 }
 
@@ -165,7 +172,7 @@ function textOf(outcomes: readonly Outcome[], { plan }: { readonly plan: boolean
   const labels = {
     recovered: plan ? "Would recover" : "Success! Recovered",
     replaced: plan ? "Would replace a newer value" : "Success! Replaced a newer value",
-    kept: "Kept a newer value",
+    kept: plan ? "Would keep a newer value" : "Kept a newer value",
     absent: "Skipped, deleted in the snapshot too",
     denied: "Permission denied",
   };
