@@ -41,12 +41,10 @@ it("deletes a leftover claim only if its member was seen to leave this cluster",
 it("ends by storing the number of voters, unless a sync has changed the pods", async () => {
   const { cluster, release, server } = await scriptedRelease([serving(), serving(), serving()]);
   const { finish } = await planScale(cluster, 3);
-  expect([await finish?.(), server("s-0").seen.at(-1)]).toMatchObject([
-    "",
-    { url: "/v1/sys/plan", body: '{"voters":3}' },
-  ]);
+  await finish?.();
+  expect(server("s-0").seen.at(-1)).toMatchObject({ url: "/v1/sys/plan", body: '{"voters":3}' });
   server("s-0").routes = { ...serving(), "POST /v1/sys/plan": [403, { errors: [] }] };
-  expect(await finish?.()).toContain("strongroom write sys/plan voters=3");
+  await expect(finish?.()).rejects.toThrow("strongroom write sys/plan voters=3");
   await release.resize(2);
   await expect(finish?.()).rejects.toThrow("now has 2 pods, not 3");
 });

@@ -19,8 +19,8 @@ import { describe, type PodCluster, type PodView, requireServing } from "./pod-c
 import { setupPhaseOf } from "./release-host.ts";
 
 interface ScalePlan extends Plan {
-  /** Compares the voters with the pods, and stores their number in the cluster's plan. Returns text for the operator. */
-  readonly finish?: () => Promise<string>;
+  /** Compares the voters with the pods, and stores their number in the cluster's plan. */
+  readonly finish?: () => Promise<void>;
 }
 
 interface Change {
@@ -106,15 +106,15 @@ export async function planScale(cluster: PodCluster, replicas: number): Promise<
     views.length !== replicas && `A sync must have server.ha.replicas=${replicas} by now, or be paused until it has.`,
     replicas % 2 === 0 && `${replicas} nodes survive no more failures than ${replicas - 1}.`,
   ];
-  const finish = async (): Promise<string> => {
+  const finish = async (): Promise<void> => {
     await requireSize(release, replicas);
     const voters = await confirmVoters(cluster);
     try {
       if (votes) await writeClusterPlan(cluster, { voters });
-      return "";
     } catch (error) {
-      if (!(error instanceof RemoteError)) throw error;
-      return `\nThe cluster's plan was not changed: ${error.message}\nRun later: strongroom write sys/plan voters=${voters}\n`;
+      if (error instanceof RemoteError)
+        error.message += `\n\nThe cluster has its new size, but its plan has not. Run: strongroom write sys/plan voters=${voters}`;
+      throw error;
     }
   };
   const authorize = async (): Promise<void> => {

@@ -20,7 +20,7 @@ It prints its plan first, and can be repeated. Afterwards set server.ha.replicas
       const plan = await planScale(cluster, replicas);
       if (!(await carryOut(context.terminal, plan, flags))) return EXIT.ok;
       await cluster.release.fitBudget(replicas);
-      context.terminal.out((await plan.finish?.()) ?? "");
+      await plan.finish?.();
       context.terminal.out(`\nSet server.ha.replicas=${replicas} in the values of the release.\n`);
       return EXIT.ok;
     });

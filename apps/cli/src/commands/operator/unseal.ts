@@ -4,6 +4,7 @@ import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { unsealSummary } from "../../output/member-state.ts";
 import { print, table } from "../../output/output.ts";
+import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { readShare } from "../common/read-share.ts";
 
@@ -19,7 +20,7 @@ export const operatorUnseal: Command = defineApiCommand({
     reset: { kind: "switch", help: "Discard the shares given from this address." },
     migrate: {
       kind: "switch",
-      help: "Also approve that the cluster changes to the seal in the configuration of its nodes.",
+      help: "Also approve that the cluster changes to the seal in the configuration of its nodes. The exit code is 3 if that fails.",
     },
   },
   async run(context, { flags, format, positional, readConnection }) {
@@ -44,9 +45,7 @@ export const operatorUnseal: Command = defineApiCommand({
     if (members !== undefined && members.length > 0) rows.push(["Members", unsealSummary(members)]);
     const problem = answer["migration_problem"];
     if (typeof problem === "string") context.terminal.error(`The seal was not changed: ${problem}.\n`);
-    return print(context, format, {
-      body: answer,
-      table: () => table(["Key", "Value"], rows),
-    });
+    const code = await print(context, format, { body: answer, table: () => table(["Key", "Value"], rows) });
+    return typeof problem === "string" ? EXIT_INCOMPLETE : code;
   },
 });
