@@ -112,8 +112,7 @@ export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
   }
   const isJson = response.headers.get("content-type")?.includes("json") === true;
   const parsed: Json = text === "" ? null : isJson ? (call.exact ? parseResponse : JSON.parse)(text) : text;
-  // Only a call with a reason is held, and its caller expects that.
-  if (response.ok || response.headers.get("strongroom-subcode") === "request_held") return parsed as T;
+  if (isExpected(response)) return parsed as T;
   // No gate holds a batch.
   if (
     response.headers.get("strongroom-subcode") === "approval_required" &&
@@ -159,6 +158,11 @@ export async function orElse<T, F>(pending: Promise<T>, statuses: readonly numbe
     if (hasStatus(error, ...statuses)) return fallback;
     throw error;
   }
+}
+
+/** A held write is an error. But only a call with a reason is held, and its caller waits for the request's ID. */
+function isExpected({ ok, headers }: Response): boolean {
+  return ok || headers.get("strongroom-subcode") === "request_held";
 }
 
 function messageOf(body: Json, status: number): string {
