@@ -88,12 +88,15 @@ export function trashListPaths(services: Services, systems: () => readonly Syste
             const scope = scopeOf(context);
             const objects = deletedAt(scope, fields.get("path"), { nowMs: context.nowMs });
             const shown = objects.filter(restorableTest(services, context, scope));
-            return { kind: "data", data: { entries: shown.map((each) => entryBody(services, scope.tx, each)) } };
+            const entries = shown.map((each) => entryBody(services, scope.tx, each));
+            const retention = services.trash.isAvailable(scope.tx) ? services.trash.retentionSeconds(scope.tx) : 0;
+            return { kind: "data", data: { entries, retention } };
           },
         },
       },
       synopsis: "The deletions of one path.",
-      description: "It works like sys/trash, and takes the same time however full the trash is.",
+      description:
+        "It works like sys/trash, and takes the same time however full the trash is. `retention` is the number of seconds for which it will keep a deletion.",
     }),
   ];
 }

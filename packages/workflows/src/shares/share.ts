@@ -158,6 +158,6 @@ export function described({ folder, role, to }: Share): string {
   return `${named(to)} as ${role} of ${folder}`;
 }
 
-function pathOf({ folder, role, to: { kind, id } }: Share): string {
+export function pathOf({ folder, role, to: { kind, id } }: Share): string {
   return `sys/shares/${folder}${role}:${{ person: "entity", group: "group", application: "policy", policy: "policy" }[kind]}:${id}`;
 }

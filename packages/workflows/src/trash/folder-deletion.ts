@@ -1,0 +1,94 @@
+/**
+ * Deletes a folder of a KV engine with the shares that open it, and finds what undoes that. Its approvers stay: they give no
+ * access, and a secret may return by itself, which must not leave it unprotected.
+ */
+import { type Api, list, orDenied, remove } from "../api.ts";
+import { type Folder, listPath } from "../shares/folder.ts";
+import { described, givesAccess, listShares, pathOf, removal, type StoredShare } from "../shares/share.ts";
+import { shellWord } from "../shares/shell-word.ts";
+import { entriesAt, listTrash, retentionSeconds, type TrashEntry } from "./entries.ts";
+import { refusalOrThrow } from "./restore.ts";
+
+export interface FolderPlan {
+  readonly folder: Folder;
+  /** The names as the `kv` commands take them, such as `secret/shop/db`. */
+  readonly secrets: readonly string[];
+  /** The viewers and editors of the folder and its subfolders. Undefined if the token may not list them. */
+  readonly shares: readonly StoredShare[] | undefined;
+  /** How long the trash will keep the secrets: 0 if the deletion is final, and undefined if the token cannot tell. */
+  readonly retentionSeconds: number | undefined;
+  /** Names the protections that stay, and what the plan could not see. */
+  readonly notes: readonly string[];
+}
+
+export interface FolderDeletion {
+  readonly deleted: readonly string[];
+  readonly ended: readonly StoredShare[];
+  /** `what` is the name of a secret, or describes a share. */
+  readonly failures: readonly { readonly what: string; readonly error: Error }[];
+  /** The new entries of the trash that this token can restore, the newest first. `restoreEach` undoes the deletion with them. */
+  readonly entries: readonly TrashEntry[];
+  /** The ended shares that `entries` does not bring back. */
+  readonly lostShares: readonly StoredShare[];
+}
+
+/** Changes nothing. Throws the server's refusal if the token may not list one of the folders. */
+export async function planFolderDeletion(api: Api, folder: Folder): Promise<FolderPlan> {
+  const secrets = await secretsIn(api, folder);
+  const within = (await listShares(api, folder.path).catch(orDenied))?.shares.filter((each) =>
+    each.folder.startsWith(folder.path),
+  );
+  const protectedFolders = new Set(within?.filter((each) => !givesAccess(each)).map((each) => each.folder));
+  const notes = [...protectedFolders].map(
+    (path) =>
+      `${path} stays protected, also for secrets that are restored. To end that: strongroom kv unprotect ${shellWord(path)}`,
+  );
+  if (within === undefined)
+    notes.push(`This token cannot list the shares of ${folder.path}. If it has any, they stay and open later secrets.`);
+  const retention = await retentionSeconds(api, listPath(folder));
+  return { folder, secrets, shares: within?.filter(givesAccess), retentionSeconds: retention, notes };
+}
+
+/** The shares end last, and only if all secrets are gone. So a deletion that has stopped halfway can be repeated. */
+export async function deleteFolder(api: Api, { folder, secrets, shares = [] }: FolderPlan): Promise<FolderDeletion> {
+  const earlier = new Set((await folderEntries(api, folder).catch(orDenied))?.map(({ id }) => id));
+  const failures: FolderDeletion["failures"][number][] = [];
+  const succeeds = (what: string, work: Promise<unknown>): Promise<boolean> =>
+    work.then(
+      () => true,
+      (error: unknown) => {
+        failures.push({ what, error: refusalOrThrow(error) });
+        return false;
+      },
+    );
+  const deleted: string[] = [];
+  for (const name of secrets)
+    if (await succeeds(name, remove(api, listPath({ ...folder, path: name })))) deleted.push(name);
+  const ended: StoredShare[] = [];
+  for (const share of failures.length === 0 ? shares : [])
+    if (await succeeds(`the share with ${described(share)}`, removal(api, share).run())) ended.push(share);
+  const entries = (await folderEntries(api, folder).catch(orDenied))?.filter(({ id }) => !earlier.has(id)) ?? [];
+  const lostShares: StoredShare[] = [];
+  for (const share of ended) {
+    const kept = await entriesAt(api, pathOf(share));
+    if (kept.every(({ id }) => earlier.has(id))) lostShares.push(share);
+  }
+  return { deleted, ended, failures, entries, lostShares };
+}
+
+/** Returns the entries of a folder's secrets and shares, the newest first. `since` is as in `TrashFilter`. */
+export async function folderEntries(api: Api, folder: Folder, since?: string): Promise<readonly TrashEntry[]> {
+  const shares = await listTrash(api, { prefix: `sys/shares/${folder.path}`, since });
+  const secrets = await listTrash(api, { prefix: listPath(folder), since });
+  // The others belong to an earlier mount at this path.
+  return [...(shares ?? []), ...(secrets ?? [])].filter((entry) => entry.restore_first === "");
+}
+
+async function secretsIn(api: Api, folder: Folder): Promise<readonly string[]> {
+  const found: (readonly string[])[] = [];
+  for (const key of (await list(api, listPath(folder))).keys()) {
+    const path = folder.path + key;
+    found.push(key.endsWith("/") ? await secretsIn(api, { ...folder, path }) : [path]);
+  }
+  return found.flat();
+}

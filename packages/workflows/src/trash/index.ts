@@ -1,0 +1,12 @@
+/** Lists the trash, restores from it, and deletes a folder into it. The command and the console both use it. */
+
+export { described } from "../shares/share.ts";
+export { entriesAt, listTrash, type TrashEntry, type TrashFilter } from "./entries.ts";
+export {
+  deleteFolder,
+  type FolderDeletion,
+  type FolderPlan,
+  folderEntries,
+  planFolderDeletion,
+} from "./folder-deletion.ts";
+export { type EntryName, purge, type Restored, type RestoreResult, restore, restoreEach } from "./restore.ts";
