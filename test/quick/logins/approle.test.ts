@@ -106,6 +106,21 @@ describe.each(ROLES)("on the %s", (role) => {
       );
     });
 
+    it("keeps the tokens of a secret ID within the networks that its role has got since", async () => {
+      await role({});
+      const { secret_id } = await secretId({ token_bound_cidrs: "127.0.0.0/8,10.1.0.0/16,192.168.0.0/16" });
+      const body = { role_id: await roleId(), secret_id };
+      await role({ token_bound_cidrs: "127.0.0.0/24,10.0.0.0/8" });
+      const { token } = await login(node, "auth/approle/login", body);
+      expect(bodyOf(await node.call("update", "auth/token/lookup", { body: { token } }))).toMatchObject({
+        bound_cidrs: ["10.1.0.0/16", "127.0.0.0/24"],
+      });
+      await role({ token_bound_cidrs: "172.16.0.0/12" });
+      expect(await refusal(node, "auth/approle/login", body)).toContain(
+        "token_bound_cidrs of the secret ID lie outside",
+      );
+    });
+
     it("separates the ids of roles, and accepts no secret ID of a deleted role for a new one", async () => {
       await role({ role_id: "the-web" });
       await node.call("update", "auth/approle/role/other", { body: {} });

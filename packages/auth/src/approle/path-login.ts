@@ -115,9 +115,24 @@ function grant({ remoteAddress }: LogicalRequest, name: string, role: RoleRow, s
     internal: { name, number: role.number },
   });
   const own = secret?.tokenBoundCidrs ?? [];
-  const cidrs = boundCidrs(role.token, remoteAddress, own.length === 0 ? role.token.boundCidrs : own);
+  const cidrs = boundCidrs(role.token, remoteAddress, own.length === 0 ? role.token.boundCidrs : withinRole(own, role));
   const credential = secret && { accessor: secret.accessor, origin: secret.origin };
   return { kind: "auth", grant: { ...granted, boundCidrs: cidrs, credential } };
+}
+
+/** The role's networks may have changed since the secret ID got its own. Throws `LogicalError` if they share no address. */
+function withinRole(own: readonly string[], { token: { boundCidrs: limit } }: RoleRow): readonly string[] {
+  if (limit.length === 0) return own;
+  const inside = (blocks: readonly string[], outer: readonly string[]): string[] => {
+    const networks = Networks.parse(outer);
+    return blocks.filter((block) => networks?.covers(block));
+  };
+  const kept = inside(own, limit);
+  if (kept.length === own.length) return own;
+  // Two blocks overlap only if one contains the other.
+  const shared = [...new Set([...kept, ...inside(limit, own)])];
+  if (shared.length > 0) return shared;
+  throw refused("the token_bound_cidrs of the secret ID lie outside those of the role", "not_counted");
 }
 
 function admits(cidrs: readonly string[], { remoteAddress }: LogicalRequest): boolean {
