@@ -86,7 +86,7 @@ function declaredBy(backend: Backend): Omit<BackendEntry, "category" | "type"> {
 }
 
 function routeEntry(route: PathDefinition): RouteEntry {
-  const { pattern, object, task, rotatedAt, leased } = route;
+  const { pattern, object, task, rotatedAt, leased, openSettings } = route;
   const operations = Object.keys(route.operations) as Operation[];
   const effects = operations
     .map((operation) => [operation, staticEffectOf(route, operation)] as const)
@@ -103,6 +103,7 @@ function routeEntry(route: PathDefinition): RouteEntry {
     ...(fields.length > 0 && { fields: Object.fromEntries(fields) }),
     ...(object && objectDetails(route)),
     ...(effects.length > 0 && { effects: Object.fromEntries(effects) }),
+    ...(openSettings && { openSettings }),
   };
 }
 

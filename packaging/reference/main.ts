@@ -1,11 +1,13 @@
 /**
- * `npm run generate reference`: writes the generated pages of `docs/reference`, the providers' recipes in the guide on OIDC, and what
+ * `npm run generate reference`: writes the generated pages of `docs/reference`, the generated parts of two guides, and what
  * clients know of the routes. Fails if a name has no description.
  */
+
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { BACKENDS } from "@strongroom/server/testing";
 import { catalogueOf, catalogueSource, tasksIn } from "./catalogue.ts";
+import { DEFAULTS_GUIDE, withOpenSettings } from "./defaults-guide.ts";
 import { libraryPathSources } from "./library-paths.ts";
 import { libraryPatienceSources } from "./library-patience.ts";
 import { OIDC_GUIDE, withRecipes } from "./oidc-guide.ts";
@@ -19,6 +21,10 @@ for (const [path, text] of [...(await libraryPathSources()), ...(await libraryPa
   writeFileSync(join(ROOT, path), text);
 }
 writeFileSync(join(ROOT, OIDC_GUIDE), withRecipes(readFileSync(join(ROOT, OIDC_GUIDE), "utf8")));
+writeFileSync(
+  join(ROOT, DEFAULTS_GUIDE),
+  withOpenSettings(readFileSync(join(ROOT, DEFAULTS_GUIDE), "utf8"), catalogue),
+);
 const { pages, missing } = await reference();
 const folder = join(ROOT, "docs/reference");
 // These folders have only generated pages, some of which may no longer exist.

@@ -300,6 +300,10 @@ export const COMMANDS: Commands = {
     summary: "Accept a condition for a time",
     load: async () => (await import("./commands/operator/accept.ts")).operatorAccept,
   },
+  "operator check-settings": {
+    summary: "List open settings, with the commands that narrow them",
+    load: async () => (await import("./commands/operator/check-settings.ts")).operatorCheckSettings,
+  },
   "operator diagnose": {
     summary: "Examine a node and name remedies",
     load: async () => (await import("./commands/operator/diagnose.ts")).operatorDiagnose,

@@ -27,7 +27,7 @@ export interface BackendEntry extends Pick<Backend, "aliasShownAs" | "title" | "
   readonly routes: readonly RouteEntry[];
 }
 
-export interface RouteEntry extends Pick<PathDefinition, "leased" | "rewrite" | "rotatedAt" | "task"> {
+export interface RouteEntry extends Pick<PathDefinition, "leased" | "openSettings" | "rewrite" | "rotatedAt" | "task"> {
   readonly pattern: string;
   readonly operations: readonly Operation[];
   readonly object?: ObjectKind;

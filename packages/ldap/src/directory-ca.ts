@@ -1,5 +1,5 @@
 /** Makes the `certificate` of a connection protect the passwords that are sent to each of its servers. */
-import { CaRule, type CaRuleFields } from "@strongroom/logical";
+import { CaRule, type CaRuleFields, type OpenSetting, skippedVerification, unusedCa } from "@strongroom/logical";
 import type { ConnectionSettings } from "./settings.ts";
 
 export const DIRECTORY_CA: CaRule<ConnectionSettings> = new CaRule(({ certificate, starttls, url }) => {
@@ -7,6 +7,11 @@ export const DIRECTORY_CA: CaRule<ConnectionSettings> = new CaRule(({ certificat
   const isPlain = !starttls && url.split(",").some((text) => URL.parse(text.trim())?.protocol === "ldap:");
   return [{ given: { certificate }, needs: isPlain ? "set starttls=true or use ldaps:// in url" : undefined }];
 });
+
+export const OPEN_DIRECTORY: readonly OpenSetting[] = [
+  unusedCa([{ when: { certificate: true, starttls: false, url: { has: ["ldap://"] } }, set: { starttls: true } }]),
+  skippedVerification([{ when: { insecure_tls: true }, set: { insecure_tls: false } }]),
+];
 
 /** Returns the settings to store, with StartTLS if their CA needs it. Throws `LogicalError` if the request turns that off. */
 export function withCaInUse<Settings extends ConnectionSettings>(

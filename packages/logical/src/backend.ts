@@ -19,6 +19,7 @@ import type { CredentialHooks } from "./issued-credential.ts";
 import type { JobKind, RowReader } from "./job.ts";
 import type { MissingOperations } from "./missing-operation.ts";
 import { type NamedMatch, type NamedPath, NamedRouter } from "./names.ts";
+import type { OpenSetting } from "./open-setting.ts";
 import type { Operation } from "./operation.ts";
 import { type DeclaredEffect, faultOfEffects, type ObjectKind } from "./operation-effect.ts";
 import type { PasswordHooks } from "./password-hooks.ts";
@@ -125,6 +126,8 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
   readonly trash?: TrashRule;
   /** The reason why what the route deletes does not go to the trash. */
   readonly withoutTrash?: string;
+  /** The ways in which such an object is open. The server counts them by the route's read, without its `prepare`. */
+  readonly openSettings?: readonly OpenSetting[];
   /** What the operations do. Its class is that of the writes; a read has the class `none` unless it `writes`. */
   readonly effect?: DeclaredEffect<S>;
   readonly operations: Readonly<Partial<Record<Operation, OperationDefinition<S>>>>;

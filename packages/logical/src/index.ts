@@ -129,6 +129,8 @@ export { type MissingOperations, missingOperation } from "./missing-operation.ts
 export { isMountPath } from "./mount-path.ts";
 export { lowerCase, type NamedMatch, withoutIgnored } from "./names.ts";
 export { objectFields } from "./object-fields.ts";
+export { httpsFor, skippedVerification, unusedCa } from "./open-connection.ts";
+export { isOpen, type Match, type Mend, type OpenSetting, objectPaths } from "./open-setting.ts";
 export { OPERATIONS, type Operation } from "./operation.ts";
 export type {
   DeclaredEffect,
@@ -222,4 +224,11 @@ export {
   trashRuleOf,
 } from "./trash.ts";
 export type { WebhookCall, WebhookFailure, WebhookReceiver } from "./webhook.ts";
-export { checkWebhookSecret, checkWebhookUrl, newWebhookSecret, sendWebhook, WEBHOOK_CA } from "./webhook.ts";
+export {
+  checkWebhookSecret,
+  checkWebhookUrl,
+  newWebhookSecret,
+  sendWebhook,
+  UNUSED_WEBHOOK_CA,
+  WEBHOOK_CA,
+} from "./webhook.ts";

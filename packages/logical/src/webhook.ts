@@ -4,6 +4,8 @@ import { isLinkLocal, type NetworkError, type Wait } from "@strongroom/network";
 import { caOverHttp, type Entropy, endpointOf, type PresentMs } from "@strongroom/runtime";
 import { CaRule } from "./ca-rule.ts";
 import { invalidField } from "./errors.ts";
+import { unusedCa } from "./open-connection.ts";
+import type { OpenSetting } from "./open-setting.ts";
 
 const SECRET_PREFIX = "whsec_";
 const SECRET_BYTES = 32;
@@ -86,6 +88,13 @@ export function checkWebhookUrl(text: string): void {
 export const WEBHOOK_CA: CaRule<Pick<WebhookReceiver, "url" | "caCert">> = new CaRule(({ url, caCert }) => [
   caOverHttp({ webhook_ca_cert: caCert }, "webhook_url", url),
 ]);
+
+/** Only Strongroom has such webhooks. */
+export const UNUSED_WEBHOOK_CA: OpenSetting = {
+  ...unusedCa([{ set: { webhook_url: { from: "webhook_url", replace: ["http://", "https://"] } } }]),
+  keeps: ["webhook_ca_cert"],
+  vault: { when: [] },
+};
 
 function keyOf(secret: string): Buffer {
   return Buffer.from(secret.slice(SECRET_PREFIX.length), "base64");

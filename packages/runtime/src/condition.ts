@@ -21,6 +21,8 @@ export interface ConditionKind {
   readonly subjectsIn?: string;
   /** It is about other members or about all of them, so the reports of several nodes make one condition. */
   readonly isAboutPeers?: true;
+  /** A kind of the cluster that may have thousands of subjects. An acceptance stores a short hash of each name and code. */
+  readonly hasManySubjects?: true;
   /** The names of kinds whose remedies would mislead. They are hidden while this condition is open. */
   readonly supersedes?: readonly string[];
 }
@@ -31,7 +33,7 @@ export interface ConditionSubject {
   readonly name: string;
   /** The reason, such as the last error. */
   readonly detail?: string | undefined;
-  /** The code of that error, if a program acts on it. */
+  /** The code of that error or reason, if a program acts on it. */
   readonly code?: string | undefined;
   /** The start, in milliseconds since 1970, if it is known. */
   readonly sinceMs?: number | undefined;

@@ -14,7 +14,7 @@ export { put } from "./import/kind.ts";
 export type { OtherEffect } from "./import/other-effects.ts";
 export type { ImportOutcome } from "./import/outcome.ts";
 export { outsideStorage } from "./import/outside.ts";
-export { type ImportOptions, planImport } from "./import/plan.ts";
+export { type ImportOptions, type ImportPlan, planImport } from "./import/plan.ts";
 export { UNFINISHED } from "./import/store-gaps.ts";
 export { PacedApi } from "./paced-api.ts";
 export { listed, type Report, reasonLines } from "./report.ts";

@@ -10,6 +10,7 @@ import { MIGRATION_DRILLS } from "./migration-drills.ts";
 import { MOVE_DRILLS } from "./move-drills.ts";
 import { PLAN_DRILLS } from "./plan-drills.ts";
 import { SET_UP_DRILLS } from "./set-up-drills.ts";
+import { SETTINGS_DRILLS } from "./settings-drills.ts";
 import { SHARE_DRILLS } from "./share-drills.ts";
 
 export const DRILLS: readonly Drill[] = [
@@ -18,6 +19,7 @@ export const DRILLS: readonly Drill[] = [
   ...DISTANCE_DRILLS,
   ...DISK_DRILLS,
   ...ENGINE_DRILLS,
+  ...SETTINGS_DRILLS,
   ...SHARE_DRILLS,
   ...MOVE_DRILLS,
   ...SET_UP_DRILLS,

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { serveNode } from "@strongroom/api/testing";
 import { type Result, type RunOptions, run } from "@strongroom/cli/testing";
 import { BACKENDS } from "@strongroom/server/testing";
-import { MemoryCluster, memoryBackups } from "@strongroom/system/testing";
+import { type ClusterOptions, MemoryCluster, memoryBackups } from "@strongroom/system/testing";
 import { onTestFinished } from "vitest";
 
 /** Words that are separated by spaces, or the words themselves. */
@@ -31,13 +31,13 @@ export class Site extends MemoryCluster {
   readonly folder: string = mkdtempSync(join(tmpdir(), "strongroom-commands-"));
   address = "";
 
-  private constructor(startMs: number, seed: number) {
-    super({ backends: BACKENDS, background: true, backups: memoryBackups, startMs, seed });
+  private constructor(startMs: number, seed: number, more: Pick<ClusterOptions, "version"> = {}) {
+    super({ backends: BACKENDS, background: true, backups: memoryBackups, startMs, seed, ...more });
   }
 
   /** Starts a site for one test, with KV at `secret/`. Its time stands at `startMs`, by default in 2030. */
-  static async open(startMs: number = Date.UTC(2030, 0, 1)): Promise<Site> {
-    const site = new Site(startMs, 1);
+  static async open(startMs: number = Date.UTC(2030, 0, 1), more: Pick<ClusterOptions, "version"> = {}): Promise<Site> {
+    const site = new Site(startMs, 1, more);
     await site.#listen();
     await site.start();
     await site.write("sys/mounts/secret", { type: "kv-v2" });

@@ -44,7 +44,7 @@ describe("the editor of policies", () => {
   it("points at a wrong line, and creates a policy", async () => {
     await site.open("access");
     await fill({ Name: "fresh" });
-    expect(rows("Views")()).toEqual(["Policies", "Explain", "Who can", "Namespaces"]);
+    expect(rows("Views")()).toEqual(["Policies", "Explain", "Who can", "Namespaces", "Open settings"]);
     await sees("No name matches");
     await press("Create");
     await shows(notices, ["This policy does not exist yet. Saving creates it."]);
@@ -255,5 +255,17 @@ describe("a request that needs approval", () => {
   it("cannot come from a token without a person", async () => {
     await site.open("approvals");
     await sees("This token belongs to no person");
+  });
+});
+
+describe("the open settings", () => {
+  it("are shown with their commands", async () => {
+    await site.open("access/settings");
+    await sees("No setting is open.");
+    await site.write("sys/auth/directory", { type: "ldap" });
+    await site.write("auth/directory/config", { insecure_tls: true });
+    await site.open("access/settings");
+    await sees("A connection accepts any certificate");
+    await sees("strongroom write auth/directory/config insecure_tls=false");
   });
 });

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { ERROR_MEANINGS } from "@strongroom/api/testing";
+import { CATALOGUE } from "@strongroom/catalogue";
 import { COMMANDS } from "@strongroom/cli/testing";
 import { present } from "@strongroom/runtime";
 import { kvFactory } from "@strongroom/secrets";
@@ -8,6 +9,7 @@ import { chartValues } from "../../../packaging/reference/chart-values.ts";
 import { commandsPage } from "../../../packaging/reference/commands.ts";
 import { blockSections } from "../../../packaging/reference/configuration.ts";
 import { agentKeys, serverKeys } from "../../../packaging/reference/configuration-keys.ts";
+import { DEFAULTS_GUIDE, withOpenSettings } from "../../../packaging/reference/defaults-guide.ts";
 import { Descriptions } from "../../../packaging/reference/descriptions.ts";
 import { variablesIn } from "../../../packaging/reference/environment.ts";
 import { errorsPage } from "../../../packaging/reference/errors.ts";
@@ -41,6 +43,11 @@ describe("the reference", () => {
 it("the guide on OIDC has the recipes of the console", () => {
   const guide = readFileSync(new URL(`../../../${OIDC_GUIDE}`, import.meta.url), "utf8");
   expect(guide).toBe(withRecipes(guide));
+});
+
+it("the guide on safe defaults has the rules of the routes", () => {
+  const guide = readFileSync(new URL(`../../../${DEFAULTS_GUIDE}`, import.meta.url), "utf8");
+  expect(guide).toBe(withOpenSettings(guide, CATALOGUE));
 });
 
 describe("a name without a description", () => {

@@ -5,8 +5,10 @@ import {
   ExportFileSource,
   ExportFileTarget,
   type FileKeys,
+  type Findings,
   foresee,
   type ImportOptions,
+  type ImportPlan,
   importPlanReport,
   importReport,
   move,
@@ -14,6 +16,7 @@ import {
   type Progress,
   planFile,
   planImport,
+  type Report,
   readForExport,
   Selection,
   withdrawProof,
@@ -34,6 +37,7 @@ import { print, table } from "../output/output.ts";
 import { ProgressBar } from "../output/progress-bar.ts";
 import { COMPLETE_FLAGS, isCompleteImport, openSource } from "./common/complete-import.ts";
 import { printReport } from "./common/import-report.ts";
+import { openSettingsAt, openSettingsText, placeFlags } from "./common/open-settings.ts";
 import { transferApi } from "./common/transfer-api.ts";
 
 const DEFAULT_RATE = 200;
@@ -164,6 +168,8 @@ export function transferCommand(kind: Kind): Command {
 
 type Ends = Pick<ImportOptions, "complete" | "exported" | "source" | "target">;
 
+type Planned = Report & { readonly findings: Findings };
+
 interface Invocation {
   readonly context: Context;
   readonly kind: Kind;
@@ -205,7 +211,10 @@ async function runImport({ context, kind, flags, progress }: Invocation, given: 
   const doomed = deletionsText(plan, foreseen);
   if (foreseen && (flags.plan || previews)) {
     const planned = importPlanReport(plan, foreseen, table);
-    if (flags.plan) return printReport(context, flags, { ...foreseen, report: planned, findings: planned.findings });
+    if (flags.plan) {
+      const report = await withOpenSettings(planned, plan, placeFlags(flags));
+      return printReport(context, flags, { ...foreseen, report, findings: report.findings });
+    }
     context.terminal.out(`${planned.preview()}\n`);
   } else if (confirms || format !== "table") context.terminal.error(doomed);
   // An import that is interrupted prints no report, and the operator's login may have moved by then.
@@ -217,6 +226,26 @@ async function runImport({ context, kind, flags, progress }: Invocation, given: 
   // Scheduled exports rely on the exit code, so what an export never contains does not change it.
   if (kind === "export") return failed ? EXIT.remote : EXIT.ok;
   return complete ? EXIT.ok : gained ? EXIT_ACCESS_GAINED : EXIT.remote;
+}
+
+/** Adds the open settings of the source, which its copies will keep. */
+async function withOpenSettings(
+  report: Planned,
+  { run, selection }: ImportPlan,
+  flags: readonly string[],
+): Promise<Planned> {
+  // An export has no object with a rule.
+  if (run.addsOnly) return report;
+  const isSelected = (mount: string): boolean => selection.mayInclude((place) => mount.startsWith(place));
+  const found = await openSettingsAt(run.source, { flags, mendsCopies: true, selects: isSelected });
+  const text =
+    found.verdict.answer === "yes" ? "" : `\nOpen settings, which the copies keep:\n\n${openSettingsText(found)}`;
+  const remarks = { ...report.findings.remarks, "with open settings": found.open.length };
+  return {
+    findings: { ...report.findings, remarks },
+    body: { data: { ...report.body.data, open_settings: found } },
+    table: (max) => report.table(max) + text,
+  };
 }
 
 /** The timeout and the retries apply to both servers. The other settings describe this one only. */

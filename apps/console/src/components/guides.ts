@@ -7,6 +7,7 @@ export const GUIDES_OF_PAGES: Readonly<Record<string, string>> = {
   "access/entities": "guides/access/identity",
   "access/groups": "guides/access/identity",
   "access/namespaces": "guides/access/namespaces",
+  "access/settings": "guides/operate/safe-defaults",
   approvals: "guides/access/approvals",
   audit: "guides/operate/audit-search",
   "audit/devices": "guides/operate/audit",

@@ -5,6 +5,7 @@ import {
   isChoice,
   type LogicalResponse,
   type LogicalStorage,
+  type OpenSetting,
   type PathDefinition,
   refusedField,
   updatedSettings,
@@ -59,9 +60,23 @@ const OLDER_NAMES = {
   bound_instance_groups: "bound_instance_group",
 } as const;
 
+const ALL_ACCOUNTS = { bound_projects: false, bound_service_accounts: { is: ["*"] } };
+
+const ANY_PROJECT: OpenSetting = {
+  name: "any_project",
+  risk: "A role of Google Cloud admits the accounts and instances of any project that lets the mount read it.",
+  advice: "Clients in other projects can then no longer log in.",
+  isCritical: true,
+  safer: { here: "A role of the type `gce` needs a project or an account.", field: "bound_service_accounts=*" },
+  when: [ALL_ACCOUNTS],
+  mends: [{ set: { bound_projects: { choice: "your projects, with commas between them" } } }],
+  vault: { when: [ALL_ACCOUNTS, { bound_projects: false, bound_service_accounts: false }] },
+};
+
 export const rolePaths: readonly PathDefinition[] = [
   ...["role", "roles"].map((pattern) => ROLES.listPath(pattern, { paged: true, sameAs: "role" })),
   rolePath(ROLES, {
+    openSettings: [ANY_PROJECT],
     form: {
       required: ["type"],
       common: [

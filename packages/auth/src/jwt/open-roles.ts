@@ -5,6 +5,7 @@
 import {
   bindsNoOwner,
   type LogicalStorage,
+  type OpenSetting,
   type PrepareContext,
   publicIssuerOf,
   type RowReader,
@@ -19,6 +20,20 @@ export const ANY_SUBJECT_FIELD = {
   description:
     "Whether a jwt role may admit every customer of a public issuer, such as GitHub Actions. It stays true until the role names an owner.",
 } as const;
+
+export const ANY_SUBJECT: OpenSetting = {
+  name: "any_subject",
+  risk: "A JWT role admits every customer of a public issuer, such as any repository of GitHub Actions.",
+  advice:
+    "Only tokens with that subject then log in. For several, write bound_claims with your organization or project instead.",
+  isCritical: true,
+  safer: { here: "The role must bind a subject, or a claim that names its owner.", field: "allow_any_subject=true" },
+  when: [{ allow_any_subject: true }],
+  mends: [{ set: { bound_subject: { choice: "the claim sub of the role's clients" } } }],
+  // Vault resets these in each write.
+  keeps: ["role_type", "bound_claims_type"],
+  vault: { when: [{}], withConfig: "admitsStrangers" },
+};
 
 const REMEDY =
   "set bound_subject, or bound_claims with your repository, project, organization or tenant. allow_any_subject=true admits them all";

@@ -28,7 +28,7 @@ import { CONFIG, CONFIG_FIELDS, GROUP_SEPARATORS, type JwtConfig, keySetAddresse
 import { checkRolesUnder, ownerlessWrites } from "./open-roles.ts";
 import { isOwnCluster } from "./own-cluster.ts";
 import { Provider, type ProviderCache } from "./provider.ts";
-import { PROVIDER_CA } from "./provider-ca.ts";
+import { PROVIDER_CA, UNUSED_PROVIDER_CA } from "./provider-ca.ts";
 
 const FIELDS = {
   ...CONFIG_FIELDS,
@@ -56,6 +56,7 @@ export function pathConfig(providers: ProviderCache): PathDefinition {
   return definePath({
     pattern: "config",
     object: { noun: "settings", computed: ["status"], dropsSecrets: true },
+    openSettings: [UNUSED_PROVIDER_CA],
     effect: "access",
     form: {
       common: [
@@ -81,7 +82,7 @@ export function pathConfig(providers: ProviderCache): PathDefinition {
           const config = CONFIG.read(storage);
           if (config === undefined) return { kind: "not-found" };
           const { oidc_client_secret: _secret, ...shown } = config;
-          const warnings = prepared as readonly string[];
+          const warnings = (prepared ?? []) as readonly string[];
           const status = warnings.length === 0 ? "valid" : "invalid";
           const data = {
             aliases_ignore_case: aliasCaseOf(storage) === "ignored",

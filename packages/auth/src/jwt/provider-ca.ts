@@ -1,5 +1,5 @@
 /** Whether the CAs of a configuration protect the calls that load its keys. */
-import { CaRule } from "@strongroom/logical";
+import { CaRule, httpsFor, type Mend, type OpenSetting, unusedCa } from "@strongroom/logical";
 import { type CaUse, caOverHttp } from "@strongroom/runtime";
 import { type JwtConfig, keySetAddresses } from "./config-row.ts";
 
@@ -20,3 +20,32 @@ export const PROVIDER_CA: CaRule<JwtConfig> = new CaRule((config) => {
   }
   return uses;
 });
+
+const DISCOVERY = { ca: "oidc_discovery_ca_pem", address: "oidc_discovery_url" };
+const KEY_SET = { ca: "jwks_ca_pem", address: "jwks_url" };
+
+/** The mends of a source of keys whose CA is in the field of the other source. */
+function movedCa(from: string, { ca, address }: typeof DISCOVERY): readonly Mend[] {
+  return [
+    { when: { [address]: true, [ca]: false, [from]: true }, set: { [ca]: { from }, [from]: "" } },
+    { ...httpsFor({ ca: from, address }), needsSecrets: true },
+  ];
+}
+
+export const UNUSED_PROVIDER_CA: OpenSetting = unusedCa([
+  { ...httpsFor(DISCOVERY), needsSecrets: true },
+  httpsFor(KEY_SET),
+  ...movedCa(KEY_SET.ca, DISCOVERY),
+  ...movedCa(DISCOVERY.ca, KEY_SET),
+  {
+    when: { "jwks_pairs.jwks_ca_pem": true, "jwks_pairs.jwks_url": { has: ["http://"] } },
+    set: { jwks_pairs: { from: "jwks_pairs", replace: ["http://", "https://"] } },
+  },
+  {
+    set: {
+      jwks_pairs: { choice: "the key sets in JSON, each with its jwks_url and jwks_ca_pem", isJson: true },
+      [KEY_SET.ca]: "",
+      [DISCOVERY.ca]: "",
+    },
+  },
+]);

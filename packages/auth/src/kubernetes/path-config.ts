@@ -5,10 +5,12 @@ import {
   CA_RULE_FIELDS,
   definePath,
   type FieldSchemas,
+  httpsFor,
   invalidField,
   type PathDefinition,
   publicAddress,
   type SettingsOf,
+  unusedCa,
   updatedSettings,
   withWarnings,
 } from "@strongroom/logical";
@@ -61,6 +63,9 @@ const FIELDS = {
 export const pathConfig: PathDefinition = definePath({
   pattern: "config",
   object: { noun: "settings", computed: ["token_reviewer_jwt_set"], dropsSecrets: true },
+  openSettings: [
+    unusedCa([{ ...httpsFor({ ca: "kubernetes_ca_cert", address: "kubernetes_host" }), needsSecrets: true }]),
+  ],
   effect: "access",
   form: { required: ["kubernetes_host"], common: ["kubernetes_ca_cert", "token_reviewer_jwt"] },
   fields: { ...FIELDS, ...CA_RULE_FIELDS },

@@ -1,6 +1,13 @@
 /** `role` and `role/:name`: binds service accounts to policies. */
 import { type LabelSelector, NO_SELECTOR, parseSelector } from "@strongroom/cloud/kubernetes";
-import { type FieldSchemas, type Fields, isChoice, type PathDefinition, refusedField } from "@strongroom/logical";
+import {
+  type FieldSchemas,
+  type Fields,
+  isChoice,
+  type OpenSetting,
+  type PathDefinition,
+  refusedField,
+} from "@strongroom/logical";
 import { roleName } from "../common/names.ts";
 import { rolePath } from "../common/role-path.ts";
 import { changedSettings, TOKEN_FIELDS } from "../common/token-settings.ts";
@@ -36,7 +43,21 @@ const FIELDS = {
 
 type RoleFields = Fields<typeof FIELDS>;
 
+const ANY_AUDIENCE: OpenSetting = {
+  name: "any_audience",
+  risk: "A Kubernetes role admits a pod's token for another service, so that service can log in as the pod.",
+  advice: "If the role's clients have tokens for an audience of their own, write audience=NAME instead.",
+  safer: {
+    here: "It admits the audiences of the API server, `vault` and `strongroom`.",
+    field: "allow_any_audience=true",
+  },
+  when: [{ allow_any_audience: true }],
+  mends: [{ set: { allow_any_audience: false } }],
+  vault: { when: [{ audience: false }], lacksField: true },
+};
+
 export const pathRole: PathDefinition = rolePath(ROLES, {
+  openSettings: [ANY_AUDIENCE],
   form: {
     required: ["bound_service_account_names"],
     common: ["bound_service_account_namespaces", "audience", "token_policies", "token_ttl", "token_max_ttl"],

@@ -1,5 +1,5 @@
 /** `config` of the ldap method, and `config/ldap` of the kerberos method. */
-import { checkConnection, DIRECTORY_CA, withCaInUse } from "@strongroom/ldap";
+import { checkConnection, DIRECTORY_CA, OPEN_DIRECTORY, withCaInUse } from "@strongroom/ldap";
 import {
   CA_RULE_FIELDS,
   defaultSettings,
@@ -28,6 +28,7 @@ export function pathLdapConfig(row: SingleRow<LdapConfig>, extension?: ConfigExt
   return definePath({
     pattern: row.path,
     object: { noun: row.path === "config" ? "settings" : "directory settings", grantsLogins: true },
+    openSettings: OPEN_DIRECTORY,
     form: {
       common: [
         "url",

@@ -149,6 +149,7 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
       | "returnsSecrets"
       | "object"
       | "withoutTrash"
+      | "openSettings"
       | "comparison"
       | "move"
     >,

@@ -1,5 +1,6 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
+export { ownReadOf } from "./own-read.ts";
 export { requestCommands } from "./request-commands.ts";
 export { changesState } from "./request-state.ts";
 export {

@@ -33,6 +33,7 @@ import { SystemContext } from "../endpoint/system-context.ts";
 import type { SystemBackend } from "../endpoint/system-path.ts";
 import { aclPathOf, type EngineTarget, type Target } from "../endpoint/target.ts";
 import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
+import type { Mount } from "../mounts/mount-table.ts";
 import { PermissionDeniedError } from "../request/errors.ts";
 import type { CoreRequest } from "../request/request.ts";
 import { mandateOf } from "../standing/mandate.ts";
@@ -89,7 +90,10 @@ export async function sourceOf(
   const { route } = target.match;
   const request = { operation, body, query: new Map() };
   if (target.kind === "engine" && route.comparison?.source) {
-    const source = await route.comparison.source(engineContext(write, target), fieldsOf(target.match, request));
+    const source = await route.comparison.source(
+      engineContextOf(write, target.engine),
+      fieldsOf(target.match, request),
+    );
     services.dependencies.barrier.answeredList(tx);
     return source;
   }
@@ -114,7 +118,7 @@ export async function affectedSecrets(
   if (target.kind !== "engine" || target.match === undefined) return undefined;
   const fields = fieldsOf(target.match, request);
   const secrets = await target.match.route.comparison?.secrets?.(
-    engineContext(write, target),
+    engineContextOf(write, target.engine),
     fields,
     request.operation,
   );
@@ -140,7 +144,7 @@ export async function storedResponse(
   const read = { id, remoteAddress, path: target.below, query, caller: callerOf(bearer) };
   try {
     const call = callOf(target.match, { ...read, operation: "read", body: undefined, contentType: undefined });
-    const context = target.kind === "engine" ? engineContext(write, target, watch) : systemContextOf(write);
+    const context = target.kind === "engine" ? engineContextOf(write, target.engine, watch) : systemContextOf(write);
     const response = await runCall(call, context);
     if (response.kind === "not-found" || response.kind === "empty") return "absent";
     if (response.kind !== "data" || response.lease !== undefined) return "unknown";
@@ -209,13 +213,17 @@ function hasPlainRead(target: Target): boolean {
 }
 
 /** It has nothing of the client, so that approvers and the requester get the same object. */
-function engineContext({ services, tx, nowMs }: InspectedWrite, target: EngineTarget, watch?: Watch): RequestContext {
+export function engineContextOf(
+  { services, tx, nowMs }: Pick<InspectedWrite, "services" | "tx" | "nowMs">,
+  mount: Mount,
+  watch?: Watch,
+): RequestContext {
   const { mounts, dependencies } = services;
   return {
-    storage: readOnly(mounts.storage(tx, target.engine), watch),
+    storage: readOnly(mounts.storage(tx, mount), watch),
     nowMs,
     presentMs: () => presentAt(services.dependencies.store, nowMs),
-    mount: target.mount,
+    mount: mount.info,
     entropy: dependencies.entropy,
     others: otherPaths(services, tx, "read", () => NO_ACCESS, { trail: { read: notAllowed } }),
     mandateOf: (delegation) => mandateOf(services, tx, delegation, "read"),

@@ -6,7 +6,7 @@ import { type ConnectionRow, settingsOf } from "./connection-row.ts";
 import { driverOf } from "./drivers/index.ts";
 import { TERRAFORM_NO_CA } from "./drivers/redis/target.ts";
 
-const CA_FIELDS = Object.keys(DETAIL_FIELDS).filter((name) => DETAIL_FIELDS[name]?.isCa);
+export const CA_FIELDS: readonly string[] = Object.keys(DETAIL_FIELDS).filter((name) => DETAIL_FIELDS[name]?.isCa);
 
 export const DATABASE_CA: CaRule<ConnectionRow> = new CaRule((row) => {
   const named = CA_FIELDS.filter((name) => row.details[name] && row.details[name] !== TERRAFORM_NO_CA);

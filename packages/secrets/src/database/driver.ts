@@ -3,7 +3,7 @@
  * and a run of the contract tests in `testing/driver-contract.ts`.
  */
 
-import type { FieldSchemas, Wait } from "@strongroom/logical";
+import type { FieldSchemas, Mend, OpenSetting, Wait } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 
 /** The settings of `config/:name` that concern the database. */
@@ -96,6 +96,12 @@ export interface DatabaseDriver {
   check(settings: ConnectionSettings): void;
   /** Returns the change without which the connection would not use a CA. Absent if a CA always turns TLS on. Throws as `check`. */
   caNeeds?(settings: ConnectionSettings): string | undefined;
+  /** What mends the cases of `caNeeds`, by the read of a connection with this driver. */
+  readonly caMends?: readonly Mend[];
+  /** What mends the driver's own ways to accept any certificate. */
+  readonly verificationMends?: readonly Required<Pick<Mend, "when" | "set">>[];
+  /** The driver's other open settings. */
+  readonly openSettings?: readonly OpenSetting[];
   /** Returns the fields that keep the behaviour which these settings had in 0.7.0. Throws as `check`. */
   earlierDetails?(settings: ConnectionSettings): Readonly<Record<string, boolean>>;
   /** Returns the account with this name, by default the one that the connection logs in as. Throws as `check`. */

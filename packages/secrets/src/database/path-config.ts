@@ -36,6 +36,7 @@ import {
 import type { Connections } from "./connections.ts";
 import { driverOf, PLUGINS } from "./drivers/index.ts";
 import { CONNECTION_NAME, nameOf } from "./fields.ts";
+import { OPEN_CONNECTIONS } from "./open-connections.ts";
 import { addOwner, checkOwners, removeOwner } from "./password-owners.ts";
 
 const FIELDS = {
@@ -110,6 +111,7 @@ export function pathConfig(connections: Connections): PathDefinition {
   return definePath({
     pattern: "config/:name",
     object: { noun: "connection", list: "config" },
+    openSettings: OPEN_CONNECTIONS,
     form: CONNECTION_FORM,
     fields: FIELDS,
     existence: CONNECTIONS.existence(nameOf),

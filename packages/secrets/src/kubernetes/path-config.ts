@@ -3,9 +3,11 @@ import { API_SERVER_CA, checkApiServer } from "@strongroom/cloud/engines";
 import {
   CA_RULE_FIELDS,
   definePath,
+  httpsFor,
   LogicalError,
   type PathDefinition,
   publicAddress,
+  unusedCa,
   withWarnings,
 } from "@strongroom/logical";
 import { CONFIG, POD_VARIABLES, RETIRED } from "./config-row.ts";
@@ -13,6 +15,7 @@ import { CONFIG, POD_VARIABLES, RETIRED } from "./config-row.ts";
 export const pathConfig: PathDefinition = definePath({
   pattern: "config",
   object: { noun: "settings" },
+  openSettings: [unusedCa([httpsFor({ ca: "kubernetes_ca_cert", address: "kubernetes_host" })])],
   fields: {
     kubernetes_host: {
       type: "string",

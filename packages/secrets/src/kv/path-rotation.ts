@@ -22,6 +22,7 @@ import {
   refused,
   type Touch,
   type TouchContext,
+  UNUSED_WEBHOOK_CA,
   WEBHOOK_CA,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
@@ -82,6 +83,7 @@ export const pathRotation: PathDefinition = definePath({
     list: "rotation/*path",
     stays: "Both servers would rotate the secret. Set them at the cut-over",
   },
+  openSettings: [UNUSED_WEBHOOK_CA],
   effect: { asksPolicies: true, touches: touchesOf },
   form: { required: ["period"], common: ["key", "password_policy", "webhook_url"] },
   fields,

@@ -1,5 +1,5 @@
 /** `config` and `rotate-root`: the directory, and the account with which the engine manages it. */
-import { checkAttributeName, checkConnection, DIRECTORY_CA, withCaInUse } from "@strongroom/ldap";
+import { checkAttributeName, checkConnection, DIRECTORY_CA, OPEN_DIRECTORY, withCaInUse } from "@strongroom/ldap";
 import {
   boundedWait,
   CA_RULE_FIELDS,
@@ -60,6 +60,7 @@ const LENGTH = { min: 8, max: 256 } as const;
 export const pathConfig: PathDefinition = definePath({
   pattern: "config",
   object: { noun: "settings" },
+  openSettings: OPEN_DIRECTORY,
   form: { required: ["binddn", "bindpass"], common: ["url", "userdn", "schema", "starttls", "certificate"] },
   fields: FIELDS,
   operations: {

@@ -8,11 +8,13 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
+  httpsFor,
   LogicalError,
   NEEDS_PREPARE,
   OUTSIDE_LIMIT_MS,
   type PathDefinition,
   publicAddress,
+  unusedCa,
   withWarnings,
 } from "@strongroom/logical";
 import { caOverHttp, trimEnd } from "@strongroom/runtime";
@@ -67,9 +69,20 @@ const SERVER_CA = new CaRule<ConnectionRow>(({ tlsCa, uri }) => [caOverHttp({ tl
 export const pathConnection: PathDefinition = definePath({
   pattern: "config/connection",
   object: { noun: "connection" },
+  rewrite: "whole",
+  // Vault has no tls_ca.
+  openSettings: [{ ...unusedCa([httpsFor({ ca: "tls_ca", address: "connection_uri" })]), vault: { when: [] } }],
   form: { required: ["connection_uri", "username", "password"] },
   fields: FIELDS,
   operations: {
+    read: CONNECTION.readOperation("Show the connection's settings, without the password.", (row) => ({
+      ...SERVER_CA.shown(row),
+      connection_uri: publicAddress(row.uri) ?? "",
+      password_policy: row.passwordPolicy,
+      tls_ca: row.tlsCa,
+      username: row.username,
+      username_template: row.usernameTemplate,
+    })),
     update: {
       summary: "Configure the connection to the server.",
       longestMs: OUTSIDE_LIMIT_MS,

@@ -15,6 +15,7 @@ import {
   publicAddress,
   refused,
   sendWebhook,
+  UNUSED_WEBHOOK_CA,
   WEBHOOK_CA,
   type WebhookReceiver,
 } from "@strongroom/logical";
@@ -108,6 +109,7 @@ export function webhookPath(services: Pick<CoreServices, "identities" | "standin
       noun: "approvals webhook",
       stays: "Its receiver would get notices from both servers. Set it at the cut-over",
     },
+    openSettings: [UNUSED_WEBHOOK_CA],
     access: "sudo",
     fields: {
       webhook_url: {

@@ -8,10 +8,13 @@ import {
   CaRule,
   type Fields,
   type FormHints,
+  httpsFor,
   invalid,
   isChoice,
+  type OpenSetting,
   type PublicPart,
   publicAddress,
+  unusedCa,
 } from "@strongroom/logical";
 import { caOverHttp } from "@strongroom/runtime";
 
@@ -101,6 +104,14 @@ const STORE_CA = new CaRule<Destination>((destination) => {
   if (disableTls && !endpoint.includes("://")) return [{ given, needs: "set aws_s3_disable_tls=false" }];
   return [caOverHttp(given, "aws_s3_endpoint", endpoint)];
 });
+
+export const UNUSED_STORE_CA: OpenSetting = unusedCa([
+  httpsFor({ ca: "aws_s3_ca_certificate", address: "aws_s3_endpoint" }),
+  {
+    when: { aws_s3_ca_certificate: true, aws_s3_disable_tls: true, aws_s3_endpoint: { lacks: ["://"] } },
+    set: { aws_s3_disable_tls: false },
+  },
+]);
 
 /** `before` with the fields of the request. Throws `LogicalError`. */
 export function changedSettings(before: ScheduleSettings | undefined, fields: ScheduleFields): ScheduleSettings {

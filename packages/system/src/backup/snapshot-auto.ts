@@ -17,7 +17,7 @@ import { formatTimestamp, invalid } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
 import { nameListPath } from "../common/name-list.ts";
 import { backupConditions } from "./backup-conditions.ts";
-import { changedSettings, SCHEDULE_FIELDS, SCHEDULE_FORM, settingsBody } from "./schedule-fields.ts";
+import { changedSettings, SCHEDULE_FIELDS, SCHEDULE_FORM, settingsBody, UNUSED_STORE_CA } from "./schedule-fields.ts";
 import { takeBackupPath } from "./take-backup.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "schedules">;
@@ -46,6 +46,7 @@ function schedulePath({ schedules, dependencies: { backups } }: Services): Syste
       list: "storage/raft/snapshot-auto/config",
       stays: "Both servers would write to one place. Give this cluster a schedule of its own",
     },
+    openSettings: [UNUSED_STORE_CA],
     form: SCHEDULE_FORM,
     fields: SCHEDULE_FIELDS,
     operations: {

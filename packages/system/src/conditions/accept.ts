@@ -1,7 +1,7 @@
 /** `sys/conditions/accept/:kind`: an operator takes note of a condition, for a reason and until a time. */
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { formatTimestamp, invalid, refused } from "@strongroom/logical";
-import { type Acceptance, ownerOf, readAcceptances, writeAcceptances } from "./acceptances.ts";
+import { type Acceptance, fingerprintOf, ownerOf, readAcceptances, writeAcceptances } from "./acceptances.ts";
 import type { ConditionList } from "./condition-list.ts";
 
 const MAX_DAYS = 366;
@@ -33,10 +33,11 @@ export function acceptPath({ dependencies }: Pick<CoreServices, "dependencies">,
           const wanted = { kind: fields.get("kind"), subject: fields.get("subject"), member: fields.get("member") };
           const added = (await openSubjects(list, wanted)).map((each) => ({ ...each, reason, untilMs }));
           if (added.length === 0) throw refused("no such condition is open: `strongroom status` lists them");
-          const all = distinct([...readAcceptances(tx, barrier, nowMs), ...added]);
+          const all = distinct([...without(readAcceptances(tx, barrier, nowMs), added), ...added]);
           if (all.length > MAX_SUBJECTS) throw refused(`at most ${MAX_SUBJECTS} subjects can be accepted at a time`);
           writeAcceptances(tx, barrier, all);
-          return { kind: "data", data: { subjects: distinct(added).length, until: formatTimestamp(untilMs) } };
+          const subjects = distinct(added).flatMap(({ fingerprints = "" }) => fingerprints.split(" ")).length;
+          return { kind: "data", data: { subjects, until: formatTimestamp(untilMs) } };
         },
       },
       delete: {
@@ -52,7 +53,8 @@ export function acceptPath({ dependencies }: Pick<CoreServices, "dependencies">,
     synopsis: "Accept a condition for a time.",
     description:
       "reason and ttl are required. sys/conditions then lists the subjects under accepted, and its verdict ignores them. " +
-      `Another subject, another member, a higher count or another severity is open as usual. At most ${MAX_SUBJECTS} subjects are accepted at a time.`,
+      `Another subject, another member, a higher count or another severity is open as usual. At most ${MAX_SUBJECTS} subjects are accepted at a time; ` +
+      "the open settings that one request accepts count as one.",
   });
 }
 
@@ -62,14 +64,26 @@ async function openSubjects(
 ): Promise<readonly Omit<Acceptance, "reason" | "untilMs">[]> {
   const reports = (await list.everything()).filter(({ name }) => name === (wanted.member ?? name));
   return reports.flatMap(({ nodeId, states = [] }) =>
-    states.flatMap(({ kind, subjects }) =>
-      subjects
-        .filter(({ name }) => kind.name === wanted.kind && name === (wanted.subject ?? name))
-        .map(({ name: subject, count = 1 }) => {
-          return { kind: kind.name, severity: kind.severity, nodeId: ownerOf(kind, nodeId), subject, count };
-        }),
-    ),
+    states.flatMap(({ kind, subjects }) => {
+      const chosen = subjects.filter(({ name }) => kind.name === wanted.kind && name === (wanted.subject ?? name));
+      const common = { kind: kind.name, severity: kind.severity, nodeId: ownerOf(kind, nodeId) };
+      if (!kind.hasManySubjects || chosen.length === 0)
+        return chosen.map(({ name: subject, count = 1 }) => ({ ...common, subject, count }));
+      const fingerprints = chosen.map(fingerprintOf).join(" ");
+      // A member of 0.7.0 keeps one acceptance for each subject.
+      return { ...common, subject: fingerprintOf({ name: fingerprints }), count: 1, fingerprints };
+    }),
   );
+}
+
+/** Takes the fingerprints of `added` out of the earlier acceptances. */
+function without(earlier: readonly Acceptance[], added: readonly Acceptance[]): readonly Acceptance[] {
+  const renewed = new Set(added.flatMap(({ fingerprints }) => fingerprints?.split(" ") ?? []));
+  return earlier.flatMap((each) => {
+    const left = each.fingerprints?.split(" ").filter((fingerprint) => !renewed.has(fingerprint));
+    if (left === undefined) return each;
+    return left.length === 0 ? [] : { ...each, fingerprints: left.join(" ") };
+  });
 }
 
 /** Keeps the last acceptance of each subject. */

@@ -1,4 +1,5 @@
 /** The subjects of conditions that an operator has accepted (docs/formats/settings.md). */
+import { hash } from "node:crypto";
 import type { Barrier } from "@strongroom/barrier";
 import { SYSTEM_SCOPE } from "@strongroom/core/common";
 import { JsonRow } from "@strongroom/logical";
@@ -19,6 +20,8 @@ export interface Acceptance {
   readonly subject: string;
   /** The subject is open again once it stands for more objects. */
   readonly count: number;
+  /** For a kind with `hasManySubjects`, in place of `subject` and `count`: the subjects' fingerprints, with spaces between them. */
+  readonly fingerprints?: string;
   readonly reason: string;
   readonly untilMs: number;
 }
@@ -44,6 +47,11 @@ export function ownerOf({ scope, isAboutPeers }: ConditionKind, reporterId: numb
   return scope === "cluster" || isAboutPeers ? 0 : reporterId;
 }
 
+/** Returns 72 bits that stand for a subject. One that is open for another reason has other ones. */
+export function fingerprintOf({ name, code = "" }: ConditionSubject): string {
+  return hash("sha256", `${code} ${name}`, "base64url").slice(0, 12);
+}
+
 /** Moves the accepted subjects into states of their own. */
 export function withAcceptances(
   states: readonly ConditionState[],
@@ -55,14 +63,15 @@ export function withAcceptances(
     const candidates = accepted.filter(
       (each) => each.kind === kind.name && each.severity === kind.severity && each.nodeId === ownerOf(kind, reporterId),
     );
-    const bySubject = new Map(candidates.map((each) => [each.subject, each]));
-    const open: ConditionSubject[] = [];
-    const apart: ConditionState[] = [];
-    for (const subject of state.subjects) {
-      const acceptance = bySubject.get(subject.name);
-      if (acceptance && (subject.count ?? 1) <= acceptance.count) apart.push({ kind, subjects: [subject], acceptance });
-      else open.push(subject);
-    }
-    return [{ ...state, subjects: open }, ...mergeStates(apart)];
+    if (candidates.length === 0) return state;
+    const byKey = new Map(
+      candidates.flatMap((each) => (each.fingerprints?.split(" ") ?? [each.subject]).map((key) => [key, each])),
+    );
+    const groups = Map.groupBy(state.subjects, (subject) => {
+      const acceptance = byKey.get(kind.hasManySubjects ? fingerprintOf(subject) : subject.name);
+      return acceptance && (subject.count ?? 1) <= acceptance.count ? acceptance : undefined;
+    });
+    const apart = [...groups].flatMap(([acceptance, subjects]) => (acceptance ? { kind, subjects, acceptance } : []));
+    return [{ ...state, subjects: groups.get(undefined) ?? [] }, ...mergeStates(apart)];
   });
 }

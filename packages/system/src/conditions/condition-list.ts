@@ -178,9 +178,7 @@ export class ConditionList {
   }
 
   async #count(): Promise<readonly ConditionState[]> {
-    const patience = Promise.withResolvers<undefined>();
-    const cancel = this.#services.dependencies.timers.after(PATIENCE_MS, () => patience.resolve(undefined));
-    const counted = (await Promise.race([this.#counts.get(), patience.promise]).finally(cancel)) ?? this.#counts.last;
+    const counted = await this.#counts.within(this.#services.dependencies.timers, PATIENCE_MS);
     const kinds = this.#sources.flatMap((source) => (isPublic(source) ? [] : source.kinds));
     return counted ?? kinds.map((kind) => ({ kind, subjects: [], doubt: "the first search has not ended yet" }));
   }

@@ -2,15 +2,17 @@
 import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
 import { viewerOf } from "../access/viewer.ts";
 import type { ConditionList } from "./condition-list.ts";
+import { openSettingConditions } from "./open-setting-conditions.ts";
 
 export function conditionsPath(
-  services: Pick<CoreServices, "dependencies" | "budgets" | "mounts" | "namespaces" | "policies">,
+  services: CoreServices,
   systems: () => readonly SystemBackend[],
   list: ConditionList,
 ): SystemPath {
   return defineSystemPath({
     pattern: "conditions",
     access: "authenticated",
+    conditions: openSettingConditions(services, systems),
     publicPart: {
       withoutToken: true,
       read: async ({ token }) => ({ kind: "data", data: await list.forAnyone({ hasToken: token !== undefined }) }),

@@ -1,4 +1,4 @@
-import type { Clock } from "@strongroom/runtime";
+import type { Clock, Timers } from "@strongroom/runtime";
 
 const REST_MAX_MS = 300_000;
 
@@ -22,6 +22,13 @@ export class Rested<T> {
   get(): Promise<T> {
     if (this.#result === undefined || this.#clock.monotonicMs() >= this.#restsUntilMs) this.#result = this.#run();
     return this.#result;
+  }
+
+  /** Works like `get`, but takes the last result if the work needs more than `patienceMs`. */
+  async within(timers: Pick<Timers, "after">, patienceMs: number): Promise<T | undefined> {
+    const patience = Promise.withResolvers<undefined>();
+    const cancel = timers.after(patienceMs, () => patience.resolve(undefined));
+    return (await Promise.race([this.get(), patience.promise]).finally(cancel)) ?? this.last;
   }
 
   async #run(): Promise<T> {

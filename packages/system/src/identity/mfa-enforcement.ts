@@ -5,12 +5,21 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import type { Enforcement } from "@strongroom/core/identity";
 import { isAuthMount } from "@strongroom/core/mounts";
 import type { JsonMembers } from "@strongroom/core/request";
-import { refused } from "@strongroom/logical";
+import { type OpenSetting, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { differsFrom, enforcementDigest, requireCas } from "./check-and-set.ts";
 import { authMountOf } from "./identity-body.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "namespaceKeys" | "namespaces">;
+
+const NOT_INHERITED: OpenSetting = {
+  name: "mfa_not_inherited",
+  risk: "A second factor for a type of login does not apply in the namespaces below.",
+  advice: "The people of those namespaces must enrol first.",
+  when: [{ inheritable: false, auth_method_types: true }],
+  mends: [{ set: { inheritable: true } }],
+  vault: { when: [] },
+};
 
 export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
   const { mfa } = services.identities;
@@ -38,6 +47,7 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "mfa/login-enforcement/:name",
       object: { noun: "MFA login enforcement", list: "mfa/login-enforcement", computed: ["settings_digest"] },
+      openSettings: [NOT_INHERITED],
       effect: "access",
       form: {
         required: ["mfa_method_ids"],

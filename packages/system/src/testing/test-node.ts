@@ -117,6 +117,8 @@ export class TestClusterView implements ClusterView {
 
 export interface TestNodeOptions {
   readonly seed?: number;
+  /** The release that the node reports (default 1.0.0). */
+  readonly version?: string;
   readonly store?: MemoryStore;
   readonly workers?: TestWorkerCalls;
   readonly limits?: Partial<BudgetLimits>;
@@ -262,7 +264,7 @@ export class TestNode {
         })),
       logs: this.logs,
       allMetrics: async () => [metrics.snapshot()],
-      version: "1.0.0",
+      version: options.version ?? "1.0.0",
       buildDate: "2030-01-01T00:00:00Z",
     };
     let services: CoreServices | undefined;

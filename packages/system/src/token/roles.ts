@@ -2,7 +2,14 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { allowsAllOthers, isBounded, NEW_ROLE, type TokenRole } from "@strongroom/core/token";
-import { type FieldSchemas, type Fields, invalid, type JsonValue, unsupported } from "@strongroom/logical";
+import {
+  type FieldSchemas,
+  type Fields,
+  invalid,
+  type JsonValue,
+  type OpenSetting,
+  unsupported,
+} from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
 import { nameListPath } from "../common/name-list.ts";
 import { durationField } from "./duration-field.ts";
@@ -76,10 +83,33 @@ const FIELDS = {
   bound_cidrs: { type: "comma-string-slice", description: "Older name of token_bound_cidrs." },
 } as const satisfies FieldSchemas;
 
+const ALLOWS_ALL = { allowed_policies_glob: { is: ["*"] } };
+const ALLOWS_NONE = { allowed_policies: false, allowed_policies_glob: false };
+
+const ANY_POLICY: OpenSetting = {
+  name: "any_policy",
+  risk: "A token role gives every policy that it does not forbid, also an administrator's.",
+  advice:
+    "It then gives only its allowed_policies, or without any those of a token's creator. Name the others that its clients, " +
+    "such as Nomad, ask for.",
+  safer: { here: "Forbidding a policy allows no other.", field: "allowed_policies_glob=*" },
+  when: [ALLOWS_ALL],
+  mends: [{ set: { allowed_policies_glob: "" } }],
+  vault: {
+    when: [
+      ALLOWS_ALL,
+      { ...ALLOWS_NONE, disallowed_policies: true },
+      { ...ALLOWS_NONE, disallowed_policies_glob: true },
+    ],
+    lacksField: true,
+  },
+};
+
 export function tokenRolePath({ roles }: Pick<CoreServices, "roles">): SystemPath {
   return defineSystemPath({
     pattern: "roles/:role_name",
     object: { noun: "token role", list: "roles", grantsLogins: true },
+    openSettings: [ANY_POLICY],
     form: {
       common: [
         "allowed_policies",

@@ -39,10 +39,8 @@ export function kindsIn(backend: BackendEntry): readonly Kind[] {
 export function unreadableIn(backend: BackendEntry): readonly (readonly [path: string, fields: readonly string[]])[] {
   // Vault has one CA in an SSH mount, and no list of issuers.
   if (backend.type === "ssh") return [["config/ca", ["private_key", "public_key"]]];
-  const routes = backend.routes.filter(
-    ({ object, operations }) => object !== undefined && !operations.includes("read"),
-  );
-  return routes.map(({ pattern, required = [] }) => [pattern, required]);
+  // Vault has no read of RabbitMQ's connection.
+  return backend.type === "rabbitmq" ? [["config/connection", ["connection_uri", "username", "password"]]] : [];
 }
 
 const unexportable = (what: string, path: string, advice: (item: Place) => string): Kind => ({
@@ -259,6 +257,7 @@ const ENGINES: Readonly<Record<string, Particulars>> = {
   },
   ldap: LDAP,
   pki: PKI,
+  rabbitmq: { "config/connection": null },
   // The report has the command that enters the CA again. `config/zeroaddress` names roles, so they come first.
   ssh: { "roles/": { body: lifetimeOfSshRole }, "issuer/": null, "config/issuers": null },
   totp: {

@@ -1,8 +1,10 @@
 /** Policies, the tools that show what they grant, and the identities and namespaces that they apply to. */
+
 import type { ReactNode } from "react";
 import { Redirect } from "wouter";
 import { useRules } from "../../api/rules.ts";
 import { Page, Tabs } from "../../components/layout.tsx";
+import { lazy } from "../../components/lazy.tsx";
 import { Loading } from "../../components/states.tsx";
 import type { SectionProps } from "../section-props.ts";
 import { Explain } from "./explain.tsx";
@@ -11,6 +13,8 @@ import { Namespaces } from "./namespaces.tsx";
 import { Policies } from "./policies.tsx";
 import { PolicyPage } from "./policy.tsx";
 import { WhoCan } from "./who-can.tsx";
+
+const OpenSettings = lazy(() => import("./open-settings.tsx"), <Loading />);
 
 /** Each view has a tab if the token has the capability on the path. */
 const VIEWS = [
@@ -30,6 +34,7 @@ const VIEWS = [
     needs: ["identity/group/name/", "list"],
   },
   { name: "namespaces", text: "Namespaces", content: <Namespaces />, needs: ["sys/namespaces/", "list"] },
+  { name: "settings", text: "Open settings", content: <OpenSettings />, needs: ["sys/auth", "read"] },
 ] as const;
 
 export default function AccessPage({ path }: SectionProps): ReactNode {

@@ -22,7 +22,7 @@ import { KEY_TYPE_NAMES, type KeyType, keyTypeOf, supportsDerivation } from "./k
 import { NEW_KEY } from "./new-key.ts";
 import { newMaterial, prepareRsaKey, versionId } from "./new-material.ts";
 import { AUTO_ROTATE_PERIOD, checkAutoRotate } from "./path-key-config.ts";
-import { refuseUnusedContext } from "./unused-context.ts";
+import { refuseUnusedContext, UNUSED_CONTEXT } from "./unused-context.ts";
 
 const FIELDS = {
   name: NAME,
@@ -60,6 +60,7 @@ const MAX_HMAC_BYTES = 512;
 export const pathKeys: PathDefinition = definePath({
   pattern: "keys/:name",
   object: { noun: "key", list: "keys" },
+  openSettings: [UNUSED_CONTEXT],
   form: {
     common: ["type", "key_size", "auto_rotate_period", "exportable"],
     conditions: [

@@ -1,7 +1,9 @@
 /** MongoDB, from version 4.4 on. */
+
 import { invalidField } from "@strongroom/logical";
 import type { DatabaseDriver } from "../../driver.ts";
 import { serverName } from "../connection-string.ts";
+import { urlMend } from "../url-mend.ts";
 import { readConnectionUrl, redactConnectionUrl } from "./connection-url.ts";
 import { databaseOfUser, MongoDatabase } from "./database.ts";
 import { MongoSessions, tlsOptionsOf } from "./sessions.ts";
@@ -28,6 +30,9 @@ export const mongodbDriver: DatabaseDriver = {
     tlsOptionsOf(settings, target);
     readWriteConcern(settings.extra.get("write_concern") ?? "");
   },
+  verificationMends: ["tlsInsecure", "tlsAllowInvalidCertificates"].map((name) =>
+    urlMend([`${name}=true`, `${name}=false`]),
+  ),
   accountOf(settings, given) {
     const target = readConnectionUrl(settings);
     const username = given ?? target.username;

@@ -5,6 +5,7 @@ import { LogicalError } from "@strongroom/logical";
 import { clientIdentity } from "@strongroom/network/tls";
 import type { ConnectionSettings, DatabaseDriver } from "../../driver.ts";
 import { serverName } from "../connection-string.ts";
+import { urlMend } from "../url-mend.ts";
 import { readConnectionUrl, redactConnectionUrl } from "./connection-url.ts";
 import { MysqlDatabase } from "./database.ts";
 import { MysqlSessions } from "./sessions.ts";
@@ -18,6 +19,8 @@ export const mysqlDriver: DatabaseDriver = {
   check,
   caNeeds: (settings) =>
     readConnectionUrl(settings).tls === "preferred" ? "use tls=true in connection_url" : undefined,
+  caMends: [urlMend(["tls=preferred", "tls=true"], { "connection_details.tls_ca": true })],
+  verificationMends: [urlMend(["tls=skip-verify", "tls=true"])],
   accountOf(settings, username) {
     const { host, port, socketPath, user } = readConnectionUrl(settings);
     return { servers: [socketPath || serverName({ host, port })], username: username ?? user };

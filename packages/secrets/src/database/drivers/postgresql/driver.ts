@@ -1,15 +1,45 @@
 /** PostgreSQL, and databases that speak its protocol and dialect. */
-import { LogicalError } from "@strongroom/logical";
+
+import { LogicalError, type OpenSetting } from "@strongroom/logical";
 import type { DatabaseDriver } from "../../driver.ts";
 import { serverName } from "../connection-string.ts";
+import { urlMend } from "../url-mend.ts";
 import { readConnectionUrl, redactConnectionUrl } from "./connection-url.ts";
 import { MAX_NAME_BYTES, PostgresqlDatabase } from "./database.ts";
 import { PostgresqlSessions } from "./sessions.ts";
 
 const AUTHENTICATION = ["password", "scram-sha-256"];
 
+const PLUGIN = "postgresql-database-plugin";
+const HAS_ONLY_CA = { "connection_details.tls_ca": true, "connection_details.tls_server_name": false };
+
+const ANY_NAME: OpenSetting = {
+  name: "any_server_name",
+  risk: "A connection to PostgreSQL gives its password to any holder of a certificate from its CA.",
+  advice: "If the server's certificate does not have the name of its host, add tls_server_name=NAME.",
+  safer: { here: "A CA implies the check of the server's name.", field: "tls_skip_name_verify=true" },
+  when: [
+    {
+      ...HAS_ONLY_CA,
+      "connection_details.tls_skip_name_verify": true,
+      "connection_details.connection_url": { lacks: ["verify-full"] },
+    },
+  ],
+  mends: [{ set: { tls_skip_name_verify: false } }],
+  vault: {
+    when: [
+      {
+        ...HAS_ONLY_CA,
+        plugin_name: { is: [PLUGIN] },
+        "connection_details.connection_url": { lacks: ["verify-ca", "verify-full", "sslmode=disable"] },
+      },
+    ],
+    lacksField: true,
+  },
+};
+
 export const postgresqlDriver: DatabaseDriver = {
-  plugins: ["postgresql-database-plugin"],
+  plugins: [PLUGIN],
   credentialTypes: ["password", "rsa_private_key", "client_certificate"],
   usernameTemplate:
     '{{ printf "v-%s-%s-%s-%s" (.DisplayName | truncate 8) (.RoleName | truncate 8) (random 20) (unix_time) | truncate 63 }}',
@@ -33,6 +63,8 @@ export const postgresqlDriver: DatabaseDriver = {
   },
   caNeeds: (settings) =>
     readConnectionUrl(settings).sslMode === "disable" ? "use sslmode=verify-full in connection_url" : undefined,
+  caMends: [urlMend(["sslmode=disable", "sslmode=verify-full"], { "connection_details.tls_ca": true })],
+  openSettings: [ANY_NAME],
   earlierDetails(settings) {
     const { tls } = settings;
     const hasOnlyCa = tls?.ca !== undefined && tls.serverName === undefined && !tls.skipVerify;

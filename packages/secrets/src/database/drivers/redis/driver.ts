@@ -14,6 +14,10 @@ export const redisDriver: DatabaseDriver = {
   fields: REDIS_FIELDS,
   check: readTarget,
   caNeeds: ({ extra }) => (extra.get("tls") === "true" ? undefined : "set tls=true"),
+  caMends: ["ca_cert", "tls_ca"].map((ca) => ({
+    when: { [`connection_details.${ca}`]: true, "connection_details.tls": false },
+    set: { tls: true },
+  })),
   accountOf: ({ extra, username: own }, username = own) => ({
     servers: [serverName({ host: extra.get("host") ?? "", port: Number(extra.get("port")) })],
     username,

@@ -1,0 +1,8 @@
+export {
+  type CheckOptions,
+  checkSettings,
+  groupsOf,
+  type OpenObject,
+  type SettingsReport,
+  summaryOf,
+} from "./check.ts";
