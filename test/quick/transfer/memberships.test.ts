@@ -66,6 +66,25 @@ describe("a complete move", () => {
     expect(JSON.stringify(await to.call("update", LOGIN, { body: PASSWORD, token: null }))).toContain("mfaRequirement");
   });
 
+  it.each(["deleted", "changed"])(
+    "deletes a group and an auth method whose enforcement the source has %s",
+    async (fate) => {
+      const { method_id } = await from.write("identity/mfa/method/totp", { issuer: "shop" });
+      const { id } = await from.write("identity/group", { name: "staff" });
+      await from.write("sys/auth/old", { type: "userpass" });
+      const path = "identity/mfa/login-enforcement/all";
+      const subjects = { identity_group_ids: [id], auth_method_accessors: [await from.accessor("old")] };
+      await from.write(path, { mfa_method_ids: [method_id], ...subjects });
+      await move();
+      await from.write(path, { identity_group_ids: [groupId], auth_method_accessors: [] });
+      for (const each of [...(fate === "deleted" ? [path] : []), "identity/group/name/staff", "sys/auth/old"])
+        await from.call("delete", each);
+      expect(await move("-delete")).toHaveProperty("gaps", {});
+      expect(await to.keys("identity/group/name")).toEqual(["guests"]);
+      expect(await to.read("sys/auth")).not.toHaveProperty("old/");
+    },
+  );
+
   it("follows the source's memberships, and ends none that it has not read", async () => {
     await move();
     await move("-only=secret/");

@@ -273,7 +273,7 @@ describe("the end of a login", () => {
     }
   });
 
-  it("does not concern a token for an application, which has only the chosen policies, unlike a child", async () => {
+  it("does not concern a token for an application, unlike a child", async () => {
     const { page } = await issuing();
     const issue = async (run: () => Promise<void>) => {
       await page.getByRole("combobox", { name: "Policies" }).fill("app");
@@ -286,12 +286,12 @@ describe("the end of a login", () => {
     const orphan = await issue(() => button(page, "Create a token for an application").click());
     expect(orphan).toMatchObject({ orphan: true, policies: ["app", "default"] });
     await page.goto(url("logins/token/?run=update+create"));
-    await issue(() =>
+    const child = await issue(() =>
       button(page, "Run")
         .click()
         .then(() => confirm(page, "Run")),
     );
-    await sees(page, 'It also gets "issuer"');
+    expect(child).toMatchObject({ orphan: false, policies: ["app", "default"] });
     await sees(page, "This ends earlier if your token does");
   });
 

@@ -170,7 +170,7 @@ describe("people and groups", () => {
     await pick(page, "Logins", "userpass");
     await pick(page, "People", "ann");
     await confirm(page, "Save");
-    await row(page, /everyone.*auth\/userpass\/.*userpass-ann Shop/).waitFor();
+    await row(page, /everyone.*auth\/userpass\/.*userpass-ann.*namespaces below Shop/).waitFor();
     await inspect(page, "mfa");
     const enforcement = "team/identity/mfa/login-enforcement/everyone";
     await button(page, "Edit everyone").click();
@@ -382,7 +382,7 @@ describe("an invitation", () => {
     await button(page, "Change password").click();
     await page.getByLabel("Old password").fill("correct horse");
     await page.getByLabel("New password").fill("battery staple");
-    await page.getByLabel("End my other logins").check();
+    await page.getByLabel("Also revoke the leases of my other logins").check();
     await confirm(page, "Change");
     await sees(page, "Your password is changed.");
     await api("POST", "guests/auth/userpass/login/zoe", { password: "battery staple" });
