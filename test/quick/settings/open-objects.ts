@@ -32,7 +32,7 @@ const MOUNTS: Readonly<Record<string, Body>> = {
     ["database", "kubernetes", "ldap", "rabbitmq", "transit"].map((type) => [`sys/mounts/open-${type}`, { type }]),
   ),
   ...Object.fromEntries(
-    ["gcp", "jwt", "kerberos", "kubernetes", "ldap", "oidc"].map((type) => [`sys/auth/open-${type}`, { type }]),
+    ["cert", "gcp", "jwt", "kerberos", "kubernetes", "ldap", "oidc"].map((type) => [`sys/auth/open-${type}`, { type }]),
   ),
   "sys/auth/open-pairs": { type: "jwt" },
   "sys/auth/open-misplaced": { type: "jwt" },
@@ -44,6 +44,7 @@ export const SECRET = "the same as before";
 export const VARIABLES = {
   NEW_BOUND_SUBJECT: "repo:shop/web:ref:refs/heads/main",
   NEW_BOUND_PROJECTS: "shop",
+  NEW_BOUND_AUDIENCES: "vault",
 } as const;
 
 export const PUBLIC_ISSUER = "https://token.actions.githubusercontent.com";
@@ -52,7 +53,7 @@ const UNUSED = { rules: "unused_ca", opening: { allow_unused_ca: true } };
 const USED = { allow_unused_ca: undefined };
 
 export function openCases(world: World): readonly OpenCase[] {
-  return [...databaseCases(world), ...providerCases(world), ...connectionCases(world), ...roleCases()];
+  return [...databaseCases(world), ...providerCases(world), ...connectionCases(world), ...roleCases(world)];
 }
 
 /** Enables the mounts of the cases, and stores them. With `opens`, it also writes what this release needs for an open object. */
@@ -74,7 +75,7 @@ export async function storeCases(
   }
 }
 
-function roleCases(): readonly OpenCase[] {
+function roleCases({ ca }: World): readonly OpenCase[] {
   const token = { token_policies: ["web"], token_ttl: "1h" };
   const pods = { bound_service_account_names: ["web"], bound_service_account_namespaces: ["shop"] };
   const claims = { bound_claims_type: "glob", bound_claims: { ref: "refs/heads/*" } };
@@ -86,6 +87,20 @@ function roleCases(): readonly OpenCase[] {
       opening: { allow_any_subject: true },
       changes: { allow_any_subject: undefined, bound_subject: VARIABLES.NEW_BOUND_SUBJECT },
     })),
+    ...["jwt", "oidc"].map((type) => ({
+      path: `auth/open-${type}/cel/role/ci`,
+      rules: "any_jwt_audience",
+      body: { cel_program: { expression: "false" }, message: "closed" },
+      opening: { allow_any_audience: true },
+      changes: { allow_any_audience: undefined, bound_audiences: [VARIABLES.NEW_BOUND_AUDIENCES] },
+    })),
+    {
+      path: "auth/open-cert/certs/web",
+      rules: "unasked_responder",
+      body: { ...token, certificate: ca, ocsp_servers_override: [`http://${NOWHERE}`] },
+      opening: { ocsp_enabled: false },
+      changes: { ocsp_enabled: true },
+    },
     {
       path: "auth/open-kubernetes/role/web",
       rules: "any_audience",

@@ -19,8 +19,8 @@ import { type Provider, startProvider } from "../../quick/settings/provider.ts";
 import { VAULTS } from "../../support/peers.ts";
 import { DevServer } from "../dev-process.ts";
 
-/** The engines and databases that a peer has only as outside plugins. */
-const LACKING = { OpenBao: /gcp|redis|ldap|kerberos/, [VAULTS[0]]: /^$/ } as const;
+/** What a peer lacks, or has only as an outside plugin. */
+const LACKING = { OpenBao: /gcp|redis|ldap|kerberos/, [VAULTS[0]]: /\/cel\// } as const;
 
 const at = (server: DevServer) => ({ VAULT_ADDR: server.address, VAULT_TOKEN: "root", VAULT_REMOTE_TOKEN: "root" });
 const pathsOf = (objects: readonly { readonly path: string }[]) => [...new Set(objects.map(({ path }) => path))].sort();

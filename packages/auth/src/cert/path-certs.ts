@@ -2,6 +2,7 @@
 import {
   definePath,
   noEffect,
+  type OpenSetting,
   type PathDefinition,
   readBack,
   readPemField,
@@ -30,6 +31,15 @@ const FIELDS = {
   ...readBack({ ocsp_max_retries: noEffect("int", "A failed request to a responder is not repeated.", 4) }),
 } as const;
 
+const UNASKED_RESPONDER: OpenSetting = {
+  name: "unasked_responder",
+  risk: "A role for certificates names an OCSP responder and never asks it, so a revoked certificate logs in.",
+  advice: "Logins then fail while no responder answers, unless the role has ocsp_fail_open.",
+  safer: { here: "A role's first responder turns OCSP on.", field: "ocsp_enabled=false" },
+  when: [{ ocsp_servers_override: true, ocsp_enabled: false }],
+  mends: [{ set: { ocsp_enabled: true } }],
+};
+
 export const pathCerts: PathDefinition = definePath({
   pattern: "certs/:name",
   object: { noun: "role", list: "certs", grantsLogins: true },
@@ -50,6 +60,7 @@ export const pathCerts: PathDefinition = definePath({
       },
     ],
   },
+  openSettings: [UNASKED_RESPONDER],
   caseless: true,
   emptyIsAbsent: "duration",
   fields: FIELDS,

@@ -5,6 +5,7 @@ import {
   type LogicalResponse,
   type LogicalStorage,
   NamedRows,
+  type OpenSetting,
   type PathDefinition,
   type SettingsOf,
   updatedSettings,
@@ -43,9 +44,23 @@ export const CEL_ROLES: NamedRows<CelRole> = new NamedRows<CelRole>({
   defaults: { allowsAnyAudience: true },
 });
 
+const ANY_AUDIENCE: OpenSetting = {
+  name: "any_jwt_audience",
+  risk: "A CEL role admits a JWT for another service, unless its program checks the claim aud.",
+  advice: "Tokens without that audience can then no longer log in.",
+  safer: {
+    here: "Without `bound_audiences`, it refuses a JWT that names an audience.",
+    field: "allow_any_audience=true",
+  },
+  when: [{ allow_any_audience: true }],
+  mends: [{ set: { bound_audiences: { choice: "the claim aud of the role's clients" } } }],
+  vault: { when: [{ bound_audiences: false }], patches: true },
+};
+
 export const pathCelRole: PathDefinition = definePath({
   pattern: "cel/role/:name",
   object: { noun: "CEL role", list: "cel/role", grantsLogins: true, computesPolicies: true },
+  openSettings: [ANY_AUDIENCE],
   caseless: true,
   fields: FIELDS,
   operations: {
