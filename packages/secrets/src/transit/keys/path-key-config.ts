@@ -28,7 +28,7 @@ const FIELDS = {
   allow_unused_context: {
     type: "bool",
     description:
-      "Whether the key accepts input that binds nothing: a context for an HMAC or for a key without derivation, or a context or associated_data beside batch_input.",
+      "Whether the key accepts input that binds nothing: a context for an HMAC or for a key without derivation, or a context or associated_data beside batch_input. It also accepts a repeated creation with another type or derivation.",
   },
   auto_rotate_period: AUTO_ROTATE_PERIOD,
   paused: PAUSED_KEY,

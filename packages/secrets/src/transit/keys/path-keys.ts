@@ -122,8 +122,13 @@ function create(context: RequestContext, name: string, fields: Fields<typeof FIE
   const autoRotateSeconds = checkAutoRotate(fields.get("auto_rotate_period") ?? 0);
   const existing = readSettings(storage, name);
   if (existing !== undefined) {
-    if (derived && !existing.derived) {
-      const problem = "the key exists without derivation, which cannot be added: choose another name";
+    const lacking = [
+      ...(fields.has("type") && type.name !== existing.type.name ? [`type=${type.name}`] : []),
+      ...(derived && !existing.derived ? ["derived=true"] : []),
+      ...(convergent && !existing.convergent ? ["convergent_encryption=true"] : []),
+    ];
+    if (lacking.length > 0) {
+      const problem = `the key exists without ${lacking.join(" and ")}, which cannot be changed: choose another name`;
       refuseUnusedContext({ name, settings: existing }, problem);
     }
     return keyReply(storage, name, existing);

@@ -19,6 +19,7 @@ async function withKey(settings: object = {}) {
     ["POST rewrap/k", { associated_data: context, batch_input: [{ ciphertext }] }],
     ["POST datakey/wrapped/k", { context }],
     ["POST keys/k", { derived: true }],
+    ["POST keys/k", { type: "ed25519" }],
   ];
   const outcomes = async (): Promise<string[]> => {
     const found = new Set<string>();
@@ -43,7 +44,7 @@ describe("input that binds nothing", () => {
   it("does not include empty fields, a repeated creation or a decryption", async () => {
     const { mount, ciphertext } = await withKey();
     const empty = { context: "", associated_data: "" };
-    await mount.create("k", { derived: false });
+    await mount.create("k", { derived: false, type: "aes256-gcm96" });
     await mount.get("ciphertext", "POST encrypt/k", { plaintext, ...empty });
     await mount.get("batch_results", "POST encrypt/k", { ...empty, batch_input: [{ plaintext, ...empty }] });
     expect(await mount.get("plaintext", "POST decrypt/k", { ciphertext, context })).toBe(plaintext);
