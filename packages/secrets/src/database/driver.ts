@@ -4,7 +4,7 @@
  */
 
 import type { FieldSchemas, Mend, OpenSetting, Wait } from "@strongroom/logical";
-import type { Entropy } from "@strongroom/runtime";
+import type { CaUse, Entropy } from "@strongroom/runtime";
 
 /** The settings of `config/:name` that concern the database. */
 export interface ConnectionSettings {
@@ -102,6 +102,8 @@ export interface DatabaseDriver {
   readonly verificationMends?: readonly Required<Pick<Mend, "when" | "set">>[];
   /** The driver's other open settings. */
   readonly openSettings?: readonly OpenSetting[];
+  /** Works like `caNeeds`, for the other settings that promise TLS, such as the name of the server. */
+  otherTlsUse?(settings: ConnectionSettings): CaUse;
   /** Returns the fields that keep the behaviour which these settings had in 0.7.0. Throws as `check`. */
   earlierDetails?(settings: ConnectionSettings): Readonly<Record<string, boolean>>;
   /** Returns the account with this name, by default the one that the connection logs in as. Throws as `check`. */

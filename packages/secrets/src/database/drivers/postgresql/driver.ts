@@ -65,6 +65,11 @@ export const postgresqlDriver: DatabaseDriver = {
     readConnectionUrl(settings).sslMode === "disable" ? "use sslmode=verify-full in connection_url" : undefined,
   caMends: [urlMend(["sslmode=disable", "sslmode=verify-full"], { "connection_details.tls_ca": true })],
   openSettings: [ANY_NAME],
+  otherTlsUse(settings) {
+    const { ca, serverName: name, skipVerify } = settings.tls ?? {};
+    const isDecided = ca !== undefined || skipVerify || readConnectionUrl(settings).sslMode.startsWith("verify-");
+    return { given: { tls_server_name: name }, needs: isDecided ? undefined : "add tls_ca, use sslmode=verify-full" };
+  },
   earlierDetails(settings) {
     const { tls } = settings;
     const hasOnlyCa = tls?.ca !== undefined && tls.serverName === undefined && !tls.skipVerify;

@@ -1,5 +1,5 @@
 /** Redis and Valkey, from version 6 and 7 on. */
-import type { DatabaseDriver } from "../../driver.ts";
+import type { ConnectionSettings, DatabaseDriver } from "../../driver.ts";
 import { HIDDEN, serverName } from "../connection-string.ts";
 import { RedisDatabase } from "./database.ts";
 import { RedisSessions } from "./sessions.ts";
@@ -13,11 +13,15 @@ export const redisDriver: DatabaseDriver = {
     '{{ printf "v_%s_%s_%s_%s" (.DisplayName | truncate 64) (.RoleName | truncate 64) (random 20) (unix_time) | replace " " "_" | uppercase }}',
   fields: REDIS_FIELDS,
   check: readTarget,
-  caNeeds: ({ extra }) => (extra.get("tls") === "true" ? undefined : "set tls=true"),
   caMends: ["ca_cert", "tls_ca"].map((ca) => ({
     when: { [`connection_details.${ca}`]: true, "connection_details.tls": false },
     set: { tls: true },
   })),
+  caNeeds: tlsNeeds,
+  otherTlsUse: (settings) => ({
+    given: { tls_certificate: settings.tls?.certificate, tls_server_name: settings.tls?.serverName },
+    needs: tlsNeeds(settings),
+  }),
   accountOf: ({ extra, username: own }, username = own) => ({
     servers: [serverName({ host: extra.get("host") ?? "", port: Number(extra.get("port")) })],
     username,
@@ -28,3 +32,7 @@ export const redisDriver: DatabaseDriver = {
     return new RedisDatabase(settings, new RedisSessions(await import("ioredis"), readTarget(settings)));
   },
 };
+
+function tlsNeeds({ extra }: ConnectionSettings): string | undefined {
+  return extra.get("tls") === "true" ? undefined : "set tls=true";
+}
