@@ -65,6 +65,7 @@ function createBackend(): Backend {
       if (!hasSettings) CONFIG.require(context.storage);
     },
     exposures: exposureHooks(EXPOSED_PASSWORD),
+    lastingSessions: "open connections and Kerberos tickets outlast a new password: end them in the directory",
     jobs: [accountJob, RETIRED.job, exposureJob(EXPOSED_PASSWORD), REPORTS_JOB, root.job],
     currentVersion: currentPassword,
   });
