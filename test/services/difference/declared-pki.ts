@@ -111,6 +111,6 @@ export const OF_PKI: readonly Declared[] = [
     name: "the role's maximum limits not_after",
     manual: [PKI, "`max_ttl` also limits a request's `not_after`"],
     effect: "stricter",
-    explains: (it) => isLifetime(it) && given(it, "not_after") !== undefined && Boolean(it.role["max_ttl"]),
+    explains: (it) => weSay(it, /not_after_bound is set to ttl-limited/),
   },
 ];

@@ -85,6 +85,7 @@ describe("issue", () => {
     await mount.ok("PATCH issuer/root", { leaf_not_after_behavior: "truncate" });
     expect((await mount.issue()).expiration).toBe(root.expiration);
     await mount.ok("PATCH issuer/root", { leaf_not_after_behavior: "permit" });
+    await mount.ok("PATCH roles/any", { not_after_bound: "permit" });
     expect(certificateText((await mount.issue({ not_after: "9999-12-31T23:59:59Z" })).certificate)).toContain(
       "Dec 31 23:59:59 9999",
     );

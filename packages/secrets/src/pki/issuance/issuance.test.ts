@@ -49,9 +49,9 @@ describe("issue", () => {
     expect((await mount.issue({}, "issuer/other/issue/any")).issuing_ca).toBe(other.certificate);
   });
 
-  it("shortens not_after to the role's max_ttl", async () => {
+  it("shortens not_after to the role's max_ttl if the role permits any", async () => {
     const { mount } = await PkiMount.withRoot();
-    await mount.ok("PATCH roles/any", { max_ttl: 60 });
+    await mount.ok("PATCH roles/any", { not_after_bound: "permit", max_ttl: 60 });
     expect((await mount.issue({ not_after: "2030-06-01T00:00:00Z" })).expiration).toBe(START_MS / 1000 + 60);
   });
 

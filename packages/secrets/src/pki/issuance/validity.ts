@@ -59,7 +59,7 @@ export function withinIssuer(
   );
 }
 
-/** The end that the role or the request gives as a timestamp. A request can exceed the mount's limit, never the role's. */
+/** The end that the role or the request gives as a timestamp. A role may let it exceed the mount's limit, never its own. */
 function fixedEndMs(role: Role, request: CertificateRequest, ttlLimitMs: number): number | undefined {
   if (role.not_after === "" && request.not_after === "") return undefined;
   if (request.ttl > 0)

@@ -24,7 +24,7 @@ import { storeCertificate } from "../certificates/certificate-row.ts";
 import { urlExtensions } from "../config/urls.ts";
 import { documentData, encoded, outputOf } from "../issuance/output.ts";
 import { validityOf } from "../issuance/validity.ts";
-import { DEFAULT_ROLE } from "../roles/role-row.ts";
+import { UNLIMITED_ROLE } from "../roles/role-row.ts";
 import { unixSeconds } from "../times.ts";
 import { CA_KEY_CONDITIONS, CA_KEY_FIELDS, caKey, KEY_SOURCE_FIELD, prepareCaKey, revealsKey } from "./ca-key.ts";
 import { CA_FIELDS, caExtensions, caNames, caRequestOf } from "./ca-template.ts";
@@ -97,7 +97,11 @@ async function generateRoot(
   const output = outputOf(fields);
   const { subject, extensions: names } = caNames(request);
   if (isEmptySubject(subject)) throw invalid("the common_name field is required");
-  const validity = validityOf(context, { ...DEFAULT_ROLE, not_before_duration: request.not_before_duration }, request);
+  const validity = validityOf(
+    context,
+    { ...UNLIMITED_ROLE, not_before_duration: request.not_before_duration },
+    request,
+  );
   const id = toUuid(entropy.bytes(16));
   const extensions = [
     ...caExtensions(request),

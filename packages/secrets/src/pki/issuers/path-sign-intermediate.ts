@@ -16,7 +16,7 @@ import { certify } from "../issuance/certify.ts";
 import { issuedReply, outputOf } from "../issuance/output.ts";
 import { CSR_FIELD } from "../issuance/request.ts";
 import { validityOf, withinIssuer } from "../issuance/validity.ts";
-import { DEFAULT_ROLE } from "../roles/role-row.ts";
+import { UNLIMITED_ROLE } from "../roles/role-row.ts";
 import { csrOfField } from "../x509/parse.ts";
 import { CA_FIELDS, caExtensions, caNames, caRequestOf } from "./ca-template.ts";
 import { namedIssuer } from "./directory.ts";
@@ -64,7 +64,7 @@ async function signIntermediate(
   const copied = fields.get("use_csr_values") ? csr : undefined;
   const { subject, extensions } = copied ?? caNames(request);
   if (isEmptySubject(subject)) throw invalid("the common_name field is required");
-  const wanted = validityOf(context, { ...DEFAULT_ROLE, not_before_duration: request.not_before_duration }, request);
+  const wanted = validityOf(context, { ...UNLIMITED_ROLE, not_before_duration: request.not_before_duration }, request);
   const template = {
     subject,
     spki: csr.key.spki,

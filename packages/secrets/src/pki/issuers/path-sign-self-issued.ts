@@ -4,7 +4,7 @@ import { definePath, invalid, type PathDefinition, refused } from "@strongroom/l
 import { equalBytes } from "@strongroom/runtime";
 import { certificatePem, EXTENSION, parseCertificate, publicObjectOf } from "@strongroom/x509";
 import { certify } from "../issuance/certify.ts";
-import { DEFAULT_ROLE } from "../roles/role-row.ts";
+import { UNLIMITED_ROLE } from "../roles/role-row.ts";
 import { certificateOfField } from "../x509/parse.ts";
 import { namedIssuer } from "./directory.ts";
 import { ISSUER_REF, requireIssuer } from "./issuer-row.ts";
@@ -48,7 +48,7 @@ export const signSelfIssuedPaths: readonly PathDefinition[] = ["root", "issuer/:
             context,
             issuer,
             { subject, spki: key.spki, keyIdentifier, validity, extensions },
-            DEFAULT_ROLE,
+            UNLIMITED_ROLE,
           );
           return { kind: "data", data: { certificate: certificatePem(der), issuing_ca: issuer.pem } };
         },

@@ -85,3 +85,25 @@ describe("a write of only ttl", () => {
     expect(await write({ max_ttl: 0 })).toMatchObject({ max_ttl: 0 });
   });
 });
+
+describe("the not_after of a request", () => {
+  const inHours = (hours: number) => ({
+    common_name: "shop.test",
+    not_after: new Date(mount.nowMs + hours * 3_600_000).toISOString(),
+  });
+  beforeEach(() => {
+    mount.config = { ...mount.config, maxLeaseTtlSeconds: 7200 };
+  });
+
+  it("stays within the mount's maximum by default, and the refusal names the field", async () => {
+    await write();
+    await mount.ok("POST issue/shop", inHours(2));
+    expect(await mount.error("POST issue/shop", inHours(3))).toContain("not_after_bound");
+  });
+
+  it("may exceed it in a role that permits that, also after a write that omits the field", async () => {
+    await write({ not_after_bound: "permit" });
+    expect(await write()).toMatchObject({ not_after_bound: "permit" });
+    expect(await mount.error("POST issue/shop", inHours(3))).toBe(undefined);
+  });
+});

@@ -1,4 +1,4 @@
-/** The limits of a role that a write keeps if it omits them, since their defaults would allow more. */
+/** The limits of a role that a write keeps if it omits them, so that it widens none of them by accident. */
 import type { Fields } from "@strongroom/logical";
 import type { ROLE_FIELDS } from "./role-fields.ts";
 import { DEFAULT_ROLE, type Role } from "./role-row.ts";

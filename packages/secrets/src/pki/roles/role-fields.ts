@@ -18,7 +18,7 @@ const OWN_FIELDS = {
   not_after_bound: {
     type: "string",
     description: "The rule for a request's not_after: permit, ttl-limited, forbid, or the latest timestamp.",
-    default: "permit",
+    default: "ttl-limited",
   },
 
   allowed_domains: {

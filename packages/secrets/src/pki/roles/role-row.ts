@@ -13,9 +13,12 @@ export const DEFAULT_ROLE: Role = {
   cn_validations: ["email", "hostname"],
 };
 
+/** Takes any `not_after`. It is for requests without a role, and completes the rows of earlier releases. */
+export const UNLIMITED_ROLE: Role = { ...DEFAULT_ROLE, not_after_bound: "permit" };
+
 /** Allows every name and key, and adds no extended key usage. */
 export const VERBATIM_ROLE: Role = {
-  ...DEFAULT_ROLE,
+  ...UNLIMITED_ROLE,
   allow_any_name: true,
   enforce_hostnames: false,
   require_cn: false,
@@ -34,6 +37,6 @@ export const ROLES: NamedRows<Role> = new NamedRows({
   noun: "role",
   format: 1,
   cached: true,
-  defaults: DEFAULT_ROLE,
+  defaults: UNLIMITED_ROLE,
   isName: (name) => /^[\w.-]{1,512}$/.test(name),
 });

@@ -88,5 +88,10 @@ export function pauseMs({ pause_duration }: TidyOptions): number {
 }
 
 export function hasTargets(options: TidyOptions): boolean {
-  return Object.entries(options).some(([name, value]) => name.startsWith("tidy_") && value === true);
+  return options.tidy_revocation_list || targetsOf(options).length > 0;
+}
+
+/** Returns the names of the fields that are on. `effectiveOptions` has copied the older name. */
+export function targetsOf({ tidy_revocation_list: _older, ...options }: TidyOptions): readonly string[] {
+  return Object.entries(options).flatMap(([name, value]) => (name.startsWith("tidy_") && value === true ? name : []));
 }

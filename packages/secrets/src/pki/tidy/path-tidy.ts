@@ -8,10 +8,11 @@ import {
   noEffect,
   type PathDefinition,
   type RequestContext,
+  refused,
 } from "@strongroom/logical";
 import { withGiven } from "../settings.ts";
 import { cancelTidy, continueTidy, readOperation, startTidy } from "./operation.ts";
-import { AUTO_TIDY, effectiveOptions, hasTargets, LACKING_TIDY_FIELDS, TIDY_FIELDS } from "./options.ts";
+import { AUTO_TIDY, effectiveOptions, hasTargets, LACKING_TIDY_FIELDS, TIDY_FIELDS, targetsOf } from "./options.ts";
 import { NO_COUNTS } from "./phases.ts";
 
 /** The request takes the first steps itself, so a small mount is tidy when the response arrives. */
@@ -30,8 +31,15 @@ export const tidyPaths: readonly PathDefinition[] = [
         summary: "Start a tidy operation.",
         handler(context, _request, fields) {
           const options = effectiveOptions(withGiven(defaultSettings(TIDY_FIELDS), fields));
-          if (readOperation(context.storage)?.state === "Running")
-            return { kind: "empty", warnings: ["Tidy operation already in progress."] };
+          const last = readOperation(context.storage);
+          if (last?.state === "Running") {
+            const covered = targetsOf(last.options);
+            const skipped = targetsOf(options).filter((name) => !covered.includes(name));
+            if (skipped.length === 0) return { kind: "empty", warnings: ["Tidy operation already in progress."] };
+            throw refused(
+              `a tidy operation without ${skipped.join(", ")} is in progress: wait for it, or write to tidy-cancel`,
+            );
+          }
           startTidy(context, options);
           const warning = hasTargets(options)
             ? "Tidy operation successfully started. Read tidy-status for its progress."

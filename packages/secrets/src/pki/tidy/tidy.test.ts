@@ -42,6 +42,7 @@ describe("tidy", () => {
     const { mount } = await untidyMount();
     await mount.ok("POST tidy", { ...ALL, pause_duration: "1s" });
     expect((await mount.ask("POST tidy", ALL)).warnings).toEqual(["Tidy operation already in progress."]);
+    expect(await mount.error("POST tidy", { ...ALL, tidy_acme: true })).toContain("without tidy_acme is in progress");
     await mount.ok("POST tidy-cancel");
     mount.nowMs += HOUR_MS;
     await mount.tick();
