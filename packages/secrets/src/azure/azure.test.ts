@@ -54,6 +54,7 @@ describe("a role", () => {
     [() => ({ azure_roles: "{" }), "must be a JSON list"],
     [() => ({ azure_roles: [{ role_name: "Reader", scope: "/", condition: "a" }] }), "must be a JSON list"],
     [() => ({ azure_roles: [{ role_name: "Reader", scope: "/a/../b" }] }), "needs a scope"],
+    [() => ({ azure_roles: roles("Reader"), application_object_id: "ab" }), "clear application_object_id"],
     [() => ({ azure_roles: roles("Twin") }), "more than one role Twin"],
     [() => ({ azure_roles: roles("Reader", "Reader") }), "twice"],
     [() => ({ azure_groups: [{ group_name: "a' or displayName ne 'b" }] }), "Azure has no group"],

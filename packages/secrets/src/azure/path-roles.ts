@@ -35,7 +35,9 @@ const FIELDS = {
 } as const;
 
 const MAX_ENTRIES = 100;
-const UNUSED = "azure_roles and azure_groups have no effect: the application of application_object_id keeps its own";
+
+const UNUSED =
+  "azure_roles and azure_groups would not limit the application of application_object_id: set them to [], or clear application_object_id";
 
 export function pathRoles(objects: PersistedObjects, connect: Connect): PathDefinition {
   const write: OperationDefinition<typeof FIELDS> = {
@@ -43,9 +45,11 @@ export function pathRoles(objects: PersistedObjects, connect: Connect): PathDefi
     longestMs: OUTSIDE_LIMIT_MS,
     handler: (context, _request, fields) => {
       const name = nameOf(fields);
-      const given = checked(changedSettings(ROLES.read(context.storage, name), fields));
+      const stored = ROLES.read(context.storage, name);
+      const given = checked(changedSettings(stored, fields));
+      if (hasUnusedGrants(given) && !(stored && hasUnusedGrants(stored))) throw refusedField(UNUSED);
       const [config, freshMark] = [CONFIG.require(context.storage), newMark(context.entropy)];
-      const effect = objects.change(context, name, async ({ work, before, announce }) => {
+      return objects.change(context, name, async ({ work, before, announce }) => {
         const azure = connect(config, work);
         const role = await resolved(azure, given);
         if (role.application_object_id !== "") {
@@ -65,7 +69,6 @@ export function pathRoles(objects: PersistedObjects, connect: Connect): PathDefi
         if (kept === undefined) await announce(objectsOf(role, application));
         return { ...role, persisted: await equip(azure, role, application) };
       });
-      return given.application_object_id !== "" && hasGrants(given) ? { ...effect, warnings: [UNUSED] } : effect;
     },
   };
   return definePath({
@@ -198,6 +201,11 @@ function checked(role: RoleSettings): RoleSettings {
   if (role.azure_groups.some((group) => group.object_id + group.group_name === ""))
     throw refusedField("each of azure_groups needs an object_id or a group_name");
   return role;
+}
+
+/** They look like a limit on an application that keeps its own permissions. A role of an earlier release may keep them. */
+function hasUnusedGrants(role: RoleSettings): boolean {
+  return role.application_object_id !== "" && hasGrants(role);
 }
 
 function hasGrants({ azure_roles, azure_groups }: RoleSettings): boolean {
