@@ -11,7 +11,7 @@ export interface Reply {
   /** The first error, or "". */
   readonly error: string;
   readonly data: Readonly<Record<string, string>>;
-  readonly auth: { readonly client_token: string; readonly entity_id: string };
+  readonly auth: { readonly accessor: string; readonly client_token: string; readonly entity_id: string };
   readonly lease_id: string;
 }
 
@@ -37,9 +37,9 @@ export class DevApi {
   }
 
   /** `request` is for example "GET sys/mounts". */
-  async send(request: string, body?: object): Promise<Reply> {
+  async send(request: string, body?: object, token = "root"): Promise<Reply> {
     const [method = "", path] = request.split(" ");
-    const headers = { "X-Vault-Token": "root" };
+    const headers = { "X-Vault-Token": token };
     const response = await fetch(`${this.#server?.address}/v1/${path}`, {
       method,
       headers,

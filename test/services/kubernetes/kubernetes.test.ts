@@ -310,6 +310,25 @@ describe("tokens of the secrets engine", () => {
     await kube(`GET ${SHOP}/serviceaccounts/web`);
   });
 
+  it("of an existing account last 8 hours by default, and keep an offboarding from ending", async () => {
+    await api.write("kubernetes/roles/leaver", { allowed_kubernetes_namespaces: "shop", service_account_name: "web" });
+    expect(await api.write("kubernetes/creds/leaver")).toMatchObject({ lease_duration: 8 * 3600 });
+    await api.write("sys/policy/leaver", { policy: 'path "kubernetes/creds/*" { capabilities = ["update"] }' });
+    const { auth } = await api.write("auth/token/create-orphan", { policies: ["leaver"] });
+    await api.send("POST kubernetes/creds/leaver", {}, auth.client_token);
+    expect((await api.write(`sys/offboard/${auth.accessor}`)).data).toMatchObject({
+      clean: false,
+      problems: [expect.stringMatching(/^the Kubernetes token of kubernetes\/roles\/leaver .* is valid until/)],
+    });
+  });
+
+  it("of an existing account last as long as the mount's leases if the role says so, also after another write", async () => {
+    const role = { allowed_kubernetes_namespaces: "shop", service_account_name: "web" };
+    await api.write("kubernetes/roles/monthly", { ...role, use_mount_ttl: true });
+    await api.write("kubernetes/roles/monthly", { ...role, token_default_ttl: 0 });
+    expect(await api.write("kubernetes/creds/monthly")).toMatchObject({ lease_duration: 768 * 3600 });
+  });
+
   it.each([
     [{}, { kubernetes_namespace: "bank" }, "not allowed by the role"],
     [{ allowed_kubernetes_namespaces: "*" }, { kubernetes_namespace: ".." }, "must be a name"],

@@ -1,5 +1,6 @@
 /** Tokens of Kubernetes service accounts on demand, with accounts and roles that end with their leases. The API is Vault's. */
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { IRREVOCABLE_JOB, irrevocableHooks } from "../common/irrevocable.ts";
 import { RETIRED } from "./config-row.ts";
 import { MOVED_OBJECTS, revokeObjects } from "./leased-objects.ts";
 import { pathCheck, pathConfig } from "./path-config.ts";
@@ -19,5 +20,6 @@ const kubernetes: Backend = defineBackend({
   paths: [pathConfig, pathCheck, pathRoleList, pathRoles, pathCreds],
   importedLeases: MOVED_OBJECTS,
   revoke: revokeObjects,
-  jobs: [RETIRED.job],
+  irrevocable: irrevocableHooks({ noun: "Kubernetes token", idNoun: "ID", remedy: "create its service account anew" }),
+  jobs: [RETIRED.job, IRREVOCABLE_JOB],
 });

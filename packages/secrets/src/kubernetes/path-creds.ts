@@ -23,6 +23,7 @@ import {
 } from "@strongroom/logical";
 import { HttpCallError } from "@strongroom/logical/http";
 import { present, toHex } from "@strongroom/runtime";
+import { IRREVOCABLE_TTL_SECONDS, recordIrrevocable } from "../common/irrevocable.ts";
 import { nameOf } from "../common/name-field.ts";
 import { CONFIG, RETIRED, requireConnection } from "./config-row.ts";
 import {
@@ -36,7 +37,7 @@ import {
   writeUids,
 } from "./leased-objects.ts";
 import { checkObjectName, makeName } from "./names.ts";
-import { ROLES, type RoleRow } from "./role-row.ts";
+import { ROLES, type RoleRow, usesMountTtl } from "./role-row.ts";
 
 const FIELDS = {
   name: { type: "string", description: "The name of the role." },
@@ -104,10 +105,11 @@ function create(context: RequestContext, request: LogicalRequest, fields: Fields
   };
   const wanted = fields.get("audiences") ?? [];
   const audiences = wanted.length > 0 ? wanted : role.audiences;
+  const origin = context.origin?.();
   return {
     kind: "effect",
     lease: {
-      ttlSeconds: fields.get("ttl") || role.ttlSeconds,
+      ttlSeconds: fields.get("ttl") || defaultTtlOf(role, context),
       maxTtlSeconds: role.maxTtlSeconds,
       renewable: false,
       internal: objects,
@@ -120,9 +122,22 @@ function create(context: RequestContext, request: LogicalRequest, fields: Fields
         lease: present(effect.lease, "the effect has a lease"),
         times: timesOf(effect),
       };
-      return issue(effect, serverForEffect(mount, connection), order);
+      const result = await issue(effect, serverForEffect(mount, connection), order);
+      // Only the deletion of its account ends a token.
+      if (role.serviceAccount !== "") {
+        const expiresMs = order.lease.expireTimeMs + EXPIRY_TOLERANCE_MS;
+        const row = { rolePath: ROLES.path(roleName), origin, endMs: expiresMs - aheadMs(order.times), expiresMs };
+        await effect.write((rows) => recordIrrevocable(rows, objects.owner, row));
+      }
+      return result;
     },
   };
+}
+
+/** Returns 0 for the mount's. */
+function defaultTtlOf(role: RoleRow, { mount }: RequestContext): number {
+  if (usesMountTtl(role) !== false) return role.ttlSeconds;
+  return Math.min(IRREVOCABLE_TTL_SECONDS, mount.config.defaultLeaseTtlSeconds, role.maxTtlSeconds || Infinity);
 }
 
 function onlyNamespace({ namespaces: [first, ...others], selector }: RoleRow): string {

@@ -15,7 +15,7 @@ import { nameOf } from "../common/name-field.ts";
 import { isMalformed, makeUsername, parseUsernameTemplate, sampleInput } from "../common/username-template.ts";
 import { checkObjectName, makeName } from "./names.ts";
 import { NO_RULES, parseRules } from "./policy-rules.ts";
-import { ROLES, type RoleRow } from "./role-row.ts";
+import { ROLES, type RoleRow, usesMountTtl } from "./role-row.ts";
 
 const FIELDS = {
   name: { type: "string", description: "The name of the role; case-insensitive." },
@@ -49,7 +49,15 @@ const FIELDS = {
     type: "comma-string-slice",
     description: "The audiences of tokens (default: the API server).",
   },
-  token_default_ttl: { type: "duration", description: "The lifetime of tokens; 0 for the mount's." },
+  token_default_ttl: {
+    type: "duration",
+    description: "The lifetime of tokens; 0 for the mount's, but at most 8 hours for an existing account.",
+  },
+  use_mount_ttl: {
+    type: "bool",
+    description:
+      "Without token_default_ttl, the tokens of an existing account last as long as the mount's leases, also beyond 8 hours.",
+  },
   token_max_ttl: { type: "duration", description: "The longest lifetime that a client may request." },
 } as const satisfies FieldSchemas;
 
@@ -62,7 +70,10 @@ const write: OperationDefinition<typeof FIELDS> = {
   prepare: (_context, _request, fields) => parseManifests(fields),
   handler: (context, _request, fields) => {
     const name = roleName(fields);
-    const role = changedRole({ ...ROLES.read(context.storage, name), ...(context.prepared as Manifests) }, fields);
+    const stored = ROLES.read(context.storage, name);
+    const changed = changedRole({ ...stored, ...(context.prepared as Manifests) }, fields);
+    const usesMount = fields.get("use_mount_ttl") ?? (stored && usesMountTtl(stored)) ?? false;
+    const role = usesMountTtl(changed) === undefined ? changed : { ...changed, usesMountTtl: usesMount };
     const warnings = checkRole(context, role);
     ROLES.write(context.storage, name, role);
     return { kind: "empty", warnings };
@@ -152,6 +163,7 @@ function checkRole(context: RequestContext, role: RoleRow): readonly string[] {
 }
 
 function roleBody(role: RoleRow, name: string): { readonly [key: string]: JsonValue } {
+  const usesMount = usesMountTtl(role);
   return {
     allowed_kubernetes_namespace_selector: role.selector.text,
     allowed_kubernetes_namespaces: role.namespaces,
@@ -166,5 +178,6 @@ function roleBody(role: RoleRow, name: string): { readonly [key: string]: JsonVa
     token_default_audiences: role.audiences,
     token_default_ttl: role.ttlSeconds,
     token_max_ttl: role.maxTtlSeconds,
+    ...(usesMount !== undefined && { use_mount_ttl: usesMount }),
   };
 }

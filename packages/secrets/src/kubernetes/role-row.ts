@@ -23,6 +23,13 @@ export interface RoleRow {
   /** 0: the mount's. */
   readonly ttlSeconds: number;
   readonly maxTtlSeconds: number;
+  /** Absent unless the role has an existing account and no TTL, and in a role of 0.7.0 or earlier. */
+  readonly usesMountTtl?: boolean;
 }
 
 export const ROLES: NamedRows<RoleRow> = new NamedRows({ folder: "roles/", noun: "role", format: 1, cached: true });
+
+/** Whether the tokens of an existing account last as long as the mount's leases. Undefined for a role to which that does not apply. */
+export function usesMountTtl(role: RoleRow): boolean | undefined {
+  return role.serviceAccount === "" || role.ttlSeconds !== 0 ? undefined : (role.usesMountTtl ?? true);
+}

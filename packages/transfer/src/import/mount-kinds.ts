@@ -15,6 +15,7 @@ import {
   audiencesOfRole,
   caseOfAliases,
   lifetimeOfSshRole,
+  lifetimeOfTokenRole,
   limitOfVersions,
   nameOfDatabase,
   subjectsOfRole,
@@ -170,6 +171,8 @@ const AZURE: Particulars = {
     body: (data) => ({
       ttl: 0,
       ...without(data, data["persist_app"] ? ["application_object_id", "managed_application_object_id"] : []),
+      // Beside an application they have no effect at the source, and are refused here.
+      ...(!data["persist_app"] && isSet(data["application_object_id"]) && { azure_roles: [], azure_groups: [] }),
     }),
     obstacle: (body, item) => (body["persist_app"] ? provisioned(body, item) : undefined),
   },
@@ -227,7 +230,12 @@ export const ISSUERS: Kind = {
 const PKI: Particulars = {
   "issuer/": ISSUERS,
   "roles/": {
-    body: (data) => ({ ...data, signature_bits: data["signature_bits"] || (data["key_type"] === "rsa" ? 256 : 0) }),
+    // Vault takes any `not_after`, and has no field for that.
+    body: (data) => ({
+      not_after_bound: "permit",
+      ...data,
+      signature_bits: data["signature_bits"] || (data["key_type"] === "rsa" ? 256 : 0),
+    }),
   },
   "key/": unexportable("private keys", "keys/", () => "Import your copy, or make a new issuer"),
   // It names one of these keys.
@@ -246,6 +254,7 @@ const ENGINES: Readonly<Record<string, Particulars>> = {
   azure: AZURE,
   database: DATABASE,
   gcp: GCP,
+  kubernetes: { config: {}, "roles/": { body: lifetimeOfTokenRole } },
   kv: {
     config: {
       inherited: limitOfVersions,

@@ -72,3 +72,9 @@ export function accountsOfRole(data: Body): Body {
 export function lifetimeOfSshRole(data: Body): Body {
   return data["allow_user_certificates"] === true && !isSet(data["ttl"]) ? { use_mount_ttl: true, ...data } : data;
 }
+
+/** Works like `lifetimeOfSshRole`, for the tokens of an existing service account of Kubernetes. */
+export function lifetimeOfTokenRole(data: Body): Body {
+  const usesMount = isSet(data["service_account_name"]) && !isSet(data["token_default_ttl"]);
+  return usesMount ? { use_mount_ttl: true, ...data } : data;
+}

@@ -21,10 +21,14 @@ describe.each([VAULTS[0], "OpenBao"] as const)("an import from %s", (peer) => {
 
   beforeAll(async () => {
     [vault, ours] = await Promise.all([DevServer.start(home, peer), DevServer.start(home)]);
-    for (const type of ["pki", "ssh"]) await vault.ask("POST", `sys/mounts/${type}`, { type });
+    for (const type of ["pki", "ssh", "kubernetes"]) await vault.ask("POST", `sys/mounts/${type}`, { type });
     await vault.ask("POST", "pki/roles/shop", { allowed_domains: "shop.test" });
     await vault.ask("POST", "ssh/roles/monthly", SSH_ROLE);
     await vault.ask("POST", "ssh/roles/hourly", { ...SSH_ROLE, ttl: "1h" });
+    await vault.ask("POST", "kubernetes/roles/web", {
+      allowed_kubernetes_namespaces: "shop",
+      service_account_name: "web",
+    });
     await importAll();
   }, SERVICE_START_MS);
 
@@ -33,8 +37,12 @@ describe.each([VAULTS[0], "OpenBao"] as const)("an import from %s", (peer) => {
     rmSync(home, { recursive: true, force: true });
   });
 
-  it("lets a PKI role certify every address", async () => {
-    expect(await ours.ask("GET", "pki/roles/shop")).toMatchObject({ allow_ip_sans: true, allowed_ip_sans_cidr: [] });
+  it("lets a PKI role certify every address, until any date", async () => {
+    expect(await ours.ask("GET", "pki/roles/shop")).toMatchObject({
+      allow_ip_sans: true,
+      allowed_ip_sans_cidr: [],
+      not_after_bound: "permit",
+    });
   });
 
   it("lets an SSH role without a ttl sign for the mount's, and shows that only there", async () => {
@@ -42,7 +50,11 @@ describe.each([VAULTS[0], "OpenBao"] as const)("an import from %s", (peer) => {
     expect(await ours.ask("GET", "ssh/roles/hourly")).not.toHaveProperty("use_mount_ttl");
   });
 
+  it("lets the tokens of an existing service account last as long as the mount's leases", async () => {
+    expect(await ours.ask("GET", "kubernetes/roles/web")).toMatchObject({ use_mount_ttl: true });
+  });
+
   it("finds no difference in these roles when it is repeated", async () => {
-    expect(JSON.stringify(await importAll())).not.toMatch(/use_mount_ttl|ip_sans/);
+    expect(JSON.stringify(await importAll())).not.toMatch(/use_mount_ttl|ip_sans|not_after_bound/);
   });
 });
