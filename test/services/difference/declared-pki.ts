@@ -5,6 +5,13 @@ import { type Declared, given, isLifetime, onlyVaultAdmits, texts, vaultSays, we
 
 const PKI = "engines/pki.md";
 
+/** The refusals that follow from each of these fields if it is false. */
+const REFUSALS = {
+  allow_ip_sans: /its allow_ip_sans is false/,
+  allow_localhost: /local(?:host|domain)\.? not allowed/i,
+  allow_wildcard_certificates: /\*\S{0,64} not allowed/,
+};
+
 /** Returns the names that only Strongroom's certificate has. */
 const addedNames = ({ gap }: Evidence): readonly string[] =>
   gap.about === "names" ? texts(gap.ours).filter((name) => !texts(gap.vault).includes(name)) : [];
@@ -32,9 +39,7 @@ export const OF_PKI: readonly Declared[] = [
       isLifetime(it)
         ? keeps(it, "max_ttl")
         : onlyVaultAdmits(it) &&
-          ["allow_ip_sans", "allow_localhost", "allow_wildcard_certificates"].some(
-            (field) => keeps(it, field) && it.ours.error.includes(`its ${field} is false`),
-          ),
+          Object.entries(REFUSALS).some(([field, refusal]) => keeps(it, field) && weSay(it, refusal)),
   },
   {
     name: "the case of a name",

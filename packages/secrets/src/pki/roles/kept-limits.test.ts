@@ -79,6 +79,12 @@ describe("a write of only ttl", () => {
     expect(await mount.ok("POST roles/shop", { ttl: "1h" })).toMatchObject({ ...limits, allowed_domains: [] });
   });
 
+  it("drops a max_ttl that allows more than the mount's", async () => {
+    mount.config = { ...mount.config, maxLeaseTtlSeconds: 3600 };
+    await write(limits);
+    expect(await mount.ok("POST roles/shop", { ttl: "1h" })).toMatchObject({ max_ttl: 0 });
+  });
+
   it("raises max_ttl only as far as that ttl", async () => {
     await write(limits);
     expect(await mount.ok("POST roles/shop", { ttl: "3h" })).toMatchObject({ max_ttl: 10_800 });

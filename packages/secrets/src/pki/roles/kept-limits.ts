@@ -20,10 +20,12 @@ export const KEPT_LIMITS = [
 const LOOPBACK = ["127.0.0.0/8", "::1/128"];
 
 /** Returns the role to which a write of the whole role adds its fields. `ttl` is the lifetime that the write names. */
-export function resetRole(stored: Role | undefined, ttl: number): Role {
+export function resetRole(stored: Role | undefined, { ttl, mountMaxTtl }: Record<"ttl" | "mountMaxTtl", number>): Role {
   if (stored === undefined) return DEFAULT_ROLE;
   const kept = Object.fromEntries(KEPT_LIMITS.map((name) => [name, stored[name]]));
-  return { ...DEFAULT_ROLE, ...kept, max_ttl: stored.max_ttl && Math.max(stored.max_ttl, ttl) };
+  const maxTtl = stored.max_ttl && Math.max(stored.max_ttl, ttl);
+  // A role's maximum replaces the mount's, so a longer one is no limit.
+  return { ...DEFAULT_ROLE, ...kept, max_ttl: maxTtl > mountMaxTtl ? 0 : maxTtl };
 }
 
 /** Gives `role` its networks. Until a write names a field for addresses, they are those of the other names that it allows. */

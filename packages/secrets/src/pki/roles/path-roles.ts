@@ -55,14 +55,15 @@ export const rolePaths: readonly PathDefinition[] = [
 ];
 
 function write(
-  { storage }: RequestContext,
+  { storage, mount }: RequestContext,
   { operation }: LogicalRequest,
   fields: Fields<typeof FIELDS>,
 ): LogicalResponse {
   const name = nameOf(fields);
   const stored = ROLES.read(storage, name);
   const isPatch = operation === "patch";
-  const before = isPatch ? ROLES.require(storage, name) : resetRole(stored, fields.get("ttl") ?? 0);
+  const lifetimes = { ttl: fields.get("ttl") ?? 0, mountMaxTtl: mount.config.maxLeaseTtlSeconds };
+  const before = isPatch ? ROLES.require(storage, name) : resetRole(stored, lifetimes);
   // Only in a patch does `null` ask for the default.
   const isReset = isPatch && (fields.isNull("allow_ip_sans") || fields.isNull("allowed_ip_sans_cidr"));
   const written = withGiven(before, fields, isPatch ? DEFAULT_ROLE : before);
