@@ -116,6 +116,13 @@ function roleCases({ ca }: World): readonly OpenCase[] {
       changes: { bound_projects: [VARIABLES.NEW_BOUND_PROJECTS] },
     },
     {
+      path: "open-kubernetes/roles/web",
+      rules: "long_account_tokens",
+      body: { allowed_kubernetes_namespaces: ["shop"], service_account_name: "web" },
+      opening: { use_mount_ttl: true },
+      changes: { use_mount_ttl: undefined, token_default_ttl: 8 * 3600 },
+    },
+    {
       path: "auth/token/roles/open",
       rules: "any_policy",
       body: { disallowed_policies: ["admin"], token_period: "1h", orphan: true },

@@ -14,6 +14,7 @@ import {
 import { nameOf } from "../common/name-field.ts";
 import { isMalformed, makeUsername, parseUsernameTemplate, sampleInput } from "../common/username-template.ts";
 import { checkObjectName, makeName } from "./names.ts";
+import { OPEN_ROLES } from "./open-roles.ts";
 import { NO_RULES, parseRules } from "./policy-rules.ts";
 import { ROLES, type RoleRow, usesMountTtl } from "./role-row.ts";
 
@@ -83,6 +84,7 @@ const write: OperationDefinition<typeof FIELDS> = {
 export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:name",
   object: { noun: "role", list: "roles" },
+  openSettings: OPEN_ROLES,
   form: {
     common: [
       "allowed_kubernetes_namespaces",

@@ -35,7 +35,8 @@ export function policiesOfRole(data: Body): Body {
 
 /** They store a CA that the connection does not use. The field has no effect on a connection that uses its CA. */
 export async function toleranceOfCa(target: PacedApi, { caFields = [] }: Kind, body: Body): Promise<Body> {
-  const hasCa = caFields.some((name) => isSet(body[name]));
+  // A database connection treats these two like a CA.
+  const hasCa = [...caFields, "tls_server_name", "tls_certificate"].some((name) => isSet(body[name]));
   return hasCa && (await target.isStrongroom()) ? { allow_unused_ca: true } : {};
 }
 

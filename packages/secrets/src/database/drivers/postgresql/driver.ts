@@ -63,7 +63,15 @@ export const postgresqlDriver: DatabaseDriver = {
   },
   caNeeds: (settings) =>
     readConnectionUrl(settings).sslMode === "disable" ? "use sslmode=verify-full in connection_url" : undefined,
-  caMends: [urlMend(["sslmode=disable", "sslmode=verify-full"], { "connection_details.tls_ca": true })],
+  caMends: [
+    urlMend(["sslmode=disable", "sslmode=verify-full"], { "connection_details.tls_ca": true }),
+    ...["disable", "require"].map((mode) =>
+      urlMend([`sslmode=${mode}`, "sslmode=verify-full"], {
+        "connection_details.tls_server_name": true,
+        "connection_details.tls_ca": false,
+      }),
+    ),
+  ],
   openSettings: [ANY_NAME],
   otherTlsUse(settings) {
     const { ca, serverName: name, skipVerify } = settings.tls ?? {};

@@ -13,8 +13,8 @@ export const redisDriver: DatabaseDriver = {
     '{{ printf "v_%s_%s_%s_%s" (.DisplayName | truncate 64) (.RoleName | truncate 64) (random 20) (unix_time) | replace " " "_" | uppercase }}',
   fields: REDIS_FIELDS,
   check: readTarget,
-  caMends: ["ca_cert", "tls_ca"].map((ca) => ({
-    when: { [`connection_details.${ca}`]: true, "connection_details.tls": false },
+  caMends: ["ca_cert", "tls_ca", "tls_certificate", "tls_server_name"].map((name) => ({
+    when: { [`connection_details.${name}`]: true, "connection_details.tls": false },
     set: { tls: true },
   })),
   caNeeds: tlsNeeds,
