@@ -22,7 +22,6 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
     "sys/websocket-ticket",
     "sys/wrapping/wrap",
   ],
-  "It only sets a time for the logout of the model.": ["auth/token/logout-after"],
   "It is another spelling of a step of the model.": ["secret/links/:name/sync", "sys/namespaces/api-lock/unlock"],
   "Its writes are those of a batch. `change-model.test.ts` is the model of the rest.": ["sys/change"],
   "It only sets the time of a logout, which the model has.": ["auth/token/logout-after"],
