@@ -300,6 +300,11 @@ export class Mounts {
     return this.#factoryOf(entry)?.create({ type: entry.type, options: new Map(Object.entries(entry.options)) });
   }
 
+  /** See `RunningMounts.borrower`. Such a mount serves only reads that use nothing but its rows. */
+  borrower(): (entry: MountEntry) => Mount | undefined {
+    return this.#running.borrower();
+  }
+
   /** The name that a mount has if a client asks for `type`: an alias stays, unless it stands for options. */
   keptType(type: string): string {
     const alias = this.#aliases.get(type);

@@ -37,6 +37,18 @@ export class RunningMounts {
     return mount;
   }
 
+  /** Returns a `mountOf` for a walk over all mounts, which keeps none. Mounts of one kind that have no backend yet share one. */
+  borrower(): (entry: MountEntry) => Mount | undefined {
+    const shared = new Map<string, Mount | undefined>();
+    return (entry) => {
+      if (this.#running.has(entry.uuid)) return this.mountOf(entry);
+      const info = this.infoOf(entry);
+      const kind = JSON.stringify([entry.path.startsWith("auth/"), entry.type, entry.options]);
+      const backend = shared.getOrInsertComputed(kind, () => this.#create(entry, info))?.backend;
+      return backend && { entry, info, backend, scope: scopeOf(entry) };
+    };
+  }
+
   /** Releases the backends of the mounts that `table`, the committed one at this log index, has removed or changed. */
   follow(table: MountParts, index: number): void {
     if (index < this.#tableIndex) return;

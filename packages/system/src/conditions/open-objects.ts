@@ -1,5 +1,5 @@
 /** Applies the routes' `openSettings` to the objects of all namespaces, by the reads that clients would make. */
-import { inNamespace, inNamespaceAsync, type Namespace, ROOT_NAMESPACE } from "@strongroom/core/common";
+import { inNamespaceAsync, type Namespace, ROOT_NAMESPACE } from "@strongroom/core/common";
 import type { CoreServices, SystemBackend } from "@strongroom/core/endpoint";
 import { OPERATOR, openNamespaces } from "@strongroom/core/expiring";
 import { type InspectorServices, ownReadOf } from "@strongroom/core/pipeline";
@@ -58,6 +58,7 @@ type Step = OpenObject | string | undefined;
 async function* stepsOf(walk: Walk): AsyncGenerator<Step> {
   const { services, systems, tx } = walk;
   const everywhere = { tx, namespace: ROOT_NAMESPACE, viewer: { ...OPERATOR, passesLocks: true } } as const;
+  const mountOf = services.mounts.borrower();
   for (const { namespace } of openNamespaces(services, everywhere)) {
     yield undefined;
     for (const system of systems) {
@@ -66,11 +67,11 @@ async function* stepsOf(walk: Walk): AsyncGenerator<Step> {
       const routes = ruledRoutes(system.backend.paths).filter(isHere);
       yield* stepsIn(walk, { namespace, mount: system, at: system.mount.path }, routes);
     }
-    const table = inNamespace(tx, namespace, () => services.mounts.table(tx, "read"));
-    for (const { path } of table.state.mounts) {
+    for (const entry of services.mounts.all(tx, "read").entries.of(namespace.id).mounts) {
       yield undefined;
-      const mount = table.byPath.get(path);
-      if (mount !== undefined) yield* stepsIn(walk, { namespace, mount, at: path }, ruledRoutes(mount.backend.paths));
+      const mount = mountOf(entry);
+      if (mount !== undefined)
+        yield* stepsIn(walk, { namespace, mount, at: entry.path }, ruledRoutes(mount.backend.paths));
     }
   }
 }
