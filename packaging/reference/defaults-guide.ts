@@ -13,7 +13,7 @@ export function withOpenSettings(text: string, catalogue: Catalogue): string {
   const others = rules.flatMap(({ risk, safer }) => (safer ? [] : `- ${prose(risk)}`));
   const parts = [
     table(["in Vault", "here", "field"], rows),
-    "It also finds what neither has by default:",
+    "It also finds these, which are no defaults here:",
     others.join("\n"),
   ];
   return withGeneratedPart({ path: DEFAULTS_GUIDE, text }, parts.join("\n\n"));

@@ -15,6 +15,7 @@ type Members = Readonly<Record<string, unknown>>;
 export type ValueTest =
   | boolean
   | { readonly is: readonly Scalar[] }
+  | { readonly above: number }
   | { readonly has: readonly string[] }
   | { readonly lacks: readonly string[] };
 
@@ -46,7 +47,7 @@ export interface OpenSetting {
   readonly isCritical?: true;
   /** Set if Vault's default is open: what happens here instead, and the field that gives Vault's behaviour. */
   readonly safer?: { readonly here: string; readonly field: string };
-  /** The object is open if its read passes one of these. */
+  /** The object is open if its read passes one of these. Empty if only Vault has the fault. */
   readonly when: readonly Match[];
   readonly mends: readonly Mend[];
   /** The mend goes to this path below the object. */
@@ -74,10 +75,14 @@ interface RuledRoute {
 
 const CONFIG_TESTS: { readonly admitsStrangers: typeof admitsStrangers } = { admitsStrangers };
 
-/** Returns the rules that apply to a kind of server, each with the tests for it. */
-export function rulesOf({ openSettings = [] }: RuledRoute, { isVault }: { isVault: boolean }): readonly OpenSetting[] {
-  if (!isVault) return openSettings;
-  return openSettings
+/** Returns the rules that apply to a kind of server, each with the tests for it. With `mendsCopies`, only those that a copy keeps. */
+export function rulesOf(
+  { openSettings = [] }: RuledRoute,
+  { isVault, mendsCopies }: { readonly isVault: boolean; readonly mendsCopies?: boolean },
+): readonly OpenSetting[] {
+  const ours = openSettings.filter(({ when }) => when.length > 0);
+  if (!isVault) return ours;
+  return (mendsCopies ? ours : openSettings)
     .map((rule) => ({ ...rule, when: rule.vault?.when ?? rule.when }))
     .filter(({ when }) => when.length > 0);
 }
@@ -119,6 +124,7 @@ export function hasValue(value: unknown): boolean {
 function passes(test: ValueTest, values: readonly unknown[]): boolean {
   if (typeof test === "boolean") return values.some(hasValue) === test;
   if ("is" in test) return test.is.some((wanted) => values.includes(wanted));
+  if ("above" in test) return values.some((value) => Number(value) > test.above);
   if ("lacks" in test) return !passes({ has: test.lacks }, values);
   const texts = values.filter((value) => typeof value === "string").map((text) => text.toLowerCase());
   return test.has.some((part) => texts.some((text) => text.includes(part.toLowerCase())));

@@ -81,8 +81,10 @@ describe("operator check-settings", () => {
     const untried = CATALOGUE.flatMap((backend) => {
       const { category, type } = backend;
       const mount = { system: type, secret: `open-${type}/`, auth: `auth/open-${type}/` }[category];
-      const tried = cases.flatMap(({ path, rules }) =>
-        path.startsWith(mount) ? [{ route: routeOf(backend, path.slice(mount.length)), rules: rules.split(",") }] : [],
+      const tried = cases.flatMap(({ path, rules, inVault }) =>
+        path.startsWith(mount)
+          ? [{ route: routeOf(backend, path.slice(mount.length)), rules: [...rules.split(","), inVault?.rule] }]
+          : [],
       );
       return backend.routes.flatMap((route) =>
         (route.openSettings ?? [])

@@ -17,6 +17,8 @@ export interface OpenCase {
   readonly changes: Body;
   /** Vault and OpenBao have no such object, or do not show it. */
   readonly isOnlyOurs?: true;
+  /** A rule that only finds it there, and the field that the command then changes too. */
+  readonly inVault?: { readonly rule: string; readonly field: string };
 }
 
 export interface World {
@@ -29,7 +31,10 @@ export interface World {
 /** The writes that the cases need first. */
 const MOUNTS: Readonly<Record<string, Body>> = {
   ...Object.fromEntries(
-    ["database", "kubernetes", "ldap", "rabbitmq", "transit"].map((type) => [`sys/mounts/open-${type}`, { type }]),
+    ["database", "kubernetes", "ldap", "pki", "rabbitmq", "ssh", "transit"].map((type) => [
+      `sys/mounts/open-${type}`,
+      { type },
+    ]),
   ),
   ...Object.fromEntries(
     ["cert", "gcp", "jwt", "kerberos", "kubernetes", "ldap", "oidc"].map((type) => [`sys/auth/open-${type}`, { type }]),
@@ -90,7 +95,7 @@ function roleCases({ ca }: World): readonly OpenCase[] {
     ...["jwt", "oidc"].map((type) => ({
       path: `auth/open-${type}/cel/role/ci`,
       rules: "any_jwt_audience",
-      body: { cel_program: { expression: "false" }, message: "closed" },
+      body: { cel_program: { expression: "pb.Auth{policies: ['web']}" }, message: "closed" },
       opening: { allow_any_audience: true },
       changes: { allow_any_audience: undefined, bound_audiences: [VARIABLES.NEW_BOUND_AUDIENCES] },
     })),
@@ -121,6 +126,28 @@ function roleCases({ ca }: World): readonly OpenCase[] {
       body: { allowed_kubernetes_namespaces: ["shop"], service_account_name: "web" },
       opening: { use_mount_ttl: true },
       changes: { use_mount_ttl: undefined, token_default_ttl: 8 * 3600 },
+    },
+    {
+      path: "open-pki/roles/web",
+      rules: "any_address",
+      body: { allowed_domains: ["shop.test"], allow_subdomains: true, key_type: "ec", ttl: "1h", max_ttl: "2h" },
+      opening: { allow_ip_sans: true },
+      changes: { allow_ip_sans: false },
+    },
+    {
+      path: "open-ssh/roles/ops",
+      rules: "long_user_certificates",
+      body: {
+        key_type: "ca",
+        allow_user_certificates: true,
+        allowed_users: "deploy,ops",
+        default_user: "deploy",
+        default_extensions: { "permit-pty": "" },
+        default_critical_options: { "force-command": "echo 'it is $HOME'" },
+      },
+      opening: { use_mount_ttl: true },
+      changes: { use_mount_ttl: undefined, ttl: 8 * 3600 },
+      inVault: { rule: "replaceable_options", field: "allowed_critical_options" },
     },
     {
       path: "auth/token/roles/open",
@@ -212,7 +239,7 @@ function providerCases({ ca, provider }: World): readonly OpenCase[] {
 }
 
 function connectionCases({ ca, provider }: World): readonly OpenCase[] {
-  const [plain, secure] = [`http://${NOWHERE}`, `https://${NOWHERE}`];
+  const [plain, secure] = [`http://${provider}`, `https://${provider}`];
   const directory = { url: `ldap://${NOWHERE}`, certificate: ca, insecure_tls: true, binddn: "cn=a", bindpass: SECRET };
   const cluster = { kubernetes_host: plain, kubernetes_ca_cert: ca, disable_local_ca_jwt: true };
   const webhook = { webhook_url: plain, webhook_ca_cert: ca };
@@ -247,8 +274,8 @@ function connectionCases({ ca, provider }: World): readonly OpenCase[] {
     ...[
       {
         path: "open-rabbitmq/config/connection",
-        body: { connection_uri: `http://${provider}`, username: "admin", password: SECRET, tls_ca: ca },
-        changes: { ...USED, connection_uri: `https://${provider}` },
+        body: { connection_uri: plain, username: "admin", password: SECRET, tls_ca: ca },
+        changes: { ...USED, connection_uri: secure },
       },
       {
         path: "open-kv/rotation/shop/db",
@@ -258,7 +285,7 @@ function connectionCases({ ca, provider }: World): readonly OpenCase[] {
       { path: "sys/approvals/webhook", body: webhook, changes: { ...USED, webhook_url: secure } },
       {
         path: "sys/storage/raft/snapshot-auto/config/open",
-        body: { ...bucket, ...key, aws_s3_endpoint: NOWHERE, aws_s3_disable_tls: true, aws_s3_ca_certificate: ca },
+        body: { ...bucket, ...key, aws_s3_endpoint: provider, aws_s3_disable_tls: true, aws_s3_ca_certificate: ca },
         changes: { ...USED, aws_s3_disable_tls: false },
       },
     ].map((own) => ({ ...UNUSED, ...own, isOnlyOurs: true as const })),

@@ -12,16 +12,29 @@ export interface Provider extends World, Disposable {
   readonly signingKey: KeyObject;
 }
 
+/** The account whose token the server accepts, as Kubernetes' API server, in a review for this audience. */
+export const POD = { namespace: "shop", name: "web", uid: "1", audience: "vendor" } as const;
+
 const TLS_HANDSHAKE = 0x16;
 
-/** At other paths than `/keys`, it answers as RabbitMQ does to its administrator. */
+/** At other paths than those for keys and reviews, it answers as RabbitMQ does to its administrator. */
 export async function startProvider(): Promise<Provider> {
   const { cert, key } = newCertificate("/CN=provider", { extensions: [CA, "subjectAltName=IP:127.0.0.1"] });
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const keys = [{ ...publicKey.export({ format: "jwk" }), alg: "ES256", use: "sig" }];
-  const answer: RequestListener = ({ url }, response) => {
-    response.setHeader("content-type", "application/json");
-    response.end(JSON.stringify(url === "/keys" ? { keys } : { name: "admin", tags: ["administrator"] }));
+  const bodyFor = (url: string, sent: string): object => {
+    if (url === "/keys") return { keys };
+    if (!url.endsWith("/tokenreviews")) return { name: "admin", tags: ["administrator"] };
+    const user = { username: `system:serviceaccount:${POD.namespace}:${POD.name}`, uid: POD.uid };
+    return { status: { authenticated: sent.includes(`"${POD.audience}"`), user, audiences: [POD.audience] } };
+  };
+  const answer: RequestListener = (request, response) => {
+    const chunks: Buffer[] = [];
+    request.on("data", (chunk: Buffer) => chunks.push(chunk));
+    request.on("end", () => {
+      response.setHeader("content-type", "application/json");
+      response.end(JSON.stringify(bodyFor(request.url ?? "", Buffer.concat(chunks).toString())));
+    });
   };
   const [plain, secure] = [createHttpServer(answer), createHttpsServer({ cert, key }, answer)];
   const sockets = new Set<Socket>();

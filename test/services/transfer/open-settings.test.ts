@@ -72,7 +72,8 @@ describe.each(["OpenBao", VAULTS[0]] as const)("the open settings of %s", (name)
       const { code, err } = await run(wordsOf(command + untried), { environment: at(peer), answer: "", typed: SECRET });
       expect(code, `${command}\n${err}`).toBe(0);
       const changed = Object.keys(changesBetween(before, await peer.ask<Body>("GET", path)));
-      const expected = Object.keys(cases.find((each) => each.path === path)?.changes ?? {});
+      const { changes = {}, inVault } = cases.find((each) => each.path === path) ?? {};
+      const expected = [...Object.keys(changes), inVault?.field];
       expect.soft(expected, command).toEqual(expect.arrayContaining(changed));
     }
     expect(pathsOf((await check()).open)).toEqual(pathsOf(open.filter((object) => object.after_import)));

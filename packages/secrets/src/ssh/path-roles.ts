@@ -1,4 +1,5 @@
 /** `roles` and `roles/:role`: what may be signed, and for whom one-time passwords are issued. */
+
 import {
   commaSeparated,
   definePath,
@@ -16,6 +17,7 @@ import { Networks } from "@strongroom/runtime";
 import { keyLengthsOf } from "./allowed-keys.ts";
 import { optionsOf, ROLE } from "./certificate-request.ts";
 import { DEFAULT_REF } from "./issuer-rows.ts";
+import { OPEN_ROLES } from "./open-roles.ts";
 import { type CaRole, type OtpRole, portOf, ROLES, type Role, usesMountTtl } from "./role-row.ts";
 import { readZeroAddressRoles, writeZeroAddressRoles } from "./zero-address-row.ts";
 
@@ -113,6 +115,7 @@ type Kept = Partial<Omit<CaRole, "key_type"> & Omit<OtpRole, "key_type"> & Pick<
 export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:role",
   object: { noun: "role", list: "roles" },
+  openSettings: OPEN_ROLES,
   form: {
     required: ["key_type"],
     common: [

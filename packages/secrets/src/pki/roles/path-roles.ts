@@ -1,4 +1,5 @@
 /** `roles` and `roles/:name`. */
+
 import {
   definePath,
   type Fields,
@@ -20,6 +21,7 @@ import { withGiven } from "../settings.ts";
 import { timestampMs } from "../times.ts";
 import { certificatePolicies, splitPolicies } from "../x509/policies.ts";
 import { KEPT_LIMITS, resetRole, withNetworks } from "./kept-limits.ts";
+import { OPEN_ROLES } from "./open-roles.ts";
 import { ROLE_FIELDS } from "./role-fields.ts";
 import { DEFAULT_ROLE, ROLES, type Role } from "./role-row.ts";
 
@@ -37,6 +39,7 @@ export const rolePaths: readonly PathDefinition[] = [
   definePath({
     pattern: "roles/:name",
     object: { noun: "role", list: "roles" },
+    openSettings: OPEN_ROLES,
     comparison: { uncompared: ["cn_validations", "key_bits", "key_usage", ...KEPT_LIMITS] },
     form: {
       common: ["allowed_domains", "allow_subdomains", "allow_bare_domains", "ttl", "max_ttl", "key_type", "issuer_ref"],
