@@ -8,6 +8,7 @@ export async function upgradeWhileServing(upgrade: Upgrade): Promise<void> {
   await replaceNodes(upgrade);
   await upgrade.consume();
   await upgrade.verifyAuditStreams();
+  await upgrade.narrowOpenSettings();
   await upgrade.restoreSnapshot();
 }
 

@@ -1,15 +1,18 @@
 /** Three nodes of a release with its data, and the checks that both ways of upgrading them share. */
+
 import { deepEqual, match, ok, partialDeepStrictEqual } from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { parseHeads, verifyAudit } from "@strongroom/audit/auditor";
 import { SUPPORTED_VERSION } from "@strongroom/cluster";
 import { eventually } from "@strongroom/runtime/testing";
+import { PREVIOUS_RELEASE } from "@strongroom/storage";
 import { checkAnswers } from "../../quick/releases/answers.ts";
 import type { Release } from "../../quick/releases/frozen-release.ts";
 import { STRONGROOM } from "../../services/guarantees/server-process.ts";
 import { storeOtherData } from "./all-data.ts";
 import { storeBasicData } from "./basic-data.ts";
+import { narrowOpenSettings, storeOpenSettings } from "./open-settings.ts";
 import { installRelease } from "./release.ts";
 import { ReleaseCluster } from "./release-cluster.ts";
 import { Writer } from "./writer.ts";
@@ -22,6 +25,7 @@ export class Upgrade {
   readonly released: string;
   readonly cluster: ReleaseCluster;
   readonly writer: Writer;
+  #openObjects: readonly string[] = [];
 
   private constructor(release: Release, released: string, cluster: ReleaseCluster) {
     this.release = release;
@@ -73,6 +77,12 @@ export class Upgrade {
     report("old responses unwrapped, old tokens and leases revoked, all namespaces migrated");
   }
 
+  /** Changes lasting answers, so only a restore may follow. */
+  async narrowOpenSettings(): Promise<void> {
+    const count = await narrowOpenSettings(this.writer, this.#openObjects);
+    report(`${count} open objects named, and narrowed by the printed commands`);
+  }
+
   /** Waits until each node has signed its stream and committed a head. */
   async verifyAuditStreams(): Promise<void> {
     for (const { id, dataDir } of this.cluster.local.nodes) {
@@ -111,6 +121,8 @@ export class Upgrade {
     await cluster.waitForVersion(release.clusterVersion);
     await storeBasicData(writer);
     await storeOtherData(writer, release.clusterVersion);
+    if (release.clusterVersion >= PREVIOUS_RELEASE.clusterVersion)
+      this.#openObjects = await storeOpenSettings(writer, release.clusterVersion);
     await writer.recordAccepted();
     await writer.record();
     await this.#snapshotCommand("save");
