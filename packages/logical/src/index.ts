@@ -219,6 +219,8 @@ export {
   type DeletedRows,
   nameTaken,
   type RestoreContext,
+  type Restored,
+  reinserted,
   type Trashing,
   type TrashRule,
   trashRuleOf,

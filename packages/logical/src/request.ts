@@ -127,7 +127,7 @@ export interface RequestContext extends Mounted, Times {
   /** The client that the request's token belongs to, or the job that writes. */
   readonly client?: Pick<Caller, "displayName" | "entityId"> | undefined;
   /** Absent where no request runs. */
-  readonly others?: OtherPaths;
+  readonly others?: OtherPaths | undefined;
   /** Names the credential in the audit record of the response, so that its end can be repeated after a restore. */
   readonly recordEnd?: ((ended: Ended) => void) | undefined;
   /** Refuses the tokens of a user whose password has changed, except the login behind the request. Takes a `rolePath`. */

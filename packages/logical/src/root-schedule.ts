@@ -4,6 +4,7 @@
  * the transaction that stores the new one. The row also protects a rotated credential from a write of the first one, so
  * a rotation creates it for a mount without a schedule.
  */
+
 import { hash } from "node:crypto";
 import { type JsonValue, RawJson } from "@strongroom/json";
 import type { OperationDefinition, PathDefinition } from "./backend.ts";
@@ -20,6 +21,7 @@ import { changedTimes, nextRotationAfter, type RotationTimes } from "./rotation-
 import { NamedRows } from "./rows/named-rows.ts";
 import type { LogicalStorage } from "./storage.ts";
 import { formatTimestamp } from "./timestamp.ts";
+import type { TrashRule } from "./trash.ts";
 
 /** The credential with which a mount, or one of its connections, calls another system. */
 export interface RootCredential {
@@ -127,11 +129,26 @@ export function scheduledRoot(
   const declarations = {
     fields: { ...fields, ...FIELDS },
     effect: effectOf(settings, credential),
+    ...(settings.operations.delete && { trash: withSchedule(settings.trash) }),
     ...(object && { object: { ...object, computed: [...(object.computed ?? []), ...COMPUTED] } }),
   };
   return {
     paths: [{ ...config, ...declarations }, rotateRoot],
     job: jobOf(settings, credential),
+  };
+}
+
+/** A `rotate-root` that has found no settings may have left a row, which must not keep the deleted one out. */
+function withSchedule(rule: TrashRule = {}): TrashRule {
+  return {
+    ...rule,
+    restore(context, deleted, captures) {
+      const name = captures["name"] ?? ONLY;
+      if (deleted.paths.includes(SCHEDULES.path(name))) SCHEDULES.delete(context.storage, name);
+      if (rule.restore !== undefined) return rule.restore(context, deleted, captures);
+      deleted.putBack();
+      return [];
+    },
   };
 }
 

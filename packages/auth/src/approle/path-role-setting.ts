@@ -75,6 +75,7 @@ function settingPath({ name, field, oldField, reset }: Setting): PathDefinition 
   };
   return definePath({
     pattern: `role/:role_name/${name}`,
+    withoutTrash: "It resets one setting, which a write sets again.",
     effect: { class: "access", partOf: "role/:role_name" },
     caseless: true,
     fields: declared as typeof ROLE_FIELDS,

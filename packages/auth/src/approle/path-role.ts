@@ -2,13 +2,14 @@
 import {
   definePath,
   type LogicalResponse,
+  nameTaken,
   type PathDefinition,
   type RequestContext,
   refused,
 } from "@strongroom/logical";
 import { IMPORTED_FROM, importedFrom } from "@strongroom/logical/bridge";
 import { randomUuid, toHex } from "@strongroom/runtime";
-import { unlock } from "../common/lockout.ts";
+import { LOCKOUT_FOLDER, unlock } from "../common/lockout.ts";
 import { DEFAULT_TOKEN_SETTINGS } from "../common/token-settings.ts";
 import {
   changedRole,
@@ -20,11 +21,24 @@ import {
   roleBody,
   roleName,
 } from "./role-fields.ts";
-import { deleteRole, findRole, ROLES, type RoleRow, writeRole } from "./role-row.ts";
+import { deleteRole, findRole, ROLES, type RoleRow, TRASHED_ROLES, writeRole } from "./role-row.ts";
 
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:role_name",
   object: { noun: "role", list: "role", grantsLogins: true, computed: ["local_secret_ids"] },
+  trash: {
+    ignores: [LOCKOUT_FOLDER],
+    restore({ storage }, deleted, { role_name: name = "" }) {
+      const { roleId, number } = ROLES.require(deleted, name);
+      const holder = findRole(storage, roleId);
+      if (holder !== undefined) throw nameTaken(`its role ID, which the role ${holder.name} has now,`);
+      deleted.putBack();
+      TRASHED_ROLES.delete(storage, number);
+      return [];
+    },
+    purge: (storage, deleted, { role_name: name = "" }) =>
+      TRASHED_ROLES.delete(storage, ROLES.require(deleted, name).number),
+  },
   form: { common: ["token_policies", "token_ttl", "token_max_ttl", "secret_id_ttl", "secret_id_num_uses"] },
   caseless: true,
   fields: { ...ROLE_FIELDS, imported_from: IMPORTED_FROM },
@@ -45,6 +59,7 @@ export const pathRole: PathDefinition = definePath({
         const role = ROLES.read(context.storage, name);
         if (role === undefined) return { kind: "empty" };
         deleteRole(context.storage, name, role);
+        if (context.trash !== undefined) TRASHED_ROLES.write(context.storage, role.number, { name });
         unlock(context.storage, name);
         return { kind: "empty" };
       },

@@ -61,6 +61,7 @@ export const secretIdPaths: readonly PathDefinition[] = [
   definePath({
     pattern: "role/:role_name/secret-id/destroy",
     effect: { class: "revocation", as: "delete" },
+    withoutTrash: "It revokes a credential.",
     caseless: true,
     fields: BY_ID,
     operations: {
@@ -93,6 +94,7 @@ export const secretIdPaths: readonly PathDefinition[] = [
   definePath({
     pattern: "role/:role_name/secret-id-accessor/destroy",
     effect: { class: "revocation", sameAs: "role/:role_name/secret-id/destroy", as: "delete" },
+    withoutTrash: "It revokes a credential.",
     caseless: true,
     fields: BY_ACCESSOR,
     operations: {

@@ -1,7 +1,7 @@
 /** `tidy/secret-id`: removes the rows of expired secret ids and of deleted roles. */
 import { definePath, type LogicalStorage, type PathDefinition, type PrepareContext } from "@strongroom/logical";
 import { DESTROYED_FOLDER, isMarkObsolete } from "./destroyed-row.ts";
-import { ROLES } from "./role-row.ts";
+import { ROLES, TRASHED_ROLES } from "./role-row.ts";
 import { isExpired, SECRET_ID } from "./secret-id-row.ts";
 import { SETTLED_FOLDER } from "./settled-row.ts";
 
@@ -10,7 +10,7 @@ const AT_ONCE = 512;
 
 interface Row {
   readonly path: string;
-  /** True if the role still exists. */
+  /** True if the role still exists, perhaps in the trash. */
   readonly owned: boolean;
 }
 
@@ -44,7 +44,8 @@ export const pathTidy: PathDefinition = definePath({
 });
 
 async function findGarbage({ storage, nowMs }: PrepareContext): Promise<readonly Row[]> {
-  const numbers = new Set((await ROLES.all(storage)).map(([, role]) => role.number));
+  const existing = (await ROLES.all(storage)).map(([, role]) => role.number);
+  const numbers = new Set([...existing, ...(await storage.list(TRASHED_ROLES.folder))]);
   const rows: Row[] = [];
   for (const directory of await storage.list("secret-id/")) {
     const owned = numbers.has(directory.slice(0, -1));

@@ -39,6 +39,13 @@ export const ROLES: NamedRows<RoleRow> = new NamedRows({
 
 const ROLE_ID = new JsonRow<{ readonly name: string }>("the row of a role ID", { version: 1 });
 
+/** By the role's number, while the role lies in the trash. Its secret IDs stay in place, and `tidy` spares them. */
+export const TRASHED_ROLES: NamedRows<{ readonly name: string }> = new NamedRows({
+  folder: "trashed-role/",
+  noun: "role",
+  version: 1,
+});
+
 /** Stores a role, and the mapping from its id to its name. */
 export function writeRole(storage: LogicalStorage, name: string, role: RoleRow, before: RoleRow | undefined): void {
   if (before !== undefined && before.roleId !== role.roleId) storage.delete(roleIdPath(before.roleId));

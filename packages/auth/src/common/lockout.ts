@@ -27,6 +27,7 @@ export const DEFAULT_LOCKOUT = {
   counterResetSeconds: 900,
   disabled: false,
 } as const;
+export const LOCKOUT_FOLDER = "lockout/";
 const UNKNOWN_ROWS = 4096;
 const NAMES_PER_ROW = 32;
 const UNCONFIRMED = "lockout/unconfirmed/";

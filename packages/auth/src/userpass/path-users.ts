@@ -11,7 +11,7 @@ import {
   type RequestContext,
 } from "@strongroom/logical";
 import { IMPORTED_FROM, importedFrom } from "@strongroom/logical/bridge";
-import { unlock } from "../common/lockout.ts";
+import { LOCKOUT_FOLDER, unlock } from "../common/lockout.ts";
 import { nameOf } from "../common/names.ts";
 import { PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "../common/password-field.ts";
 import { changedSettings, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
@@ -29,6 +29,7 @@ const FIELDS = {
 export const pathUsers: PathDefinition = definePath({
   pattern: "users/:username",
   object: { noun: "user", list: "users", grantsLogins: true },
+  trash: { ignores: [LOCKOUT_FOLDER] },
   form: { common: ["password", "token_policies", "token_ttl", "token_max_ttl"] },
   caseless: true,
   fields: FIELDS,

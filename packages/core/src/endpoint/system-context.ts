@@ -1,5 +1,13 @@
 /** The context of the server's own endpoints: an engine's, with the transaction, the token and the request itself. */
-import type { LogicalStorage, MountInfo, Origin, PrepareContext, RequestContext, Times } from "@strongroom/logical";
+import type {
+  LogicalStorage,
+  MountInfo,
+  Origin,
+  OtherPaths,
+  PrepareContext,
+  RequestContext,
+  Times,
+} from "@strongroom/logical";
 import { assert, type Entropy } from "@strongroom/runtime";
 import type { Revision, Transaction, TransactionPacer } from "@strongroom/storage";
 import { accountOfToken } from "../budgets/budgets.ts";
@@ -41,6 +49,8 @@ export class SystemContext implements RequestContext {
   batchOf: BatchWriter = noBatch;
   /** Set for a path that declares `trash`, once the cluster has one. A deletion without it is final. */
   putInTrash: PutInTrash | undefined;
+  /** Set for a path that declares `needsNoRule`. */
+  readonly others: OtherPaths | undefined;
   /** A handler sets it to answer with the response to this request, which runs after the transaction. */
   forwarded: CoreRequest | undefined;
   /** Set if the policy hides keys from this list. The pipeline removes them, whether or not the handler does. */
@@ -72,6 +82,7 @@ export class SystemContext implements RequestContext {
     readonly recordRead?: SystemContext["recordRead"];
     readonly recordEnd?: RequestContext["recordEnd"];
     readonly origin?: SystemContext["origin"];
+    readonly others?: OtherPaths | undefined;
   }) {
     this.nowMs = parts.nowMs;
     this.presentMs = parts.presentMs;
@@ -85,6 +96,7 @@ export class SystemContext implements RequestContext {
     this.recordRead = parts.recordRead ?? noTrail;
     this.recordEnd = parts.recordEnd;
     this.origin = parts.origin ?? noOrigin;
+    this.others = parts.others;
     this.#transaction = parts.transaction;
     this.#bearer = parts.bearer;
   }

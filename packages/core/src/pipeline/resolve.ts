@@ -4,6 +4,7 @@ import {
   invalid,
   type LogicalRequest,
   type Operation,
+  type OtherPaths,
   presentAt,
   type RequestContext,
   resolveOperation,
@@ -75,9 +76,23 @@ function logicalRequest(
   return bearer === undefined ? asked : { ...asked, caller: callerOf(bearer) };
 }
 
+/** Shows a handler other paths, with the rights of the request's token. */
+function othersOf({ services, state, tx, mode, bearer }: Attempt): OtherPaths {
+  return otherPaths(
+    services,
+    tx,
+    mode,
+    (only) => {
+      const client = present(bearer, "a login involves no other paths");
+      return only === undefined ? services.policies.aclOf(tx, client.entry, mode) : lastingAcl(services, tx, client);
+    },
+    state,
+  );
+}
+
 function engineContext(attempt: Attempt, target: EngineTarget): RequestContext {
-  const { services, state, tx, mode, bearer, nowMs } = attempt;
-  const { dependencies, identities, mounts, passwordPolicies, policies } = services;
+  const { services, state, tx, bearer, nowMs } = attempt;
+  const { dependencies, identities, mounts, passwordPolicies } = services;
   const { entropy } = dependencies;
   const entry = bearer?.entry;
   const isCubbyhole = target.engine.entry.type === CUBBYHOLE_MOUNT.type;
@@ -89,16 +104,7 @@ function engineContext(attempt: Attempt, target: EngineTarget): RequestContext {
     entropy,
     generatePassword: (policy: string) => passwordPolicies.generate(tx, policy, entropy),
     renderIdentity: (text: string) => renderFor(identities.of(tx, entry?.entityId ?? ""), text),
-    others: otherPaths(
-      services,
-      tx,
-      mode,
-      (only) => {
-        const client = present(bearer, "a login involves no other paths");
-        return only === undefined ? policies.aclOf(tx, client.entry, mode) : lastingAcl(services, tx, client);
-      },
-      state,
-    ),
+    others: othersOf(attempt),
     recordEnd: (ended) => Object.assign(state.trail, { ended }),
     endOtherLogins: (role) => services.tokens.loginEnds.end(tx, target.engine, { role, nowMs, except: entry }),
     client: entry && { displayName: entry.displayName, entityId: entry.entityId },
@@ -131,5 +137,6 @@ function systemContext(attempt: Attempt, target: SystemTarget): SystemContext {
     approvals: state.approvals,
     recordRead: (path, namespace) => state.trail.read(path, namespace),
     recordEnd: (ended) => Object.assign(state.trail, { ended }),
+    others: target.declared?.needsNoRule && othersOf(attempt),
   });
 }

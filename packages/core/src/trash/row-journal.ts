@@ -8,6 +8,8 @@ export class RowJournal implements Trashing {
   readonly #rows: LogicalStorage;
   readonly #ignored: readonly string[];
   readonly #before = new Map<string, Uint8Array | undefined>();
+  readonly #removed = new Set<string>();
+  readonly #marked = new Set<string>();
 
   /** Rows below the `ignored` folders are not recorded. */
   constructor(rows: LogicalStorage, ignored: readonly string[] = []) {
@@ -24,10 +26,12 @@ export class RowJournal implements Trashing {
       announce: (changes, nowMs) => rows.announce?.(changes, nowMs),
       put: (path, value, options) => {
         this.keep(path);
+        this.#removed.delete(path);
         rows.put(path, value, options);
       },
       delete: (path) => {
         this.keep(path);
+        this.#removed.add(path);
         rows.delete(path);
       },
     };
@@ -38,10 +42,17 @@ export class RowJournal implements Trashing {
     this.#before.set(path, this.#rows.get(path));
   }
 
+  keepAsRemoved(path: string): void {
+    this.keep(path);
+    this.#marked.add(path);
+  }
+
   /** Returns undefined if the handler has removed nothing. */
   contents(): Contents | undefined {
     const rows = [...this.#before].flatMap(([path, value]) =>
-      value === undefined ? [] : [[path, { value, isRemoved: this.#rows.get(path) === undefined }] as const],
+      value === undefined
+        ? []
+        : [[path, { value, isRemoved: this.#removed.has(path) || this.#marked.has(path) }] as const],
     );
     return rows.some(([, { isRemoved }]) => isRemoved) ? new Map(rows) : undefined;
   }

@@ -74,6 +74,7 @@ export function pathRoles(objects: PersistedObjects, connect: Connect): PathDefi
   return definePath({
     pattern: "roles/:name",
     object: { noun: "role", list: "roles" },
+    trash: objects.trashRule("With persist_app its application is deleted at Azure, unless the role is paused."),
     form: { common: ["azure_roles", "application_object_id", "ttl", "max_ttl"] },
     caseless: true,
     fields: FIELDS,

@@ -19,6 +19,7 @@ import {
   type RevokeContext,
   type RowReader,
   refused,
+  type TrashRule,
 } from "@strongroom/logical";
 import { asError, randomUuid } from "@strongroom/runtime";
 
@@ -148,9 +149,26 @@ export class CloudObjects<Row extends Pausable, Item extends CloudObject> {
   /** Deletes the row, and then its objects unless it is paused. Throws as `change`. */
   delete(context: RequestContext, name: string): LogicalResponse {
     const { rows } = this.#kind;
-    if (!rows.read(context.storage, name)?.paused) return this.change(context, name, () => Promise.resolve(undefined));
+    const row = rows.read(context.storage, name);
+    const ownsObjects = row !== undefined && this.#kind.objectsOf(row).length > 0;
+    if (!row?.paused && (ownsObjects || this.#changes.read(context.storage, name) !== undefined))
+      return this.change(context, name, () => Promise.resolve(undefined));
     rows.delete(context.storage, name);
     return { kind: "empty" };
+  }
+
+  /** Returns the rule for the rows that `delete` removes without a change in the cloud. `except` describes the others. */
+  trashRule(except: string): TrashRule {
+    return {
+      except,
+      restore: ({ storage }, deleted, { name = "" }) => {
+        // Its request may be about to store another row, or its sweep to delete what this one owns.
+        if (this.#changes.read(storage, name) !== undefined)
+          throw busy(`another change of ${name} has not ended: try again in a few minutes`);
+        deleted.putBack();
+        return [];
+      },
+    };
   }
 
   /** Stores a paused row whose objects another server has created. Without `row`, it ends the pause. Throws `LogicalError`. */

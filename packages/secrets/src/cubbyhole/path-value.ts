@@ -19,6 +19,7 @@ const fields = {
 export const pathValue: PathDefinition = definePath({
   pattern: "*path",
   effect: "session",
+  withoutTrash: "A cubbyhole belongs to one token, and nothing may outlast that.",
   fields,
   takesArbitraryInput: true,
   existence: (context, _request, given) => context.storage.get(named(given.get("path"))) !== undefined,

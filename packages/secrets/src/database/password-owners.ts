@@ -22,6 +22,8 @@ interface Owner {
   readonly account: Account;
 }
 
+export const OWNERS_FOLDER = "owners/";
+
 const OWNER = new JsonRow<{ readonly revision: string }>("the row of a password's owner", { format: 1 });
 
 /** Refuses a change that gives a password a second owner. Returns the revision for `addOwner`. Throws `LogicalError`. */
@@ -48,7 +50,7 @@ export async function checkOwners(
  * `checkOwners` returned `revision`.
  */
 export function addOwner(
-  { storage, entropy }: RequestContext,
+  { storage, entropy }: Pick<RequestContext, "storage" | "entropy">,
   usernames: readonly string[],
   revision: string | undefined,
 ): boolean {
@@ -101,5 +103,5 @@ function revisionOf(storage: Pick<LogicalStorage, "get">, usernames: readonly st
 }
 
 function pathOf(username: string): string {
-  return `owners/${createHash("sha256").update(username).digest("hex")}`;
+  return OWNERS_FOLDER + createHash("sha256").update(username).digest("hex");
 }

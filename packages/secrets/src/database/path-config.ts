@@ -10,12 +10,14 @@ import {
   LogicalError,
   type LogicalResponse,
   NEEDS_PREPARE,
+  nameTaken,
   noEffect,
   OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
   rotationBusyError,
+  type TrashRule,
   warningsOf,
   withWarnings,
 } from "@strongroom/logical";
@@ -37,7 +39,7 @@ import type { Connections } from "./connections.ts";
 import { driverOf, PLUGINS } from "./drivers/index.ts";
 import { CONNECTION_NAME, nameOf } from "./fields.ts";
 import { OPEN_CONNECTIONS } from "./open-connections.ts";
-import { addOwner, checkOwners, removeOwner } from "./password-owners.ts";
+import { addOwner, checkOwners, OWNERS_FOLDER, removeOwner } from "./password-owners.ts";
 
 const FIELDS = {
   ...DETAIL_FIELDS,
@@ -101,6 +103,22 @@ interface Prepared {
 const PASSWORD_IN_URL =
   "connection_url contains a password. Write {{password}} there and give it in the field password, so that it can be rotated.";
 
+/** It returns with its password, which a rotation may have made the only copy. */
+const TRASHED_CONNECTION: TrashRule = {
+  ignores: [OWNERS_FOLDER],
+  prepare(storage, deleted, { name = "" }) {
+    const connection = CONNECTIONS.require(deleted, name);
+    return checkOwners(storage, { name, connection }, [accountOf(connection).username]);
+  },
+  restore(context, deleted, { name = "" }) {
+    if (CONNECTIONS.read(context.storage, name) !== undefined) throw nameTaken();
+    const { username } = accountOf(CONNECTIONS.require(deleted, name));
+    if (!addOwner(context, [username], context.prepared as string | undefined)) return NEEDS_PREPARE;
+    deleted.putBack();
+    return [];
+  },
+};
+
 export function pathConfig(connections: Connections): PathDefinition {
   const write = {
     summary: "Configure the connection. Fields that are not given keep their values.",
@@ -112,6 +130,7 @@ export function pathConfig(connections: Connections): PathDefinition {
     pattern: "config/:name",
     object: { noun: "connection", list: "config" },
     openSettings: OPEN_CONNECTIONS,
+    trash: TRASHED_CONNECTION,
     form: CONNECTION_FORM,
     fields: FIELDS,
     existence: CONNECTIONS.existence(nameOf),

@@ -5,6 +5,7 @@ import {
   type Fields,
   LogicalError,
   type LogicalResponse,
+  nameTaken,
   type PathDefinition,
   type RequestContext,
   withWarnings,
@@ -74,6 +75,13 @@ const write = {
 export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:name",
   object: { noun: "role", list: "roles" },
+  trash: {
+    restore({ storage }, deleted, { name = "" }) {
+      if (STATIC_ROLES.read(storage, name) !== undefined) throw nameTaken();
+      deleted.putBack();
+      return [];
+    },
+  },
   form: { required: ["db_name"], common: ["creation_statements", "default_ttl", "max_ttl"] },
   fields: FIELDS,
   existence: ROLES.existence(nameOf),

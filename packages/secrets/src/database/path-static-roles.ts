@@ -1,4 +1,5 @@
 /** `static-roles` and `static-roles/:name`: existing users whose passwords are rotated. */
+
 import {
   changedTimes,
   claimRotation,
@@ -14,18 +15,22 @@ import {
   type LogicalResponse,
   MIN_ROTATION_SECONDS,
   NEEDS_PREPARE,
+  nameTaken,
   noEffect,
   OUTSIDE_LIMIT_MS,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
   type RotationTimes,
+  type RowReader,
   refused,
   rotationBusyError,
+  type TrashRule,
   withWarnings,
 } from "@strongroom/logical";
-import { changeExposure, digestOf, isMarked } from "../common/exposures.ts";
+import { changeExposure, digestOf, isMarked, keepExposure } from "../common/exposures.ts";
 import { PAUSED_FIELD, PENDING_PASSWORD_FIELD } from "../common/paused-role.ts";
+import { restoreStaticRole } from "../common/trashed-static-role.ts";
 import { activeUser, usersOf, withAlternate } from "./alternate-user.ts";
 import { accountOf } from "./connection-account.ts";
 import { CONNECTIONS, type ConnectionRow, requireAllowed, requireConnection } from "./connection-row.ts";
@@ -42,7 +47,7 @@ import { newPassword, newRsaKey } from "./credentials.ts";
 import { nameOf, ROLE_NAME } from "./fields.ts";
 import { warnAboutUsers } from "./login-check.ts";
 import { credentialWarnings, missingCredential } from "./missing-placeholders.ts";
-import { addOwner, checkOwners, removeOwner } from "./password-owners.ts";
+import { addOwner, checkOwners, OWNERS_FOLDER, removeOwner } from "./password-owners.ts";
 import { ROLES } from "./role-row.ts";
 import { STATIC_ROLES, type StaticRoleRow, sessionsDigest, staticRow, userDigest } from "./static-role-row.ts";
 import { staticPassword } from "./static-rotation.ts";
@@ -128,6 +133,21 @@ const NEW: StaticRoleRow = {
   busyUntilMs: 0,
 };
 
+const TRASHED_STATIC_ROLE: TrashRule = {
+  ignores: [OWNERS_FOLDER],
+  prepare(storage, deleted, { name = "" }) {
+    const role = STATIC_ROLES.require(deleted, name);
+    return checkOwners(storage, { name, role }, ownedNames(storage, role));
+  },
+  restore(context, deleted, { name = "" }) {
+    const { storage, prepared } = context;
+    if ((STATIC_ROLES.read(storage, name) ?? ROLES.read(storage, name)) !== undefined) throw nameTaken();
+    const usernames = ownedNames(storage, STATIC_ROLES.require(deleted, name));
+    if (!addOwner(context, usernames, prepared as string | undefined)) return NEEDS_PREPARE;
+    return restoreStaticRole(context, deleted, name);
+  },
+};
+
 export function pathStaticRoles(connections: Connections): PathDefinition {
   const write = {
     summary: "Create or change the role. Creating it rotates the password at once, unless that is skipped.",
@@ -139,6 +159,7 @@ export function pathStaticRoles(connections: Connections): PathDefinition {
   return definePath({
     pattern: "static-roles/:name",
     object: { noun: "static role", list: "static-roles" },
+    trash: TRASHED_STATIC_ROLE,
     form: { required: ["db_name", "username"], common: ["rotation_period", "rotation_schedule", "alternate_username"] },
     fields: FIELDS,
     existence: STATIC_ROLES.existence(nameOf),
@@ -148,12 +169,12 @@ export function pathStaticRoles(connections: Connections): PathDefinition {
       read: STATIC_ROLES.readOperation("Show the role, without the password.", nameOf, shown),
       delete: {
         summary: "Delete the role. The user keeps its last password.",
-        handler: ({ storage, nowMs }, _request, fields) => {
+        handler: ({ storage, nowMs, trash }, _request, fields) => {
           const name = nameOf(fields);
           const role = STATIC_ROLES.read(storage, name);
           if (role === undefined) return { kind: "empty" };
-          const row = CONNECTIONS.read(storage, role.connection);
-          for (const username of row ? accountNames(row, role) : []) removeOwner(storage, username);
+          for (const username of ownedNames(storage, role)) removeOwner(storage, username);
+          if (trash !== undefined) keepExposure(trash, name);
           STATIC_ROLES.delete(storage, name);
           storage.announce?.([{ name, kind: "delete", operation: "static-role-delete" }], nowMs);
           return { kind: "empty" };
@@ -181,6 +202,12 @@ function accountNames(row: ConnectionRow, role: StaticRoleRow): readonly string[
   return usersOf(role).map((username) => accountOf(row, username).username);
 }
 
+/** A role owns no user while its connection is missing. */
+function ownedNames(storage: RowReader, role: StaticRoleRow): readonly string[] {
+  const row = CONNECTIONS.read(storage, role.connection);
+  return row === undefined ? [] : accountNames(row, role);
+}
+
 function save(context: RequestContext, fields: Given, connections: Connections): LogicalResponse {
   const { storage } = context;
   const name = nameOf(fields);
@@ -204,7 +231,7 @@ function save(context: RequestContext, fields: Given, connections: Connections):
   const warnings = credentialWarnings("rotation_statements", missing);
   if (before !== undefined) {
     const changed = withPause(role, fields, context.nowMs);
-    keepExposure(context, name, { before, after: changed });
+    carryExposure(context, name, { before, after: changed });
     STATIC_ROLES.write(storage, name, changed);
     if (changed.password !== before.password) {
       storage.announce?.([{ name, kind: "put", operation: "rotate" }], context.nowMs);
@@ -215,7 +242,7 @@ function save(context: RequestContext, fields: Given, connections: Connections):
 }
 
 /** A password that an offboarded client knows stays marked when the role gains or loses its second user. */
-function keepExposure({ storage }: RequestContext, name: string, roles: Record<"before" | "after", StaticRoleRow>) {
+function carryExposure({ storage }: RequestContext, name: string, roles: Record<"before" | "after", StaticRoleRow>) {
   const { username, password, alternate: idle } = roles.before;
   const isKnown = (user: string): boolean =>
     [userDigest(user), sessionsDigest(user)].some((digest) => isMarked(storage, name, digest));

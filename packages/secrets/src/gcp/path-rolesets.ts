@@ -52,6 +52,7 @@ export function rolesetPaths(objects: AccountObjects, connect: Connect): readonl
     definePath({
       pattern: "roleset/:name",
       object: { noun: "roleset", list: "roleset" },
+      trash: objects.trashRule("Unless the roleset is paused, its account is deleted at Google."),
       fields: FIELDS,
       existence: ROLESETS.existence(nameOf),
       operations: {

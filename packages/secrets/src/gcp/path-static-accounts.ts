@@ -26,6 +26,7 @@ export function staticAccountPaths(objects: AccountObjects, connect: Connect): r
     definePath({
       pattern: "static-account/:name",
       object: { noun: "static account", list: "static-account" },
+      trash: objects.trashRule("If it has bindings or a key, they are deleted at Google, unless it is paused."),
       fields: FIELDS,
       existence: STATIC_ACCOUNTS.existence(nameOf),
       operations: {

@@ -9,6 +9,7 @@ import { namedVersions, VERSIONS_FIELD } from "./version-fields.ts";
 export const pathDelete: PathDefinition = definePath({
   pattern: "delete/*path",
   effect: { class: "deletion", sameAs: "data/*path", as: "delete" },
+  withoutTrash: "The versions stay with their secret, and undelete/ brings them back.",
   fields: { path: PATH_FIELD, versions: VERSIONS_FIELD },
   comparison: describedVersions("Delete"),
   operations: {

@@ -10,6 +10,7 @@ import { namedVersions, VERSIONS_FIELD } from "./version-fields.ts";
 export const pathDestroy: PathDefinition = definePath({
   pattern: "destroy/*path",
   effect: { class: "deletion", sameAs: "data/*path", as: "delete" },
+  withoutTrash: "Its purpose is to erase versions.",
   fields: { path: PATH_FIELD, versions: VERSIONS_FIELD },
   comparison: describedVersions("Destroy"),
   operations: {

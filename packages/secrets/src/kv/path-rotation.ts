@@ -2,8 +2,10 @@
 
 import {
   CA_RULE_FIELDS,
+  type Captures,
   checkWebhookSecret,
   checkWebhookUrl,
+  type DeletedRows,
   definePath,
   type FieldSchemas,
   type Fields,
@@ -13,11 +15,14 @@ import {
   type JsonValue,
   type LogicalResponse,
   listResponse,
+  nameTaken,
   newWebhookSecret,
   type Operation,
   type PathDefinition,
   publicAddress,
   type RequestContext,
+  type RestoreContext,
+  type RowReader,
   readPemField,
   refused,
   type Touch,
@@ -28,6 +33,7 @@ import {
 import { present } from "@strongroom/runtime";
 import { touch } from "./capabilities.ts";
 import { readableVersion } from "./changes.ts";
+import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import { mandateIn, shownOwner } from "./ownership.ts";
 import { referenceOf } from "./references/reference-rows.ts";
@@ -85,6 +91,7 @@ export const pathRotation: PathDefinition = definePath({
   },
   openSettings: [UNUSED_WEBHOOK_CA],
   effect: { asksPolicies: true, touches: touchesOf },
+  trash: { restore },
   form: { required: ["period"], common: ["key", "password_policy", "webhook_url"] },
   fields,
   operations: {
@@ -128,14 +135,9 @@ async function write(context: RequestContext, given: Given): Promise<LogicalResp
   requireWrite(context, name);
   const before = ROTATIONS.read(storage, name);
   if (before?.webhook !== undefined || given.get("webhook_url")) requireWebhookAccess(context, name);
-  const rows = KvRows.of(context);
-  const metadata = rows.metadata(name);
-  if (metadata === undefined || metadata.currentVersion === 0)
-    throw refused("the secret has no version: write it first");
+  const metadata = requireVersion(context, name);
   const merged = merge(context, before, given);
-  if (referenceOf(storage, name)?.keys.some(({ key }) => key === merged.key)) {
-    throw refused(`the key ${JSON.stringify(merged.key)} follows another secret: rotate its source instead`);
-  }
+  requireOwnKey(storage, name, merged.key);
   const isKept = merged.webhook !== undefined && given.get("webhook_url") === undefined;
   if (isKept && before?.webhook !== undefined && given.get("adopt") !== true)
     requireRunning(context, name, before.webhook);
@@ -144,13 +146,7 @@ async function write(context: RequestContext, given: Given): Promise<LogicalResp
     throw refused(`${PENDING}: complete the rotation before you change its key or remove the webhook`);
   }
   const { webhook } = row;
-  if (webhook !== undefined && !metadata.hadWebhook) {
-    rows.putMetadata(name, { ...metadata, hadWebhook: true });
-  } else if (before === undefined) {
-    // A secret from before the mount had versions gets the row that the job's plan reads.
-    rows.putMetadata(name, metadata);
-  }
-  ROTATIONS.write(storage, name, row);
+  store(context, name, { row, metadata });
   const isGenerated =
     webhook !== undefined && ![before?.webhook?.secret, given.get("webhook_secret")].includes(webhook.secret);
   const warnings = [
@@ -162,6 +158,45 @@ async function write(context: RequestContext, given: Given): Promise<LogicalResp
     data: { ...shown(context, name, row), ...(isGenerated && { webhook_secret: webhook.secret }) },
     ...(warnings.length > 0 && { warnings }),
   };
+}
+
+/** It keeps its owner. A pending value stays discarded, since only `force` deletes a rotation that has one. */
+function restore(context: RestoreContext, deleted: DeletedRows, { path: name = "" }: Captures): readonly string[] {
+  const row = { ...ROTATIONS.require(deleted, name), pending: undefined };
+  requireWrite(context, name);
+  if (row.webhook !== undefined) requireWebhookAccess(context, name);
+  if (ROTATIONS.read(context.storage, name) !== undefined) throw nameTaken();
+  const metadata = requireVersion(context, name);
+  requireOwnKey(context.storage, name, row.key);
+  store(context, name, { row, metadata });
+  return [];
+}
+
+function requireVersion(context: Pick<RequestContext, "storage" | "mount">, name: string): KeyMetadata {
+  const metadata = KvRows.of(context).metadata(name);
+  if (metadata === undefined || metadata.currentVersion === 0)
+    throw refused("the secret has no version: write it first");
+  return metadata;
+}
+
+function requireOwnKey(storage: RowReader, name: string, key: string): void {
+  if (referenceOf(storage, name)?.keys.some((each) => each.key === key))
+    throw refused(`the key ${JSON.stringify(key)} follows another secret: rotate its source instead`);
+}
+
+function store(
+  context: Pick<RequestContext, "storage" | "mount">,
+  name: string,
+  { row, metadata }: { readonly row: RotationRow; readonly metadata: KeyMetadata },
+): void {
+  const rows = KvRows.of(context);
+  if (row.webhook !== undefined && !metadata.hadWebhook) {
+    rows.putMetadata(name, { ...metadata, hadWebhook: true });
+  } else if (ROTATIONS.read(context.storage, name) === undefined) {
+    // A secret from before the mount had versions gets the row that the job's plan reads.
+    rows.putMetadata(name, metadata);
+  }
+  ROTATIONS.write(context.storage, name, row);
 }
 
 /** An edit of other settings must not start the webhook of an owner that was locked out. Throws `LogicalError`. */

@@ -4,18 +4,20 @@ import { present } from "@strongroom/runtime";
 import { type EndpointPath, isGranted, requireCapability, shown } from "./capabilities.ts";
 import type { Webhook } from "./rotation-row.ts";
 
+type Asking = Pick<RequestContext, "mount" | "others">;
+
 /**
  * A rotation writes the secret without a request whose parameters a policy could check, so the token must be allowed to
  * write any. Throws `LogicalError` permission_denied.
  */
-export function requireWrite(context: RequestContext, name: string): void {
+export function requireWrite(context: Asking, name: string): void {
   const others = present(context.others, "a request changes a rotation");
   const data = at(context, "data", name);
   if (!isGranted(others, "patch", data)) requireCapability(others, "update", data);
 }
 
 /** A webhook receives the secret's values, and makes the server call an address. Throws `LogicalError` permission_denied. */
-export function requireWebhookAccess(context: RequestContext, name: string): void {
+export function requireWebhookAccess(context: Asking, name: string): void {
   const others = present(context.others, "a request changes a rotation");
   const [data, rotation] = [at(context, "data", name), at(context, "rotation", name)];
   if (isGranted(others, "read", data) && [data, rotation].some((path) => isGranted(others, "sudo", path))) return;
@@ -48,6 +50,6 @@ export function whyStopped(mandate: Mandate, mount: MountInfo, name: string): st
   return mandate.stopped ?? "its owner may no longer read and write the secret";
 }
 
-function at({ mount }: RequestContext, section: string, name: string): EndpointPath {
+function at({ mount }: Asking, section: string, name: string): EndpointPath {
   return { folder: `${mount.path}${section}/`, name, shownAs: name };
 }

@@ -40,7 +40,7 @@ export const KV_STANDING: StandingHooks = {
   },
   remove(context, path) {
     const { name, link, rotation, reference } = rowAt(context.storage, path);
-    if (link !== undefined) deleteLink(context.storage, name, link);
+    if (link !== undefined) deleteLink({ storage: context.storage }, name, link);
     if (reference !== undefined) endReference(context.storage, name);
     if (rotation?.webhook !== undefined) {
       commitPending(context, name, rotation);

@@ -1,4 +1,5 @@
 /** A secret in the trash, with its rotation, its reference and its marks. */
+
 import {
   type Captures,
   type DeletedRows,
@@ -11,7 +12,9 @@ import { keepExposure, restoreExposure } from "../common/exposures.ts";
 import { announce } from "./changes.ts";
 import { releaseGeneration, reserveGeneration, versionPath } from "./generations.ts";
 import { KvRows, storedMetadata } from "./kv-rows.ts";
+import { mirrorOf } from "./links/link-rows.ts";
 import { deletePlain, readPlain } from "./plain-rows.ts";
+import { checkChains } from "./references/chains.ts";
 import { reindex } from "./references/followers.ts";
 import { REFERENCES, referenceOf } from "./references/reference-rows.ts";
 
@@ -37,11 +40,14 @@ export const TRASHED_VERSIONED: TrashRule = {
     deleted.putBack();
     if (storedMetadata(storage, name) !== undefined) releaseGeneration(storage, name);
     restoreExposure(storage, deleted, name);
-    await restoreReference(context, deleted, name);
+    const mirror = mirrorOf(storage, name);
+    if (mirror === undefined) await restoreReference(context, deleted, name);
     const rows = KvRows.of(context);
     rows.wake(name);
     announce(context, { name, operation: "undelete", before: undefined, after: rows.metadata(name) });
-    return [];
+    if (mirror === undefined) return [];
+    const ended = referenceOf(deleted, name) === undefined ? "" : " Its keys no longer follow other secrets.";
+    return [`The link ${mirror.name} fills this folder, and may give the secret a new version.${ended}`];
   },
   purge(storage, deleted, captures) {
     const name = nameOf(captures);
@@ -76,6 +82,7 @@ async function restoreReference(context: RestoreContext, deleted: DeletedRows, n
   const before = REFERENCES.read(storage, name)?.keys ?? [];
   REFERENCES.write(storage, name, reference);
   await reindex(context, { mountUuid: mount.uuid, name }, { before, after: reference.keys });
+  await checkChains(context, name, reference.keys);
 }
 
 function nameOf(captures: Captures): string {

@@ -26,6 +26,7 @@ import { ACCOUNTS, accountId, ROOT, removeAccount, requireAccount } from "./acco
 import { CONFIG, CONFIG_FIELDS, type ConfigRow, userAttribute } from "./config-row.ts";
 import { asRoot, findRootDn, RETIRED } from "./root-session.ts";
 import { rotate, rotateIfUp } from "./rotation.ts";
+import { TRASHED_ACCOUNTS } from "./trashed-accounts.ts";
 
 const LOGINS_ONLY = "Only the auth method uses it.";
 
@@ -61,6 +62,7 @@ export const pathConfig: PathDefinition = definePath({
   pattern: "config",
   object: { noun: "settings" },
   openSettings: OPEN_DIRECTORY,
+  trash: TRASHED_ACCOUNTS,
   form: { required: ["binddn", "bindpass"], common: ["url", "userdn", "schema", "starttls", "certificate"] },
   fields: FIELDS,
   operations: {

@@ -1,15 +1,20 @@
 /** The CAs of a mount: one row that lists them, so that names and keys stay unique, and a row for each private key. */
+
 import { createPrivateKey, type KeyObject } from "node:crypto";
 import {
+  type DeletedRows,
   JsonRow,
   LogicalError,
   type LogicalStorage,
+  nameTaken,
   type ObjectName,
   type RowReader,
   refused,
+  reinserted,
 } from "@strongroom/logical";
 import { assert, concatBytes, present } from "@strongroom/runtime";
 import { checkName } from "../common/name-field.ts";
+import { isSameKey, parsePublicKey } from "./public-key.ts";
 
 /** An issuer, with the members that clients see. The name may be empty. */
 export type Issuer = { readonly issuer_id: string; readonly issuer_name: string; readonly public_key: string };
@@ -71,7 +76,7 @@ export function signingKeyOf(storage: LogicalStorage, issuer: Issuer): KeyObject
 export function addIssuer(storage: LogicalStorage, issuer: Issuer, key: KeyObject): void {
   checkIssuerName(storage, issuer);
   const { issuers, defaultId } = readIssuers(storage);
-  if (issuers.length >= MAX_ISSUERS) throw refused(`a mount has at most ${MAX_ISSUERS} issuers: delete one first`);
+  requireRoom(issuers);
   const id = issuer.issuer_id;
   storage.put(KEY_FOLDER + id, concatBytes([Uint8Array.of(KEY_FORMAT), key.export({ format: "der", type: "pkcs8" })]));
   changeList(storage, { issuers: [...issuers, issuer], defaultId: issuers.length === 0 ? id : defaultId });
@@ -106,8 +111,35 @@ export function deleteIssuer(storage: LogicalStorage, issuer: Issuer): void {
 export function deleteAllIssuers(storage: LogicalStorage): number {
   const { issuers } = readIssuers(storage);
   for (const issuer of issuers) storage.delete(KEY_FOLDER + issuer.issuer_id);
-  storage.delete(LIST_PATH);
+  if (issuers.length > 0) changeList(storage, { issuers: [], defaultId: "" });
   return issuers.length;
+}
+
+/** Puts back the issuers that a deletion has removed, beside those that the mount has now. Returns warnings. */
+export function restoreIssuers({ storage }: { storage: LogicalStorage }, deleted: DeletedRows): readonly string[] {
+  const before = readIssuers(deleted);
+  const removed = before.issuers.filter(({ issuer_id: id }) => deleted.paths.includes(KEY_FOLDER + id));
+  for (const issuer of removed) {
+    const { issuer_id: id, issuer_name: name } = issuer;
+    const current = readIssuers(storage).issuers;
+    const key = parsePublicKey(issuer.public_key);
+    if ((findIssuer(storage, id) ?? findIssuer(storage, name)) !== undefined)
+      throw nameTaken(`the name of the issuer ${name || id}`);
+    if (current.some((each) => isSameKey(parsePublicKey(each.public_key), key)))
+      throw nameTaken(`the key of the issuer ${name || id}`);
+    requireRoom(current);
+    changeList(storage, { issuers: reinserted(issuer, { before: before.issuers, current }, (each) => each.issuer_id) });
+  }
+  deleted.putBack();
+  if (!removed.some(({ issuer_id: id }) => id === before.defaultId)) return [];
+  if (readIssuers(storage).defaultId !== "")
+    return ["The mount has another default issuer now. To change that, write config/issuers."];
+  changeList(storage, { defaultId: before.defaultId });
+  return [];
+}
+
+function requireRoom(issuers: readonly Issuer[]): void {
+  if (issuers.length >= MAX_ISSUERS) throw refused(`a mount has at most ${MAX_ISSUERS} issuers: delete one first`);
 }
 
 function checkIssuerName(storage: LogicalStorage, { issuer_id: id, issuer_name: name }: Issuer): void {

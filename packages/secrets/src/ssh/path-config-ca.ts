@@ -7,6 +7,7 @@ import {
   findIssuer,
   issuerNames,
   requireIssuer,
+  restoreIssuers,
   setDefaultIssuer,
 } from "./issuer-rows.ts";
 import { importIssuer, KEY_FIELDS, prepareKey } from "./new-issuer.ts";
@@ -15,6 +16,7 @@ const MANAGED_KEY = unsupported("string", "The key is stored inside the barrier,
 
 export const pathConfigCa: PathDefinition = definePath({
   pattern: "config/ca",
+  trash: { noun: "issuers", restore: restoreIssuers },
   effect: {
     class: "key",
     sameAs: "issuer/:issuer_ref",

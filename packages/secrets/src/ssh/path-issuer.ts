@@ -9,6 +9,7 @@ import {
   issuerNames,
   readIssuers,
   requireIssuer,
+  restoreIssuers,
 } from "./issuer-rows.ts";
 import type { NamedRoles } from "./path-roles.ts";
 import { ROLES } from "./role-row.ts";
@@ -16,6 +17,12 @@ import { ROLES } from "./role-row.ts";
 export const pathIssuer: PathDefinition = definePath({
   pattern: "issuer/:issuer_ref",
   object: { noun: "issuer", list: "issuers" },
+  trash: {
+    createdAt: () => ["issuers/import", "config/ca"],
+    otherPaths: (storage, captures) =>
+      issuerNames(storage, captures["issuer_ref"]).map((name) => `issuer/${name["issuer_ref"]}`),
+    restore: restoreIssuers,
+  },
   effect: { names: ({ storage }, fields) => issuerNames(storage, fields.get("issuer_ref")) },
   fields: {
     issuer_ref: { type: "string", description: "The issuer's id or name, or default." },

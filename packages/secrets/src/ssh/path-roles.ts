@@ -1,7 +1,9 @@
 /** `roles` and `roles/:role`: what may be signed, and for whom one-time passwords are issued. */
 
 import {
+  type Captures,
   commaSeparated,
+  type DeletedRows,
   definePath,
   type FieldSchemas,
   type Fields,
@@ -10,6 +12,8 @@ import {
   type LogicalResponse,
   type PathDefinition,
   type RequestContext,
+  type RestoreContext,
+  reinserted,
   updatedSettings,
   warningsOf,
 } from "@strongroom/logical";
@@ -19,7 +23,7 @@ import { optionsOf, ROLE } from "./certificate-request.ts";
 import { DEFAULT_REF } from "./issuer-rows.ts";
 import { OPEN_ROLES } from "./open-roles.ts";
 import { type CaRole, type OtpRole, portOf, ROLES, type Role, usesMountTtl } from "./role-row.ts";
-import { readZeroAddressRoles, writeZeroAddressRoles } from "./zero-address-row.ts";
+import { readZeroAddressRoles, writeZeroAddressRoles, ZERO_ADDRESS_PATH } from "./zero-address-row.ts";
 
 const SIGNERS = new Set(["default", "rsa-sha2-256", "rsa-sha2-512", "ssh-rsa"]);
 const SSH_PORT = 22;
@@ -116,6 +120,7 @@ export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:role",
   object: { noun: "role", list: "roles" },
   openSettings: OPEN_ROLES,
+  trash: { restore },
   form: {
     required: ["key_type"],
     common: [
@@ -255,4 +260,12 @@ function otpRole(given: Given, kept: Kept): OtpRole {
     throw invalid(`failed to validate ${subject}: invalid CIDR address: ${wrong.slice(0, 64)}`);
   }
   return role;
+}
+
+/** The role returns to the zero-address list, which other roles share. */
+function restore({ storage }: RestoreContext, deleted: DeletedRows, { role: name = "" }: Captures): readonly string[] {
+  const lists = { before: readZeroAddressRoles(deleted), current: readZeroAddressRoles(storage) };
+  deleted.putBack((path) => path !== ZERO_ADDRESS_PATH);
+  if (lists.before.includes(name)) writeZeroAddressRoles(storage, reinserted(name, lists, String));
+  return [];
 }

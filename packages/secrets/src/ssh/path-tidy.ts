@@ -4,6 +4,7 @@ import { definePath, type PathDefinition } from "@strongroom/logical";
 export const pathTidy: PathDefinition = definePath({
   pattern: "tidy/dynamic-keys",
   effect: "none",
+  withoutTrash: "It deletes nothing.",
   fields: {},
   operations: {
     delete: {

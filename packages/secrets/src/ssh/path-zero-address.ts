@@ -6,6 +6,17 @@ import { readZeroAddressRoles, writeZeroAddressRoles } from "./zero-address-row.
 export const pathZeroAddress: PathDefinition = definePath({
   pattern: "config/zeroaddress",
   object: { noun: "zero-address settings" },
+  trash: {
+    // A name without a role would admit the next role that gets it.
+    restore({ storage }, deleted) {
+      deleted.putBack();
+      const { kept = [], gone = [] } = Object.groupBy(readZeroAddressRoles(storage), (name) =>
+        ROLES.read(storage, name) === undefined ? "gone" : "kept",
+      );
+      writeZeroAddressRoles(storage, kept);
+      return gone.length === 0 ? [] : [`These roles no longer exist, and are left out: ${gone.join(", ")}.`];
+    },
+  },
   fields: { roles: { type: "comma-string-slice", description: "The names of the roles." } },
   operations: {
     read: {

@@ -1,7 +1,9 @@
 /** `zero-address`: the roles that issue one-time passwords for hosts with any address. */
 import { type LogicalStorage, type RowReader, SingleRow } from "@strongroom/logical";
 
-const ROW = new SingleRow<{ readonly roles: readonly string[] }>({ path: "zero-address", format: 1, cached: true });
+export const ZERO_ADDRESS_PATH = "zero-address";
+
+const ROW = new SingleRow<{ readonly roles: readonly string[] }>({ path: ZERO_ADDRESS_PATH, format: 1, cached: true });
 
 export function readZeroAddressRoles(storage: RowReader): readonly string[] {
   return ROW.read(storage)?.roles ?? [];

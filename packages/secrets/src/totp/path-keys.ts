@@ -88,7 +88,7 @@ export const pathKeys: PathDefinition = definePath({
     },
     read: KEYS.readOperation("Show the settings of the key, without the key.", addressNameOf, shown),
     delete: {
-      summary: "Delete the key.",
+      summary: "Delete the key. The trash keeps it, by default for seven days.",
       handler: ({ storage }, _request, fields) => {
         deleteKey(storage, addressNameOf(fields));
         return { kind: "empty" };

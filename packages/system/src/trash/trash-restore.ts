@@ -1,4 +1,5 @@
 /** `sys/trash/restore/PATH`: undoes a deletion, or shows what that would do. */
+
 import {
   type CoreServices,
   defineSystemPath,
@@ -12,7 +13,15 @@ import {
 import { checkApproved } from "@strongroom/core/policies";
 import { deniedByPolicy, PermissionDeniedError } from "@strongroom/core/request";
 import { deletedRows, valueOfContents } from "@strongroom/core/trash";
-import { type Fields, invalidField, type LogicalResponse, refused, type Touch } from "@strongroom/logical";
+import {
+  type Fields,
+  invalidField,
+  type LogicalResponse,
+  type NEEDS_PREPARE,
+  refused,
+  type Touch,
+} from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
 import { pathInSys } from "../mounts/trashed-mount.ts";
 import { creationsOf, type DeletedObject, deletedAt, type TrashScope } from "./deleted-object.ts";
 import { entryBody } from "./entry-body.ts";
@@ -35,9 +44,24 @@ const FIELDS = {
 
 type Given = Fields<typeof FIELDS>;
 
+/** The result of a rule's `prepare`, for the entry with that ID. */
+interface Prepared {
+  readonly id: string;
+  readonly value: unknown;
+}
+
 const LOGINS_STAY_ENDED = "Its tokens do not return: its clients must log in again.";
 
 export function trashRestorePath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
+  const prepare = async (context: SystemContext, fields: Given): Promise<Prepared> => {
+    const { transaction: tx } = context;
+    const object = chosen(services, context, { services, systems: systems(), tx }, fields);
+    const { entry } = object;
+    if (object.owner === "system") return { id: entry.id, value: undefined };
+    const storage = services.mounts.storage(tx, object.mount);
+    const deleted = deletedRows(storage, services.trash.contents(tx, entry));
+    return { id: entry.id, value: await object.rule.prepare?.(storage, deleted, entry.captures) };
+  };
   return defineSystemPath({
     pattern: "trash/restore/*path",
     access: "policy",
@@ -55,6 +79,8 @@ export function trashRestorePath(services: Services, systems: () => readonly Sys
         summary: "Show what a restore would do, or why it would fail.",
         effect: "none",
         writes: true,
+        prepare,
+        preparesOnDemand: true,
         async handler(context, fields) {
           const scope = { services, systems: systems(), tx: context.transaction };
           const response = await restore(services, context, scope, chosen(services, context, scope, fields), fields);
@@ -64,6 +90,8 @@ export function trashRestorePath(services: Services, systems: () => readonly Sys
       },
       update: {
         summary: "Restore a deleted object.",
+        prepare,
+        preparesOnDemand: true,
         handler(context, fields) {
           const scope = { services, systems: systems(), tx: context.transaction };
           const object = chosen(services, context, scope, fields);
@@ -121,6 +149,7 @@ async function restore(
     object.owner === "system"
       ? await object.kind.restore(context, valueOfContents(services.trash.contents(tx, object.entry)), to)
       : await restoreRows(services, context, object);
+  if ("kind" in report) return report;
   services.trash.remove(tx, object.entry);
   const { path, gains = [], warnings = [] } = report;
   const data = {
@@ -133,18 +162,29 @@ async function restore(
 
 async function restoreRows(
   { mounts, trash }: Services,
-  { transaction: tx, nowMs, presentMs, entropy }: SystemContext,
+  { transaction: tx, nowMs, presentMs, entropy, others, prepared }: SystemContext,
   { entry, path, mount, rule, isMountTrashed }: DeletedObject & { readonly owner: "engine" },
-): Promise<RestoreReport> {
+): Promise<RestoreReport | typeof NEEDS_PREPARE> {
   if (isMountTrashed) {
     const first = `sys/${pathInSys(mount.entry.path)}`;
     throw refused(`the mount of this ${entry.noun} is in the trash too: restore ${first} first`);
   }
   const storage = mounts.storage(tx, mount);
   const deleted = deletedRows(storage, trash.contents(tx, entry));
-  const context = { storage, mount: mount.info, nowMs, presentMs, entropy, mountWith: mounts.finder(tx) };
+  const { id, value } = (prepared ?? {}) as Partial<Prepared>;
+  const context = {
+    storage,
+    mount: mount.info,
+    nowMs,
+    presentMs,
+    entropy,
+    mountWith: mounts.finder(tx),
+    others: present(others, "a restore asks the policies"),
+    prepared: id === entry.id ? value : undefined,
+  };
   if (rule.restore === undefined) deleted.putBack();
   const warnings = (await rule.restore?.(context, deleted, entry.captures)) ?? [];
+  if ("kind" in warnings) return warnings;
   const role = mount.backend.loginRole?.(storage, entry.paths[0] ?? "");
   if (role === undefined) return { warnings };
   const gains: readonly Gain[] = role.policies.map((name) => ({ who: `logins of ${path}`, what: `policy ${name}` }));

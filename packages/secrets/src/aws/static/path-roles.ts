@@ -1,4 +1,5 @@
 /** `static-roles` and `static-roles/:name`: existing IAM users whose access keys are rotated. */
+
 import {
   definePath,
   type EffectResult,
@@ -7,6 +8,7 @@ import {
   invalidField,
   type LogicalResponse,
   NEEDS_PREPARE,
+  nameTaken,
   noEffect,
   type OperationDefinition,
   OUTSIDE_LIMIT_MS,
@@ -17,8 +19,10 @@ import {
   refusedField,
   unsupported,
 } from "@strongroom/logical";
+import { keepExposure } from "../../common/exposures.ts";
 import { addressNameOf } from "../../common/name-field.ts";
 import { PAUSED_FIELD } from "../../common/paused-role.ts";
+import { restoreStaticRole } from "../../common/trashed-static-role.ts";
 import {
   busyError,
   connectionOf,
@@ -28,7 +32,7 @@ import {
   type UserKeys,
   withClaim,
 } from "./key-rotation.ts";
-import { addRole, removeRole, STATIC_ROLES, type StaticRoleRow } from "./role-row.ts";
+import { addRole, removeRole, roleOfUser, STATIC_ROLES, type StaticRoleRow } from "./role-row.ts";
 
 const FIELDS = {
   name: { type: "string", description: "The name of the role." },
@@ -81,6 +85,15 @@ const write: OperationDefinition<typeof FIELDS> = {
 export const pathStaticRoles: PathDefinition = definePath({
   pattern: "static-roles/:name",
   object: { noun: "static role", list: "static-roles", computed: ["id"] },
+  trash: {
+    except: "Unless the role is paused, its keys are deleted at AWS.",
+    restore(context, deleted, { name = "" }) {
+      const { username } = STATIC_ROLES.require(deleted, name);
+      const owner = roleOfUser(context.storage, username);
+      if (owner !== undefined) throw nameTaken(`the user ${username}, whose keys the static role "${owner}" rotates,`);
+      return restoreStaticRole(context, deleted, name);
+    },
+  },
   form: { required: ["username", "rotation_period"] },
   fields: FIELDS,
   operations: {
@@ -89,9 +102,10 @@ export const pathStaticRoles: PathDefinition = definePath({
     delete: {
       summary: "Delete the role, and the keys that it has handed out unless it is paused. The user stays.",
       longestMs: OUTSIDE_LIMIT_MS,
-      handler: ({ storage }, _request, fields) => {
+      handler: ({ storage, trash }, _request, fields) => {
         const name = addressNameOf(fields);
         const role = STATIC_ROLES.read(storage, name);
+        if (trash !== undefined) keepExposure(trash, name);
         if (role?.paused) removeRole(storage, name, role);
         if (role === undefined || role.paused) return { kind: "empty" };
         return { kind: "effect", run: (effect) => deleteRole(effect, name).then(() => ({ kind: "empty" })) };

@@ -1,5 +1,5 @@
 /** A stored static role: `static-roles/NAME`. It holds an access key of an existing IAM user, which the engine rotates. */
-import { type LogicalStorage, NamedRows, type PrepareContext, refused } from "@strongroom/logical";
+import { type LogicalStorage, NamedRows, type PrepareContext, type RowReader, refused } from "@strongroom/logical";
 
 export interface StaticRoleRow {
   readonly username: string;
@@ -39,9 +39,13 @@ export const STATIC_ROLES: NamedRows<StaticRoleRow> = new NamedRows({
 /** The role of each user, by the name in lower case, as IAM compares names. */
 const USERS = new NamedRows<{ readonly role: string }>({ folder: "static-users/", noun: "user", format: 1 });
 
+export function roleOfUser(storage: RowReader, username: string): string | undefined {
+  return USERS.read(storage, username.toLowerCase())?.role;
+}
+
 /** Stores a new role. Throws `LogicalError` if the user has one: two roles would delete each other's keys. */
 export function addRole(storage: LogicalStorage, name: string, role: StaticRoleRow): void {
-  const owner = USERS.read(storage, role.username.toLowerCase())?.role;
+  const owner = roleOfUser(storage, role.username);
   if (owner !== undefined) throw refused(`the static role "${owner}" already rotates the keys of ${role.username}`);
   USERS.write(storage, role.username.toLowerCase(), { role: name });
   STATIC_ROLES.write(storage, name, role);

@@ -1,6 +1,6 @@
 /** The rows of links to cloud vaults; see docs/formats/kv.md. */
 import { createHash } from "node:crypto";
-import { type Delegation, type LogicalStorage, NamedRows, SingleRow } from "@strongroom/logical";
+import { type Delegation, type LogicalStorage, NamedRows, type RowReader, SingleRow } from "@strongroom/logical";
 import type { VaultAccess } from "./vaults/vault-access.ts";
 
 export interface Link {
@@ -127,4 +127,11 @@ export function failureOf({ error, report }: LinkState): string | undefined {
 /** A short name for a text of any length. */
 export function digestOf(text: string): string {
   return createHash("sha256").update(text).digest("hex").slice(0, 32);
+}
+
+/** Returns the link that fills the folder of a secret. */
+export function mirrorOf(storage: RowReader, name: string): { readonly name: string } | undefined {
+  return FOLDERS.read(storage)?.links.find(
+    ({ direction, folder }) => direction === "mirror" && name.startsWith(folder),
+  );
 }

@@ -5,7 +5,6 @@ import {
   invalidField,
   type JsonValue,
   type LogicalResponse,
-  type LogicalStorage,
   type PathDefinition,
   type RequestContext,
   refused,
@@ -29,6 +28,16 @@ const pathLink: PathDefinition = definePath({
     stays: "Both servers would write to the other store. Create them at the cut-over",
   },
   effect: { asksPolicies: true },
+  trash: {
+    restore(context, deleted, { name = "" }) {
+      requireSudo(context, name);
+      deleted.putBack();
+      addFolder(context, name, LINKS.require(context.storage, name));
+      requestSync(context, name, STATES.require(context.storage, name));
+      return [];
+    },
+    purge: (storage, deleted, { name = "" }) => LEFTOVERS.write(storage, LINKS.require(deleted, name).id, {}),
+  },
   form: LINK_FORM,
   fields: LINK_FIELDS,
   operations: {
@@ -109,20 +118,25 @@ function flowOf(link: Link): string {
 function remove(context: RequestContext, name: string): LogicalResponse {
   requireSudo(context, name);
   const link = LINKS.read(context.storage, name);
-  if (link !== undefined) deleteLink(context.storage, name, link);
+  if (link !== undefined) deleteLink(context, name, link);
   return { kind: "empty" };
 }
 
-export function deleteLink(storage: LogicalStorage, name: string, link: Link): void {
+/** A link in the trash keeps what it knows about its secrets until the purge. */
+export function deleteLink(
+  { storage, trash }: Pick<RequestContext, "storage" | "trash">,
+  name: string,
+  link: Link,
+): void {
   LINKS.delete(storage, name);
   STATES.delete(storage, name);
-  LEFTOVERS.write(storage, link.id, {});
+  if (trash === undefined) LEFTOVERS.write(storage, link.id, {});
   const row = FOLDERS.require(storage);
   FOLDERS.write(storage, { ...row, links: row.links.filter(({ id }) => id !== link.id) });
 }
 
 /** No mirrored secret is ever pushed, so links cannot form a circle, not even through other mounts or clusters. */
-function addFolder({ storage }: RequestContext, name: string, { id, direction, folder }: Link): void {
+function addFolder({ storage }: Pick<RequestContext, "storage">, name: string, { id, direction, folder }: Link): void {
   const links = FOLDERS.read(storage)?.links ?? [];
   if (links.length >= MAX_LINKS) throw refused(`a mount may have at most ${MAX_LINKS} links`);
   for (const other of links) {
@@ -137,12 +151,16 @@ function addFolder({ storage }: RequestContext, name: string, { id, direction, f
 }
 
 /** A new time also ends the pause after a failure. */
-function requestSync({ storage, nowMs }: RequestContext, name: string, state: LinkState): void {
+function requestSync(
+  { storage, nowMs }: Pick<RequestContext, "storage" | "nowMs">,
+  name: string,
+  state: LinkState,
+): void {
   const now = Math.floor(nowMs);
   STATES.write(storage, name, { ...state, requested: state.requested + 1, dueMs: state.dueMs === now ? now - 1 : now });
 }
 
-function requireSudo({ others, mount }: RequestContext, name: string): void {
+function requireSudo({ others, mount }: Pick<RequestContext, "others" | "mount">, name: string): void {
   requireCapability(present(others, "a request changes a link"), "sudo", {
     folder: `${mount.path}links/`,
     name,

@@ -1,6 +1,8 @@
 /** `references/<path>`: the keys of a secret that follow other secrets, and the secrets that follow it. */
 import {
+  type Captures,
   checkPath,
+  type DeletedRows,
   definePath,
   type FieldSchemas,
   type Fields,
@@ -9,10 +11,12 @@ import {
   type JsonValue,
   type LogicalResponse,
   listResponse,
+  nameTaken,
   type Operation,
   type OtherPaths,
   type PathDefinition,
   type RequestContext,
+  type RestoreContext,
   refused,
   type StandingScope,
   type Touch,
@@ -23,7 +27,7 @@ import { present } from "@strongroom/runtime";
 import { isGranted, requireCapability, touch } from "../capabilities.ts";
 import { requireVersioned } from "../copy-secrets.ts";
 import { KvRows } from "../kv-rows.ts";
-import { FOLDERS } from "../links/link-rows.ts";
+import { mirrorOf } from "../links/link-rows.ts";
 import { mandateIn, shownOwner } from "../ownership.ts";
 import { ROTATIONS } from "../rotation-row.ts";
 import { asFolder, checkKey, PATH_FIELD, readableKey, secretKey } from "../secret-key.ts";
@@ -60,6 +64,7 @@ const fields = {
 } as const satisfies FieldSchemas;
 
 type Given = Fields<typeof fields>;
+type Scope = Pick<RestoreContext, "storage" | "mount" | "mountWith" | "others" | "nowMs">;
 type Context = RequestContext & StandingScope & { readonly others: OtherPaths };
 
 export const pathReferences: PathDefinition = definePath({
@@ -75,6 +80,7 @@ export const pathReferences: PathDefinition = definePath({
     sharesRows: "a write of the secret wakes its reference",
   },
   comparison: { uncompared: ["keys"] },
+  trash: { restore },
   fields,
   operations: {
     read: { summary: "Show what a secret follows, and what follows it.", handler: (c, _r, f) => read(scoped(c), f) },
@@ -152,14 +158,11 @@ async function write(context: Context, given: Given): Promise<LogicalResponse> {
 
 /** Makes the request's token the owner of all keys, and gives the secret their values. Throws `LogicalError`. */
 async function bind(context: Context, name: string, { named, kept }: ReturnType<typeof changedKeys>): Promise<void> {
-  const { others, mount } = context;
+  const { others } = context;
   const keys = [...kept, ...named];
   if (keys.length > MAX_KEYS) throw refused(`at most ${MAX_KEYS} keys of a secret may follow others`);
   if (placesOf(keys).length > MAX_SOURCES) throw refused(`a secret may follow at most ${MAX_SOURCES} secrets`);
-  const sources = sourcePaths(context, { keys });
-  for (const path of sources) requireCapability(others, "read", { folder: "", name: path, shownAs: path });
-  const data = { folder: `${mount.path}data/`, name, shownAs: name };
-  if (!isGranted(others, "patch", data)) requireCapability(others, "update", data);
+  const { sources, data } = requireAccess(context, name, keys);
   const metadata = KvRows.of(context).metadata(name);
   if (metadata === undefined) requireCapability(others, "create", data);
   requireUnowned(context, name, named);
@@ -180,7 +183,36 @@ async function bind(context: Context, name: string, { named, kept }: ReturnType<
   await follow(context, name, reference, comparison);
 }
 
-async function store(context: Context, name: string, reference: Reference): Promise<void> {
+/** Returns the paths of the sources and of the secret. Throws `LogicalError` unless the token may copy between them. */
+function requireAccess(context: Scope, name: string, keys: readonly FollowedKey[]) {
+  const { others, mount } = context;
+  const sources = sourcePaths(context, { keys });
+  for (const path of sources) requireCapability(others, "read", { folder: "", name: path, shownAs: path });
+  const data = { folder: `${mount.path}data/`, name, shownAs: name };
+  if (!isGranted(others, "patch", data)) requireCapability(others, "update", data);
+  return { sources, data };
+}
+
+/** It keeps its owner, and its job then gives the secret the values that the sources have by now. */
+async function restore(
+  context: RestoreContext,
+  deleted: DeletedRows,
+  { path: name = "" }: Captures,
+): Promise<readonly string[]> {
+  const reference = REFERENCES.require(deleted, name);
+  requireSudo(context, name);
+  if (referenceOf(context.storage, name) !== undefined) throw nameTaken();
+  const { sources } = requireAccess(context, name, reference.keys);
+  if (KvRows.of(context).metadata(name) === undefined)
+    throw refused("the secret is deleted: restore or write it first");
+  requireUnowned(context, name, reference.keys);
+  await store(context, name, { ...reference, checkMs: 0 });
+  await checkChains(context, name, reference.keys);
+  for (const path of sources) context.others.recordRead(path);
+  return [];
+}
+
+async function store(context: Scope, name: string, reference: Reference): Promise<void> {
   const { storage, mount } = context;
   // A reference that has ended may still be in the lists of its sources.
   const before = REFERENCES.read(storage, name)?.keys ?? [];
@@ -192,6 +224,7 @@ async function store(context: Context, name: string, reference: Reference): Prom
 function remove(context: Context, given: Given): LogicalResponse {
   const name = secretKey(given);
   requireSudo(context, name);
+  if (referenceOf(context.storage, name) !== undefined) context.trash?.keepAsRemoved(REFERENCES.path(name));
   endReference(context.storage, name);
   return { kind: "empty" };
 }
@@ -216,21 +249,19 @@ function changedKeys(mountAt: TouchContext["mountAt"], before: Reference | undef
 }
 
 /** A key has one owner: a rotation, a mirror or a reference. Throws `LogicalError`. */
-function requireUnowned({ storage }: Context, name: string, named: readonly FollowedKey[]): void {
+function requireUnowned({ storage }: Scope, name: string, named: readonly FollowedKey[]): void {
   const rotated = ROTATIONS.read(storage, name)?.key;
   if (named.some(({ key }) => key === rotated)) {
     throw refused(
       `the key ${JSON.stringify(rotated)} has a rotation: rotate the source instead, and end this rotation`,
     );
   }
-  const mirror = FOLDERS.read(storage)?.links.find(
-    (each) => each.direction === "mirror" && name.startsWith(each.folder),
-  );
+  const mirror = mirrorOf(storage, name);
   if (mirror !== undefined)
     throw refused(`the link ${mirror.name} fills this folder, so its secrets cannot follow others`);
 }
 
-function requireSudo({ others, mount }: Context, name: string): void {
+function requireSudo({ others, mount }: Scope, name: string): void {
   requireCapability(others, "sudo", { folder: `${mount.path}references/`, name, shownAs: name });
 }
 

@@ -1,4 +1,5 @@
 /** `library/NAME`: creates, shows and deletes sets of accounts. */
+
 import {
   definePath,
   type EffectContext,
@@ -21,6 +22,7 @@ import { ACCOUNTS, addAccount, isUntouched, removeAccount, requireAccount } from
 import { listOperation, NAME_FIELD, nameOf } from "../names.ts";
 import { identifyAccounts } from "../root-session.ts";
 import { rotate } from "../rotation.ts";
+import { TRASHED_ACCOUNTS } from "../trashed-accounts.ts";
 import { membersOf, SET_FIELDS, SETS } from "./set-row.ts";
 
 const FIELDS = {
@@ -47,6 +49,7 @@ const MAX_ACCOUNTS = 256;
 export const pathSet: PathDefinition = definePath<typeof FIELDS>({
   pattern: "library/*name",
   object: { noun: "library set", list: "library/*name" },
+  trash: TRASHED_ACCOUNTS,
   caseless: true,
   fields: FIELDS,
   operations: {

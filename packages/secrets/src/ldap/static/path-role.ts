@@ -1,4 +1,5 @@
 /** `static-role/NAME`: an existing entry whose password is rotated on schedule. */
+
 import {
   definePath,
   type EffectContext,
@@ -15,12 +16,14 @@ import {
   rotationBusyError,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
+import { keepExposure } from "../../common/exposures.ts";
 import { PAUSED_FIELD, PENDING_PASSWORD_FIELD } from "../../common/paused-role.ts";
 import { ACCOUNTS, type AccountName, addAccount, isUntouched, removeAccount, requireAccount } from "../account-row.ts";
 import { CONFIG } from "../config-row.ts";
 import { listOperation, NAME_FIELD, nameOf } from "../names.ts";
 import { identifyAccounts } from "../root-session.ts";
 import { rotate } from "../rotation.ts";
+import { TRASHED_STATIC_ROLE } from "../trashed-accounts.ts";
 import { announceRotation, roleBody, STATIC_ROLES } from "./role-row.ts";
 
 const FIELDS = {
@@ -46,6 +49,7 @@ const MIN_PERIOD_SECONDS = 5;
 export const pathStaticRole: PathDefinition = definePath<typeof FIELDS>({
   pattern: "static-role/*name",
   object: { noun: "static role", list: "static-role/*name" },
+  trash: TRASHED_STATIC_ROLE,
   form: { required: ["username", "rotation_period"], common: ["dn"] },
   caseless: true,
   emptyIsAbsent: true,
@@ -65,6 +69,7 @@ export const pathStaticRole: PathDefinition = definePath<typeof FIELDS>({
     delete: {
       summary: "Delete a static role. The entry keeps its password.",
       handler: (context, _request, fields) => {
+        if (context.trash !== undefined) keepExposure(context.trash, nameOf(fields));
         remove(context, nameOf(fields));
         return { kind: "empty" };
       },

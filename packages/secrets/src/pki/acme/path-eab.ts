@@ -64,6 +64,7 @@ export const eabPaths: readonly PathDefinition[] = [
   }),
   definePath({
     pattern: "eab/:key_id",
+    withoutTrash: "It revokes a credential. acme/new-eab makes another.",
     effect: "access",
     fields: { key_id: { type: "string", description: "The ID of the key.", default: "" } },
     operations: {

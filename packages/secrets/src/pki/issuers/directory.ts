@@ -3,13 +3,16 @@
  * all of them: a listing guards nothing.
  */
 import {
+  type DeletedRows,
   invalid,
   JsonRow,
   LogicalError,
   type LogicalStorage,
+  nameTaken,
   type ObjectName,
   type RowReader,
   refused,
+  reinserted,
 } from "@strongroom/logical";
 import { checkName } from "../../common/name-field.ts";
 import type { Page } from "../paging.ts";
@@ -102,6 +105,26 @@ class Directory {
       defaultId: defaultId === id ? "" : defaultId,
     });
     storage.delete(this.rowPath(id));
+  }
+
+  /** Returns the entries that a deletion has removed, oldest first. */
+  removedBy(deleted: DeletedRows): readonly Entry[] {
+    return this.read(deleted).entries.filter(({ id }) => deleted.paths.includes(this.rowPath(id)));
+  }
+
+  /** Lists a deleted entry at its old place, and as the default if it was that and there is no other. Returns warnings. */
+  restore(storage: LogicalStorage, deleted: RowReader, entry: Entry): readonly string[] {
+    const [before, { entries, defaultId }] = [this.read(deleted), this.read(storage)];
+    if ((this.find(storage, entry.id) ?? this.find(storage, entry.name)) !== undefined)
+      throw nameTaken(`the name of the ${this.#noun} ${entry.name || entry.id}`);
+    this.put(storage, entry);
+    const wasDefault = before.defaultId === entry.id;
+    this.change(storage, {
+      entries: reinserted(entry, { before: before.entries, current: entries }, ({ id }) => id),
+      defaultId: wasDefault && defaultId === "" ? entry.id : defaultId,
+    });
+    if (!wasDefault || defaultId === "") return [];
+    return [`The mount has another default ${this.#noun} now. To change that, write ${this.#path}.`];
   }
 
   change(storage: LogicalStorage, changes: Partial<DirectoryRow>): void {

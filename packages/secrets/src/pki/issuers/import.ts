@@ -1,6 +1,6 @@
 /** Adds keys and issuers to a mount and links them, in whatever order they arrive. */
 import { createHash, type KeyObject } from "node:crypto";
-import { invalid, type RequestContext } from "@strongroom/logical";
+import { invalid, type LogicalStorage, type RequestContext } from "@strongroom/logical";
 import { importedId } from "@strongroom/logical/bridge";
 import { equalBytes, toHex, toUuid } from "@strongroom/runtime";
 import {
@@ -18,6 +18,7 @@ import { ISSUERS, KEYS } from "./directory.ts";
 import {
   allIssuers,
   DEFAULT_SETTINGS,
+  type Issuer,
   type IssuerRow,
   readIssuer,
   USAGES,
@@ -48,11 +49,24 @@ export async function importKey(
   KEYS.put(storage, { id, name });
   writeKey(storage, id, key);
   if (KEYS.read(storage).defaultId === "") KEYS.change(storage, { defaultId: id });
-  for (const issuer of allIssuers(storage).filter(({ parts }) => equalBytes(parts.spki, publicKey.spki))) {
-    writeIssuer(storage, { ...issuer, keyId: id });
-    if (ISSUERS.read(storage).defaultId === "") ISSUERS.change(storage, { defaultId: issuer.id });
-  }
+  const [issuer] = linkKey(storage, id, publicKey.spki);
+  if (issuer !== undefined && ISSUERS.read(storage).defaultId === "") ISSUERS.change(storage, { defaultId: issuer.id });
   return { id, existed: false };
+}
+
+/** Gives a key to the issuers with its public key, and returns them. */
+export function linkKey(storage: LogicalStorage, keyId: string, spki: Uint8Array): readonly Issuer[] {
+  const issuers = allIssuers(storage).filter(({ parts }) => equalBytes(parts.spki, spki));
+  for (const issuer of issuers) writeIssuer(storage, { ...issuer, keyId });
+  return issuers;
+}
+
+/** Records the authority that has signed an issuer, and an earlier revocation of the issuer in that authority's CRL. */
+export function linkIssuer(storage: LogicalStorage, issuer: Issuer, authority: string): void {
+  writeIssuer(storage, { ...issuer, signedBy: authority });
+  const { revokedMs } = issuer;
+  if (revokedMs !== undefined)
+    recordRevocation({ storage, nowMs: revokedMs, presentMs: () => revokedMs }, { ...issuer, authority });
 }
 
 /** The first issuer with a key becomes the default. Throws `LogicalError`. */
@@ -93,12 +107,8 @@ export async function importIssuer(
     ...row,
     settings: { ...DEFAULT_SETTINGS, usage: possibleUsages(row), revocation_signature_algorithm: algorithm },
   });
-  for (const child of others.filter((other) => other.signedBy === "" && isIssuedBy(other.der, parts))) {
-    writeIssuer(storage, { ...child, signedBy: authority });
-    const { revokedMs } = child;
-    if (revokedMs !== undefined)
-      recordRevocation({ storage, nowMs: revokedMs, presentMs: () => revokedMs }, { ...child, authority });
-  }
+  for (const child of others.filter((other) => other.signedBy === "" && isIssuedBy(other.der, parts)))
+    linkIssuer(storage, child, authority);
   if (row.keyId !== "" && ISSUERS.read(storage).defaultId === "") ISSUERS.change(storage, { defaultId: id });
   republish(context, authority);
   return { id, existed: false };

@@ -1,4 +1,5 @@
 /** `issuer/:issuer_ref`: the settings of an issuer, and its deletion. */
+
 import {
   definePath,
   type Fields,
@@ -27,6 +28,7 @@ import {
   readIssuer,
   writeIssuer,
 } from "./issuer-row.ts";
+import { TRASHED_ISSUER } from "./trashed-issuers.ts";
 
 const BEHAVIORS = ["err", "truncate", "permit", "always_enforce_err"];
 
@@ -56,6 +58,7 @@ const FIELDS = {
 export const pathIssuer: PathDefinition = definePath({
   pattern: "issuer/:issuer_ref",
   object: { noun: "issuer", list: "issuers" },
+  trash: TRASHED_ISSUER,
   effect: { names: namedIssuer },
   form: { common: ["issuer_name", "leaf_not_after_behavior", "usage"] },
   fields: FIELDS,

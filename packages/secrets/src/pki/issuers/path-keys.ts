@@ -1,4 +1,5 @@
 /** `keys` and `key/:key_ref`: the private keys of a mount. A stored key is never returned. */
+
 import {
   definePath,
   invalid,
@@ -20,6 +21,7 @@ import { KEYS } from "./directory.ts";
 import { importKey } from "./import.ts";
 import { allIssuers } from "./issuer-row.ts";
 import { readKey } from "./key-row.ts";
+import { TRASHED_KEY } from "./trashed-issuers.ts";
 
 const { key_name, key_ref } = CA_KEY_FIELDS;
 
@@ -45,6 +47,7 @@ const pathKeys = definePath({
 const pathKey = definePath({
   pattern: "key/:key_ref",
   object: { noun: "key", list: "keys" },
+  trash: TRASHED_KEY,
   effect: { names: ({ storage }, fields) => KEYS.names(storage, fields.get("key_ref") ?? "") },
   fields: { key_ref, key_name },
   operations: {

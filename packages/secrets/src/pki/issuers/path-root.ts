@@ -1,4 +1,5 @@
 /** The endpoints that generate a self-signed root, and the deletion of all issuers. */
+
 import {
   definePath,
   type Fields,
@@ -31,6 +32,7 @@ import { CA_FIELDS, caExtensions, caNames, caRequestOf } from "./ca-template.ts"
 import { ISSUERS, KEYS } from "./directory.ts";
 import { followLatest, importIssuer } from "./import.ts";
 import { DEFAULT_SETTINGS, readIssuer } from "./issuer-row.ts";
+import { TRASHED_ROOT } from "./trashed-issuers.ts";
 
 const FIELDS = { ...CA_FIELDS, ...CA_KEY_FIELDS, exported: KEY_SOURCE_FIELD };
 
@@ -61,6 +63,7 @@ export const rootPaths: readonly PathDefinition[] = [
   ),
   definePath({
     pattern: "root",
+    trash: TRASHED_ROOT,
     effect: {
       class: "deletion",
       touches: ({ mount }) =>

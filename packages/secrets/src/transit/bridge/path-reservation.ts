@@ -7,6 +7,7 @@ import { RESERVATIONS } from "../keys/reservation-row.ts";
 export const pathReservation: PathDefinition = definePath({
   pattern: "keys/:name/reservation",
   effect: { class: "setting", also: "keys/:name" },
+  trash: { noun: "reservation" },
   sudo: true,
   rewrite: "never",
   fields: { name: NAME, imported_from: IMPORTED_FROM },

@@ -16,7 +16,7 @@ import { present } from "@strongroom/runtime";
 import { fromBase64 } from "../base64.ts";
 import { answerItems, BATCH_INPUT, type Items, itemsOf, PARTIAL_FAILURE } from "../batch.ts";
 import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf, PADDING_SCHEME } from "../fields.ts";
-import { createKey, deleteKey, readSettings } from "../keys/key-rows.ts";
+import { createKey, keyPaths, readSettings } from "../keys/key-rows.ts";
 import type { KeySettings } from "../keys/key-settings.ts";
 import { AEAD_TYPE_NAMES, keyTypeOf } from "../keys/key-types.ts";
 import { NEW_KEY } from "../keys/new-key.ts";
@@ -102,7 +102,7 @@ function encrypt(context: RequestContext, fields: Fields<typeof FIELDS>): Logica
   if (!isNew) return response;
   // A request that encrypts nothing leaves no key behind.
   const finish = (answered: LogicalResponse): LogicalResponse => {
-    if (encrypted === 0) deleteKey(storage, name, settings);
+    if (encrypted === 0) for (const path of keyPaths(name, settings)) storage.delete(path);
     return answered;
   };
   return response instanceof Promise ? response.then(finish) : finish(response);

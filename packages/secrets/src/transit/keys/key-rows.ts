@@ -166,10 +166,19 @@ export function trimVersions(
   return settings;
 }
 
-export function deleteKey(storage: LogicalStorage, name: string, settings: KeySettings): void {
-  for (let version = firstVersion(settings); version <= settings.latestVersion; version++) {
-    storage.delete(`versions/${name}/${version}`);
+export async function deleteKey(storage: LogicalStorage, name: string, settings: KeySettings): Promise<void> {
+  for (const path of keyPaths(name, settings)) {
+    storage.delete(path);
+    await storage.pacer.step();
   }
-  storage.delete(`public/${name}`);
-  storage.delete(`keys/${name}`);
+}
+
+/** Returns the paths of all rows of a key. */
+export function keyPaths(name: string, settings: KeySettings): readonly string[] {
+  const first = firstVersion(settings);
+  const versions = Array.from(
+    { length: settings.latestVersion - first + 1 },
+    (_, at) => `versions/${name}/${first + at}`,
+  );
+  return [...versions, `public/${name}`, `keys/${name}`];
 }

@@ -8,6 +8,7 @@ import type { KeySettings } from "./key-settings.ts";
 export const pathKeyTrim: PathDefinition = definePath({
   pattern: "keys/:name/trim",
   effect: { class: "deletion", also: "keys/:name", as: "delete" },
+  withoutTrash: "Its purpose is to destroy key material.",
   fields: {
     name: NAME,
     min_available_version: { type: "int", description: "The lowest version to keep." },

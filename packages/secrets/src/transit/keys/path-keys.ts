@@ -1,4 +1,5 @@
 /** `keys` and `keys/:name`: lists, creates, shows and deletes keys. */
+
 import {
   definePath,
   type FieldSchemas,
@@ -8,11 +9,13 @@ import {
   type LogicalResponse,
   listPath,
   NEEDS_PREPARE,
+  nameTaken,
   noEffect,
   type PathDefinition,
   type RequestContext,
   refused,
 } from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
 import { fromBase64 } from "../base64.ts";
 import { CONTEXT, MANAGED_KEY_FIELDS, NAME, nameOf } from "../fields.ts";
 import { keyReply } from "./key-reply.ts";
@@ -61,6 +64,17 @@ export const pathKeys: PathDefinition = definePath({
   pattern: "keys/:name",
   object: { noun: "key", list: "keys" },
   openSettings: [UNUSED_CONTEXT],
+  trash: {
+    // A key may have thousands of rows.
+    async restore({ storage }, deleted, { name = "" }) {
+      if (readSettings(storage, name) !== undefined) throw nameTaken();
+      for (const path of deleted.paths) {
+        storage.put(path, present(deleted.get(path), "an entry has the rows that it lists"));
+        await storage.pacer.step();
+      }
+      return [];
+    },
+  },
   form: {
     common: ["type", "key_size", "auto_rotate_period", "exportable"],
     conditions: [
@@ -94,14 +108,14 @@ export const pathKeys: PathDefinition = definePath({
       handler: (context, _request, fields) => create(context, nameOf(fields), fields),
     },
     delete: {
-      summary: "Delete the key, if its settings allow that. What it encrypted is lost.",
-      handler: ({ storage }, _request, fields) => {
+      summary: "Delete the key, if its settings allow that. The trash keeps it, by default for seven days.",
+      handler: async ({ storage }, _request, fields) => {
         const name = nameOf(fields);
         const settings = readSettings(storage, name);
         const refuse = (why: string): LogicalError => refused(`error deleting policy ${name}: ${why}`);
         if (settings === undefined) throw refuse("could not delete key; not found");
         if (!settings.deletionAllowed) throw refuse("deletion is not allowed for this key");
-        deleteKey(storage, name, settings);
+        await deleteKey(storage, name, settings);
         return { kind: "empty" };
       },
     },

@@ -7,6 +7,7 @@ import { readSettings, writeSettings } from "./key-rows.ts";
 export const pathSoftDelete: PathDefinition = definePath({
   pattern: "keys/:name/soft-delete",
   effect: { class: "deletion", also: "keys/:name", as: "delete" },
+  withoutTrash: "The key stays, and soft-delete-restore brings it back into use.",
   fields: { name: NAME },
   operations: {
     delete: {

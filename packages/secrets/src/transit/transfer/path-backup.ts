@@ -131,7 +131,11 @@ function withoutRemoteVersions(settings: KeySettings): KeySettings {
   };
 }
 
-function restore(context: RequestContext, fields: Fields<typeof RESTORE_FIELDS>, givenName?: string): LogicalResponse {
+async function restore(
+  context: RequestContext,
+  fields: Fields<typeof RESTORE_FIELDS>,
+  givenName?: string,
+): Promise<LogicalResponse> {
   const backup = fields.get("backup");
   if (backup === "") throw new LogicalError("invalid_request", "'backup' must be supplied");
   const { storage, nowMs } = context;
@@ -142,7 +146,7 @@ function restore(context: RequestContext, fields: Fields<typeof RESTORE_FIELDS>,
     throw new LogicalError("legacy_refusal", `key "${name}" already exists`, { fromState: true });
   }
   const { settings, versions } = existing === undefined ? saved : withOwnVersions(context, name, existing, saved);
-  if (existing !== undefined) deleteKey(storage, name, existing);
+  if (existing !== undefined) await deleteKey(storage, name, existing);
   if (RESERVATIONS.read(storage, name) !== undefined) RESERVATIONS.delete(storage, name);
   writeSettings(storage, name, {
     ...settings,
@@ -156,6 +160,7 @@ function restore(context: RequestContext, fields: Fields<typeof RESTORE_FIELDS>,
   );
   for (const { shown, material } of versions) {
     writeVersion(storage, name, shown.version, new VersionKey(settings.type, material));
+    await storage.pacer.step();
   }
   return { kind: "empty" };
 }
