@@ -1,4 +1,5 @@
 /** Notifies the webhook of a namespace of its held requests. A notice is a row, which a job delivers at least once. */
+
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { CoreJobKind } from "@strongroom/core/jobs";
 import type { SystemStanding } from "@strongroom/core/standing";
@@ -19,6 +20,7 @@ import {
   WEBHOOK_CA,
   type WebhookReceiver,
 } from "@strongroom/logical";
+import { namedTrash } from "../common/named-trash.ts";
 import type { FoundRequest, HeldRequests } from "./held-requests.ts";
 import { summaryOf } from "./request-body.ts";
 import { type HeldRequest, type NOTICE_EVENTS, NOTICES, type RequestEnd } from "./request-rows.ts";
@@ -103,8 +105,18 @@ export function noticeJobs(services: () => Pick<CoreServices, "identities" | "st
 
 export function webhookPath(services: Pick<CoreServices, "identities" | "standing">): SystemPath {
   const { rows } = services.identities;
+  const trash = namedTrash({
+    noun: "approvals webhook",
+    path: () => ROUTE,
+    find: (tx) => WEBHOOK_ROW.read(rows.view(tx), WEBHOOK),
+    put: ({ transaction }, _name, webhook) => WEBHOOK_ROW.write(rows.view(transaction), WEBHOOK, webhook),
+    report: (_name, { url }) => ({
+      gains: [{ who: new URL(url).origin, what: "the notices of requests for approval" }],
+    }),
+  });
   return defineSystemPath({
     pattern: ROUTE,
+    trash,
     object: {
       noun: "approvals webhook",
       stays: "Its receiver would get notices from both servers. Set it at the cut-over",
@@ -172,8 +184,9 @@ export function webhookPath(services: Pick<CoreServices, "identities" | "standin
       },
       delete: {
         summary: "Delete the webhook for approvals.",
-        handler: ({ transaction }) => {
-          rows.view(transaction).delete(WEBHOOK);
+        handler: (context) => {
+          trash.keep(context, "");
+          rows.view(context.transaction).delete(WEBHOOK);
           return { kind: "empty" };
         },
       },

@@ -1,8 +1,9 @@
 /** `sys/config/auditing/request-headers`: the request headers that are audited. */
 
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { invalid, refused } from "@strongroom/logical";
 import { canonicalHeaderName } from "../common/header-name.ts";
+import { namedTrash } from "../common/named-trash.ts";
 
 const MAX_HEADERS = 64;
 /** Their values are credentials, which a reader of the audit log could use. */
@@ -37,10 +38,26 @@ export function auditHeadersPath({ auditTable }: Pick<CoreServices, "auditTable"
 }
 
 export function auditHeaderPath({ auditTable }: Pick<CoreServices, "auditTable">): SystemPath {
+  const put = (context: SystemContext, name: string, { hmac }: { readonly hmac: boolean }): void => {
+    auditTable.change(context.transaction, (state) => {
+      const others = state.headers.filter((header) => header.name !== name);
+      if (others.length >= MAX_HEADERS) {
+        throw refused(`${MAX_HEADERS} headers are recorded already`);
+      }
+      return { ...state, headers: [...others, { name, hmac }] };
+    });
+  };
+  const trash = namedTrash({
+    noun: "audited header",
+    path: (name) => `config/auditing/request-headers/${name}`,
+    find: (tx, name) => auditTable.settings(tx).headers.find((header) => header.name === name),
+    put,
+  });
   return defineSystemPath({
     pattern: "config/auditing/request-headers/:header",
     effect: { sharesRows: "one row has all settings of the audit trail" },
     object: { noun: "audited header", list: "config/auditing/request-headers" },
+    trash,
     caseless: true,
     keepsSpelling: true,
     access: "sudo",
@@ -70,13 +87,7 @@ export function auditHeaderPath({ auditTable }: Pick<CoreServices, "auditTable">
           if (!hmac && CREDENTIALS.has(name)) {
             throw invalid(`${name} carries a credential: it is recorded with hmac=true only`);
           }
-          auditTable.change(context.transaction, (state) => {
-            const others = state.headers.filter((header) => header.name !== name);
-            if (others.length >= MAX_HEADERS) {
-              throw refused(`${MAX_HEADERS} headers are recorded already`);
-            }
-            return { ...state, headers: [...others, { name, hmac }] };
-          });
+          put(context, name, { hmac });
           return { kind: "empty" };
         },
       },
@@ -87,6 +98,7 @@ export function auditHeaderPath({ auditTable }: Pick<CoreServices, "auditTable">
           const { transaction } = context;
           if (auditTable.settings(transaction).headers.every((header) => header.name !== name))
             return { kind: "empty" };
+          trash.keep(context, name);
           auditTable.change(transaction, (state) => ({
             ...state,
             headers: state.headers.filter((header) => header.name !== name),

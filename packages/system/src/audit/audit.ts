@@ -20,6 +20,8 @@ import {
   type TextPlace,
 } from "@strongroom/logical";
 import { asError, uncheckedIn } from "@strongroom/runtime";
+import type { Transaction } from "@strongroom/storage";
+import { namedTrash } from "../common/named-trash.ts";
 
 const PATH = /^[A-Za-z0-9_.-]+(?:\/[A-Za-z0-9_.-]+)*$/;
 const MAX_PATH_LENGTH = 256;
@@ -55,9 +57,30 @@ export function auditDevicePath({
   auditTable,
   dependencies,
 }: Pick<CoreServices, "auditTable" | "dependencies">): SystemPath {
+  const enable = (transaction: Transaction, device: DeviceConfig): void => {
+    const at = device.path;
+    auditTable.change(transaction, (state) => {
+      const taken = state.devices.find(({ path }) => path.startsWith(at) || at.startsWith(path));
+      if (taken !== undefined) throw refused(`path already in use: ${taken.path}`);
+      if (state.devices.length >= MAX_DEVICES) throw refused(`there are ${MAX_DEVICES} audit devices already`);
+      return { ...state, devices: [...state.devices, device] };
+    });
+  };
+  const trash = namedTrash({
+    noun: "audit device",
+    path: (at) => `audit/${withoutTrailingSlash(at)}`,
+    find: (tx, at) => auditTable.settings(tx).devices.find(({ path }) => path === at),
+    // The nodes have forgotten its position, so it begins like a new one.
+    put: ({ transaction, nowMs, entropy }, _at, device) =>
+      enable(transaction, { ...device, uuid: randomUuid(entropy), enabledMs: nowMs }),
+    report: () => ({
+      warnings: ["It gets the records from now on, and not those from the time in which it was disabled."],
+    }),
+  });
   return defineSystemPath({
     pattern: "audit/*path",
     object: { noun: "audit device", list: "audit" },
+    trash,
     effect: "access",
     form: { required: ["type"], common: ["options", "description"] },
     names: { path: withoutTrailingSlash },
@@ -117,19 +140,16 @@ export function auditDevicePath({
             uuid: randomUuid(entropy),
             enabledMs: nowMs,
           };
-          auditTable.change(transaction, (state) => {
-            const taken = state.devices.find(({ path }) => path.startsWith(at) || at.startsWith(path));
-            if (taken !== undefined) throw refused(`path already in use: ${taken.path}`);
-            if (state.devices.length >= MAX_DEVICES) throw refused(`there are ${MAX_DEVICES} audit devices already`);
-            return { ...state, devices: [...state.devices, device] };
-          });
+          enable(transaction, device);
           return { kind: "empty" };
         },
       },
       delete: {
         summary: "Disable an audit device.",
-        handler: ({ transaction }, fields) => {
+        handler: (context, fields) => {
+          const { transaction } = context;
           const at = devicePath(fields.get("path"));
+          trash.keep(context, at);
           if (auditTable.settings(transaction).devices.every(({ path }) => path !== at)) return { kind: "empty" };
           auditTable.change(transaction, (state) => ({
             ...state,

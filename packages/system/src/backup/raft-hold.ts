@@ -23,6 +23,7 @@ const ARCHIVE_LAG_MS = 10_000;
 export function raftHoldPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/hold",
+    withoutTrash: "It deletes no object, and the work that it starts cannot be taken back.",
     effect: "session",
     access: "sudo",
     fields: {},

@@ -1,4 +1,5 @@
 /** `sys/storage/raft/snapshot-auto`: the schedules of backups, and the outcome of their runs. */
+
 import { join } from "node:path";
 import {
   ageSeconds,
@@ -16,6 +17,7 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, invalid } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
 import { nameListPath } from "../common/name-list.ts";
+import { namedTrash } from "../common/named-trash.ts";
 import { backupConditions } from "./backup-conditions.ts";
 import { changedSettings, SCHEDULE_FIELDS, SCHEDULE_FORM, settingsBody, UNUSED_STORE_CA } from "./schedule-fields.ts";
 import { takeBackupPath } from "./take-backup.ts";
@@ -38,8 +40,26 @@ function schedulesPath({ schedules }: Services): SystemPath {
 }
 
 function schedulePath({ schedules, dependencies: { backups } }: Services): SystemPath {
+  const trash = namedTrash({
+    noun: "backup schedule",
+    path: (name) => `storage/raft/snapshot-auto/config/${name}`,
+    find: (tx, name) => schedules.get(tx, name),
+    put({ transaction, nowMs }, name, deleted) {
+      checkedUrls(deleted.destination, backups);
+      // Nothing has archived the log meanwhile, so the archive begins again with the next backup.
+      const schedule = { ...deleted, archive: deleted.archive && { owner: deleted.archive.owner } };
+      schedules.put(transaction, name, {
+        ...schedule,
+        dueMs: Math.min(schedule.dueMs, archiveDueMs(schedule, Math.floor(nowMs))),
+      });
+    },
+    report: (_name, { logWindowSeconds }) => ({
+      warnings: logWindowSeconds ? ["The archived log has a gap from the deletion until the next backup."] : [],
+    }),
+  });
   return defineSystemPath({
     pattern: "storage/raft/snapshot-auto/config/:name",
+    trash,
     access: "sudo",
     object: {
       noun: "backup schedule",
@@ -87,8 +107,9 @@ function schedulePath({ schedules, dependencies: { backups } }: Services): Syste
       },
       delete: {
         summary: "Delete a backup schedule. Its files stay.",
-        handler: ({ transaction }, fields) => {
-          schedules.delete(transaction, fields.get("name"));
+        handler: (context, fields) => {
+          trash.keep(context, fields.get("name"));
+          schedules.delete(context.transaction, fields.get("name"));
           return { kind: "empty" };
         },
       },

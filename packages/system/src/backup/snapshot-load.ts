@@ -49,6 +49,7 @@ function uploadPath({ loadedSnapshots, dependencies: { store } }: Services): Sys
 function loadedPath({ loadedSnapshots, dependencies: { backups } }: Services): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot-load/:snapshot_id",
+    withoutTrash: "The backup stays, and can be loaded again.",
     effect: "session",
     access: "policy",
     fields: {

@@ -12,6 +12,7 @@ export function acceptPath({ dependencies }: Pick<CoreServices, "dependencies">,
   const { barrier } = dependencies;
   return defineSystemPath({
     pattern: "conditions/accept/:kind",
+    withoutTrash: "The conditions are reported again, and can be accepted again.",
     effect: "setting",
     access: "sudo",
     fields: {

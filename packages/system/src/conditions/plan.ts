@@ -1,8 +1,10 @@
 /** `sys/plan`: what the operator wants the cluster to be. */
+
 import { isIP } from "node:net";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { readPlan, writePlan } from "@strongroom/core/node";
 import { invalid } from "@strongroom/logical";
+import { namedTrash } from "../common/named-trash.ts";
 import { planConditions } from "./plan-conditions.ts";
 
 const MAX_VOTERS = 99;
@@ -10,9 +12,16 @@ const MAX_NAMES = 50;
 
 export function planPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   const { barrier } = dependencies;
+  const trash = namedTrash({
+    noun: "plan of the cluster",
+    path: () => "plan",
+    find: (tx) => readPlan(tx, barrier),
+    put: ({ transaction }, _name, plan) => writePlan(transaction, barrier, plan),
+  });
   return defineSystemPath({
     pattern: "plan",
     object: { noun: "plan of the cluster", stays: "It describes the machines of its own cluster" },
+    trash,
     access: "sudo",
     conditions: planConditions(dependencies),
     fields: {
@@ -54,8 +63,9 @@ export function planPath({ dependencies }: Pick<CoreServices, "dependencies">): 
       },
       delete: {
         summary: "Delete the plan, which ends its conditions.",
-        handler({ transaction }) {
-          writePlan(transaction, barrier, undefined);
+        handler(context) {
+          trash.keep(context, "");
+          writePlan(context.transaction, barrier, undefined);
           return { kind: "empty" };
         },
       },

@@ -4,6 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { changeBrowserSettings, readBrowserSettings } from "@strongroom/core/node";
 import { invalidField, noEffect } from "@strongroom/logical";
 import { canonicalHeaderName } from "../common/header-name.ts";
+import { namedTrash } from "../common/named-trash.ts";
 
 const MAX_ENTRIES = 256;
 /** A scheme, a host and perhaps a port: the form in which browsers send an origin. */
@@ -27,9 +28,16 @@ const API_HEADERS = [...VAULT_HEADERS, "X-Vault-Namespace", "X-Vault-Request", "
 const BY_METHOD = "A write enables CORS, and a delete disables it.";
 
 export function corsPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
+  const trash = namedTrash({
+    noun: "CORS settings",
+    path: () => "config/cors",
+    find: (tx) => readBrowserSettings(tx, barrier).cors,
+    put: ({ transaction }, _name, cors) => changeBrowserSettings(transaction, barrier, { cors }),
+  });
   return defineSystemPath({
     pattern: "config/cors",
     object: { noun: "CORS settings" },
+    trash,
     effect: { sharesRows: "one row holds these settings and the console's headers" },
     access: "sudo",
     reply: "top-level",
@@ -87,8 +95,9 @@ export function corsPath({ dependencies: { barrier } }: Pick<CoreServices, "depe
       },
       delete: {
         summary: "Disable CORS.",
-        handler: ({ transaction }) => {
-          changeBrowserSettings(transaction, barrier, { cors: undefined });
+        handler: (context) => {
+          trash.keep(context, "");
+          changeBrowserSettings(context.transaction, barrier, { cors: undefined });
           return { kind: "empty" };
         },
       },

@@ -3,8 +3,10 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { changeBrowserSettings, readBrowserSettings } from "@strongroom/core/node";
 import { invalid, invalidField, refused } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
 import { canonicalHeaderName } from "../common/header-name.ts";
 import { nameListPath } from "../common/name-list.ts";
+import { namedTrash } from "../common/named-trash.ts";
 
 const MAX_HEADERS = 32;
 const VALUE = /^[\x20-\x7e]{1,4096}$/;
@@ -27,9 +29,23 @@ export function uiHeadersPath({ dependencies: { barrier } }: Pick<CoreServices, 
 }
 
 export function uiHeaderPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
+  const put = (transaction: Transaction, name: string, values: readonly string[]): void => {
+    const others = readBrowserSettings(transaction, barrier).pageHeaders.filter((header) => header.name !== name);
+    if (others.length >= MAX_HEADERS) {
+      throw refused(`at most ${MAX_HEADERS} headers can be added`);
+    }
+    changeBrowserSettings(transaction, barrier, { pageHeaders: [...others, { name, values }] });
+  };
+  const trash = namedTrash({
+    noun: "console header",
+    path: (name) => `config/ui/headers/${name.toLowerCase()}`,
+    find: (tx, name) => readBrowserSettings(tx, barrier).pageHeaders.find((header) => header.name === name),
+    put: ({ transaction }, name, { values }) => put(transaction, name, values),
+  });
   return defineSystemPath({
     pattern: "config/ui/headers/:header",
     object: { noun: "console header", list: "config/ui/headers" },
+    trash,
     caseless: true,
     keepsSpelling: true,
     access: "sudo",
@@ -58,18 +74,16 @@ export function uiHeaderPath({ dependencies: { barrier } }: Pick<CoreServices, "
           if (!VALUE.test(values.join(", "))) {
             throw invalidField("values must have 1 to 4096 printable ASCII characters together");
           }
-          const others = readBrowserSettings(transaction, barrier).pageHeaders.filter((header) => header.name !== name);
-          if (others.length >= MAX_HEADERS) {
-            throw refused(`at most ${MAX_HEADERS} headers can be added`);
-          }
-          changeBrowserSettings(transaction, barrier, { pageHeaders: [...others, { name, values }] });
+          put(transaction, name, values);
           return { kind: "empty" };
         },
       },
       delete: {
         summary: "Remove a header.",
-        handler: ({ transaction }, fields) => {
+        handler: (context, fields) => {
+          const { transaction } = context;
           const name = canonicalHeaderName(fields.get("header"));
+          trash.keep(context, name);
           const { pageHeaders } = readBrowserSettings(transaction, barrier);
           changeBrowserSettings(transaction, barrier, {
             pageHeaders: pageHeaders.filter((header) => header.name !== name),

@@ -44,6 +44,7 @@ export function consumersPath(services: Services, systems: () => readonly System
   };
   return defineSystemPath({
     pattern: "consumers/*path",
+    withoutTrash: "A consumer that still runs is listed again after its next report.",
     effect: "setting",
     access: "policy",
     follows: "path",

@@ -28,6 +28,7 @@ import { changesOf } from "./identity-effects.ts";
 import { ALIAS_MOUNT, ALIAS_NAME, LIST_FIELDS, listPage, PUBLIC_ID } from "./identity-fields.ts";
 import { aliasNameAt, keptSpelling } from "./mount-alias.ts";
 import { admitName, boundByCaller, releaseNames } from "./offboarded.ts";
+import { ENTITY_ALIAS_PATHS, trashEntityAlias, trashedEntityAliasKind } from "./trashed-aliases.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">;
 
@@ -58,7 +59,7 @@ const SETTINGS = {
 type Settings = Fields<typeof SETTINGS>;
 
 export function entityAliasPaths(services: Services): readonly SystemPath[] {
-  return ["entity-alias", "alias", "persona"].flatMap((pattern) => pathsAt(services, pattern));
+  return ENTITY_ALIAS_PATHS.flatMap((pattern) => pathsAt(services, pattern));
 }
 
 function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
@@ -111,6 +112,7 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: `${pattern}/id/:id`,
+      trash: trashedEntityAliasKind(services),
       ...(pattern === "entity-alias" && { object: { noun: "alias", list: "entity-alias/id" } }),
       effect: effectOf(services),
       access: "policy",
@@ -132,7 +134,8 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
         },
         delete: {
           summary: "Delete an alias.",
-          handler: ({ transaction }, fields) => {
+          handler: (context, fields) => {
+            const { transaction } = context;
             const id = fields.get("id") ?? "";
             const entity = entities.byAliasId(transaction, id);
             if (entity === undefined) return { kind: "empty" };
@@ -140,6 +143,7 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
               each.id === id ? "deleted" : "kept",
             );
             entities.save(transaction, entity, { ...entity, aliases: kept });
+            for (const alias of deleted) trashEntityAlias(context, { ownerId: entity.id, alias });
             const warnings = releaseNames(services, transaction, { ...entity, aliases: deleted });
             return withWarnings({ kind: "empty" }, warnings);
           },

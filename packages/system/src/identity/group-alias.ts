@@ -25,6 +25,7 @@ import { briefAlias, groupAliasBody } from "./identity-body.ts";
 import { changesOf } from "./identity-effects.ts";
 import { ALIAS_MOUNT, ALIAS_NAME, LIST_FIELDS, listPage, PUBLIC_ID } from "./identity-fields.ts";
 import { aliasNameAt } from "./mount-alias.ts";
+import { trashedGroupAliasKind, trashGroupAlias } from "./trashed-aliases.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">;
 
@@ -84,6 +85,7 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "group-alias/id/:id",
       object: { noun: "group alias", list: "group-alias/id" },
+      trash: trashedGroupAliasKind(services),
       effect: effectOf(services),
       access: "policy",
       fields: SETTINGS,
@@ -103,9 +105,12 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
         },
         delete: {
           summary: "Delete the alias of a group.",
-          handler: ({ transaction }, fields) => {
+          handler: (context, fields) => {
+            const { transaction } = context;
             const group = groups.byAliasId(transaction, fields.get("id") ?? "");
-            if (group !== undefined) groups.save(transaction, group, withoutAlias(group));
+            if (group?.alias === undefined) return { kind: "empty" };
+            groups.save(transaction, group, withoutAlias(group));
+            trashGroupAlias(context, { ownerId: group.id, alias: group.alias });
             return { kind: "empty" };
           },
         },

@@ -69,6 +69,7 @@ export function invitationPaths(services: InvitationServices): readonly SystemPa
     }),
     defineSystemPath({
       pattern: "invitation/:name",
+      withoutTrash: "It revokes a link, and the person has stored nothing yet.",
       caseless: true,
       returnsSecrets: ["link_path", "secret"],
       access: "policy",

@@ -10,6 +10,7 @@ export function membershipPath(services: Pick<CoreServices, "identities" | "poli
   const { groups, entities } = services.identities;
   return defineSystemPath({
     pattern: "membership/:group_id/:entity_id",
+    withoutTrash: "It ends access on purpose. A write grants the membership again.",
     effect: {
       class: "access",
       asksPolicies: true,

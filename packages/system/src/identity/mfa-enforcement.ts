@@ -6,7 +6,9 @@ import type { Enforcement } from "@strongroom/core/identity";
 import { isAuthMount } from "@strongroom/core/mounts";
 import type { JsonMembers } from "@strongroom/core/request";
 import { type OpenSetting, refused } from "@strongroom/logical";
+import { ownMember } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import { namedTrash } from "../common/named-trash.ts";
 import { differsFrom, enforcementDigest, requireCas } from "./check-and-set.ts";
 import { authMountOf } from "./identity-body.ts";
 
@@ -23,6 +25,18 @@ const NOT_INHERITED: OpenSetting = {
 
 export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
   const { mfa } = services.identities;
+  const trash = namedTrash({
+    noun: "MFA login enforcement",
+    path: (name) => `mfa/login-enforcement/${name}`,
+    find: (tx, name) => ownMember(mfa.settings(tx).enforcements, name),
+    // It keeps a subject that is gone, so that it covers that one again after its own restore.
+    put({ transaction }, name, enforcement) {
+      const settings = mfa.settings(transaction);
+      const missing = enforcement.methodIds.find((id) => !Object.hasOwn(settings.methods, id));
+      if (missing !== undefined) throw refused(`its MFA method ${missing} is deleted: restore that first`);
+      mfa.save(transaction, { ...settings, enforcements: { ...settings.enforcements, [name]: enforcement } });
+    },
+  });
   return [
     defineSystemPath({
       pattern: "mfa/login-enforcement",
@@ -48,6 +62,7 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
       pattern: "mfa/login-enforcement/:name",
       object: { noun: "MFA login enforcement", list: "mfa/login-enforcement", computed: ["settings_digest"] },
       openSettings: [NOT_INHERITED],
+      trash,
       effect: "access",
       form: {
         required: ["mfa_method_ids"],
@@ -137,7 +152,9 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
         },
         delete: {
           summary: "Delete a login enforcement.",
-          handler: ({ transaction }, fields) => {
+          handler: (context, fields) => {
+            const { transaction } = context;
+            trash.keep(context, fields.get("name"));
             const { methods, enforcements } = mfa.settings(transaction);
             const { [fields.get("name")]: _deleted, ...others } = enforcements;
             mfa.save(transaction, { methods, enforcements: others });

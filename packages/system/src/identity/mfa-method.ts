@@ -4,9 +4,18 @@ import { namespaceOf, randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { MFA_PROVIDERS, type MfaMethod } from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
-import { type FieldSchemas, type Fields, type LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
+import {
+  type FieldSchemas,
+  type Fields,
+  type LogicalError,
+  type LogicalResponse,
+  nameTaken,
+  refused,
+} from "@strongroom/logical";
 import { IMPORTED_ID, importedId } from "@strongroom/logical/bridge";
+import { ownMember } from "@strongroom/runtime";
 import { chosenId } from "../common/chosen-id.ts";
+import { namedTrash } from "../common/named-trash.ts";
 
 type Services = Pick<CoreServices, "identities">;
 
@@ -68,6 +77,17 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
     save(services, context, method);
     return method;
   };
+  const trash = namedTrash({
+    noun: `${title} method`,
+    path: (id) => `mfa/method/${type}/${id}`,
+    createdAt: `mfa/method/${type}`,
+    find: (tx, id) => ownMember(services.identities.mfa.settings(tx).methods, id),
+    put(context, _id, method) {
+      if (method.name !== "" && methodsOf(services, context).some(({ name }) => name === method.name))
+        throw nameTaken();
+      save(services, context, method);
+    },
+  });
   return [
     defineSystemPath({
       pattern: `mfa/method/${type}`,
@@ -96,6 +116,7 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
       pattern: `mfa/method/${type}/:method_id`,
       access: "policy",
       object: { noun: `${title} method`, list: `mfa/method/${type}`, dropsSecrets: true },
+      trash,
       effect: EFFECT,
       fields: { ...settings, method_id: METHOD_ID },
       form,
@@ -116,7 +137,8 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
         },
         delete: {
           summary: "Delete the method.",
-          handler: ({ transaction }, fields) => {
+          handler: (context, fields) => {
+            const { transaction } = context;
             const { mfa } = services.identities;
             const id = fields.get("method_id");
             const { methods, enforcements } = mfa.settings(transaction);
@@ -124,7 +146,9 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
             if (user !== undefined)
               throw refused(`methodID is still used by the enforcement ${JSON.stringify(user[0])}`);
             const { [id]: method, ...others } = methods;
-            if (method?.type === type) mfa.save(transaction, { methods: others, enforcements });
+            if (method?.type !== type) return { kind: "empty" };
+            trash.keep(context, id);
+            mfa.save(transaction, { methods: others, enforcements });
             return { kind: "empty" };
           },
         },
@@ -165,7 +189,7 @@ function shown(context: SystemContext, methods: readonly MfaMethod[], id: string
 function listed(context: SystemContext, methods: readonly MfaMethod[]): LogicalResponse {
   if (methods.length === 0) return { kind: "not-found" };
   const info = new Map(methods.map((method) => [method.id, methodBody(context, method)]));
-  return { kind: "data", data: { key_info: info, keys: [...info.keys()] } };
+  return { kind: "data", data: { key_info: info, keys: [...info.keys()].sort() } };
 }
 
 function methodBody({ transaction }: SystemContext, method: MfaMethod): JsonMembers {

@@ -42,6 +42,7 @@ export function completeImportPaths(services: Services): readonly SystemPath[] {
 function statePath({ namespaceKeys }: Services): SystemPath {
   return defineSystemPath({
     pattern: "move",
+    withoutTrash: "It abandons a move, which can be started again.",
     access: "sudo",
     effect: "access",
     conditions: {

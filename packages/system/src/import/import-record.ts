@@ -23,6 +23,7 @@ export function importRecordPaths({ namespaceKeys }: Pick<CoreServices, "namespa
   return [
     defineSystemPath({
       pattern: "import-record",
+      withoutTrash: "It forgets what an import has done, and deletes nothing that it has copied.",
       effect: "none",
       access: "sudo",
       fields: { part: { type: "string", description: "The part to return. Without it, the parts are listed." } },

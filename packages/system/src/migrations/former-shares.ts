@@ -39,6 +39,7 @@ export function formerSharesPath(services: MigrationServices): SystemPath {
   };
   return defineSystemPath({
     pattern: "former-shares/*name",
+    withoutTrash: "It ends access on purpose. Share the folder again.",
     caseless: true,
     effect: {
       class: "access",

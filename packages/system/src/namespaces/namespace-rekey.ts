@@ -33,6 +33,7 @@ function initPath(services: Services, { prefix, reply }: RekeyFamily): SystemPat
     rekeyStatusBody(await rekeys.status(tx, namespace));
   return defineSystemPath({
     pattern: `${prefix}/init`,
+    withoutTrash: "It cancels a step of a ceremony, which can be started again.",
     effect: { class: "access", sameAs: "rekey/init" },
     access: "policy",
     run: "effect",
@@ -113,6 +114,7 @@ function verifyPath(services: Services, { prefix, reply }: RekeyFamily): SystemP
     verificationBody(await rekeys.status(tx, namespace));
   return defineSystemPath({
     pattern: `${prefix}/verify`,
+    withoutTrash: "It cancels a step of a ceremony, which can be started again.",
     effect: { class: "access", sameAs: "rekey/verify" },
     access: "policy",
     run: "effect",

@@ -17,6 +17,7 @@ export function loggersPaths({ dependencies: { logs } }: Pick<CoreServices, "dep
     defineSystemPath({
       pattern,
       effect: { class: "session", sameAs: "loggers" },
+      withoutTrash: "It resets one setting, which a write sets again.",
       access: "policy",
       run: "effect",
       fields: {

@@ -19,7 +19,9 @@ import { SETTING_FIELDS } from "./policy-settings.ts";
 import { putPolicy } from "./policy-write.ts";
 import { deletePolicy, trashedPolicyKind } from "./trashed-policy.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces"> & HistoryServices & ReviewServices;
+type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "trash"> &
+  HistoryServices &
+  ReviewServices;
 
 const FIELDS = {
   name: { type: "string", description: "The policy's name; case-insensitive." },

@@ -4,14 +4,22 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { unsupported } from "@strongroom/logical";
 import { requirePlainPolicyName } from "@strongroom/policy";
 import { policyTextOf } from "../access/policy-body.ts";
+import { namedTrash } from "../common/named-trash.ts";
 
 const PLATFORM = "platform";
 
 export function policiesPasswordNamePath({ passwordPolicies }: Pick<CoreServices, "passwordPolicies">): SystemPath {
+  const trash = namedTrash({
+    noun: "password policy",
+    path: (name) => `policies/password/${name}`,
+    find: (tx, name) => passwordPolicies.get(tx, name),
+    put: ({ transaction }, name, policy) => passwordPolicies.put(transaction, name, policy),
+  });
   return defineSystemPath({
     pattern: "policies/password/:name",
     repeatable: true,
     object: { noun: "password policy", list: "policies/password" },
+    trash,
     access: "policy",
     caseless: true,
     keepsSpelling: true,
@@ -48,7 +56,9 @@ export function policiesPasswordNamePath({ passwordPolicies }: Pick<CoreServices
       delete: {
         summary: "Delete a password policy.",
         handler: (context, fields) => {
-          passwordPolicies.delete(context.transaction, requirePlainPolicyName(fields.get("name") ?? ""));
+          const name = requirePlainPolicyName(fields.get("name") ?? "");
+          trash.keep(context, name);
+          passwordPolicies.delete(context.transaction, name);
           return { kind: "empty" };
         },
       },

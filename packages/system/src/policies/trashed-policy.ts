@@ -1,6 +1,9 @@
 /** An ACL policy in the trash. It returns with its incarnation, and so with its shares. */
+
+import { isDeepStrictEqual } from "node:util";
 import type { CoreServices, SystemContext, TrashKind } from "@strongroom/core/endpoint";
 import type { StoredPolicy } from "@strongroom/core/policies";
+import { valueOfContents } from "@strongroom/core/trash";
 import { nameTaken, refused } from "@strongroom/logical";
 import { type History, type HistoryServices, VersionedPolicy } from "./policy-history.ts";
 
@@ -34,4 +37,23 @@ export function trashedPolicyKind(services: Services): TrashKind<TrashedPolicy> 
       return {};
     },
   };
+}
+
+/**
+ * Lets a rollback of a policy that has ended continue the one in the trash, and so keep its shares. Call it before the text
+ * is stored. Returns a warning if the trash does not have it.
+ */
+export function takeFromTrash(
+  { policies, trash }: Pick<CoreServices, "policies" | "trash">,
+  { transaction: tx, mount, nowMs }: SystemContext,
+  { name, ended: { endedMs: _ended, ...history } }: { readonly name: string; readonly ended: History },
+): readonly string[] {
+  for (const entry of trash.at(tx, { mountUuid: mount.uuid, path: `policies/acl/${name}` }, nowMs)) {
+    const kept = valueOfContents(trash.contents(tx, entry)) as TrashedPolicy;
+    if (!isDeepStrictEqual(kept.history, history)) continue;
+    policies.restore(tx, name, { ...kept.policy, expiresMs: undefined });
+    trash.remove(tx, entry);
+    return [];
+  }
+  return ["The trash does not have the policy, so any shares that it had stay ended."];
 }

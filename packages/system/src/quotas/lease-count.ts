@@ -7,7 +7,8 @@ import { refused } from "@strongroom/logical";
 import { ownMember, toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { nameListPath } from "../common/name-list.ts";
-import { SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
+import { namedTrash } from "../common/named-trash.ts";
+import { requireScope, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
 
 export function leaseQuotasPath({ leaseQuotas }: Pick<CoreServices, "leaseQuotas">): SystemPath {
   return nameListPath({
@@ -28,10 +29,25 @@ export function leaseQuotaPath(
   const recount = (tx: Transaction, { path }: QuotaScope): void => {
     addLeaseTask(tx, barrier, { type: "recount", path }, entropy);
   };
+  const trash = namedTrash({
+    noun: "lease-count quota",
+    path: (name) => `quotas/lease-count/${name}`,
+    find: (tx, name) => ownMember(leaseQuotas.all(tx), name),
+    put({ transaction }, name, deleted) {
+      const quotas = leaseQuotas.all(transaction);
+      requireScope(services, transaction, deleted, quotas);
+      // Leases may still name the deleted counter, and must be counted again.
+      const quota = { ...deleted, id: toHex(entropy.bytes(8)) };
+      leaseQuotas.save(transaction, { ...quotas, [name]: quota });
+      createLeaseCount(transaction, quota.id);
+      recount(transaction, quota);
+    },
+  });
   return defineSystemPath({
     pattern: "quotas/lease-count/:name",
     repeatable: true,
     object: { noun: "lease-count quota", list: "quotas/lease-count", computed: ["counter"] },
+    trash,
     effect: "access",
     access: "policy",
     fields: { ...SCOPE_FIELDS, max_leases: { type: "int", description: "The highest number of leases." } },
@@ -69,7 +85,9 @@ export function leaseQuotaPath(
       },
       delete: {
         summary: "Delete a lease-count quota.",
-        handler: ({ transaction }, fields) => {
+        handler: (context, fields) => {
+          const { transaction } = context;
+          trash.keep(context, fields.get("name"));
           const quotas = leaseQuotas.all(transaction);
           const quota = ownMember(quotas, fields.get("name"));
           if (quota === undefined) return { kind: "empty" };

@@ -40,11 +40,31 @@ export function scopeIn(
   const before = ownMember(quotas, fields.get("name"));
   const role = fields.get("role") ?? before?.role ?? "";
   const { path, kind } = placeOf(services, tx, { path: fields.get("path") ?? before?.path ?? "", role });
+  requireAlone(quotas, { path, role }, before);
+  return { path, kind, role, inheritable: fields.get("inheritable") ?? before?.inheritable ?? kind === "global" };
+}
+
+/** Checks the scope of a quota that returns from the trash. Throws `LogicalError`. */
+export function requireScope(
+  services: Pick<CoreServices, "mounts" | "namespaces">,
+  tx: Transaction,
+  scope: QuotaScope,
+  quotas: Readonly<Record<string, QuotaScope>>,
+): void {
+  if (placeOf(services, tx, scope).kind !== scope.kind)
+    throw refused(`${scope.path} is no longer the ${scope.kind} that the quota has covered`);
+  requireAlone(quotas, scope, undefined);
+}
+
+function requireAlone(
+  quotas: Readonly<Record<string, QuotaScope>>,
+  { path, role }: Pick<QuotaScope, "path" | "role">,
+  before: QuotaScope | undefined,
+): void {
   const same = Object.entries(quotas).find(([, each]) => each !== before && each.path === path && each.role === role);
   if (same !== undefined) {
     throw refused(`quota rule with similar properties exists under the name ${JSON.stringify(same[0])}`);
   }
-  return { path, kind, role, inheritable: fields.get("inheritable") ?? before?.inheritable ?? kind === "global" };
 }
 
 /** Throws `LogicalError` if no namespace or mount has the path, or if the mount's logins have no roles. */

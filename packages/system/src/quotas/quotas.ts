@@ -5,7 +5,8 @@ import type { RateLimit } from "@strongroom/core/quotas";
 import { type JsonNode, type LogicalResponse, readBack, refused, unsupported } from "@strongroom/logical";
 import { ownMember } from "@strongroom/runtime";
 import { nameListPath } from "../common/name-list.ts";
-import { SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
+import { namedTrash } from "../common/named-trash.ts";
+import { requireScope, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
 
 const BY_ADDRESS = "A limit counts the requests of each client address.";
 
@@ -80,10 +81,21 @@ export function rateLimitPath(
   services: Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "quotas">,
 ): SystemPath {
   const { quotas } = services;
+  const trash = namedTrash({
+    noun: "rate limit quota",
+    path: (name) => `quotas/rate-limit/${name}`,
+    find: (tx, name) => ownMember(quotas.settings(tx).rateLimits, name),
+    put({ transaction }, name, limit) {
+      const settings = quotas.settings(transaction);
+      requireScope(services, transaction, limit, settings.rateLimits);
+      quotas.save(transaction, { ...settings, rateLimits: { ...settings.rateLimits, [name]: limit } });
+    },
+  });
   return defineSystemPath({
     pattern: "quotas/rate-limit/:name",
     repeatable: true,
     object: { noun: "rate limit quota", list: "quotas/rate-limit" },
+    trash,
     effect: "access",
     access: "policy",
     fields: {
@@ -141,7 +153,9 @@ export function rateLimitPath(
       },
       delete: {
         summary: "Delete a rate limit.",
-        handler: ({ transaction }, fields) => {
+        handler: (context, fields) => {
+          const { transaction } = context;
+          trash.keep(context, fields.get("name"));
           const settings = quotas.settings(transaction);
           const { [fields.get("name")]: _deleted, ...rateLimits } = settings.rateLimits;
           quotas.save(transaction, { ...settings, rateLimits });

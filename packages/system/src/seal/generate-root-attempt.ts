@@ -9,6 +9,7 @@ export function generateRootAttemptPaths({ dependencies }: Pick<CoreServices, "d
   return GENERATE_ROOT_FAMILIES.map(({ prefix, reply }) =>
     defineSystemPath({
       pattern: `${prefix}/attempt`,
+      withoutTrash: "It cancels a step of a ceremony, which can be started again.",
       effect: { class: "session", sameAs: "generate-root/attempt" },
       access: "sudo",
       open: ["read"],

@@ -11,6 +11,7 @@ export function rekeyBackupPaths({
   return REKEY_FAMILIES.map(({ backup }) =>
     defineSystemPath({
       pattern: backup,
+      withoutTrash: "Its purpose is that the cluster no longer stores these shares.",
       effect: { class: "access", sameAs: "rekey/backup" },
       access: "sudo",
       reply: "top-level",

@@ -12,6 +12,7 @@ export function rekeyInitPaths({ dependencies }: Pick<CoreServices, "dependencie
   return REKEY_FAMILIES.map((family) =>
     defineSystemPath({
       pattern: `${family.prefix}/init`,
+      withoutTrash: "It cancels a step of a ceremony, which can be started again.",
       effect: { class: "access", sameAs: `${FIRST_PREFIX[family.target]}/init` },
       access: "sudo",
       open: ["read"],

@@ -12,6 +12,7 @@ export function rekeyVerifyPaths({ dependencies }: Pick<CoreServices, "dependenc
   return REKEY_FAMILIES.map(({ prefix, reply, target, listenerMayOpen }) =>
     defineSystemPath({
       pattern: `${prefix}/verify`,
+      withoutTrash: "It cancels a step of a ceremony, which can be started again.",
       effect: { class: "access", sameAs: `${FIRST_PREFIX[target]}/verify` },
       access: "sudo",
       open: ["read", "update"],

@@ -46,6 +46,7 @@ export function sharesPath(services: ReviewServices): SystemPath {
   const scopeOf = ({ transaction: tx }: Pick<SystemContext, "transaction">): Scope => ({ services, tx });
   return defineSystemPath({
     pattern: "shares/*path",
+    withoutTrash: "It ends access on purpose. Sharing the folder again gives the same.",
     object: { noun: "share", list: "shares/*path", computed: ["folder", "role", "holder", "created_by", "end_time"] },
     effect: {
       class: "access",

@@ -12,6 +12,7 @@ import {
 } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
 import { nameListPath } from "../common/name-list.ts";
+import { namedTrash } from "../common/named-trash.ts";
 import { durationField } from "./duration-field.ts";
 
 const FIELDS = {
@@ -106,10 +107,23 @@ const ANY_POLICY: OpenSetting = {
 };
 
 export function tokenRolePath({ roles }: Pick<CoreServices, "roles">): SystemPath {
+  const trash = namedTrash({
+    noun: "token role",
+    path: (name) => `roles/${name}`,
+    find: (tx, name) => roles.get(tx, name),
+    put: ({ transaction }, name, role) => roles.put(transaction, name, role),
+    report: (name, role) => ({
+      gains: [...role.allowedPolicies, ...(allowsAllOthers(role) ? ["*"] : role.allowedPoliciesGlob)].map((policy) => ({
+        who: `tokens of auth/token/roles/${name}`,
+        what: `policy ${policy}`,
+      })),
+    }),
+  });
   return defineSystemPath({
     pattern: "roles/:role_name",
     object: { noun: "token role", list: "roles", grantsLogins: true },
     openSettings: [ANY_POLICY],
+    trash,
     form: {
       common: [
         "allowed_policies",
@@ -150,6 +164,7 @@ export function tokenRolePath({ roles }: Pick<CoreServices, "roles">): SystemPat
       delete: {
         summary: "Delete a token role; its tokens can no longer be renewed.",
         handler: (context, fields) => {
+          trash.keep(context, nameOf(fields));
           roles.delete(context.transaction, nameOf(fields));
           return { kind: "empty" };
         },

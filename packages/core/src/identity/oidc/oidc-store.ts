@@ -42,6 +42,8 @@ export interface OidcClient {
   readonly clientId: string;
   /** Empty for a public client. */
   readonly clientSecret: string;
+  /** Set once it has returned from the trash: the applied index that the restore has read. Earlier access tokens stay ended. */
+  readonly restoredAt?: number | undefined;
 }
 
 export interface Provider {

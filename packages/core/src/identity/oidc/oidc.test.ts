@@ -182,6 +182,26 @@ describe("the provider", () => {
     expect(await userinfo()).toMatchObject({ error: "invalid_token" });
   });
 
+  it("serves an application from the trash with its secret, and without its access tokens", async () => {
+    const world = await identityScene();
+    const app = await application(world);
+    const { token, entityId } = await world.logInAs("alice");
+    const logIn = async () => exchange(world, app, await codeFor(world, token, { client_id: app.client_id }));
+    const userinfo = ({ access_token }: Record<string, unknown>) =>
+      world.read("identity/oidc/provider/p/userinfo", {
+        token: null,
+        headers: { authorization: [`Bearer ${String(access_token)}`] },
+      });
+    const earlier = await logIn();
+    await world.data("delete", "identity/oidc/client/app");
+    await world.write("sys/trash/restore/identity/oidc/client/app");
+    await world.write("identity/oidc/client/app", { id_token_ttl: "1h" });
+    expect([await userinfo(earlier), await userinfo(await logIn())]).toMatchObject([
+      { error: "invalid_token" },
+      { sub: entityId },
+    ]);
+  });
+
   it("gives access tokens that no other endpoint accepts", async () => {
     const world = await identityScene();
     const app = await application(world);

@@ -13,6 +13,8 @@ export interface AccessGrant {
   readonly entityId: string;
   readonly scopes: readonly string[];
   readonly expiresMs: number;
+  /** The applied index that its creation has read. A token of 0.7.0 lacks it. */
+  readonly issuedAt?: number;
 }
 
 const GRANT = new JsonRow<AccessGrant>("an access token", { version: 1 });

@@ -27,6 +27,7 @@ import {
   refuseReferenced,
   SETTINGS_EFFECT,
 } from "./oidc-common.ts";
+import { trashedAssignment, trashedClient, trashedProvider, trashedScope } from "./trashed-settings.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities">;
 
@@ -47,6 +48,7 @@ export function providerSettingsPaths(services: Services): readonly SystemPath[]
 
 function assignmentPaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
+  const trash = trashedAssignment(services);
   return [
     nameListPath({
       pattern: "oidc/assignment",
@@ -59,6 +61,7 @@ function assignmentPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/assignment/:name",
       object: { noun: "OIDC assignment", list: "oidc/assignment" },
+      trash,
       effect: SETTINGS_EFFECT,
       access: "policy",
       fields: {
@@ -91,12 +94,14 @@ function assignmentPaths(services: Services): readonly SystemPath[] {
         },
         delete: {
           summary: "Delete an assignment.",
-          handler: async ({ transaction }, fields) => {
+          handler: async (context, fields) => {
+            const { transaction } = context;
             const name = fields.get("name") ?? "";
             if (name === ALLOW_ALL) throw refused(`deletion of assignment "${name}" not allowed`);
             const clients = await oidc.clients.all(transaction);
             const uses = ({ assignments }: OidcClient): boolean => assignments.includes(name);
             refuseReferenced(`assignment ${JSON.stringify(name)}`, "clients", clients, uses);
+            trash.keep(context, name);
             if (oidc.assignments.get(transaction, name) !== undefined) oidc.assignments.delete(transaction, name);
             return { kind: "empty" };
           },
@@ -110,6 +115,7 @@ function assignmentPaths(services: Services): readonly SystemPath[] {
 
 function scopePaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
+  const trash = trashedScope(services);
   return [
     nameListPath({
       pattern: "oidc/scope",
@@ -122,6 +128,7 @@ function scopePaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/scope/:name",
       object: { noun: "OIDC scope", list: "oidc/scope" },
+      trash,
       effect: SETTINGS_EFFECT,
       access: "policy",
       fields: {
@@ -158,11 +165,13 @@ function scopePaths(services: Services): readonly SystemPath[] {
         },
         delete: {
           summary: "Delete a scope.",
-          handler: async ({ transaction }, fields) => {
+          handler: async (context, fields) => {
+            const { transaction } = context;
             const name = fields.get("name") ?? "";
             const providers = await oidc.providers.all(transaction);
             const uses = ({ scopes }: Provider): boolean => scopes.includes(name);
             refuseReferenced(`scope ${JSON.stringify(name)}`, "providers", providers, uses);
+            trash.keep(context, name);
             if (oidc.scopes.get(transaction, name) !== undefined) oidc.scopes.delete(transaction, name);
             return { kind: "empty" };
           },
@@ -176,6 +185,7 @@ function scopePaths(services: Services): readonly SystemPath[] {
 
 function clientPaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
+  const trash = trashedClient(services, ALLOW_ALL);
   return [
     defineSystemPath({
       pattern: "oidc/client",
@@ -192,6 +202,7 @@ function clientPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/client/:name",
       object: { noun: "OIDC application", list: "oidc/client" },
+      trash,
       effect: { ...SETTINGS_EFFECT, revealsKey: (_captures, operation) => operation === "read" },
       returnsSecrets: ["client_secret"],
       access: "policy",
@@ -276,6 +287,7 @@ function clientPaths(services: Services): readonly SystemPath[] {
               clientSecret:
                 known?.clientSecret ?? (type === "public" ? "" : SECRET_PREFIX + randomText(entropy, SECRET_LENGTH)),
               ...(clientId && { clientId, clientSecret }),
+              restoredAt: known?.restoredAt,
             };
             if (known !== undefined && known.clientId !== client.clientId) oidc.deleteClient(transaction, name, known);
             oidc.clients.put(transaction, name, client);
@@ -285,9 +297,11 @@ function clientPaths(services: Services): readonly SystemPath[] {
         },
         delete: {
           summary: "Delete an application.",
-          handler: ({ transaction }, fields) => {
+          handler: (context, fields) => {
+            const { transaction } = context;
             const name = fields.get("name") ?? "";
             const client = oidc.clients.get(transaction, name);
+            trash.keep(context, name);
             if (client !== undefined) oidc.deleteClient(transaction, name, client);
             return { kind: "empty" };
           },
@@ -301,6 +315,7 @@ function clientPaths(services: Services): readonly SystemPath[] {
 
 function providerPaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
+  const trash = trashedProvider(services);
   const bodyOf = async (tx: Transaction, name: string, provider: Provider): Promise<JsonMembers> => ({
     allowed_client_ids: provider.allowedClientIds,
     issuer: await fullIssuer(services, tx, provider.issuer, `identity/oidc/provider/${name}`),
@@ -333,6 +348,7 @@ function providerPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/provider/:name",
       object: { noun: "OIDC provider", list: "oidc/provider" },
+      trash,
       effect: SETTINGS_EFFECT,
       access: "policy",
       fields: {
@@ -371,9 +387,11 @@ function providerPaths(services: Services): readonly SystemPath[] {
         },
         delete: {
           summary: "Delete a provider.",
-          handler: ({ transaction }, fields) => {
+          handler: (context, fields) => {
+            const { transaction } = context;
             const name = fields.get("name") ?? "";
             if (name === DEFAULT_PROVIDER) throw refused(`deletion of OIDC provider "${name}" not allowed`);
+            trash.keep(context, name);
             if (oidc.providers.get(transaction, name) !== undefined) oidc.providers.delete(transaction, name);
             return { kind: "empty" };
           },

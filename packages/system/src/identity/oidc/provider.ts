@@ -369,6 +369,7 @@ async function exchange(
     entityId: identity.entity.id,
     scopes: grant.scopes,
     expiresMs: Math.floor(nowMs) + client.accessTokenTtlSeconds * 1000,
+    issuedAt: transaction.appliedIndex,
   });
   const issuedAt = Math.floor(presentMs() / 1000);
   const idToken = await signToken(key, {
@@ -414,6 +415,7 @@ function userinfo(
     provider !== undefined &&
     allows(provider, client.clientId) &&
     identity?.entity !== undefined &&
+    (grant.issuedAt ?? 0) >= Math.max(client.restoredAt ?? 0, identity.entity.restoredAt ?? 0) &&
     isAssigned(oidc, transaction, client, identity);
   if (!valid || identity?.entity === undefined || grant === undefined) {
     const text = token === "" ? "access token must be sent as a Bearer token" : "permission denied";

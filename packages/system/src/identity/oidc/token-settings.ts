@@ -26,6 +26,7 @@ import {
   refuseReferenced,
   SETTINGS_EFFECT,
 } from "./oidc-common.ts";
+import { trashedKey, trashedRole } from "./trashed-settings.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities">;
 
@@ -70,6 +71,7 @@ function configPath(services: Services): SystemPath {
 
 function keyPaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
+  const trash = trashedKey(services);
   return [
     nameListPath({
       pattern: "oidc/key",
@@ -82,6 +84,7 @@ function keyPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/key/:name",
       object: { noun: "OIDC key", list: "oidc/key", computed: ["paused"] },
+      trash,
       effect: SETTINGS_EFFECT,
       access: "policy",
       fields: {
@@ -147,13 +150,15 @@ function keyPaths(services: Services): readonly SystemPath[] {
           },
         },
         delete: {
-          summary: "Delete a signing key.",
-          handler: async ({ transaction }, fields) => {
+          summary: "Delete a signing key. The trash keeps it, by default for seven days.",
+          handler: async (context, fields) => {
+            const { transaction } = context;
             const name = fields.get("name") ?? "";
             if (name === DEFAULT_KEY) throw refused(`deletion of key ${JSON.stringify(name)} not allowed`);
             const uses = ({ key }: { readonly key: string }): boolean => key === name;
             refuseReferenced(`key ${JSON.stringify(name)}`, "roles", await oidc.roles.all(transaction), uses);
             refuseReferenced(`key ${JSON.stringify(name)}`, "clients", await oidc.clients.all(transaction), uses);
+            trash.keep(context, name);
             if (oidc.keys.get(transaction, name) !== undefined) oidc.keys.delete(transaction, name);
             return { kind: "empty" };
           },
@@ -213,6 +218,7 @@ async function outlastingWarnings(
 
 function rolePaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
+  const trash = trashedRole(services);
   return [
     nameListPath({
       pattern: "oidc/role",
@@ -225,6 +231,7 @@ function rolePaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/role/:name",
       object: { noun: "OIDC role", list: "oidc/role" },
+      trash,
       effect: SETTINGS_EFFECT,
       access: "policy",
       fields: {
@@ -279,8 +286,10 @@ function rolePaths(services: Services): readonly SystemPath[] {
         },
         delete: {
           summary: "Delete a role.",
-          handler: ({ transaction }, fields) => {
+          handler: (context, fields) => {
+            const { transaction } = context;
             const name = fields.get("name") ?? "";
+            trash.keep(context, name);
             if (oidc.roles.get(transaction, name) !== undefined) oidc.roles.delete(transaction, name);
             return { kind: "empty" };
           },
