@@ -1,4 +1,5 @@
 /** The catalogue for clients, from the declarations that also serve the requests. */
+
 import type { BackendEntry, Catalogue, RouteEntry } from "@strongroom/catalogue";
 import {
   type Backend,
@@ -12,6 +13,7 @@ import {
   staticEffectOf,
 } from "@strongroom/logical";
 import { TestNode } from "@strongroom/system/testing";
+import { deletionsOfEngine, deletionsOfSystem } from "./trash.ts";
 
 export async function catalogueOf(factories: readonly BackendFactory[]): Promise<Catalogue> {
   const node = new TestNode(factories, { background: false });
@@ -23,6 +25,7 @@ export async function catalogueOf(factories: readonly BackendFactory[]): Promise
       type: system.mount.path,
       routes: system.backend.paths.map((route) => ({
         ...routeEntry(route),
+        ...deletionsOfSystem(route, system.declaration(route)),
         ...(route.object && !system.declaration(route).namespaced && { rootOnly: true }),
       })),
     }),
@@ -81,7 +84,7 @@ function declaredBy(backend: Backend): Omit<BackendEntry, "category" | "type"> {
     ...(aliasShownAs && { aliasShownAs }),
     ...("lockedNames" in backend && { locksOut: true }),
     ...(watchable && { watchedPrefix: watchable.dataPrefix }),
-    routes: backend.paths.map(routeEntry),
+    routes: backend.paths.map((route) => ({ ...routeEntry(route), ...deletionsOfEngine(route) })),
   };
 }
 

@@ -14,7 +14,7 @@ export interface Endpoint {
   /** The path after `/v1/`, such as `pki/roles/{name}`. */
   readonly path: string;
   readonly definition: PathDefinition;
-  /** Sentences on who may call it, unless that is any token whose policies allow the path. */
+  /** Sentences on who may call it, unless that is any token whose policies allow the path, and on its deletions. */
   readonly notes: readonly string[];
 }
 

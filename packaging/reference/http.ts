@@ -1,10 +1,12 @@
 /** The pages of the HTTP API: one for each secrets engine and auth method, and one for each topic of `sys/`. */
+
 import type { Backend, BackendFactory, PathDefinition } from "@strongroom/logical";
 import { BACKENDS } from "@strongroom/server/testing";
 import { TestNode } from "@strongroom/system/testing";
 import type { Descriptions } from "./descriptions.ts";
 import { type Endpoint, endpointSections, TYPES } from "./http-endpoints.ts";
 import { code, linkTo, type Page, page, paragraphs, table } from "./markdown.ts";
+import { deletionNotes, deletionsOfEngine, deletionsOfSystem } from "./trash.ts";
 
 type SystemBackend = TestNode["core"]["systems"][number];
 
@@ -82,7 +84,11 @@ function backendAreas(factory: BackendFactory): Area[] {
       backend.paths.map((definition) => ({
         path: pathOf(mount, definition),
         definition,
-        notes: [...(definition.access === "login" ? [NO_TOKEN] : []), ...(definition.sudo ? [SUDO] : [])],
+        notes: [
+          ...(definition.access === "login" ? [NO_TOKEN] : []),
+          ...(definition.sudo ? [SUDO] : []),
+          ...deletionNotes(deletionsOfEngine(definition)),
+        ],
       })),
     ),
   });
@@ -109,6 +115,7 @@ function systemEndpoints(system: SystemBackend): Endpoint[] {
       }[access],
       open.length === 0 ? "" : `No token is needed to ${open.join(" or ")}.`,
       namespaced ? "" : "Only the root namespace has it.",
+      ...deletionNotes(deletionsOfSystem(definition, system.declaration(definition))),
     ];
     return { path: pathOf(system.mount.path, definition), definition, notes: notes.filter((note) => note !== "") };
   });

@@ -27,12 +27,15 @@ export interface BackendEntry extends Pick<Backend, "aliasShownAs" | "title" | "
   readonly routes: readonly RouteEntry[];
 }
 
-export interface RouteEntry extends Pick<PathDefinition, "leased" | "openSettings" | "rewrite" | "rotatedAt" | "task"> {
+export interface RouteEntry
+  extends Pick<PathDefinition, "leased" | "openSettings" | "rewrite" | "rotatedAt" | "task" | "withoutTrash"> {
   readonly pattern: string;
   readonly operations: readonly Operation[];
   readonly object?: ObjectKind;
   /** The handler asks the client's policies about the other paths that it touches. */
   readonly asksPolicies?: true;
+  /** The trash keeps what the route deletes, apart from the cases in `except`. Other deleting routes have `withoutTrash`. */
+  readonly trash?: { readonly except?: string };
   /** The effect of each operation. One that changes nothing and shares no gate has no entry. */
   readonly effects?: Readonly<Partial<Record<Operation, StaticEffect & { readonly class: EffectClass }>>>;
   /**
