@@ -20,7 +20,7 @@ const TEXT = { input: "dGV4dA==" };
 const JWK = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({ format: "jwk" });
 const MOVE = { source: "old/", addresses: ["http://127.0.0.1:1"] };
 const ROLE = "auth/approle/role/:role_name";
-const MFA = {
+export const MFA = {
   totp: { issuer: "a" },
   duo: { api_hostname: "duo.test", integration_key: "i", secret_key: "s" },
   okta: { org_name: "shop", base_url: "okta.test", api_token: "t" },
