@@ -325,6 +325,8 @@ describe("the conditions of the cluster", () => {
         { kind: "backup_shares_disk" },
         { kind: "backup_unreadable" },
         { kind: "backup_unscheduled" },
+        { kind: "login_open" },
+        { kind: "settings_open" },
       ],
       verdict: { answer: "unknown" },
     });

@@ -135,6 +135,13 @@ function roleCases({ ca }: World): readonly OpenCase[] {
       changes: { allow_ip_sans: false },
     },
     {
+      path: "open-pki/roles/lasting",
+      rules: "late_not_after",
+      body: { allowed_domains: ["shop.test"], allow_subdomains: true, key_type: "ec", allow_ip_sans: false },
+      opening: { not_after_bound: "permit" },
+      changes: { not_after_bound: "ttl-limited" },
+    },
+    {
       path: "open-ssh/roles/ops",
       rules: "long_user_certificates",
       body: {

@@ -79,7 +79,10 @@ describe.each(["OpenBao", VAULTS[0]] as const)("the open settings of %s", (name)
     expect(pathsOf((await check()).open)).toEqual(pathsOf(open.filter((object) => object.after_import)));
   });
 
-  it.runIf(name === "OpenBao")("are found in namespaces", async () => {
+  // Vault has namespaces only with a licence.
+  if (name !== "OpenBao") return;
+
+  it("are found in namespaces", async () => {
     await peer.ask("POST", "sys/namespaces/team", {});
     await peer.ask("POST", "team/sys/namespaces/web", {});
     await peer.ask("POST", "team/web/sys/mounts/transit", { type: "transit" });

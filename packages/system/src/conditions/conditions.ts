@@ -1,11 +1,12 @@
 /** `sys/conditions`: what is wrong with this node and with the cluster, each with its remedy. */
-import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
 import { viewerOf } from "../access/viewer.ts";
 import type { ConditionList } from "./condition-list.ts";
+import type { WalkServices } from "./open-objects.ts";
 import { openSettingConditions } from "./open-setting-conditions.ts";
 
 export function conditionsPath(
-  services: CoreServices,
+  services: WalkServices,
   systems: () => readonly SystemBackend[],
   list: ConditionList,
 ): SystemPath {
