@@ -8,20 +8,15 @@ const openKey: Drill = {
   kinds: ["settings_open"],
   plan: ONE_NODE,
   async run(site, onCall) {
-    const open = async (name: string) => {
-      await site.write(`open/keys/${name}`);
-      await site.write(`open/keys/${name}/config`, { allow_unused_context: true });
-      return onCall.paged("settings_open");
-    };
     await site.write("sys/mounts/open", { type: "transit" });
-    const first = await open("kept");
-    await first.run("operator accept", { values: { REASON: "known" } });
-    await first.cleared();
-    const second = await open("mended");
-    const printed = await second.run("operator check-settings", { exitCode: 3 });
-    const [command] = /strongroom write open\/keys\/mended.*/.exec(printed) ?? assert.fail(printed);
+    await site.write("open/keys/orders");
+    await site.write("open/keys/orders/config", { allow_unused_context: true });
+    const remedy = await onCall.paged("settings_open");
+    assert.match(await remedy.run("operator accept", { values: { REASON: "known" } }), /Accepted settings_open/);
+    const printed = await remedy.run("operator check-settings", { exitCode: 3 });
+    const [command] = /strongroom write open\/keys.*/.exec(printed) ?? assert.fail(printed);
     await site.shell(0, command);
-    await second.cleared();
+    await remedy.cleared();
   },
 };
 
