@@ -168,6 +168,7 @@ export type {
   OtherPaths,
   RequestContext,
   SecretMove,
+  Trashing,
   UserLockout,
 } from "./request.ts";
 export type {
@@ -221,7 +222,6 @@ export {
   type RestoreContext,
   type Restored,
   reinserted,
-  type Trashing,
   type TrashRule,
   trashRuleOf,
 } from "./trash.ts";

@@ -9,7 +9,6 @@ import type { Operation } from "./operation.ts";
 import type { Origin } from "./origin.ts";
 import type { LogicalStorage } from "./storage.ts";
 import type { Times } from "./times.ts";
-import type { Trashing } from "./trash.ts";
 
 /** The mount that serves a request. */
 export interface MountInfo {
@@ -181,4 +180,12 @@ export interface LogicalRequest {
   readonly headers?: ReadonlyMap<string, readonly string[]>;
   /** Absent if a path with access "login" was reached without a token. */
   readonly caller?: Caller;
+}
+
+/** The part of a handler's context that is present only if its deletion goes to the trash. */
+export interface Trashing {
+  /** Adds a row that stays to the entry, because something else may remove it before a restore. */
+  keep(path: string): void;
+  /** Counts a row as removed, although the handler only marks it for the job that removes it. Call it before that write. */
+  keepAsRemoved(path: string): void;
 }

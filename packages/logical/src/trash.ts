@@ -56,14 +56,6 @@ export interface TrashRule {
 
 export type Restored = readonly string[] | NeedResponse;
 
-/** The part of a handler's context that is present only if its deletion goes to the trash. */
-export interface Trashing {
-  /** Adds a row that stays to the entry, because something else may remove it before a restore. */
-  keep(path: string): void;
-  /** Counts a row as removed, although the handler only marks it for the job that removes it. Call it before that write. */
-  keepAsRemoved(path: string): void;
-}
-
 interface Route {
   readonly object?: ObjectKind;
   readonly trash?: TrashRule;

@@ -21,7 +21,7 @@ import type { Bearer } from "../token/authenticator.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
 import type { Commands } from "../token/token-revoker.ts";
 import type { BatchWriter } from "./batch-writer.ts";
-import type { PutInTrash } from "./trash-kind.ts";
+import type { PutInTrash } from "./trashed-object.ts";
 
 /** Besides returning a response, a handler can add a token, a lease or a wrapping to it. */
 export class SystemContext implements RequestContext {
