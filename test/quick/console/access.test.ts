@@ -97,7 +97,7 @@ describe("the editor of policies", () => {
     await confirm("Restore");
     await sees("Version 3 in force restores 1");
     await press("Delete");
-    await sees("Its history can restore it for 30 days.");
+    await sees("The trash keeps it for 7 days.");
     await fill({ "Type kept to confirm": "kept" });
     await confirm("Delete");
     await shows(address, "access/policies");

@@ -240,9 +240,9 @@ describe("the versions of a secret", () => {
       ["Report a leak"],
     ]);
     await press("Versions");
-    await press("Destroy all");
+    await press("Delete all");
     await fill({ "Type history to confirm": "history" });
-    await confirm("Destroy all");
+    await confirm("Delete all");
     await shows(address, "secrets/secret/");
     expect(await site.read("secret/metadata/history")).toBeUndefined();
   });

@@ -9,6 +9,7 @@ import {
 } from "@tanstack/react-query";
 import { useNamespace } from "./location.ts";
 import { type Call, type Envelope, orMissing, read, request } from "./request.ts";
+import { withdrawUndo } from "./undo.ts";
 
 export const queries: QueryClient = new QueryClient({
   defaultOptions: {
@@ -76,13 +77,15 @@ export function useList<Info = unknown>(
   return useLoad([operation, path], (signal) => listingOf<Info>(path, { operation, signal }), options);
 }
 
-/** Runs a change, and reads the page's data again when it has succeeded. */
+/** Runs a change, and reads the page's data again when it has succeeded. Any change but an undo ends the offer of one. */
 export function useAction<Input = void, Output = unknown>(
   run: (input: Input) => Promise<Output>,
   then?: (output: Output, input: Input) => void,
+  { isUndo = false }: { readonly isUndo?: boolean } = {},
 ): UseMutationResult<Output, Error, Input> {
   return useMutation({
     mutationFn: run,
+    onMutate: () => isUndo || withdrawUndo(),
     onSuccess: (output, input) => {
       then?.(output, input);
       // An invalidation joins a first read that is still running, and may have begun before the change.

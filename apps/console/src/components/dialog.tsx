@@ -2,11 +2,12 @@
 import { Content, Overlay, Portal, Root, Title } from "@radix-ui/react-dialog";
 import { type ComponentProps, type ReactNode, useState } from "react";
 import { useAction } from "../api/queries.ts";
-import { remove } from "../api/request.ts";
+import { removeUndoably } from "../api/trash.ts";
 import { Button } from "./button.tsx";
 import { Command } from "./copy.tsx";
 import { Form, TextField } from "./form.tsx";
 import { Failure } from "./states.tsx";
+import { TrashNote } from "./trash-note.tsx";
 
 interface DialogProps {
   readonly title: string;
@@ -40,7 +41,7 @@ interface ActionProps {
   readonly verb: string;
   readonly title: string;
   readonly dangerous?: boolean;
-  /** A name that the user must type first, for what cannot be undone. */
+  /** A name that the user must type first, for what has grave effects. */
   readonly typed?: string | undefined;
   /** The equivalent command. */
   readonly command: readonly string[];
@@ -115,7 +116,12 @@ export function ActionButton({ text, icon, label, look, ...action }: ActionButto
 type DeleteButtonProps = Omit<ActionButtonProps, "command" | "run" | "verb"> &
   Partial<Pick<ActionProps, "command" | "verb">> & { readonly path: string };
 
-/** An `ActionButton` that deletes a path of the API. */
-export function DeleteButton({ path, ...action }: DeleteButtonProps): ReactNode {
-  return <ActionButton dangerous verb="Delete" command={["delete", path]} run={() => remove(path)} {...action} />;
+/** An `ActionButton` that deletes a path of the API, and then offers to undo that. */
+export function DeleteButton({ path, children, ...action }: DeleteButtonProps): ReactNode {
+  return (
+    <ActionButton dangerous verb="Delete" command={["delete", path]} run={() => removeUndoably(path)} {...action}>
+      {children}
+      <TrashNote path={path} />
+    </ActionButton>
+  );
 }

@@ -45,7 +45,7 @@ export function CollectionItem(props: CollectionProps & { name: string; children
       {children}
       {may(path, "delete") && (
         <DeleteButton path={path} icon={Trash2} title={`Delete ${path}?`} typed={name} onDone={() => goTo(href)}>
-          <p>{collection.endpoint.operations.delete} Clients that depend on it then fail. This cannot be undone.</p>
+          <p>{collection.endpoint.operations.delete} Clients that depend on it then fail.</p>
         </DeleteButton>
       )}
     </>

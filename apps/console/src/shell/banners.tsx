@@ -1,14 +1,19 @@
-/** Warnings that concern every page. */
+/** Warnings and offers that concern every page. */
 import type { ReactNode } from "react";
+import { useUndoOffer } from "../api/undo.ts";
+import { lazy } from "../components/lazy.tsx";
 import { Notice } from "../components/states.tsx";
 import { useNow } from "../components/time.tsx";
 import { IDLE_MS } from "../session/lifetime.ts";
 import { useSession } from "../session/store.ts";
 
+const UndoBanner = lazy(() => import("./undo-banner.tsx"));
+
 const WARNING_MS = 120_000;
 
 export function Banners({ isDisconnected }: { readonly isDisconnected: boolean }): ReactNode {
   const session = useSession();
+  const offer = useUndoOffer();
   const nowMs = useNow(1000);
   const isSoon = (atMs: number | null): boolean => atMs !== null && atMs - nowMs < WARNING_MS;
   const isEnding = session?.renewAtMs === null && isSoon(session.expiresAtMs);
@@ -28,6 +33,7 @@ export function Banners({ isDisconnected }: { readonly isDisconnected: boolean }
           have issued stay valid.
         </Notice>
       )}
+      {offer && <UndoBanner key={offer.number} offer={offer} />}
     </div>
   );
 }

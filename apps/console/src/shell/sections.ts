@@ -9,6 +9,7 @@ import {
   ScrollText,
   ShieldCheck,
   Stamp,
+  Trash2,
   UserRound,
   Users,
   WandSparkles,
@@ -33,6 +34,8 @@ interface Section {
   /** True if the token can do something there. */
   readonly isOffered: (standing: Standing) => boolean;
 }
+
+const DELETABLE_IN_SYSTEM = ["sys/mounts/", "sys/auth/", "sys/policies/", "sys/namespaces/", "identity/"];
 
 const SECTIONS: readonly Section[] = [
   { name: "", title: "Start", icon: House, isOffered: () => true },
@@ -94,6 +97,18 @@ const SECTIONS: readonly Section[] = [
     title: "Audit",
     icon: ScrollText,
     isOffered: ({ may }) => may("sys/audit-tail", "sudo") || may("sys/audit", "sudo"),
+  },
+  {
+    name: "trash",
+    title: "Trash",
+    icon: Trash2,
+    isOffered: ({ mayBelow, mounts }) =>
+      [
+        ...Object.values(mounts).flatMap((each: Mounts["stores"]) => each.map(({ path }) => path)),
+        ...DELETABLE_IN_SYSTEM,
+      ]
+        .filter((path) => path !== "cubbyhole/")
+        .some((path) => mayBelow(path, "delete")),
   },
   {
     name: "ceremony",

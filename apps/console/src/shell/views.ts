@@ -21,6 +21,7 @@ export const VIEWS: ReadonlyMap<string, View> = new Map([
   ["invitation", lazy(() => import("../pages/invitation/page.tsx"))],
   ["incident", lazy(() => import("../pages/incident/page.tsx"))],
   ["audit", lazy(() => import("../pages/audit/page.tsx"))],
+  ["trash", lazy(() => import("../pages/trash/page.tsx"))],
   ["ceremony", lazy(() => import("../pages/ceremony/page.tsx"))],
   ["token", lazy(() => import("../pages/token/page.tsx"))],
   ["vault", lazy(() => import("./bookmark.tsx"))],

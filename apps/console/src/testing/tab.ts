@@ -1,5 +1,6 @@
 /** The console as a tab that tests open and close. This file loads only where a DOM and a loader for `.tsx` exist. */
 import { queries } from "../api/queries.ts";
+import { withdrawUndo } from "../api/undo.ts";
 import { superviseDrafts } from "../session/drafts.ts";
 import { begin, superviseSessions } from "../session/lifetime.ts";
 import { sessions } from "../session/store.ts";
@@ -17,5 +18,6 @@ export async function openTab(token: string | null): Promise<() => void> {
     sessions.end("logout");
     [sessions.ended, sessions.lastWay] = [undefined, undefined];
     queries.clear();
+    withdrawUndo();
   };
 }

@@ -54,9 +54,7 @@ export function Namespaces(): ReactNode {
       typed={child}
       command={["namespace", "delete", child]}
     >
-      <p>
-        All its secrets, keys and policies are erased, and all its tokens and leases are revoked. This cannot be undone.
-      </p>
+      <p>Its secrets, keys and policies can no longer be used, and all its tokens and leases are revoked.</p>
       <p>What the roles of its Google Cloud and Azure engines own stays in the cloud. Delete those roles first.</p>
     </DeleteButton>
   );

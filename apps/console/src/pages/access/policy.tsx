@@ -68,7 +68,6 @@ export function PolicyPage({ name }: { readonly name: string }): ReactNode {
       command={["policy", "delete", name]}
       onDone={() => goTo("/access/policies")}
     >
-      {hasHistory && <p>Its history can restore it for 30 days.</p>}
       <Effects name={name} text="# deleted" />
     </DeleteButton>
   );

@@ -50,7 +50,7 @@ export const ENGINES: MountKind = {
   capability: "update",
   command: "secrets",
   types: titlesOf("secret"),
-  loss: "All its data and keys are erased, and all its leases are revoked.",
+  loss: "Its data and keys can no longer be used, and all its leases are revoked.",
 };
 
 export const LOGINS: MountKind = {
@@ -62,7 +62,7 @@ export const LOGINS: MountKind = {
   capability: "sudo",
   command: "auth",
   types: titlesOf("auth"),
-  loss: "All its settings, roles and users are erased, and all tokens that it issued are revoked.",
+  loss: "Its users can no longer log in, and all tokens that it issued are revoked.",
 };
 
 /** Returns the titles of the types that can be enabled. An alias stands for a type with options. */
@@ -162,7 +162,7 @@ export function DisableMount({ kind, mount }: { readonly kind: MountKind; readon
       command={[kind.command, "disable", name]}
       onDone={() => goTo(kind.page)}
     >
-      <p>{kind.loss} This cannot be undone.</p>
+      <p>{kind.loss}</p>
       {kind.prefix === "" && ["azure", "gcp"].includes(mount.type) && (
         <p>The accounts, keys and applications that its roles own stay in the cloud. Delete those roles first.</p>
       )}

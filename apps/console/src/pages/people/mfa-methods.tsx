@@ -51,7 +51,7 @@ export function Methods({ enforced }: { readonly enforced: readonly string[] }):
         )}
         {may(path, "delete") && !enforced.includes(method.id) && (
           <DeleteButton path={path} label={`Delete ${name}`} look="quiet" title={`Delete ${name}?`} typed={name}>
-            <p>All enrolments for this method end. This cannot be undone.</p>
+            <p>The enrolments for this method can no longer be used.</p>
           </DeleteButton>
         )}
       </>

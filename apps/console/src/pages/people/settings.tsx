@@ -34,7 +34,7 @@ export function Details({ list, children, ...props }: IdentityProps & { list: st
       )}
       {may(path, "delete") && (
         <DeleteButton path={path} icon={Trash2} title={`Delete ${name}?`} typed={name} onDone={() => goTo(list)}>
-          <p>{children} This cannot be undone.</p>
+          <p>{children}</p>
           {!("disabled" in stored && stored.disabled) && <Enforced id={stored.id} name={name} />}
         </DeleteButton>
       )}

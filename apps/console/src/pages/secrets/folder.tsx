@@ -11,6 +11,7 @@ import { NameList } from "../../components/name-list.tsx";
 import { countOf, ShowMore } from "../../components/paging.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
 import { headingOf } from "./crumbs.ts";
+import { DeleteFolderButton } from "./delete-folder.tsx";
 import { ImportLink } from "./import-link.tsx";
 import { useNamePages } from "./names.ts";
 import { OpenPath } from "./open-path.tsx";
@@ -30,6 +31,7 @@ export function Folder({ entry }: { readonly entry: Entry }): ReactNode {
       )}
       <ShareButton entry={entry} />
       <TransferButton source={entry} />
+      <DeleteFolderButton entry={entry} />
       {pathsBelow(data, "create").includes("") && (
         <>
           <ImportLink entry={entry} />

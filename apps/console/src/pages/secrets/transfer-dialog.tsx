@@ -171,7 +171,7 @@ function consequencesOf({ kind, source, target, isWhole }: Transfer): string[] {
   if (kind === "copy") return [copied, "No secret is replaced."];
   const left = source.hasVersions
     ? "its newest version is deleted, and its versions stay there"
-    : "it is deleted for good";
+    : "it goes to the trash";
   return [
     copied,
     isWhole

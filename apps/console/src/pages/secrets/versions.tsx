@@ -6,6 +6,7 @@ import { goTo } from "../../api/location.ts";
 import { useLoad } from "../../api/queries.ts";
 import { write } from "../../api/request.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
+import { offerUndo } from "../../api/undo.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { ActionButton, DeleteButton, Dialog } from "../../components/dialog.tsx";
@@ -15,6 +16,7 @@ import { Empty, Loaded } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import { Ago, Moment } from "../../components/time.tsx";
 import { Changes } from "./changes.tsx";
+import { LastSecretNote } from "./delete-folder.tsx";
 import { erasedByWrite, isDeleted, versionsKept } from "./retention.ts";
 import { Settings } from "./settings.tsx";
 import { apiPath, type Entry, folderOf, hrefOf, readSecret, type Version } from "./store.ts";
@@ -44,6 +46,7 @@ export function Versions({ entry }: { readonly entry: Entry }): ReactNode {
         title={`${ACTIONS[aspect].verb} version ${number}?`}
         command={["kv", aspect, `-versions=${number}`, entry.path]}
         run={() => write(at(aspect), { versions: [number] })}
+        onDone={() => aspect === "delete" && may(at("undelete"), "update") && offerUndelete(entry, number)}
       >
         <p>{ACTIONS[aspect].result}</p>
       </ActionButton>
@@ -70,14 +73,15 @@ export function Versions({ entry }: { readonly entry: Entry }): ReactNode {
   const erase = may(at("metadata"), "delete") && (
     <DeleteButton
       path={at("metadata")}
-      verb="Destroy all"
+      verb="Delete all"
       icon={Trash2}
-      title={`Destroy ${entry.path}?`}
+      title={`Delete ${entry.path}?`}
       typed={entry.name}
       command={["kv", "metadata", "delete", entry.path]}
       onDone={() => goTo(hrefOf(folderOf(entry).path))}
     >
-      <p>All versions and the metadata are erased. Only a backup can bring them back.</p>
+      <p>The secret is deleted with all its versions and its metadata.</p>
+      <LastSecretNote entry={entry} />
     </DeleteButton>
   );
 
@@ -145,6 +149,12 @@ export function Versions({ entry }: { readonly entry: Entry }): ReactNode {
       }
     </Loaded>
   );
+}
+
+function offerUndelete(entry: Entry, number: number): void {
+  const version = `version ${number} of ${entry.path}`;
+  const undo = () => write(apiPath(entry, "undelete"), { versions: [number] }).then(() => [`Undeleted ${version}.`]);
+  offerUndo({ text: `Deleted ${version}.`, undo });
 }
 
 function rowOf([number, version]: [string, Version]): Row {

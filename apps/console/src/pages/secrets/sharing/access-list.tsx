@@ -17,13 +17,13 @@ import {
 } from "@strongroom/workflows/shares";
 import { type ReactNode, useState } from "react";
 import { useAction } from "../../../api/queries.ts";
+import { api } from "../../../api/workflows.ts";
 import { Button } from "../../../components/button.tsx";
 import { ActionDialog } from "../../../components/dialog.tsx";
 import { SearchTable } from "../../../components/search-table.tsx";
 import { Failure, Notes } from "../../../components/states.tsx";
 import { Ago } from "../../../components/time.tsx";
 import { counted } from "../retention.ts";
-import { api } from "./api.ts";
 import { Result } from "./result.tsx";
 
 type Row = ListedShare | OtherAccess;

@@ -2,10 +2,10 @@
 import { type Access, approvalLines, endApproval, type Folder, requireApproval } from "@strongroom/workflows/shares";
 import { type ReactNode, useState } from "react";
 import { useAction } from "../../../api/queries.ts";
+import { api } from "../../../api/workflows.ts";
 import { Button } from "../../../components/button.tsx";
 import { Checkbox, Form, TextField } from "../../../components/form.tsx";
 import { Failure, Notes } from "../../../components/states.tsx";
-import { api } from "./api.ts";
 
 export function ApprovalSwitch({ folder, access }: { readonly folder: Folder; readonly access: Access }): ReactNode {
   const [typed, setTyped] = useState("");

@@ -2,14 +2,15 @@
 import { accessTo } from "@strongroom/workflows/shares";
 import { type ReactNode, useState } from "react";
 import { useLoad } from "../../../api/queries.ts";
+import { api } from "../../../api/workflows.ts";
 import { Button } from "../../../components/button.tsx";
 import { Dialog } from "../../../components/dialog.tsx";
 import { Segments } from "../../../components/form.tsx";
 import { Loaded } from "../../../components/states.tsx";
 import type { Entry } from "../store.ts";
 import { AccessList } from "./access-list.tsx";
-import { api, folderAt } from "./api.ts";
 import { ApprovalSwitch } from "./approval-switch.tsx";
+import { folderAt } from "./folder-at.ts";
 import { ApplicationForm, PersonForm } from "./forms.tsx";
 
 const KINDS = { person: "Person or group", application: "Application" };

@@ -14,13 +14,13 @@ import { currentNamespace } from "../../../api/location.ts";
 import { GROUPS, PEOPLE, useSearchIn } from "../../../api/people.ts";
 import { queries, useAction } from "../../../api/queries.ts";
 import { useRules } from "../../../api/rules.ts";
+import { api } from "../../../api/workflows.ts";
 import { Button, SubmitButton } from "../../../components/button.tsx";
 import { Command, Value } from "../../../components/copy.tsx";
 import { Form, inputsOf, SelectField, TextField } from "../../../components/form.tsx";
 import { Failure } from "../../../components/states.tsx";
 import { Moment } from "../../../components/time.tsx";
 import { INVITATIONS, InviteDialog } from "../../people/invite.tsx";
-import { api } from "./api.ts";
 import { Result } from "./result.tsx";
 
 const ROLES = { viewer: "Viewer: reads", editor: "Editor: also changes" };

@@ -1,8 +1,9 @@
 import { sharesOfEmptyFolders } from "@strongroom/workflows/shares";
 import type { ReactNode } from "react";
 import { useLoad } from "../../../api/queries.ts";
+import { api } from "../../../api/workflows.ts";
 import type { Entry } from "../store.ts";
-import { api, folderAt } from "./api.ts";
+import { folderAt } from "./folder-at.ts";
 
 /** Says beside the button of an empty folder that shares have stayed, as after the deletion of its last secret. */
 export function LeftShares({ entry }: { readonly entry: Entry }): ReactNode {

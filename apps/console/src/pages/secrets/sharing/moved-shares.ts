@@ -1,7 +1,8 @@
 /** Takes the shares and approvers of a folder along when the console moves it. */
 import { finishMove, planMove } from "@strongroom/workflows/shares";
+import { api } from "../../../api/workflows.ts";
 import type { Entry } from "../store.ts";
-import { api, folderAt } from "./api.ts";
+import { folderAt } from "./folder-at.ts";
 
 /** Looks at a move before the secrets go. `finish` moves the shares after them, and returns what the user must know. */
 export async function prepareShares(
