@@ -28,6 +28,7 @@ async function open(namespace = "") {
   });
   return {
     write,
+    remove: (path: string) => world.call("delete", path),
     trust,
     issue,
     middle,
@@ -50,6 +51,15 @@ describe("a certificate that this cluster has revoked", () => {
     await expect(login(web)).rejects.toThrow("is revoked");
     await expect(renew(token, web)).rejects.toThrow("is revoked");
     await login(await issue());
+  });
+
+  it("stays refused while its mount lies in the trash", async () => {
+    const { issue, login, remove, revoke, web } = await open();
+    const sibling = await issue();
+    await revoke("machines", web);
+    await remove("sys/mounts/machines");
+    await expect(login(web)).rejects.toThrow("is revoked");
+    await login(sibling);
   });
 
   it("is refused by a role that trusts only this certificate", async () => {

@@ -374,10 +374,10 @@ export class Mounts {
     return this.#lists.credentials({ tx, backend: mount.backend, storage: this.storage(tx, mount) }, nowMs);
   }
 
-  /** Returns the mounts of a namespace whose engines revoke certificates. */
+  /** Returns the mounts of a namespace whose engines revoke certificates, also those in the trash. */
   revokers(tx: Transaction, { id }: Namespace): readonly Revoker[] {
     return this.#revokers.getOrInsertComputed(this.all(tx, "read").of(id), ({ state }) =>
-      state.mounts.flatMap((entry) => {
+      [...state.mounts, ...state.trashed].flatMap((entry) => {
         const factory = this.#factoryOf(entry);
         const mount = factory?.hasRevoked && this.#running.mountOf(entry);
         return factory && mount ? { factory, mount } : [];
