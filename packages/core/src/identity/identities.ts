@@ -7,7 +7,14 @@ import { NO_IDENTITY, parseTemplate, ROOT_POLICY, renderTemplate } from "@strong
 import { type Invalidation, KEY_KIND, mapKey, type Row, type Transaction } from "@strongroom/storage";
 import { noteEnd } from "../common/access-end.ts";
 import { Epochs, groupsEpoch, type Stamp } from "../common/epochs.ts";
-import { enclosingOwner, inNamespace, namespaceOf, type Owned } from "../common/namespace.ts";
+import {
+  enclosingOwner,
+  inNamespace,
+  isBehindSeal,
+  type Namespace,
+  namespaceOf,
+  type Owned,
+} from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
 import { type Entity, spellingOf } from "./entity.ts";
 import { EntityStore } from "./entity-store.ts";
@@ -81,6 +88,16 @@ export class Identities {
     const identity = inNamespace(tx, home, () => this.of(tx, token.entityId, even));
     noteEnd(tx, identity?.endMs);
     return issuedAt < (identity?.entity?.restoredAt ?? 0) ? undefined : identity;
+  }
+
+  /** True if the entity of a token has returned from the trash since its issue. A sealed namespace cannot tell. */
+  predatesRestore(
+    tx: Transaction,
+    home: Namespace,
+    { entityId, issuedAt }: { readonly entityId: string; readonly issuedAt: number },
+  ): boolean {
+    const entity = isBehindSeal(home) ? undefined : inNamespace(tx, home, () => this.entities.surviving(tx, entityId));
+    return issuedAt < Math.max(home.restoredAt ?? 0, entity?.restoredAt ?? 0);
   }
 
   onInvalidation(event: Invalidation): void {

@@ -4,6 +4,7 @@ export type { Bearer } from "./authenticator.ts";
 export { cubbyholeOf } from "./cubbyhole.ts";
 export { joinOrigins, putJoinOrigin } from "./join-origins.ts";
 export { liveAccessors, liveTokens, selectedLiveTokens } from "./live-accessors.ts";
+export type { LoginStart } from "./login-ends.ts";
 export { completeLogin } from "./mfa-login.ts";
 export { cleanPolicies, DEFAULT_POLICY, WRAPPING_POLICY } from "./policy-names.ts";
 export { renewToken } from "./renew-token.ts";

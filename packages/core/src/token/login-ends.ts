@@ -34,6 +34,13 @@ export interface LoginEnd {
   readonly except?: TokenEntry | undefined;
 }
 
+/** Stored with the first step of a login, such as a password that awaits its second factor, or an invitation. */
+export interface LoginStart {
+  /** The applied index that the step has read. */
+  readonly issuedAt: number;
+  readonly login: TokenEntry["login"];
+}
+
 export class LoginEnds {
   readonly #mounts: Mounts;
   readonly #namespaces: NamespaceStore;
@@ -50,6 +57,17 @@ export class LoginEnds {
     return { role, ends: this.#read(tx, mount, role)?.count ?? 0 };
   }
 
+  /** Guarded. */
+  start(tx: Transaction, mountUuid: string, role: string | undefined): LoginStart {
+    return { issuedAt: tx.appliedIndex, login: this.admit(tx, mountUuid, role) };
+  }
+
+  /** True if a token from the start of the login would have ended with its auth method, user or role. Guarded. */
+  isInterrupted(tx: Transaction, loginMountUuid: string, { issuedAt, login }: LoginStart): boolean {
+    if (!this.#mounts.keepsLogin(tx, { loginMountUuid, issuedAt })) return true;
+    return this.admit(tx, loginMountUuid, login?.role)?.ends !== login?.ends;
+  }
+
   /** Refuses the tokens of a role's logins so far, and their children, from the commit on. */
   end(tx: Transaction, mount: Mount, { role, nowMs, except }: LoginEnd): void {
     const count = (this.#read(tx, mount, role)?.count ?? 0) + 1;
@@ -62,6 +80,7 @@ export class LoginEnds {
     const { login, loginMountUuid } = token;
     const mount = loginMountUuid === "" ? undefined : this.#openMount(tx, loginMountUuid);
     if (mount === undefined) return false;
+    if (token.issuedAt < (mount.entry.restoredAt ?? 0)) return true;
     const role = login?.role ?? roleInOrigin(mount, token);
     const ends = role === undefined ? undefined : this.#read(tx, mount, role);
     if (ends === undefined || ends.spared === loginAccessorOf(token)) return false;

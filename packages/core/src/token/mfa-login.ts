@@ -25,6 +25,7 @@ import { withIdentity } from "../identity/token-identity.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { AuthInfo, MfaRequirement } from "../request/request.ts";
 import { issueLogin, type LoginContext } from "./login.ts";
+import type { LoginStart } from "./login-ends.ts";
 import { loginSubjects } from "./subjects.ts";
 import type { TokenServices } from "./token-services.ts";
 
@@ -63,6 +64,8 @@ interface PendingLogin {
   readonly tries: number;
   /** The digest of its user or role, and the latest cutoff, when the first factor was checked. Missing before cluster version 11. */
   readonly basis?: { readonly digest: string; readonly seenMs: number };
+  /** Missing before cluster version 13. */
+  readonly start?: LoginStart;
 }
 
 const PENDING_WARNING =
@@ -111,7 +114,8 @@ function admit(
   const id = ExpiringRows.newId(entropy, nowMs + PENDING_MS);
   const seenMs = services.tokens.cutoffs.latestMs(tx, ownedBy(namespaceOf(tx)));
   const basis = { digest: roleDigest(tx, services, pending), seenMs };
-  identities.expiring.put(tx, id, { ...pending, basis });
+  const start = services.tokens.loginEnds.start(tx, mount.uuid, grant.rolePath);
+  identities.expiring.put(tx, id, { ...pending, basis, start });
   return { auth: pendingAuth({ requestId: id, constraints: requirements }), warnings: [PENDING_WARNING] };
 }
 
@@ -154,8 +158,11 @@ export function completeLogin(
 }
 
 function isOutdated(tx: Transaction, services: LoginServices, pending: PendingLogin): boolean {
-  const { basis, grant, entityId, path, mountUuid: loginMountUuid } = pending;
+  const { basis, start, grant, entityId, path, mountUuid: loginMountUuid } = pending;
   if (basis === undefined) return false;
+  if (start && services.tokens.loginEnds.isInterrupted(tx, loginMountUuid, start)) return true;
+  if (services.identities.predatesRestore(tx, namespaceOf(tx), { entityId, issuedAt: start?.issuedAt ?? 0 }))
+    return true;
   const home = ownedBy(namespaceOf(tx));
   const login = { ...home, entityId, path, loginMountUuid, origin: { credential: grant.credential?.accessor } };
   const subjects = loginSubjects(services.mounts.all(tx, "read"), login);

@@ -1,10 +1,10 @@
 /** An invitation as it is stored, and the checks that each use of its link makes (ADR 88). */
 import type { BarrierView } from "@strongroom/barrier";
-import { type Namespace, ownedBy } from "@strongroom/core/common";
+import { type Namespace, namespaceOf, ownedBy } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import type { Entity } from "@strongroom/core/identity";
 import type { Mount } from "@strongroom/core/mounts";
-import { clientSubjects } from "@strongroom/core/token";
+import { clientSubjects, type LoginStart } from "@strongroom/core/token";
 import {
   creatorEntities,
   type Delegation,
@@ -31,6 +31,8 @@ export interface InvitationRow {
   readonly operation: "create" | "update";
   /** The latest cutoffs of the namespace and of those above it, when the link was made. */
   readonly seen: readonly { readonly namespaceId?: string; readonly seenMs: number }[];
+  /** Missing before cluster version 13. */
+  readonly start?: LoginStart;
 }
 
 /** An auth method that stores passwords, with its rows. */
@@ -127,6 +129,12 @@ function whyEnded(services: InvitationServices, tx: Transaction, invitation: Inv
   if (entity === undefined) return "the person's entity is deleted or merged, or its aliases have changed";
   if (entity.disabled || isCutOff({ tokens: [], entityIds: [entity.id], roles: [] }))
     return "the person is disabled or was offboarded";
+  const { start = { issuedAt: 0, login: undefined } } = row;
+  if (
+    services.tokens.loginEnds.isInterrupted(tx, row.mountUuid, start) ||
+    services.identities.predatesRestore(tx, namespaceOf(tx), { entityId: entity.id, issuedAt: start.issuedAt })
+  )
+    return "the person's user, entity or auth method has been deleted since";
   const creator = row.delegation.origin?.creator;
   if (isCutOff({ tokens: creator?.accessors ?? [], entityIds: creatorEntities(creator), roles: creator?.roles ?? [] }))
     return "the inviter was offboarded";

@@ -61,6 +61,7 @@ export async function invite(
   const origin = context.origin();
   const delegation = await services.standing.delegate(tx, token, origin);
   const seen = seenCutoffs(services, tx, namespace);
+  const start = services.tokens.loginEnds.start(tx, login.mount.entry.uuid, `users/${name}`);
   const { entity: own } = context.identity;
   const inviter = own === undefined ? token.displayName : personOf(authMountsOf({ services, tx }, namespace), own);
   const entity = known ?? addPerson(services, context, login, name);
@@ -68,7 +69,7 @@ export async function invite(
   const createdMs = Math.floor(nowMs);
   const expiresMs = createdMs + wish.ttlSeconds * 1000;
   const ids = { mountUuid: login.mount.entry.uuid, entityId: entity.id, secretHash: sha256Hex(secret) };
-  const row = { ...ids, createdMs, expiresMs, inviter, delegation, operation, seen } as const;
+  const row = { ...ids, createdMs, expiresMs, inviter, delegation, operation, seen, start } as const;
   storeInvitation(services.identities.rows.view(tx), name, row);
   const endMs = Math.min(...(origin.bounds ?? []).map((bound) => bound.endMs));
   const warning = () => `the link ends at ${formatTimestamp(endMs)}, with the group membership that allows it`;

@@ -50,7 +50,8 @@ export function tokenLookupPath(services: Pick<CoreServices, "identities" | "nam
     const { authenticator } = tokens;
     const entry = authenticator.find(transaction, authenticator.present(id), "read", nowMs);
     if (entry === undefined) throw new PermissionDeniedError("bad token");
-    namespaceOfNamed(services, transaction, entry);
+    const home = namespaceOfNamed(services, transaction, entry);
+    if (services.identities.predatesRestore(transaction, home, entry)) throw new PermissionDeniedError("bad token");
     return { kind: "data", data: tokenBody(services, context, entry, id) };
   };
   return defineSystemPath({
@@ -92,7 +93,8 @@ export function tokenLookupAccessorPath(services: ReviewServices): SystemPath {
           const hash = tokenOfName(services, context, fields.get("accessor") ?? "", "read");
           if (hash === "unprepared") return NEEDS_PREPARE;
           const entry = hash === undefined ? undefined : tokens.store.live(transaction, hash, "read", nowMs);
-          if (entry === undefined) throw refused("invalid accessor");
+          if (entry === undefined || services.identities.predatesRestore(transaction, context.namespace, entry))
+            throw refused("invalid accessor");
           return {
             kind: "data",
             data: tokenBody(services, context, entry, new Uint8Array(0)),

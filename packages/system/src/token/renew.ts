@@ -165,6 +165,8 @@ function renewal<S extends FieldSchemas>(
 async function renew(services: Services, context: SystemContext, token: Renewed): Promise<LogicalResponse> {
   const { transaction, nowMs } = context;
   if (token.entry.type === "batch") throw batch();
+  if (services.identities.predatesRestore(transaction, namespaceOf(transaction), token.entry))
+    throw refused("token not found");
   const login = loginOf(services, context, token);
   const grant = login && (await currentGrant(login, context.prepared as Prepared | undefined));
   if (grant !== undefined && "kind" in grant) return grant;

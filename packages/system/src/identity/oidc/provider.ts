@@ -36,7 +36,7 @@ type Services = Pick<CoreServices, "dependencies" | "identities" | "tokens">;
 const CODE_LIFE_MS = 300_000;
 const CHALLENGE = /^[\w.~-]{43,128}$/;
 
-interface CodeGrant extends Pick<AccessGrant, "provider" | "clientId" | "entityId" | "scopes"> {
+interface CodeGrant extends Pick<AccessGrant, "provider" | "clientId" | "entityId" | "issuedAt" | "scopes"> {
   readonly redirectUri: string;
   readonly nonce: string;
   /** Seconds since 1970, if the application has limited the age of the login; otherwise 0. */
@@ -266,6 +266,7 @@ function authorize(
     provider: name,
     clientId,
     entityId: entity.id,
+    issuedAt: transaction.appliedIndex,
     redirectUri,
     scopes: [...new Set(wanted)].filter((scope) => provider.scopes.includes(scope)),
     nonce: fields.get("nonce"),
@@ -283,6 +284,17 @@ function whyUnadmitted({ noIdentityPolicies }: TokenEntry, hasAssignment: boolea
   return (
     noIdentityPolicies && "this token has only its named policies: log in, or create it with no_identity_policies=false"
   );
+}
+
+/** Undefined if the entity is disabled, or has been deleted since the grant. */
+function identityOfGrant(
+  identities: Services["identities"],
+  tx: SystemContext["transaction"],
+  { entityId, issuedAt = 0 }: Pick<AccessGrant, "entityId" | "issuedAt">,
+) {
+  return identities.predatesRestore(tx, namespaceOf(tx), { entityId, issuedAt })
+    ? undefined
+    : identities.of(tx, entityId);
 }
 
 /** Creating a child is no authentication, so the oldest ancestor with the same entity counts. 0 if it lies too far up. */
@@ -355,7 +367,7 @@ async function exchange(
   if (grant.challenge !== "" && !verifiesChallenge(verifier, grant)) {
     return fail("invalid_grant", "invalid code_verifier for token exchange");
   }
-  const identity = identities.of(transaction, grant.entityId);
+  const identity = identityOfGrant(identities, transaction, grant);
   const key = oidc.keys.get(transaction, client.key);
   if (identity?.entity === undefined || key === undefined) {
     return fail("invalid_request", "identity entity associated with the request not found");
@@ -408,14 +420,14 @@ function userinfo(
   const grant = openAccessToken(dependencies.barrier, token, nowMs);
   const client = grant === undefined ? undefined : oidc.clientById(transaction, grant.clientId)?.client;
   const provider = oidc.providers.get(transaction, name) ?? builtIn(name);
-  const identity = grant === undefined ? undefined : identities.of(transaction, grant.entityId);
+  const identity = grant === undefined ? undefined : identityOfGrant(identities, transaction, grant);
   const valid =
     grant?.provider === name &&
     client !== undefined &&
     provider !== undefined &&
     allows(provider, client.clientId) &&
     identity?.entity !== undefined &&
-    (grant.issuedAt ?? 0) >= Math.max(client.restoredAt ?? 0, identity.entity.restoredAt ?? 0) &&
+    (grant.issuedAt ?? 0) >= (client.restoredAt ?? 0) &&
     isAssigned(oidc, transaction, client, identity);
   if (!valid || identity?.entity === undefined || grant === undefined) {
     const text = token === "" ? "access token must be sent as a Bearer token" : "permission denied";
