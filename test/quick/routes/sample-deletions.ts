@@ -145,7 +145,10 @@ const unstoredRole = (table: RouteTable) =>
 /** By the name of the route. */
 export const SAMPLE_DELETIONS: Readonly<Record<string, SampleDeletion>> = {
   "sys/mounts/*path": { make: own(() => ({ type: "kv" })) },
-  "sys/auth/*path": { make: own(() => ({ type: "approle" })), leaves: [3, "the cutoff of its tokens, with its job"] },
+  "sys/auth/*path": {
+    make: own(() => ({ type: "approle" })),
+    leaves: [4, "the cutoff of its tokens with its job, and the former methods of its path"],
+  },
   "sys/namespaces/*path": { make: own(() => ({})) },
   "sys/storage/raft/snapshot-auto/config/:name": {
     // Its first backup is put off, since the bucket does not answer.

@@ -19,6 +19,7 @@ import {
   writeText,
 } from "./identity-rows.ts";
 import { checkName, NameIndex } from "./names.ts";
+import { Predecessors } from "./predecessors.ts";
 
 /** Has the time at which a job next looks at a membership with an end: that end, or 0 once it is withdrawn, lifted or merged. */
 export const MEMBER_ENDS = "member-end/";
@@ -29,9 +30,11 @@ export class EntityStore {
   readonly aliasNames: AliasNames;
   /** The names that aliases of offboarded entities have had. Each stays until an enabled entity has it. */
   readonly leaverNames: AliasNames;
+  readonly predecessors: Predecessors;
   readonly #rows: IdentityRows;
 
   constructor(rows: IdentityRows) {
+    this.predecessors = new Predecessors(rows);
     this.#rows = rows;
     this.aliasNames = new AliasNames(rows, "alias-name");
     this.leaverNames = new AliasNames(rows, "leaver-name");
@@ -67,9 +70,19 @@ export class EntityStore {
     return this.get(tx, this.aliasNames.match(tx, name).ownerIds[0] ?? "");
   }
 
-  /** True if a login with this name is refused, also after the alias or the entity of a leaver was deleted. */
+  /**
+   * True if a login with this name is refused, also after the alias or the entity of a leaver was deleted. For a name that the
+   * auth method does not know, the latest of its predecessors decides that does.
+   */
   isLockedOut(tx: Transaction, name: ReportedName): boolean {
-    return this.byAliasName(tx, name)?.disabled ?? this.leaverNames.match(tx, name).ownerIds.length > 0;
+    const own = this.#isRefused(tx, name);
+    if (own !== undefined) return own;
+    for (const mountAccessor of this.predecessors.of(tx, name.mountAccessor)) {
+      // It may have spelled names in another way.
+      const former = this.#isRefused(tx, { mountAccessor, name: name.name, aliasCase: "ignored" });
+      if (former !== undefined) return former;
+    }
+    return false;
   }
 
   byAliasId(tx: Transaction, id: string): Entity | undefined {
@@ -143,6 +156,11 @@ export class EntityStore {
   /** The key of the entity's row, and the row as the transaction has it. */
   storageKey(tx: Transaction, id: string): Uint8Array {
     return this.#rows.view(tx).storageKey(entityPath(id));
+  }
+
+  /** Undefined for a name that the auth method does not know. */
+  #isRefused(tx: Transaction, name: ReportedName): boolean | undefined {
+    return this.byAliasName(tx, name)?.disabled ?? (this.leaverNames.match(tx, name).ownerIds.length > 0 || undefined);
   }
 
   #saveLeaverNames(tx: Transaction, before: Entity | undefined, after: Entity | undefined): void {

@@ -27,9 +27,12 @@ export async function disableMount(services: Services, context: SystemContext, a
   const disable = (tx: Transaction): void => {
     const entry = mounts.table(tx, "write").state.mounts.find((each) => each.uuid === uuid);
     if (entry === undefined) return;
-    if (isAuthMount(entry)) requireUnenforcedMount(services.identities, tx, entry);
-    // Batch tokens end with their auth method, but only a cutoff finds their leases.
-    if (isAuthMount(entry)) tokens.cutoffs.set(tx, [pathSubject({ mount: entry, prefix: "" })], nowMs);
+    if (isAuthMount(entry)) {
+      requireUnenforcedMount(services.identities, tx, entry);
+      // Batch tokens end with their auth method, but only a cutoff finds their leases.
+      tokens.cutoffs.set(tx, [pathSubject({ mount: entry, prefix: "" })], nowMs);
+      services.identities.entities.predecessors.leave(tx, entry);
+    }
     mounts.change(tx, (current) => withoutMount(current, entry.path, putInTrash === undefined ? "erased" : "trashed"));
     putInTrash?.(tx, { paths: [pathInSys(entry.path)], value: { uuid: entry.uuid } satisfies TrashedMount });
   };

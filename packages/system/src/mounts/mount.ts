@@ -3,13 +3,7 @@
  */
 
 import { namespaceOf, ownedBy, randomUuid } from "@strongroom/core/common";
-import {
-  type CoreServices,
-  defineSystemPath,
-  type SystemContext,
-  type SystemPath,
-  withoutTrailingSlash,
-} from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemContext, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
 import {
   AUTH_PREFIX,
   CUBBYHOLE_MOUNT,
@@ -23,6 +17,7 @@ import { type FieldSchemas, invalid, noEffect, objectFields, refused } from "@st
 import { IMPORTED_ID } from "@strongroom/logical/bridge";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import type { ReviewServices } from "../access/review.ts";
 import { chosenId } from "../common/chosen-id.ts";
 import {
   checkOutsideChildren,
@@ -39,7 +34,7 @@ import { mountBody } from "./mount-body.ts";
 import { CONFIG_FIELDS, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
 import { trashedMountKind } from "./trashed-mount.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "identities" | "leases" | "mounts" | "namespaces" | "tokens">;
+type Services = ReviewServices;
 
 const CONFIG_MEMBERS = {
   ...CONFIG_FIELDS,
@@ -137,6 +132,7 @@ export function mountPath(services: Services, category: MountCategory): SystemPa
           };
           const entry = withConfig(plain, objectFields(CONFIG_FIELDS, fields.get("config")).fields);
           mounts.change(transaction, (state) => withMount(state, entry));
+          if (auth) services.identities.entities.predecessors.arrive(transaction, entry);
           await mounts.initialize(transaction, entry, { nowMs, presentMs, entropy });
           return { kind: "empty" };
         },

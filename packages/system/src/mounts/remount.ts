@@ -56,6 +56,11 @@ export function remountPath(
           const moved = mounts.table(transaction, "write").state.mounts.find(({ path }) => path === from.path);
           if (moved) await requireSharesRestricted({ services, tx: transaction }, { ...moved, path: to.path });
           mounts.change(transaction, (state) => withMountMoved(state, from.path, to.path));
+          if (moved && from.category === "auth") {
+            const { predecessors } = services.identities.entities;
+            predecessors.leave(transaction, moved);
+            predecessors.arrive(transaction, { ...moved, path: to.path });
+          }
           if (moved && from.category === "secret") {
             const endAt = (mountPath: string) => ({ mountPath, mountUuid: moved.uuid, path: "" });
             const move = { kind: "move", from: endAt(from.path), to: endAt(to.path) } as const;

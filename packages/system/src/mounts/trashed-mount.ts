@@ -4,6 +4,8 @@ import { addLeaseTask } from "@strongroom/core/lease";
 import { isAuthMount, type MountEntry, type MountTableState } from "@strongroom/core/mounts";
 import { nameTaken, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
+import { Gains } from "../access/gains.ts";
+import type { Review, ReviewServices } from "../access/review.ts";
 import {
   checkOutsideChildren,
   checkReserved,
@@ -12,6 +14,8 @@ import {
   mountPathOf,
   movedTo,
 } from "../common/mount-change.ts";
+import { requireSharesRestricted } from "../shares/moved-mount.ts";
+import { currentHolder } from "../shares/share-holders.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces">;
 
@@ -23,21 +27,28 @@ const ENDED_TOKENS = "Its tokens and their leases do not return: its clients mus
 const ENDED_LEASES =
   "Its leases do not return, and neither do the credentials that went with them, such as database users.";
 
-export function trashedMountKind(services: Services, category: MountCategory): TrashKind<TrashedMount> {
+export function trashedMountKind(services: ReviewServices, category: MountCategory): TrashKind<TrashedMount> {
   const { mounts, namespaces } = services;
   return {
     noun: category === "auth" ? "auth method" : "secrets engine",
     isMovable: true,
-    restore({ transaction: tx }, { uuid }, to) {
+    async restore(context, { uuid }, to) {
+      const { transaction: tx } = context;
       const trashed = mounts.table(tx, "write").state.trashed.find((entry) => entry.uuid === uuid);
       if (trashed === undefined) throw refused("the mount has been erased");
       const at = to === undefined ? trashed.path : mountPathOf(category, to);
       checkReserved(category, at, "mount");
       checkOutsideChildren(namespaces, tx, at);
       const revokes = mounts.all(tx, "read").trashed(uuid)?.backend.revoke !== undefined;
-      attachMounts(services, tx, [at === trashed.path ? trashed : movedTo(trashed, at)]);
+      const entry = at === trashed.path ? trashed : movedTo(trashed, at);
+      const found = new Gains(services, context);
+      await found.search((review) => addGains(review, found, entry));
+      if (entry !== trashed) await requireSharesRestricted({ services, tx }, entry);
+      attachMounts(services, tx, [entry]);
+      if (isAuthMount(entry)) services.identities.entities.predecessors.arrive(tx, entry);
+      const { gains, warnings: gaps } = found.report();
       const warnings = isAuthMount(trashed) ? [ENDED_TOKENS] : revokes ? [ENDED_LEASES] : [];
-      return { path: pathInSys(at), warnings };
+      return { path: pathInSys(at), gains, warnings: [...warnings, ...gaps] };
     },
     async purge(store, { uuid }) {
       await store.write((tx) => mounts.change(tx, (state) => withMountPurged(state, uuid)));
@@ -81,6 +92,28 @@ export function attachMounts(
     closing: others(current.closing),
     trashed: others(current.trashed),
   }));
+}
+
+/** Adds the policies of an auth method's roles, and the shares of an engine's folders. `entry` has the new path. */
+async function addGains(review: Review, gains: Gains, entry: MountEntry): Promise<void> {
+  const { services, tx, pacer } = review;
+  const mount = services.mounts.all(tx, "read").trashed(entry.uuid);
+  if (mount === undefined) return;
+  for await (const page of services.mounts.loginRoles(tx, mount)) {
+    await pacer.step(page.length);
+    for (const { path: below, policies } of page) {
+      const path = entry.path + below;
+      for (const name of policies)
+        gains.add({ who: `logins of ${path}`, what: `policy ${name}` }, { path, operation: "read" });
+    }
+  }
+  if (!mount.backend.watchable) return;
+  for (const { holder, role, folder } of await services.shares.at(tx, { mount, folder: "" })) {
+    await pacer.step();
+    const [{ kind, name, state }, path] = [currentHolder(review, holder), entry.path + folder];
+    const shownBy = { path: `sys/shares/${path}`, operation: "list" } as const;
+    if (state === "enabled") gains.add({ who: `${kind} ${name}`, what: `${role} of ${path}` }, shownBy);
+  }
 }
 
 /** Hands a mount of the trash to the sweeper, which deletes its rows. */

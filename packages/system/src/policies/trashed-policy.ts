@@ -5,9 +5,11 @@ import type { CoreServices, SystemContext, TrashKind } from "@strongroom/core/en
 import type { StoredPolicy } from "@strongroom/core/policies";
 import { valueOfContents } from "@strongroom/core/trash";
 import { nameTaken, refused } from "@strongroom/logical";
+import { Gains } from "../access/gains.ts";
+import type { ReviewServices } from "../access/review.ts";
 import { type History, type HistoryServices, VersionedPolicy } from "./policy-history.ts";
 
-type Services = HistoryServices & Pick<CoreServices, "policies">;
+type Services = HistoryServices & ReviewServices;
 
 interface TrashedPolicy {
   readonly name: string;
@@ -29,12 +31,21 @@ export function deletePolicy(services: Services, context: SystemContext, name: s
 export function trashedPolicyKind(services: Services): TrashKind<TrashedPolicy> {
   return {
     noun: "policy",
-    restore({ transaction: tx, nowMs }, { name, policy, history }) {
+    async restore(context, { name, policy, history }) {
+      const { transaction: tx, nowMs } = context;
       if (services.policies.exists(tx, name)) throw nameTaken();
       if ((policy.expiresMs ?? Number.POSITIVE_INFINITY) <= nowMs) throw refused("the policy has expired meanwhile");
+      const gains = new Gains(services, context);
+      await gains.addHoldersOf(name);
       new VersionedPolicy(services, tx, name, nowMs).revive(history);
       services.policies.restore(tx, name, policy);
-      return {};
+      const { entries } = services.mounts.all(tx, "read");
+      for (const { mountUuid, folder, role } of services.shares.of(tx, { kind: "policy", id: name })) {
+        const path = entries.enabled(mountUuid)?.path.concat(folder);
+        const shownBy = { path: `sys/shares/${path}`, operation: "list" } as const;
+        if (path !== undefined) gains.add({ who: `holders of ${name}`, what: `${role} of ${path}` }, shownBy);
+      }
+      return gains.report();
     },
   };
 }

@@ -10,7 +10,8 @@ export async function requireSharesRestricted(
   { services, tx }: { readonly services: Omit<Scope["services"], "identities">; readonly tx: Scope["tx"] },
   entry: MountEntry,
 ): Promise<void> {
-  const mount = services.mounts.all(tx, "read").enabled(entry.uuid);
+  const all = services.mounts.all(tx, "read");
+  const mount = all.enabled(entry.uuid) ?? all.trashed(entry.uuid);
   if (!mount?.backend.watchable) return;
   const hasSameOptions = isDeepStrictEqual(entry.options, mount.entry.options);
   const backend = hasSameOptions ? mount.backend : services.mounts.backendOf(entry);
