@@ -69,6 +69,7 @@ import { tokenServices } from "./token/token-services.ts";
 import { TokenSweeper } from "./token/token-sweeper.ts";
 import { TokenTidier } from "./token/token-tidier.ts";
 import { TrashStore } from "./trash/trash-store.ts";
+import { TrashedPlaces } from "./trash/trashed-places.ts";
 import { ResponseWrapper } from "./wrapping/response-wrapper.ts";
 
 export function createServices(
@@ -160,8 +161,11 @@ export function createServices(
     deleteRows: (leader, prefix) => jobs.deleteWithRows(leader, prefix),
     forgetMounts: (tx, id) => mounts.forgetNamespace(tx, id),
   });
+  const trash = new TrashStore({ barrier, views: keys, rows: identityRows });
   const shared = {
+    trash,
     trashedNamespaces,
+    trashedPlaces: new TrashedPlaces({ mounts, namespaces, trash, trashedNamespaces, nowMs: () => store.logTimeMs() }),
     dependencies,
     budgets,
     namespaces,
@@ -243,7 +247,6 @@ export function createServices(
     limiter: new RateLimiter(),
     shares,
     jobs,
-    trash: new TrashStore({ barrier, views: keys, rows: identityRows }),
     standing,
     wrapper: new ResponseWrapper({ keys, tokens, namespaces }),
     gatekeeper: endpoints.gatekeeper,

@@ -1,6 +1,6 @@
 /** An engine's part of offboarding: which of the values that a client has read are still in use. */
 import type { AgeSurvey } from "./expiring.ts";
-import type { MountWith, RequestContext } from "./request.ts";
+import type { MountInfo, MountWith, RequestContext } from "./request.ts";
 
 /** A read that the audit trail has recorded. */
 export interface PastRead {
@@ -56,6 +56,8 @@ export interface ExposureHooks {
   assess(context: Context, path: string, reads: readonly PastRead[]): Promise<Exposure | undefined>;
   /** Makes the secret due until the values of these reads are replaced. */
   markDue(context: Context, path: string, reads: readonly PastRead[]): Promise<void>;
+  /** Returns a path as `paths` yields it, or undefined if it cannot name a secret. */
+  presentPath(path: string, mount: MountInfo): string | undefined;
   /** Yields the paths that read the secrets of the mount. */
   paths(storage: AgeSurvey["storage"]): AsyncIterable<string>;
   /** Withdraws `markDue`. Returns false if the secret is not marked. */

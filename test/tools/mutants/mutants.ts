@@ -25,6 +25,7 @@ import { ROLLOUT_MUTANTS } from "./rollout-mutants.ts";
 import { SETTINGS_MUTANTS } from "./settings-mutants.ts";
 import { SHARED_COMMIT_MUTANTS } from "./shared-commit-mutants.ts";
 import { STANDING_MUTANTS } from "./standing-mutants.ts";
+import { TRASH_MUTANTS } from "./trash-mutants.ts";
 
 export const MUTANTS: readonly Mutant[] = [
   ...CORE_MUTANTS,
@@ -42,6 +43,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...STANDING_MUTANTS,
   ...APPROVAL_MUTANTS,
   ...ORIGIN_MUTANTS,
+  ...TRASH_MUTANTS,
   ...BRIDGE_MUTANTS,
   ...MOVED_MUTANTS,
   ...LOGIN_MUTANTS,

@@ -17,6 +17,8 @@ export interface Namespace {
   readonly closing: boolean;
   /** True if it is being deleted without its key, so that its leases cannot be revoked. */
   readonly discarded?: true | undefined;
+  /** Set if it lies in the trash, and so is not in the tree. Only `TrashedPlaces` makes such a one. */
+  readonly isTrashed?: true | undefined;
   /** Set once it has returned from the trash: the applied index that the restore has read. Earlier tokens stay ended. */
   readonly restoredAt?: number | undefined;
   /** Undefined unless it was created with a seal of its own. */
@@ -43,6 +45,7 @@ export interface Owned {
 }
 
 const bound = new WeakMap<Transaction, Namespace>();
+const enteredTrash = new WeakMap<Transaction, Map<string, Namespace>>();
 
 /** The root namespace, unless the transaction has entered another one. */
 export function namespaceOf(tx: Transaction): Namespace {
@@ -52,7 +55,13 @@ export function namespaceOf(tx: Transaction): Namespace {
 /** Binds the rest of the transaction to `namespace`, and returns the transaction. */
 export function enterNamespace(tx: Transaction, namespace: Namespace): Transaction {
   if (namespace !== namespaceOf(tx)) bound.set(tx, namespace);
+  if (namespace.isTrashed) enteredTrash.getOrInsertComputed(tx, () => new Map()).set(namespace.id, namespace);
   return tx;
+}
+
+/** Returns the namespace of an entry if it lies in the trash, and the transaction has entered it there. */
+export function trashedOwner(tx: Transaction, entry: Owned): Namespace | undefined {
+  return enteredTrash.get(tx)?.get(ownerId(entry));
 }
 
 /** Runs `body`, which must be synchronous, in another namespace. */

@@ -32,6 +32,7 @@ import type { Tickets } from "../streams/tickets.ts";
 import type { TokenRoles } from "../token/token-role.ts";
 import type { TokenServices } from "../token/token-services.ts";
 import type { TrashStore } from "../trash/trash-store.ts";
+import type { TrashedPlaces } from "../trash/trashed-places.ts";
 import type { ResponseWrapper } from "../wrapping/response-wrapper.ts";
 import type { CoreDependencies } from "./dependencies.ts";
 import type { Gatekeeper } from "./gatekeeper.ts";
@@ -59,6 +60,7 @@ export interface CoreServices {
   readonly leases: Leases;
   readonly jobs: JobRows;
   readonly trash: TrashStore;
+  readonly trashedPlaces: TrashedPlaces;
   readonly bounds: Bounds;
   readonly standing: StandingService;
   readonly wrapper: ResponseWrapper;

@@ -12,7 +12,7 @@ import {
 } from "@strongroom/barrier";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
-import type { Namespace, NamespaceSeal, Owned } from "../common/namespace.ts";
+import { type Namespace, type NamespaceSeal, type Owned, trashedOwner } from "../common/namespace.ts";
 import { type BarrierViews, ROOT_NAMESPACE_ID } from "../common/system-scope.ts";
 import { NamespaceNotFoundError } from "./errors.ts";
 import type { NamespaceStore } from "./namespace-store.ts";
@@ -58,7 +58,7 @@ export class NamespaceKeys implements BarrierViews {
   /** Works like `of`, for the namespace of an entry. Also throws `NamespaceNotFoundError`. */
   ofOwner(tx: Transaction, owner: Owned): NamespaceKey | undefined {
     if (owner.namespaceId === undefined) return undefined;
-    const namespace = this.#namespaces.tree(tx, "read").ownerOf(owner);
+    const namespace = this.#namespaces.tree(tx, "read").ownerOf(owner) ?? trashedOwner(tx, owner);
     if (namespace === undefined) throw new NamespaceNotFoundError();
     return this.of(tx, namespace);
   }

@@ -3,16 +3,24 @@
  * needed without the parent's key: the jobs of such a namespace sleep, and it is erased with its parent.
  */
 import type { Barrier, BarrierView } from "@strongroom/barrier";
-import { JsonRow } from "@strongroom/logical";
+import { flatMapPaced, JsonRow } from "@strongroom/logical";
 import { fromHex, NO_BYTES } from "@strongroom/runtime";
 import { KEY_KIND, makeKey, type Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
+import type { Namespace } from "../common/namespace.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
+import { SEALED } from "./namespace-seals.ts";
 import type { NamespaceStore } from "./namespace-store.ts";
 
 const COUNT_PATH = "core/trashed-namespaces";
 const COUNT = new JsonRow<{ readonly count: number }>("the number of namespaces in the trash", { version: 1 });
-const ROW = new JsonRow<{ readonly parentId: string }>("a namespace in the trash", { version: 1 });
+const ROW = new JsonRow<Row>("a namespace in the trash", { version: 1 });
+
+interface Row {
+  readonly parentId: string;
+  readonly name: string;
+  readonly hasSeal: boolean;
+}
 
 interface TrashedNamespacesParts {
   readonly barrier: Barrier;
@@ -38,10 +46,21 @@ export class TrashedNamespaces {
     return COUNT.read(this.#view(tx), COUNT_PATH)?.count ?? 0;
   }
 
-  add(tx: Transaction, { id, parentId }: { readonly id: string; readonly parentId: string }): void {
+  /** Returns the children of a namespace that lie in the trash. One with a seal of its own is sealed. */
+  async below(tx: Transaction, parent: Namespace): Promise<readonly Namespace[]> {
     const view = this.#view(tx);
-    ROW.write(view, rowPath(id), { parentId });
-    view.put(childrenOf(parentId) + id, NO_BYTES);
+    return await flatMapPaced(tx.pacer, await view.list(childrenOf(parent.id)), (id): Namespace[] => {
+      const row = ROW.read(view, rowPath(id));
+      if (row === undefined) return [];
+      const [path, seal] = [`${parent.path}${row.name}/`, row.hasSeal ? SEALED : undefined];
+      return [{ id, path, parent, lockHash: "", closing: false, isTrashed: true, seal }];
+    });
+  }
+
+  add(tx: Transaction, id: string, row: Row): void {
+    const view = this.#view(tx);
+    ROW.write(view, rowPath(id), row);
+    view.put(childrenOf(row.parentId) + id, NO_BYTES);
     COUNT.write(view, COUNT_PATH, { count: this.count(tx) + 1 });
   }
 

@@ -22,6 +22,9 @@ import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
 import type { Mode } from "../token/token-store.ts";
+import { contentsOfValue, type TrashEntry, valueOfContents } from "../trash/trash-entry.ts";
+import type { TrashStore } from "../trash/trash-store.ts";
+import type { TrashedPlace, TrashedPlaces } from "../trash/trashed-places.ts";
 import { delegate } from "./delegate.ts";
 import { type Bound, type BoundMandate, type MandateParts, mandateOf } from "./mandate.ts";
 import { CUT_OFF, checkOwner } from "./owner-check.ts";
@@ -31,6 +34,8 @@ const NOBODY: Delegation = { policies: [], grantor: { policies: [], entityId: ""
 
 export interface Standing extends Pick<StandingAccess, "kind" | "path" | "name" | "destination" | "uses" | "fault"> {
   readonly namespace: Namespace;
+  /** Set if it lies in the trash. That of `sys/` has only an entry, and not even that in a deleted namespace. */
+  readonly trashed?: TrashedPlace | { readonly entry: TrashEntry };
   /** The policies that were chosen for it, or else those of the token that made it. */
   readonly policies: readonly string[];
   readonly owner: StandingOwner | undefined;
@@ -45,11 +50,22 @@ export interface Standing extends Pick<StandingAccess, "kind" | "path" | "name" 
 }
 
 /** The standing access of `sys/`. Its storage is the identity store, where rows from before cluster version 10 have no delegation. */
-export type SystemStanding = Pick<StandingHooks, "list" | "rebind" | "remove">;
+export interface SystemStanding extends Pick<StandingHooks, "list" | "rebind" | "remove"> {
+  /** Does the same for the values that the trash keeps of the route with this pattern. */
+  readonly deleted: {
+    readonly pattern: string;
+    describe(value: object): StandingAccess;
+    rebind(value: object, change: (before: Delegation | undefined) => Delegation): object;
+  };
+}
+
+type Hooks = Omit<SystemStanding, "deleted">;
 
 interface StandingParts extends MandateParts {
   readonly namespaces: NamespaceStore;
   readonly systemStanding: SystemStanding;
+  readonly trash: TrashStore;
+  readonly trashedPlaces: TrashedPlaces;
 }
 
 export class StandingService {
@@ -86,6 +102,23 @@ export class StandingService {
       yield inNamespace(tx, namespace, () => this.#evaluate(tx, namespace, access));
   }
 
+  /** Yields the standing access that a restore in one of the namespaces could bring back. Leaves out sealed ones. */
+  async *listTrashed(tx: Transaction, namespaces: readonly Namespace[]): AsyncGenerator<Standing> {
+    const { trashedPlaces } = this.#parts;
+    for (const namespace of namespaces.filter((each) => !isBehindSeal(each))) {
+      if (namespace.isTrashed) yield* this.list(tx, namespace);
+      yield* this.#deletedOfSystem(tx, namespace);
+    }
+    for await (const trashed of trashedPlaces.list(tx, namespaces, ({ standing }) => standing !== undefined)) {
+      const { namespace, mount } = trashed;
+      const all = await trashedPlaces.open(tx, trashed, "entry", (scope) => mount.backend.standing?.list(scope));
+      for (const access of all ?? []) {
+        yield { ...inNamespace(tx, namespace, () => this.#evaluate(tx, namespace, access)), trashed };
+        await tx.pacer.step();
+      }
+    }
+  }
+
   /** Delegates all permissions of a token to standing access of `sys/`. */
   delegate(tx: Transaction, token: TokenEntry, origin: Origin): Promise<Delegation> {
     return delegate(this.#parts, tx, token, origin);
@@ -114,32 +147,39 @@ export class StandingService {
     );
   }
 
+  /** Works like `stop` for an item of `list` or `listTrashed`. */
+  stopListed(tx: Transaction, standing: Standing, reason: string): Promise<boolean> {
+    return this.#rebind(tx, standing, (before) => ({ ...before, stopped: reason }));
+  }
+
   /**
-   * Stops for good what a cutoff of the store's namespace has ended, there and below, so that the cutoff can be deleted.
-   * Returns false if a namespace is sealed.
+   * Stops for good what a cutoff of the store's namespace has ended, there, below and in the trash, so that the cutoff can be
+   * deleted. Returns false if a namespace is sealed.
    */
   async stopEnded(store: LeaderStore): Promise<boolean> {
     const ended: Standing[] = [];
     const isComplete = await store.read(async (tx) => {
-      const all = [namespaceOf(tx), ...this.#parts.namespaces.tree(tx, "read").descendants(namespaceOf(tx))];
+      const all = await this.#parts.trashedPlaces.namespaces(tx, namespaceOf(tx));
       if (all.some(isBehindSeal)) return false;
-      for (const namespace of all.filter(({ closing }) => !closing)) {
-        for await (const each of this.list(tx, namespace)) if (each.reason === CUT_OFF) ended.push(each);
+      const enabled = all.filter(({ isTrashed }) => !isTrashed).map((namespace) => this.list(tx, namespace));
+      for (const listed of [...enabled, this.listTrashed(tx, all)]) {
+        for await (const each of listed) if (each.reason === CUT_OFF) ended.push(each);
       }
       return true;
     });
-    for (const { namespace, path } of ended) {
-      await store.write((tx) =>
-        this.#change(tx, namespace, path, (hooks, context, below) =>
-          hooks.rebind(context, below, (before = NOBODY) => {
-            // A token may have adopted it meanwhile.
-            const { stopped } = mandateOf(this.#parts, tx, before, "write");
-            return stopped === CUT_OFF ? { ...before, stopped: "the tokens of its owner were revoked" } : before;
-          }),
-        ),
+    let isEachFound = true;
+    for (const standing of ended) {
+      const isFound = await store.write((tx) =>
+        this.#rebind(tx, standing, (before) => {
+          // A token may have adopted it meanwhile.
+          const { stopped } = mandateOf(this.#parts, tx, before, "write");
+          return stopped === CUT_OFF ? { ...before, stopped: "the tokens of its owner were revoked" } : before;
+        }),
       );
+      // One that has gone to the trash or left it meanwhile needs another run.
+      isEachFound &&= isFound;
     }
-    return isComplete;
+    return isComplete && isEachFound;
   }
 
   /** Deletes a link, or a webhook with its rotation. Returns false if there is none at `path`. Throws `LogicalError`. */
@@ -147,11 +187,51 @@ export class StandingService {
     return this.#change(tx, namespace, path, (hooks, context, below) => hooks.remove(context, below));
   }
 
+  async *#deletedOfSystem(tx: Transaction, namespace: Namespace): AsyncGenerator<Standing> {
+    const { trash, trashedPlaces, systemStanding } = this.#parts;
+    const { deleted } = systemStanding;
+    for (const entry of await trashedPlaces.entries(tx, namespace)) {
+      if (entry.mountUuid !== SYSTEM_MOUNT.uuid || entry.pattern !== deleted.pattern) continue;
+      yield inNamespace(tx, namespace, () => {
+        const access = deleted.describe(valueOfContents(trash.contents(tx, entry)));
+        return { ...this.#evaluate(tx, namespace, access), trashed: { entry } };
+      });
+      await tx.pacer.step();
+    }
+  }
+
+  #rebindDeleted(tx: Transaction, id: string, change: (before: Delegation) => Delegation): boolean {
+    const { trash, systemStanding } = this.#parts;
+    const entry = trash.get(tx, id);
+    if (entry === undefined) return false;
+    const before = valueOfContents(trash.contents(tx, entry));
+    const after = systemStanding.deleted.rebind(before, (delegation = NOBODY) => change(delegation));
+    trash.putContents(tx, entry, contentsOfValue(after));
+    return true;
+  }
+
+  async #rebind(
+    tx: Transaction,
+    { namespace, path, trashed }: Standing,
+    change: (before: Delegation) => Delegation,
+  ): Promise<boolean> {
+    const rebind = (hooks: Hooks | undefined, context: StandingContext, below: string): boolean =>
+      hooks?.rebind(context, below, (before = NOBODY) => change(before)) === true;
+    if (trashed === undefined) return this.#change(tx, namespace, path, rebind);
+    if (!("mount" in trashed))
+      return inNamespace(tx, namespace, () => this.#rebindDeleted(tx, trashed.entry.id, change));
+    const { backend, entry } = trashed.mount;
+    const isFound = await this.#parts.trashedPlaces.open(tx, trashed, "entry", (scope) =>
+      rebind(backend.standing, scope, path.slice(entry.path.length)),
+    );
+    return isFound === true;
+  }
+
   #change(
     tx: Transaction,
     namespace: Namespace,
     path: string,
-    change: (hooks: SystemStanding, context: StandingContext, below: string) => boolean,
+    change: (hooks: Hooks, context: StandingContext, below: string) => boolean,
   ): boolean {
     if (isBehindSeal(namespace)) throw new NamespaceSealedError();
     return inNamespace(tx, namespace, () => {

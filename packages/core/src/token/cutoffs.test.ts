@@ -234,7 +234,12 @@ describe("the records of batch logins", () => {
       gatekeeper: world.node.services.gatekeeper,
       expiring: () => [],
       consumerVerdict: async () => ({ answer: "yes" }),
-      standing: { list: async () => [], rebind: () => false, remove: () => false },
+      standing: {
+        list: async () => [],
+        rebind: () => false,
+        remove: () => false,
+        deleted: { pattern: "", describe: () => expect.unreachable(), rebind: (value) => value },
+      },
       backends({ tokens }) {
         records = tokens.batchLogins;
         return [];

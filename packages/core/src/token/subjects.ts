@@ -64,7 +64,9 @@ export function pathInMethod({ path: current, formerPaths }: MountEntry, path: s
 
 /** The directories that enclose the token's path. An old token has its path in the client's spelling. */
 function placesOf(mounts: ClusterMounts, token: Login): readonly LeasePrefix[] {
-  const method = token.path.startsWith(TOKEN_MOUNT.path) ? undefined : mounts.enabled(token.loginMountUuid);
+  const uuid = token.loginMountUuid;
+  // The cutoff of a method in the trash must be seen, or a restore would revive its delegations.
+  const method = token.path.startsWith(TOKEN_MOUNT.path) ? undefined : (mounts.enabled(uuid) ?? mounts.trashed(uuid));
   const mount = (method ?? mounts.of(ownerId(token)).token).entry;
   const directories = new Set([""]);
   for (const below of pathsBelow(mount, token.path)) {

@@ -175,6 +175,10 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
       const replaced = row && replacedIn(row, digests);
       if (due.length > 0) EXPOSED.write(storage, name, { sinceMs, digests: [...digests], readsMs, ...replaced });
     },
+    presentPath(path, mount) {
+      const name = nameOf(path, mount);
+      return name === undefined ? undefined : kind.prefix + name;
+    },
     async *paths(storage) {
       const seen = new Set<string>();
       for (const folder of kind.folders) {

@@ -9,7 +9,7 @@ import type { Mount } from "@strongroom/core/mounts";
 import { invalid, type LogicalError, type LoginRole } from "@strongroom/logical";
 import { auditIdOf, type Client } from "./client.ts";
 import { tokensNamed } from "./find-token.ts";
-import { authMountsOf, displayPrefixOf, loginNamesOf, ownFormerPaths } from "./login-names.ts";
+import { type AuthMounts, authMountsOf, displayPrefixOf, loginNamesOf, ownFormerPaths } from "./login-names.ts";
 import type { Review } from "./review.ts";
 
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
@@ -29,7 +29,10 @@ export async function resolveClient(review: Review, within: Namespace, given: st
   const { namespace, path: name } = review.services.namespaces.tree(review.tx, "read").resolve(within, given);
   // An id wins over a name, so that no client can make it ambiguous by choosing it as a name.
   const byId = [...(await tokensNamed(review, namespace, name)), ...(await entityWithId(review, namespace, name))];
-  const found = byId.length > 0 || isBehindSeal(namespace) ? byId : await named(review, namespace, name);
+  const found =
+    byId.length > 0 || isBehindSeal(namespace)
+      ? byId
+      : await named(review, namespace, name, authMountsOf(review, namespace));
   if (found.length > 1) throw ambiguous(review, within, given, found);
   if (found[0] !== undefined) return found[0];
   if (name.startsWith("auth/")) return formerRole(review, namespace, name);
@@ -83,9 +86,9 @@ async function entityWithId(review: Review, within: Namespace, id: string): Prom
   return [];
 }
 
-async function named(review: Review, home: Namespace, name: string): Promise<Client[]> {
+/** Returns the clients that have a name in a namespace, or in one of these of its auth methods. */
+export async function named(review: Review, home: Namespace, name: string, mounts: AuthMounts): Promise<Client[]> {
   const { services, tx, pacer } = review;
-  const mounts = authMountsOf(review, home);
   const byName = inNamespace(tx, home, () => services.identities.entities.byName(tx, name));
   const found = [...(byName ? [entityClient(home, byName)] : []), ...tokenRole(review, home, name)];
   for (const mount of mounts.values()) {
@@ -136,7 +139,7 @@ async function roles(review: Review, home: Namespace, mount: Mount, name: string
   return matching.map((role) => roleClient(review, home, mount, role));
 }
 
-function roleClient(review: Review, namespace: Namespace, mount: Mount, role: LoginRole): Client {
+export function roleClient(review: Review, namespace: Namespace, mount: Mount, role: LoginRole): Client {
   const path = mount.entry.path + role.path;
   const entity = role.alias && ownerOfAlias(review, namespace, mount, role.alias.name);
   const client = { kind: "role", name: path, path, namespace, entity } as const;
@@ -152,9 +155,12 @@ function tokenRole({ services, tx }: Review, namespace: Namespace, given: string
   const name = given.startsWith(TOKEN_ROLES) ? given.slice(TOKEN_ROLES.length) : given;
   if (!/^[\w.-]{1,256}$/.test(name) || inNamespace(tx, namespace, () => services.roles.get(tx, name)) === undefined)
     return [];
-  const path = TOKEN_ROLES + name;
+  return [tokenRoleClient(namespace, TOKEN_ROLES + name)];
+}
+
+export function tokenRoleClient(namespace: Namespace, path: string): Client {
   const names = { ...NO_NAMES, roles: [namespace.path + path] };
-  return [{ kind: "role", name: path, path, namespace, entity: undefined, names }];
+  return { kind: "role", name: path, path, namespace, entity: undefined, names };
 }
 
 function ownerOfAlias({ services, tx }: Review, home: Namespace, mount: Mount, name: string): Entity | undefined {
@@ -164,12 +170,12 @@ function ownerOfAlias({ services, tx }: Review, home: Namespace, mount: Mount, n
   });
 }
 
-function entityClient(namespace: Namespace, entity: Entity, displayNames: readonly string[] = []): Client {
+export function entityClient(namespace: Namespace, entity: Entity, displayNames: readonly string[] = []): Client {
   const names = { ...NO_NAMES, entityIds: [entity.id, ...entity.mergedIds], displayNames, namespaceId: namespace.id };
   return { kind: "entity", name: entity.id, namespace, names, entity };
 }
 
-function ambiguous(review: Review, within: Namespace, given: string, found: readonly Client[]): LogicalError {
+export function ambiguous(review: Review, within: Namespace, given: string, found: readonly Client[]): LogicalError {
   const described = found.slice(0, CANDIDATES_NAMED).map((client) => {
     const name = `${client.kind} ${client.namespace.path.slice(within.path.length)}${client.name}`;
     if (client.kind !== "entity") return name;

@@ -22,6 +22,8 @@ export type ReviewServices = Pick<
   | "shares"
   | "standing"
   | "tokens"
+  | "trash"
+  | "trashedPlaces"
 >;
 
 export interface Review {

@@ -15,6 +15,7 @@ import {
   newWebhookSecret,
   publicAddress,
   refused,
+  type StandingAccess,
   sendWebhook,
   UNUSED_WEBHOOK_CA,
   WEBHOOK_CA,
@@ -42,10 +43,7 @@ const CALL_LIMIT_MS = 15_000;
 export const WEBHOOK_STANDING: SystemStanding = {
   list({ storage }) {
     const webhook = WEBHOOK_ROW.read(storage, WEBHOOK);
-    if (webhook === undefined) return Promise.resolve([]);
-    const { url, delegation } = webhook;
-    const place = { kind: "webhook", path: `sys/${ROUTE}`, name: ROUTE, destination: new URL(url).origin } as const;
-    return Promise.resolve([{ ...place, uses: [], delegation, obstacle: whyStopped }]);
+    return Promise.resolve(webhook === undefined ? [] : [accessOf(webhook)]);
   },
   rebind({ storage }, path, change) {
     const webhook = path === ROUTE ? WEBHOOK_ROW.read(storage, WEBHOOK) : undefined;
@@ -57,7 +55,20 @@ export const WEBHOOK_STANDING: SystemStanding = {
     if (exists) storage.delete(WEBHOOK);
     return exists;
   },
+  deleted: {
+    pattern: ROUTE,
+    describe: ({ row }: { readonly row: Webhook }) => accessOf(row),
+    rebind: (value: { readonly row: Webhook }, change) => ({
+      ...value,
+      row: { ...value.row, delegation: change(value.row.delegation) },
+    }),
+  },
 };
+
+function accessOf({ url, delegation }: Webhook): StandingAccess {
+  const place = { kind: "webhook", path: `sys/${ROUTE}`, name: ROUTE, destination: new URL(url).origin } as const;
+  return { ...place, uses: [], delegation, obstacle: whyStopped };
+}
 
 function whyStopped(mandate: Mandate): string | undefined {
   const maySet = (["update", "sudo"] as const).every((each) => mandate.permission(`sys/${ROUTE}`, each) !== "never");

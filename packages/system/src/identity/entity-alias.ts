@@ -30,7 +30,7 @@ import { aliasNameAt, keptSpelling } from "./mount-alias.ts";
 import { admitName, boundByCaller, releaseNames } from "./offboarded.ts";
 import { ENTITY_ALIAS_PATHS, trashEntityAlias, trashedEntityAliasKind } from "./trashed-aliases.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">;
+type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies" | "trash">;
 
 const SETTINGS = {
   name: { ...ALIAS_NAME, description: "The user's name in the auth method." },

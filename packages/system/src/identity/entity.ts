@@ -23,7 +23,7 @@ import { listPage, namesPath, PUBLIC_ID, policiesOf } from "./identity-fields.ts
 import { releaseNames } from "./offboarded.ts";
 import { trashEntity, trashedEntityKind } from "./trashed-identities.ts";
 
-type Services = Pick<CoreServices, "budgets" | "dependencies" | "identities" | "mounts" | "shares">;
+type Services = Pick<CoreServices, "budgets" | "dependencies" | "identities" | "mounts" | "shares" | "trash">;
 
 const SETTINGS = {
   metadata: { type: "kv-pairs", description: "Facts about the entity, which templates in policies can use." },

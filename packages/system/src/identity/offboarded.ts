@@ -7,7 +7,7 @@ import { isOffboarded } from "@strongroom/logical/bridge";
 import type { Transaction } from "@strongroom/storage";
 import { authMountOf } from "./identity-body.ts";
 
-type Services = Pick<CoreServices, "identities" | "mounts">;
+type Services = Pick<CoreServices, "identities" | "mounts" | "trash">;
 
 /** Returns the member that names the caller in an alias, so that its offboarding finds the logins that it has bound. */
 export function boundByCaller({ token }: SystemContext): Pick<Alias, "boundBy"> {
@@ -21,6 +21,7 @@ export function releaseNames(services: Services, tx: Transaction, entity: Entity
   return entity.aliases.flatMap((alias) => {
     if (userState(services, tx, alias) === "absent") {
       leaverNames.remove(tx, alias);
+      purgeUser(services, tx, alias);
       return [];
     }
     const leaver = `${alias.name} was offboarded`;
@@ -33,8 +34,16 @@ export function releaseNames(services: Services, tx: Transaction, entity: Entity
 export function admitName(services: Services, tx: Transaction, name: ReportedName, readmits: boolean): void {
   const { entities } = services.identities;
   if (!readmits) refuseLeaver(entities, tx, name);
-  else if (entities.isLockedOut(tx, name) && (userState(services, tx, name) ?? "absent") !== "absent")
+  if (!readmits || !entities.isLockedOut(tx, name)) return;
+  if ((userState(services, tx, name) ?? "absent") !== "absent")
     throw refused(`the user ${name.name} may have the leaver's password and policies: delete it first`);
+  purgeUser(services, tx, name);
+}
+
+/** Once a name is free, a user in the trash would return with the leaver's password. */
+function purgeUser({ mounts, trash }: Services, tx: Transaction, alias: Omit<ReportedName, "aliasCase">): void {
+  const mountUuid = authMountOf(mounts.table(tx, "write"), alias.mountAccessor)?.uuid ?? "";
+  for (const entry of trash.at(tx, { mountUuid, path: `users/${alias.name.toLowerCase()}` }, 0)) trash.purge(tx, entry);
 }
 
 /** Undefined if the auth method stores no passwords. */

@@ -23,7 +23,9 @@ export function trashEntityAlias({ transaction, putInTrash }: SystemContext, val
   putInTrash?.(transaction, { paths, createdAt: ENTITY_ALIAS_PATHS, value });
 }
 
-export function trashedEntityAliasKind(services: Services): TrashKind<TrashedAlias<Alias>> {
+export function trashedEntityAliasKind(
+  services: Services & Pick<CoreServices, "trash">,
+): TrashKind<TrashedAlias<Alias>> {
   const { entities } = services.identities;
   return {
     noun: "alias",

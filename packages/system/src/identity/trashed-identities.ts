@@ -1,13 +1,35 @@
 /** Entities and groups in the trash. Each returns under its ID, and so with its shares. */
+
+import { inNamespace, type Namespace } from "@strongroom/core/common";
 import type { CoreServices, Gain, SystemContext, TrashKind } from "@strongroom/core/endpoint";
 import { type Entity, type Group, refuseLeaver } from "@strongroom/core/identity";
-import { nameTaken } from "@strongroom/logical";
+import { IDENTITY_MOUNT } from "@strongroom/core/mounts";
+import { type TrashEntry, valueOfContents } from "@strongroom/core/trash";
+import { flatMapPaced, nameTaken } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 
 type Services = Pick<CoreServices, "identities" | "mounts" | "shares">;
 
+const ENTITY = "entity";
 const NAMED_MEMBERS = 50;
 const ENDED_TOKENS = "Its tokens do not return: it must log in again.";
+
+export interface TrashedEntity {
+  readonly entity: Entity;
+  readonly entry: TrashEntry;
+}
+
+/** Returns the entities in the trash of a namespace. It guards nothing. */
+export async function trashedEntities(
+  { services, tx }: { readonly services: Pick<CoreServices, "trash" | "trashedPlaces">; readonly tx: Transaction },
+  home: Namespace,
+): Promise<readonly TrashedEntity[]> {
+  const all = await services.trashedPlaces.entries(tx, home);
+  const entries = all.filter(({ mountUuid, noun }) => mountUuid === IDENTITY_MOUNT.uuid && noun === ENTITY);
+  return await flatMapPaced(tx.pacer, entries, (entry) => [
+    { entry, entity: valueOfContents(inNamespace(tx, home, () => services.trash.contents(tx, entry))) as Entity },
+  ]);
+}
 
 export function trashEntity({ transaction, putInTrash }: SystemContext, entity: Entity): void {
   const paths = [`entity/name/${entity.name.toLowerCase()}`, `entity/id/${entity.id}`];
@@ -17,7 +39,7 @@ export function trashEntity({ transaction, putInTrash }: SystemContext, entity: 
 export function trashedEntityKind(services: Services): TrashKind<Entity> {
   const { entities, groups } = services.identities;
   return {
-    noun: "entity",
+    noun: ENTITY,
     restore({ transaction: tx, nowMs }, entity) {
       if ((entities.surviving(tx, entity.id) ?? entities.byName(tx, entity.name)) !== undefined) throw nameTaken();
       for (const alias of entity.aliases) {

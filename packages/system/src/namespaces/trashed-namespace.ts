@@ -43,8 +43,8 @@ export function trashNamespace(
       trashed: [...state.trashed, ...state.mounts, tokenMountOf(ownedBy(namespace))],
     })),
   );
-  trashedNamespaces.add(tx, { id: namespace.id, parentId: parent.id });
   const hasSeal = namespace.seal !== undefined;
+  trashedNamespaces.add(tx, namespace.id, { parentId: parent.id, name, hasSeal });
   const value: TrashedNamespace = { id: namespace.id, name, hasSeal, mountUuids: enabled.map(({ uuid }) => uuid) };
   putInTrash?.(tx, { paths: [`namespaces/${name}`], value });
 }

@@ -10,7 +10,7 @@ import { batchTokensIn, type HeldToken, type Holdings, holdingsOf, ownerTest } f
 import type { Offboarding } from "./offboarding.ts";
 import type { Target } from "./target.ts";
 
-const STOPPED = "its owner was offboarded";
+export const STOPPED = "its owner was offboarded";
 const PER_COMMAND = 128;
 /** Only tokens from before cluster version 9 can still create others during a round. */
 const ROUNDS = 5;
@@ -25,7 +25,7 @@ interface Held {
  * by a request of the caller.
  */
 export async function endLogins(run: Offboarding, target: Target): Promise<void> {
-  const { identities, tokens } = run.services;
+  const { tokens } = run.services;
   const { client, entity, role, subjects } = target;
   // Only a token can be named there.
   if (isBehindSeal(client.namespace)) return;
@@ -36,13 +36,19 @@ export async function endLogins(run: Offboarding, target: Target): Promise<void>
   });
   await run.commands.write((tx) => {
     enterNamespace(tx, client.namespace);
-    const { entities } = identities;
-    const before = entity && entities.get(tx, entities.mergedInto(tx, entity.id) ?? entity.id);
-    if (before && !isOffboarded(before))
-      entities.save(tx, before, { ...asOffboarded(before), lastUpdateTimeMs: Math.floor(run.nowMs()) });
-    tokens.cutoffs.set(tx, subjects, run.nowMs());
+    if (entity !== undefined) disableEntity(run, tx, entity.id);
+    // All that was issued in a namespace has ended with its deletion.
+    if (!client.namespace.isTrashed) tokens.cutoffs.set(tx, subjects, run.nowMs());
   });
   if (role !== undefined) await run.request("delete", run.report.pathOf(client.namespace, role));
+}
+
+/** Marks an entity of the transaction's namespace as offboarded, if it exists. */
+export function disableEntity(run: Offboarding, tx: Transaction, id: string): void {
+  const { entities } = run.services.identities;
+  const before = entities.surviving(tx, id);
+  if (before && !isOffboarded(before))
+    entities.save(tx, before, { ...asOffboarded(before), lastUpdateTimeMs: Math.floor(run.nowMs()) });
 }
 
 /** Revokes and stops what the client holds, until a look finds nothing. Returns its tokens, and the leases that must end. */
@@ -66,9 +72,7 @@ export async function endLive(run: Offboarding, holdings: Holdings): Promise<boo
   // One that has stopped for another reason would run again when that reason ends.
   const standing = holdings.standing.filter(({ reason }) => reason !== STOPPED);
   await revoke(run, live);
-  await inCommands(run, standing, (tx, { namespace, path }) =>
-    run.services.standing.stop(tx, namespace, path, STOPPED),
-  );
+  await inCommands(run, standing, (tx, each) => run.services.standing.stopListed(tx, each, STOPPED));
   for (const token of live) run.report.token(token, "revoked");
   return live.length + standing.length > 0;
 }

@@ -1,12 +1,13 @@
 /** The credentials that a client has got, and that other systems accept until they expire. No step can end them. */
 import { inNamespace, inNamespaceAsync, isBehindSeal, isOpen, type Namespace } from "@strongroom/core/common";
-import { refsOf } from "@strongroom/core/lease";
 import type { Mount } from "@strongroom/core/mounts";
 import { formatTimestamp, type IrrevocableCredential, type IrrevocableHooks } from "@strongroom/logical";
 import { type Client, isCreatorOf } from "../access/client.ts";
 import type { Review } from "../access/review.ts";
 import { credentialsOfOthers } from "./issued-credentials.ts";
 import type { Offboarding } from "./offboarding.ts";
+
+type Scope = Pick<Review, "services" | "tx">;
 
 interface Held extends IrrevocableCredential {
   readonly hooks: IrrevocableHooks;
@@ -41,22 +42,30 @@ export async function reportIrrevocable(run: Offboarding, client: Client): Promi
 }
 
 /** Returns false if `given` is not the path of such a credential. */
-export function dismissIrrevocable(
-  { services, tx }: Pick<Review, "services" | "tx">,
-  within: Namespace,
-  given: string,
-): boolean {
-  const { mounts, namespaces } = services;
-  const { namespace, path } = namespaces.tree(tx, "read").resolve(within, given);
-  if (!isOpen(namespace)) return false;
-  const all = mounts.all(tx, "read");
-  return refsOf(all.of(namespace.id), path).some((ref) => {
-    const mount = all.enabled(ref.mountUuid);
-    const hooks = mount?.backend.irrevocable;
-    if (mount === undefined || hooks === undefined) return false;
-    mounts.guard(tx, ref.mountUuid);
-    return inNamespace(tx, namespace, () => hooks.dismiss(mounts.storage(tx, mount), ref.path));
-  });
+export async function dismissIrrevocable(scope: Scope, within: Namespace, given: string): Promise<boolean> {
+  const { services, tx } = scope;
+  const all = await services.trashedPlaces.namespaces(tx, within);
+  // The list only finds the mounts, and each is guarded.
+  services.dependencies.barrier.answeredList(tx);
+  for (const namespace of all.filter((each) => isOpen(each) && (within.path + given).startsWith(each.path))) {
+    const path = (within.path + given).slice(namespace.path.length);
+    for (const { mount, hooks } of issuersIn(scope, namespace)) {
+      const dismiss = (start: string): boolean =>
+        inNamespace(tx, namespace, () => hooks.dismiss(services.mounts.storage(tx, mount), path.slice(start.length)));
+      if ([mount.entry.path, ...mount.entry.formerPaths].some((start) => path.startsWith(start) && dismiss(start)))
+        return true;
+    }
+  }
+  return false;
+}
+
+/** Includes the mounts in the trash, since other systems still trust their keys. */
+function issuersIn({ services, tx }: Scope, namespace: Namespace): { mount: Mount; hooks: IrrevocableHooks }[] {
+  const table = services.mounts.all(tx, "read").of(namespace.id);
+  const enabled = [...table.uuids].flatMap((uuid) => table.byUuid.get(uuid) ?? []);
+  return [...enabled, ...services.trashedPlaces.mounts(tx, namespace)].flatMap((mount) =>
+    mount.backend.irrevocable ? { mount, hooks: mount.backend.irrevocable } : [],
+  );
 }
 
 /** Leaves out sealed namespaces, which the holdings report. */
@@ -71,15 +80,10 @@ async function irrevocableOf({ within, report }: Offboarding, review: Review, cl
         found.push({ ...each, hooks, mountPath, isOwn });
     }
   };
-  for (const namespace of [within, ...services.namespaces.tree(tx, "read").descendants(within)]) {
-    if (namespace.closing || isBehindSeal(namespace)) continue;
-    const table = services.mounts.all(tx, "read").of(namespace.id);
-    for (const uuid of table.uuids) {
-      const mount = table.byUuid.get(uuid);
-      const hooks = mount?.backend.irrevocable;
-      if (mount === undefined || hooks === undefined || !services.mounts.isEnabled(tx, uuid)) continue;
+  for (const namespace of await services.trashedPlaces.namespaces(tx, within)) {
+    if (isBehindSeal(namespace)) continue;
+    for (const { mount, hooks } of issuersIn(review, namespace))
       await inNamespaceAsync(tx, namespace, () => search(namespace, mount, hooks));
-    }
     await tx.pacer.step();
   }
   return found;

@@ -75,7 +75,7 @@ function everyCall(owner: Standing["owner"]): PastRead {
   return { timeMs: Number.MAX_SAFE_INTEGER - Math.floor(owner?.sinceMs ?? 0), version: 0, isWebhook: true };
 }
 
-function pastRead({ path, logTimeMs, version, isWebhook }: Read): ReadAt {
+export function pastRead({ path, logTimeMs, version, isWebhook }: Read): ReadAt {
   return { path, timeMs: logTimeMs, version, isWebhook };
 }
 

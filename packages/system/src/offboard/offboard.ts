@@ -85,7 +85,7 @@ function offboardPath(services: Services, systems: () => readonly SystemBackend[
       "It disables the entity or deletes the role, revokes tokens and leases, stops links and webhooks, and marks the " +
       'secrets that the client knows as due. "verdict" and "clean" answer whether the client cannot log in and nothing ' +
       'with its origin works, and "problems" has the reasons. "replace" and "review" are left to the operator, ' +
-      '"not_searched" names the gaps of these lists, and "open_items" counts all three. It can be repeated.',
+      '"not_searched" names the gaps of these lists, and "open_items" counts all three. It covers the trash, and can be repeated.',
   });
 }
 
@@ -114,7 +114,7 @@ function dismissPath(services: Services): SystemPath {
             );
             if (isDismissed === true) return { kind: "empty" };
           }
-          if (dismissIrrevocable({ services, tx }, namespace, path)) return { kind: "empty" };
+          if (await dismissIrrevocable({ services, tx }, namespace, path)) return { kind: "empty" };
           if (await dismissTimedChanges(services, { tx, namespace, nowMs }, path)) return { kind: "empty" };
           throw refused(
             `no offboarding has marked ${JSON.stringify(path)} as due, and no temporary member has left it`,

@@ -49,6 +49,23 @@ export async function readPlaces(review: Review, within: Namespace, reads: reado
   return [...found.values()].map((each) => ({ ...each, reads: [...each.reads.values()] }));
 }
 
+/** Returns the reads that bear on each path of one namespace, whether or not a secret is there now. */
+export async function readsByPresentPath(
+  review: Review,
+  { within, namespace }: Readonly<Record<"within" | "namespace", Namespace>>,
+  reads: readonly ReadAt[],
+): Promise<ReadonlyMap<string, readonly ReadAt[]>> {
+  const tracer = new Tracer(review, namespace, await Flows.of(review, namespace));
+  const start = namespace.path.slice(within.path.length);
+  const found = new Map<string, ReadAt[]>();
+  for (const recorded of reads.filter(({ path }) => path.startsWith(start))) {
+    await review.pacer.step();
+    for (const { path, read } of await tracer.leadsOf(recorded.path.slice(start.length), recorded))
+      found.getOrInsertComputed(path, () => []).push(read);
+  }
+  return found;
+}
+
 /** Returns those of the recorded paths from which a secret was moved or copied. */
 export async function pathsWithHistory(
   { services, tx, pacer }: Review,

@@ -6,14 +6,13 @@ import { eachAtMost } from "@strongroom/core/background";
 import { lockedBy } from "@strongroom/core/common";
 import { inCommands } from "./end-access.ts";
 import type { Findings } from "./findings.ts";
-import { type KnownSecret, knownSecrets } from "./known-secrets.ts";
+import { type KnownSecret, knownSecrets, pastRead } from "./known-secrets.ts";
 import type { Offboarding } from "./offboarding.ts";
 import { atPlace } from "./places.ts";
 import { pathsWithHistory } from "./read-places.ts";
 import { countReadable } from "./readable-secrets.ts";
+import { MARKS_PER_COMMAND, markTrashed } from "./trashed-secrets.ts";
 
-/** The digests of one secret can take a quarter of a megabyte. */
-const MARKS_PER_COMMAND = 8;
 const ROTATIONS_AT_A_TIME = 8;
 /** A static role with two users changes one password in each rotation. */
 const ROTATIONS_OF_A_SECRET = 2;
@@ -29,6 +28,7 @@ export async function listToReplace(
   await history?.addReadsOf(holdings.standing);
   await history?.addEarlierReads(await run.review((review) => pathsWithHistory(review, within, history.reads)));
   const find = () => run.review((review) => knownSecrets(review, within, { reads: history?.reads ?? [], holdings }));
+  await markTrashed(run, history?.reads.map(pastRead) ?? [], action === "list" ? "list" : "mark");
   if (action !== "list") await markDue(run, await find());
   const rotated = action === "rotate" ? await rotate(run, find) : undefined;
   const secrets = await find();

@@ -11,6 +11,7 @@ import { unknownClient } from "../access/resolve-client.ts";
 import { requireAuditAccess } from "../audit/audit-access.ts";
 import { reportLeases } from "./await-leases.ts";
 import { endHoldings, endLogins, heldBy } from "./end-access.ts";
+import { endTrashed } from "./end-trashed.ts";
 import { History } from "./history.ts";
 import { holdingsOf, ownerTest } from "./holdings.ts";
 import { reportIrrevocable } from "./irrevocable.ts";
@@ -45,6 +46,7 @@ export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since">)
   if (isSelf) report.problems.add("the client has the token of this request");
   for (const lease of leases) report.lease(lease);
   await reportPlanned(run, { ...target, client }, holdings);
+  await endTrashed(run, { ...target, client }, "list");
   await reportIrrevocable(run, client);
   reportSealed(run, holdings);
   const found = { target, history, holdings, leases, tokens: holdings.tokens, rolePolicies };
@@ -73,7 +75,8 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   await history?.addReads(new Date(Math.max(startMs - OVERLAP_MS, Date.parse(wish.since) || 0)).toISOString());
   const client = history?.client ?? target.client;
   const issued = await settleCredentials(run, client, wish.credentials);
-  const holdings = await reportRemains(run, { ...target, client });
+  const inTrash = () => endTrashed(run, { ...target, client }, wish.credentials.own === "adopt" ? "adopt" : "end");
+  const holdings = await aroundTrash(run, inTrash, () => reportRemains(run, { ...target, client }));
   // A lease or a certificate reads no secret, and a sealed namespace none outside of it. So none holds a rotation back.
   const rotates = wish.rotates && report.verdict().answer === "yes";
   if (wish.rotates && !rotates)
@@ -88,6 +91,23 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   const problems = report.problems.size + report.doubts.size;
   services.dependencies.logger.info("offboarded a client", { client: target.client.name, problems });
   return report.response(target, { isPlan: false, since: wish.since });
+}
+
+/** Runs `end` before `look`, and again if something has gone to the trash meanwhile, which `look` may have missed. */
+async function aroundTrash<T>(run: Offboarding, end: () => Promise<void>, look: () => Promise<T>): Promise<T> {
+  const { trashedPlaces } = run.services;
+  const entryIds = () =>
+    run.review(async ({ tx }) => {
+      const ids = new Set<string>();
+      for (const namespace of await trashedPlaces.namespaces(tx, run.within))
+        if (!isBehindSeal(namespace)) for (const { id } of await trashedPlaces.entries(tx, namespace)) ids.add(id);
+      return ids;
+    });
+  const before = await entryIds();
+  await end();
+  const result = await look();
+  if (!(await entryIds()).isSubsetOf(before)) await end();
+  return result;
 }
 
 /** Throws `LogicalError` for a name of which neither the state nor the audit trail has a trace. */

@@ -9,6 +9,7 @@ import type { Client } from "../access/client.ts";
 import { authMountsOf, displayPrefixOf, ownFormerPaths, personOf } from "../access/login-names.ts";
 import { resolveClient } from "../access/resolve-client.ts";
 import type { Review } from "../access/review.ts";
+import { allAuthMounts, trashedClient } from "./trashed-client.ts";
 
 const TOKEN_ROLES = "auth/token/roles/";
 
@@ -28,7 +29,7 @@ export interface Target {
 
 /** Throws `LogicalError` for a name that stands for several clients, or for none that could be offboarded. */
 export async function targetOf(review: Review, within: Namespace, name: string): Promise<Target> {
-  const found = await resolveClient(review, within, name);
+  const found = await clientOf(review, within, name);
   const { namespace } = found;
   const place = namespace.path.slice(within.path.length);
   const mounts = authMountsOf(review, namespace);
@@ -38,7 +39,7 @@ export async function targetOf(review: Review, within: Namespace, name: string):
   if (client.kind === "entity") {
     const { entity } = client;
     const subjects = [...base.subjects, ...entitySubjects(entity)];
-    return { client, label: personOf(mounts, entity), entity, subjects };
+    return { client, label: personOf(allAuthMounts(review, namespace), entity), entity, subjects };
   }
   const [login] = client.names.displayNames;
   const mount = [...mounts.values()].find((each) => client.name.startsWith(each.entry.path) || isLoginOf(each, login));
@@ -60,6 +61,15 @@ export async function targetOf(review: Review, within: Namespace, name: string):
   if (ownFormerPaths(mounts, mount).length === mount.entry.formerPaths.length) return target;
   const doubt = `${at} has moved from a path that another auth method has used too, so earlier logins were not examined: offboard their entities or tokens`;
   return { ...target, doubt };
+}
+
+/** A present client comes before one in the trash. But a user without an entity stands for its person only by its path. */
+async function clientOf(review: Review, within: Namespace, name: string): Promise<Client> {
+  const present = await resolveClient(review, within, name);
+  if (present.kind === "unknown") return (await trashedClient(review, within, name)) ?? present;
+  if (present.kind !== "role" || !present.path.includes("/users/") || name.endsWith(present.path)) return present;
+  const trashed = await trashedClient(review, within, name);
+  return trashed?.kind === "entity" ? trashed : present;
 }
 
 /**

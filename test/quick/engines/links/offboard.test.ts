@@ -191,6 +191,7 @@ describe("a client that is partly deleted", () => {
     const mia = await login("mia");
     await read(mia, "secret/data/db");
     await world.data("delete", `identity/entity/id/${mia.entityId}`);
+    await world.write(`sys/trash/purge/identity/entity/id/${mia.entityId}`);
     for (const name of ["mia", "userpass-mia", "bob", "userpass-bob"])
       await expect(offboard(name)).rejects.toThrow(`by its path: auth/userpass/users/${name.slice(-3)}`);
     expect((await offboard(mia.entityId)).problems).toEqual([expect.stringContaining("the entity is deleted")]);
