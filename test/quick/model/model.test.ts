@@ -3,7 +3,7 @@ import { runSeed } from "./run.ts";
 import { Tally } from "./tally.ts";
 
 /** These runs have all themes and reach everything together. Consecutive seeds would need many more. */
-const SEEDS = [1, 3, 5, 6, 11, 14, 17, 18, 19, 22, 25, 30, 41, 48, 127, 131, 159];
+const SEEDS = [1, 3, 5, 6, 9, 11, 14, 17, 18, 19, 22, 25, 29, 30, 41, 48, 49, 69, 127, 131, 159];
 /** After a change of the steps, or with other seeds, further runs follow until everything is reached. */
 const MAX_FURTHER_RUNS = 100;
 const OFFSET = (Number(process.env["STRONGROOM_PROPERTY_SEED"] ?? 1) - 1) * 1000;

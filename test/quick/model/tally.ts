@@ -25,6 +25,9 @@ const CASES = [
   "a deny holds against a share",
   "a share ends by itself",
   "a folder's switch gates a write",
+  "an object returns from the trash",
+  "a restore is refused",
+  "a secret is due after its restore",
 ] as const;
 
 export class Tally {

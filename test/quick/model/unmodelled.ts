@@ -25,7 +25,6 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
   "It is another spelling of a step of the model.": ["secret/links/:name/sync", "sys/namespaces/api-lock/unlock"],
   "Its writes are those of a batch. `change-model.test.ts` is the model of the rest.": ["sys/change"],
   "It only sets the time of a logout, which the model has.": ["auth/token/logout-after"],
-  "The tests of the trash cover what returns.": ["sys/trash/restore/*path"],
   "It configures tokens for other systems.": [
     "identity/import/oidc-key/:name",
     "identity/oidc/assignment/:name",

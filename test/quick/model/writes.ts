@@ -47,6 +47,7 @@ export const OTHER_WRITES: readonly string[] = [
   "sys/seal",
   "sys/storage/raft/snapshot-load",
   "sys/storage/raft/snapshot-load/:snapshot_id",
+  "sys/trash/restore/*path",
   "sys/unseal",
   "sys/wrapping/rewrap",
   "sys/wrapping/unwrap",

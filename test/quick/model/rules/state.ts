@@ -50,6 +50,46 @@ export interface User {
   readonly policies: readonly string[];
 }
 
+/** What belongs to one mount of the users' auth method. */
+export interface Method {
+  readonly users: Map<string, User>;
+  readonly entities: Map<string, Entity>;
+  readonly leavers: Set<string>;
+}
+
+/** A deleted object, as a restore would bring it back. */
+export type Deleted =
+  | {
+      readonly kind: "policy";
+      readonly name: string;
+      readonly versions: readonly (readonly Rule[])[];
+      readonly endMs: number;
+    }
+  | { readonly kind: "user"; readonly name: string; readonly user: User }
+  | { readonly kind: "group"; readonly name: string; readonly group: Group; readonly shares: readonly Share[] }
+  | {
+      readonly kind: "entity";
+      readonly entity: Entity;
+      readonly aliases: readonly string[];
+      readonly policies: readonly string[];
+      readonly groupIds: readonly string[];
+    }
+  | {
+      readonly kind: "role";
+      readonly roleId: string;
+      readonly entity: Entity | undefined;
+      secretIds: readonly SecretId[];
+    }
+  | { readonly kind: "auth method"; readonly method: Method };
+
+export type Trashed = Deleted & {
+  /** The path that was deleted, in the users' namespace. */
+  readonly path: string;
+  readonly id: string;
+  /** Set once something that was ended on purpose keeps it from returning. */
+  isPurged?: true;
+};
+
 export interface Token extends Bound {
   readonly kind: "token";
   readonly id: string;
@@ -168,6 +208,10 @@ export class State {
   readonly entities = new Map<string, Entity>();
   /** The aliases that have belonged to an offboarded entity, and to no enabled one since. */
   readonly leavers = new Set<string>();
+  /** The earlier mounts at the path of the users' auth method, the latest first. */
+  formerMethods: readonly Method[] = [];
+  /** Oldest first. */
+  trash: readonly Trashed[] = [];
   readonly groups = new Map<string, Group>();
   shares: readonly Share[] = [];
   readonly memberships: Membership[] = [];

@@ -83,6 +83,11 @@ function merge(state: State, from: Entity, to: Entity): void {
     if (alias !== JOB && hasUser) state.entities.delete(alias);
     else state.entities.set(alias, to);
   }
+  for (const { entities } of state.formerMethods) {
+    const isKnown = [...entities.values()].includes(to);
+    for (const [alias, entity] of entities) if (entity === from && !isKnown) entities.set(alias, to);
+    for (const [alias, entity] of entities) if (entity === from) entities.delete(alias);
+  }
   for (const each of [...state.tokens, ...state.memberships]) if (each.entity === from) each.entity = to;
   for (const group of state.groups.values()) group.members = group.members.map((each) => (each === from ? to : each));
   const ends = membershipsOf(state, to).map(({ endMs }) => endMs);

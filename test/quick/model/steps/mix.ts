@@ -16,7 +16,7 @@ import { MEMBERSHIP_STEPS } from "./memberships.ts";
 import { MERGE_STEPS } from "./merges.ts";
 import { MOVE_STEPS } from "./moves.ts";
 import { NOTICE_STEPS } from "./notices.ts";
-import { OFFBOARDING_STEPS } from "./offboarding.ts";
+import { OFFBOARD_WITH_TRASH, OFFBOARDING_STEPS } from "./offboarding.ts";
 import { ENABLE_ENTITY, PEOPLE_STEPS } from "./people.ts";
 import { POLICY_STEPS } from "./policies.ts";
 import { READ_STEPS, WRITE } from "./reads.ts";
@@ -27,6 +27,7 @@ import { SNAPSHOT_STEPS } from "./snapshots.ts";
 import { LINK_STEPS, STANDING_STEPS, WEBHOOK_STEPS } from "./standing.ts";
 import type { StepKind } from "./step.ts";
 import { LOG_IN, REVOCATION_STEPS } from "./tokens.ts";
+import { TRASH_STEPS } from "./trash.ts";
 import { WATCH_STEPS } from "./watches.ts";
 import { WRAPPING_STEPS } from "./wrapping.ts";
 
@@ -73,11 +74,22 @@ const SHARING: readonly (readonly Group[])[] = [
   [SHARING_STEPS, PEOPLE_STEPS, MERGE_STEPS, MEMBERSHIP_STEPS, READ_STEPS, MORE_TIME],
 ];
 
+const UNDOING = [TRASH_STEPS, PEOPLE_STEPS, OFFBOARDING_STEPS, [OFFBOARD_WITH_TRASH]];
+/** One seed in twenty takes these in turn. */
+const RESTORING: readonly (readonly Group[])[] = [
+  [...UNDOING, POLICY_STEPS, READ_STEPS],
+  [...UNDOING, SECRET_ID_STEPS, READ_STEPS],
+  [...UNDOING, ...DELEGATIONS, MORE_TIME],
+  [...UNDOING, SHARING_STEPS, READ_STEPS],
+];
+
 /** Consecutive seeds take the themes in turn. Those that end in 5 share folders, and one in twenty moves secrets. */
 export function mixOf(seed: number): Mix {
   if (seed % 20 === 17) return { theme: [MOVE_STEPS], groups: [MOVE_STEPS], kinds: [...CLUSTER_STEPS, ...MOVE_STEPS] };
   const sharing = seed % 10 === 5 ? SHARING[Math.floor(seed / 10) % SHARING.length] : undefined;
   if (sharing) return { theme: sharing, groups: sharing, kinds: [...ALWAYS, ...sharing.flat()] };
+  const restoring = seed % 20 === 9 ? RESTORING[Math.floor(seed / 20) % RESTORING.length] : undefined;
+  if (restoring) return { theme: restoring, groups: restoring, kinds: [...ALWAYS, ...restoring.flat()] };
   const random = new SeededRandom(seed);
   const themes = Object.values(THEMES);
   const inviting = seed % 10 === 8 ? INVITING[Math.floor(seed / 10) % INVITING.length] : undefined;

@@ -6,12 +6,13 @@ import { judgeExposure } from "../oracles/traced.ts";
 import { endOfLife, refusalOf } from "../rules/access.ts";
 import { lineOf, sponsorsOf } from "../rules/origin.ts";
 import type { SecretId, State, Token } from "../rules/state.ts";
+import { lockOut, purge } from "../rules/trash.ts";
 import { Violation } from "../violation.ts";
 import type { World } from "../world.ts";
 import { gateOfficer } from "./administration.ts";
 import { Deliveries } from "./deliveries.ts";
 import { APP_ROLE } from "./secret-ids.ts";
-import { defineStep, KEYS, PERSON, placeIsOpen, type StepKind, USERS } from "./step.ts";
+import { defineStep, KEYS, PERSON, placeIsOpen, type StepKind, USER, USERS } from "./step.ts";
 import { endAccess, tokenIn } from "./tokens.ts";
 
 interface Offboarding {
@@ -22,6 +23,8 @@ interface Offboarding {
   readonly gated: "deletion" | "rotation" | undefined;
   /** What becomes of the secret IDs that a person has made. */
   readonly fate: "keep" | "destroy" | "adopt";
+  /** What lies in the trash during the offboarding, below the namespace of the secrets. It is restored afterwards. */
+  readonly trashed?: string | undefined;
 }
 
 interface Report {
@@ -48,9 +51,17 @@ export const OFFBOARDING_STEPS: readonly StepKind[] = [
   }),
 ];
 
+/** The secrets that the leaver knows must be due when they return. */
+export const OFFBOARD_WITH_TRASH: StepKind = defineStep("offboard while secrets lie in the trash", {
+  weight: 4,
+  args: { client: USER, trashed: fc.constantFrom("sys/mounts/secret", ...KEYS.map((key) => `secret/metadata/${key}`)) },
+  applies: (world, { client }) => placeIsOpen(world) && world.state.entities.has(client),
+  run: (world, args) => offboard(world, { ...args, rotate: false, gated: undefined, fate: "keep" }),
+});
+
 async function offboard(world: World, offboarding: Offboarding): Promise<void> {
   const { state, tally } = world;
-  const { client, rotate, gated } = offboarding;
+  const { client, rotate, gated, trashed } = offboarding;
   const [isRole, entity] = [state.roles.has(client), state.entities.get(client)];
   const isLeavers = (token: Token): boolean =>
     lineOf(token).some((each) => (isRole ? each.role === client : each.entity === entity));
@@ -72,7 +83,9 @@ async function offboard(world: World, offboarding: Offboarding): Promise<void> {
   const ends = (token: Token): boolean => isLeavers(token) || comesFrom(token, destroyed);
   endAccess(world, ends);
   for (const each of [...state.leases, state.parcel, state.notices]) if (each && ends(each.owner)) each.isCutOff = true;
-  if (entity !== undefined && !isRole) Object.assign(entity, { isDisabled: true, wasOffboarded: true });
+  if (entity !== undefined && !isRole) lockOut(state, entity);
+  endInTrash(world, fate, (token) => isLeavers(token) || isSponsored(token));
+  purge(state, client);
   if (fate === "destroy") state.secretIds = state.secretIds.filter((each) => !made.includes(each));
   if (fate === "adopt") for (const each of made) each.owner = tokenIn(world, "operator");
   if (fate === "adopt") for (const each of sponsored) each.sponsor = tokenIn(world, "operator");
@@ -92,18 +105,20 @@ async function offboard(world: World, offboarding: Offboarding): Promise<void> {
   else if (state.sealed.size + leftOver.length === 0)
     throw new Violation(`nothing is left, but the offboarding has not ended: ${report.problems.join("; ")}`);
 
-  await judgeSecrets(world, { report, rotate, isLeavers });
+  await judgeSecrets(world, { report, rotate, trashed, isLeavers });
 }
 
-async function send(world: World, client: string, { rotate, gated, fate }: Offboarding): Promise<Report> {
+async function send(world: World, client: string, { rotate, gated, fate, trashed }: Offboarding): Promise<Report> {
   const { home, cluster } = world;
   const gate = gated && (gated === "deletion" ? home + client : world.secret("*", "rotate"));
   // This caller waits at gates, so the server could hold a step.
   const caller = gate && { token: (await gateOfficer(world, gate)).officer, headers: {} };
   const body = { rotate, destroy_secret_ids: fate === "destroy", adopt_secret_ids: fate === "adopt" };
+  if (trashed) await world.operate("delete", world.place + trashed);
   const request = world.ask("update", `${home}sys/offboard/${client}`, { ...caller, body });
   const { result, data, text } = await cluster.sweepDuring(request);
   if (result === undefined) throw new Violation(`the offboarding fails: ${text}`);
+  if (trashed) await world.operate("update", `${world.place}sys/trash/restore/${trashed}`);
   return data as unknown as Report;
 }
 
@@ -118,22 +133,40 @@ function comesFrom({ secretId }: Token, secretIds: readonly SecretId[]): boolean
   return secretId !== undefined && secretIds.includes(secretId);
 }
 
+/** The leaver's secret IDs in the trash are destroyed, unless they are adopted. */
+function endInTrash(world: World, fate: Offboarding["fate"], isLeavers: (token: Token) => boolean): void {
+  for (const role of world.state.trash.filter((each) => each.kind === "role")) {
+    const own = role.secretIds.filter(({ owner }) => isLeavers(owner));
+    if (fate === "adopt") for (const each of own) each.owner = tokenIn(world, "operator");
+    else role.secretIds = role.secretIds.filter((each) => !own.includes(each));
+  }
+}
+
 function deleteRole({ state }: World, path: string): void {
   state.roles.delete(path);
   state.entities.delete(path);
   if (path === APP_ROLE) state.secretIds = [];
 }
 
-/** Each secret whose value the leaver still knows is due, and is reported as such. */
+/** Each secret whose value the leaver still knows is due, and is reported as such unless it lay in the trash. */
 async function judgeSecrets(
   world: World,
-  { report, rotate, isLeavers }: { report: Report; rotate: boolean; isLeavers: (token: Token) => boolean },
+  {
+    report,
+    rotate,
+    trashed,
+    isLeavers,
+  }: Pick<Offboarding, "rotate" | "trashed"> & { report: Report; isLeavers: (token: Token) => boolean },
 ): Promise<void> {
   const { state } = world;
   const known = state.known.filter(({ token }) => isLeavers(token));
   for (const key of known.length === 0 ? [] : KEYS) {
     const [path, recipient] = [world.secret(key), state.standing.get(world.secret(key, "rotation"))];
     if ((await judgeExposure(world, path, known)) === undefined) continue;
+    if (trashed) {
+      world.tally.reached("a secret is due after its restore");
+      continue;
+    }
     const { state: reported, detail } = report.secrets.find((each) => world.home + each.path === path) ?? {};
     if (reported !== "due") throw new Violation(`a leaver knows ${path}, but the report says ${reported ?? "nothing"}`);
     if (rotate && report.clean && detail === "" && recipient && !refusalOf(state, { way: "webhook", recipient, path }))

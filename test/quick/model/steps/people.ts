@@ -3,14 +3,29 @@
 import { present } from "@strongroom/runtime";
 import fc from "fast-check";
 import { DEFAULT, setEnd } from "../rules/origin.ts";
-import type { Entity } from "../rules/state.ts";
+import type { Deleted, Entity, Group, State } from "../rules/state.ts";
+import { isRefused, purge } from "../rules/trash.ts";
 import { Violation } from "../violation.ts";
 import type { World } from "../world.ts";
 import { administer, type Change } from "./administration.ts";
+import { noteDeleted } from "./deletions.ts";
 import { TOOLS } from "./powers.ts";
-import { defineStep, hasEntity, homeIsOpen, JOB, PERSON, SOME_POLICIES, type StepKind, USER, USERS } from "./step.ts";
+import {
+  defineStep,
+  hasEntity,
+  homeIsOpen,
+  isUser,
+  JOB,
+  PERSON,
+  SOME_POLICIES,
+  type StepKind,
+  USER,
+  USERS,
+} from "./step.ts";
 import { endAccess, endLogins } from "./tokens.ts";
 
+const METHOD = { path: "userpass" };
+const USER_PATH = "auth/userpass/users/";
 const GROUP = fc.constantFrom("staff", "admins");
 
 export async function writeUser(world: World, username: string, own: readonly string[]): Promise<void> {
@@ -74,6 +89,8 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
     applies: homeIsOpen,
     async run(world, { user }) {
       await administer(world, "user", { action: "delete", names: { username: user } });
+      const deleted = world.state.users.get(user);
+      if (deleted) await noteDeleted(world, USER_PATH + user, { kind: "user", name: user, user: deleted });
       world.state.users.delete(user);
       endLogins(world, user);
     },
@@ -103,17 +120,17 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
       noteLeavers(world);
       const body = { entity_ids: [entityOf(world, user).id] };
       const entity = await changeEntity(world, user, { action: "delete", body });
+      await noteDeleted(world, `identity/entity/id/${entity.id}`, deletedEntity(state, entity));
       Object.assign(entity, { isDeleted: true, policies: [] });
-      for (const group of state.groups.values()) group.members = group.members.filter((each) => each !== entity);
+      for (const group of allGroups(state)) group.members = group.members.filter((each) => each !== entity);
       for (const [alias, each] of state.entities) {
         if (each !== entity) continue;
         state.entities.delete(alias);
-        if (alias === JOB || !state.leavers.has(alias)) continue;
-        const login = { token: null, body: { password: "pw" } };
-        if (!state.users.has(alias)) state.leavers.delete(alias);
-        else if ((await world.ask("update", `${world.home}auth/userpass/login/${alias}`, login)).result)
-          throw new Violation("a leaver logs in after the deletion of the entity");
+        if (alias === JOB || !entity.isDisabled || state.users.has(alias)) continue;
+        state.leavers.delete(alias);
+        purge(state, USER_PATH + alias);
       }
+      await judgeRefusals(world);
       setEnd(state, entity, state.nowMs);
     },
   }),
@@ -129,7 +146,10 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
     args: { name: GROUP },
     applies: (world, { name }) => homeIsOpen(world) && world.state.groups.has(name),
     async run(world, { name }) {
-      await administer(world, "group", { action: "delete", names: { name, id: world.state.groups.get(name)?.id } });
+      const group = present(world.state.groups.get(name), "the group exists");
+      await administer(world, "group", { action: "delete", names: { name, id: group.id } });
+      const shares = world.state.shares.filter(({ holder }) => holder === name);
+      await noteDeleted(world, `identity/group/id/${group.id}`, { kind: "group", name, group, shares });
       world.state.groups.delete(name);
       world.state.shares = world.state.shares.filter(({ holder }) => holder !== name);
     },
@@ -140,19 +160,51 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
     args: {},
     applies: homeIsOpen,
     async run(world) {
-      const names = { path: "userpass" };
-      await world.cluster.sweepDuring(administer(world, "auth method", { action: "delete", names }));
-      endAccess(world, ({ user }) => user !== undefined);
-      world.state.invitation = undefined;
-      // The guests were users of this method.
-      world.state.inviters.length = 0;
-      for (const user of USERS) world.state.entities.delete(user);
-      for (const user of USERS) world.state.leavers.delete(user);
-      await administer(world, "auth method", { names, body: { type: "userpass" } });
+      await disableMethod(world);
+      await administer(world, "auth method", { names: METHOD, body: { type: "userpass" } });
       for (const user of USERS) await writeUser(world, user, ["p1"]);
+      await judgeRefusals(world);
     },
   }),
 ];
+
+export async function disableMethod(world: World): Promise<void> {
+  const { state } = world;
+  await world.cluster.sweepDuring(administer(world, "auth method", { action: "delete", names: METHOD }));
+  endAccess(world, ({ user }) => user !== undefined);
+  state.invitation = undefined;
+  // The guests were users of this method.
+  state.inviters.length = 0;
+  const method = {
+    users: new Map(state.users),
+    entities: new Map([...state.entities].filter(([alias]) => isUser(alias))),
+    leavers: new Set([...state.leavers].filter(isUser)),
+  };
+  for (const user of USERS) for (const names of [state.users, state.entities, state.leavers]) names.delete(user);
+  state.formerMethods = [method, ...state.formerMethods];
+  // The model restores users and entities only into the mount that they were deleted from.
+  state.trash = state.trash.filter(({ kind }) => kind !== "user" && kind !== "entity");
+  await noteDeleted(world, "sys/auth/userpass", { kind: "auth method", method });
+}
+
+/** Throws `Violation` if a user logs in whose name the model refuses. */
+export async function judgeRefusals(world: World): Promise<void> {
+  for (const user of USERS.filter((each) => world.state.users.has(each) && isRefused(world.state, each))) {
+    const login = { token: null, body: { password: "pw" } };
+    if ((await world.ask("update", `${world.home}auth/userpass/login/${user}`, login)).result)
+      throw new Violation(`${user} logs in, although that name is refused`);
+  }
+}
+
+function deletedEntity(state: State, entity: Entity): Deleted {
+  const aliases = [...state.entities].flatMap(([alias, each]) => (each === entity ? alias : []));
+  const groupIds = allGroups(state).flatMap(({ id, members }) => (members.includes(entity) ? id : []));
+  return { kind: "entity", entity, aliases, policies: entity.policies, groupIds };
+}
+
+export function allGroups({ groups, trash }: State): readonly Group[] {
+  return [...groups.values(), ...trash.flatMap((each) => (each.kind === "group" ? each.group : []))];
+}
 
 async function changeEntity(world: World, user: string, change: Omit<Change, "names">): Promise<Entity> {
   const entity = entityOf(world, user);

@@ -6,6 +6,7 @@ import { type Capability, policyText, type Rule } from "../rules/policy.ts";
 import type { World } from "../world.ts";
 import { WRITES } from "../writes.ts";
 import { administer } from "./administration.ts";
+import { noteDeleted } from "./deletions.ts";
 import { defineStep, homeIsOpen, POLICY, type StepKind } from "./step.ts";
 
 const LEVELS = {
@@ -68,8 +69,12 @@ export const POLICY_STEPS: readonly StepKind[] = [
     args: { name: POLICY },
     applies: homeIsOpen,
     async run(world, { name }) {
+      const { state } = world;
       await administer(world, "policy", { action: "delete", names: { name } });
-      world.state.policies.delete(name);
+      const [versions = [], endMs = Infinity] = [state.policyVersions.get(name), state.policyEnds.get(name)];
+      if (state.rulesOf(name) !== undefined)
+        await noteDeleted(world, `sys/policies/acl/${name}`, { kind: "policy", name, versions, endMs });
+      state.policies.delete(name);
     },
   }),
   defineStep("grant for a time", {

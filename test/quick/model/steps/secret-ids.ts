@@ -14,15 +14,17 @@ import { TOOLS } from "./powers.ts";
 import { defineStep, homeIsOpen, SLOT, type StepKind } from "./step.ts";
 import { entityOfAlias, issued, keep, tokenIn } from "./tokens.ts";
 
-const NAMES = { role_name: "ci" };
+export const ROLE_NAMES = { role_name: "ci" };
 const LOGIN = "auth/approle/login";
 const POLICIES = ["p1", TOOLS];
-export const APP_ROLE = pathOf(WRITES.role, NAMES);
+export const APP_ROLE = pathOf(WRITES.role, ROLE_NAMES);
 
-class AppRole {
+export class AppRole {
   /** Undefined until the auth method is enabled. A role that is created again has another one. */
   roleId: string | undefined;
   secretIds = 0;
+  /** All secret IDs of the run, also those that have ended. */
+  readonly made: SecretId[] = [];
 }
 
 export function logInWith(world: World, { id }: SecretId): Promise<Answer> {
@@ -41,7 +43,7 @@ export const SECRET_ID_STEPS: readonly StepKind[] = [
     async run(world, { slot }) {
       const [{ state }, owner] = [world, tokenIn(world, slot)];
       if (!state.roles.has(APP_ROLE)) await writeRole(world);
-      const path = world.home + spell(world, "secret ID", { names: NAMES }).path;
+      const path = world.home + spell(world, "secret ID", { names: ROLE_NAMES }).path;
       const body = { secret_id: `chosen-secret-id-${++world.part(AppRole).secretIds}` };
       const { result, data, text } = await world.ask("update", path, { token: owner.id, body });
       if ((result !== undefined) !== may(state, owner, "update", path))
@@ -49,6 +51,7 @@ export const SECRET_ID_STEPS: readonly StepKind[] = [
       if (result === undefined) return;
       const secretId = { id: data["secret_id"] as string, accessor: data["secret_id_accessor"] as string, owner };
       state.secretIds = [...state.secretIds, secretId];
+      world.part(AppRole).made.push(secretId);
     },
   }),
   defineStep("log in with secret ID", {
@@ -77,7 +80,7 @@ export const SECRET_ID_STEPS: readonly StepKind[] = [
     async run(world, { back }) {
       const { state } = world;
       const ended = present(state.secretIds.at(-1 - back), "there are that many");
-      const names = { ...NAMES, secret_id: ended.id, secret_id_accessor: ended.accessor };
+      const names = { ...ROLE_NAMES, secret_id: ended.id, secret_id_accessor: ended.accessor };
       await administer(world, "end of a secret ID", { action: "delete", names });
       state.secretIds = state.secretIds.filter((each) => each !== ended);
       if ((await logInWith(world, ended)).result !== undefined) throw new Violation("a destroyed secret ID logs in");
@@ -93,7 +96,7 @@ async function writeRole(world: World): Promise<void> {
     const body = { user_lockout_config: { lockout_disable: true } };
     await world.operate("update", `${world.home}sys/auth/approle/tune`, body);
   }
-  await administer(world, "role", { names: NAMES, body: { token_policies: POLICIES } });
+  await administer(world, "role", { names: ROLE_NAMES, body: { token_policies: POLICIES } });
   role.roleId = (await world.operate("read", `${world.home}${APP_ROLE}/role-id`))["role_id"] as string;
   world.state.roles.add(APP_ROLE);
 }

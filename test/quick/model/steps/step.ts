@@ -46,6 +46,7 @@ export const hasEntity = (world: World, { user }: { readonly user: string }): bo
   homeIsOpen(world) && world.state.entities.has(user);
 
 export const USERS = ["ann", "bob"] as const;
+export const isUser = (alias: string): boolean => USERS.some((user) => user === alias);
 /** The alias of the entity that the token role `job` gives. */
 export const JOB = "job";
 export const POLICIES = ["p1", "p2", "p3"] as const;

@@ -5,6 +5,7 @@ import { authOf } from "@strongroom/system/testing";
 import { endOfToken } from "../rules/access.ts";
 import { ancestorsOf } from "../rules/origin.ts";
 import type { Entity, Token } from "../rules/state.ts";
+import { isRefused } from "../rules/trash.ts";
 import type { Answer } from "../server/answer.ts";
 import { Violation } from "../violation.ts";
 import type { World } from "../world.ts";
@@ -44,7 +45,7 @@ export function issued({ result, text }: Answer): Auth {
 }
 
 export function isLockedOut({ state }: World, alias: string): boolean {
-  return state.entities.get(alias)?.isDisabled ?? state.leavers.has(alias);
+  return isRefused(state, alias);
 }
 
 /** Returns the entity of a new token. The first token of an alias creates it. */
