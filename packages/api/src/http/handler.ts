@@ -70,8 +70,8 @@ const GONE = new ClientGoneError("the client has closed its connection");
 const API_PREFIX = "/v1/";
 const LOOPBACK_HOST = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d+)?$/i;
 /**
- * Header with the id of a failed request. The body does not always contain the id: some bodies must equal Vault's, and
- * a response to HEAD has none.
+ * Header with the id of a failed request, of a deletion, and of any response without content. The body does not always contain
+ * the id: some bodies must equal Vault's, and a response to HEAD has none. The trash names a deletion by it.
  */
 export const REQUEST_ID_HEADER = "Strongroom-Request-Id";
 const STRICT_TRANSPORT_SECURITY = "max-age=31536000; includeSubDomains";
@@ -372,6 +372,7 @@ export class HttpHandler {
     if (namespace !== undefined) headers.push("X-Vault-Namespace", namespace);
     if (reply.headers !== undefined) headers.push(...[...reply.headers].flat());
     if (reply.status >= 400) headers.push(REQUEST_ID_HEADER, id, ...codeHeaders(reply).flat());
+    else if (reply.status === 204 || response.req.method === "DELETE") headers.push(REQUEST_ID_HEADER, id);
     if (close) headers.push("Connection", "close");
     else if (this.#keepAlive !== undefined && response.shouldKeepAlive) headers.push("Keep-Alive", this.#keepAlive);
     response.writeHead(reply.status, headers);

@@ -38,6 +38,7 @@ export interface SearchedRecord extends RecordSummary {
     readonly via?: string;
     readonly consumer?: string;
     readonly remote_address?: string;
+    readonly mount_point?: string;
     readonly mount_type?: string;
     readonly mount_accessor?: string;
     readonly client_token?: string;
@@ -53,6 +54,7 @@ export interface SearchedRecord extends RecordSummary {
 }
 
 const ERROR_LENGTH_MAX = 512;
+const WRITES = ["create", "update", "patch", "delete", "recover"];
 const CLEAR_TIME = /^\d{4}-\d\d-\d\dT/;
 
 /** True unless a read has surely returned nothing. A link or a webhook may have delivered a value although its step failed. */
@@ -87,6 +89,7 @@ export function foundRequest(record: SearchedRecord, tenantPath: string): FoundR
     address: request?.remote_address ?? "",
     operation: request?.operation ?? "",
     path: ((request?.namespace?.path ?? "") + (request?.path ?? "")).slice(tenantPath.length),
+    ...mountOfWrite(record, tenantPath),
     via: request?.via ?? "",
     ...consumerOf(record),
     version: record.status === undefined ? earlierVersionOf(record) : (record.kv_version ?? 0),
@@ -115,6 +118,15 @@ export function principalOf({ auth = {}, request }: SearchedRecord): Principal {
 
 function timesOf({ time, log_time_ahead_ms }: SearchedRecord): Pick<FoundRequest, "time" | "log_time_ahead_ms"> {
   return log_time_ahead_ms === undefined ? { time } : { time, log_time_ahead_ms };
+}
+
+function mountOfWrite(
+  { request }: SearchedRecord,
+  tenantPath: string,
+): Pick<FoundRequest, "mount_path" | "mount_type"> | undefined {
+  const { operation = "", mount_point: point, mount_type: type, namespace } = request ?? {};
+  if (point === undefined || type === undefined || !WRITES.includes(operation)) return undefined;
+  return { mount_path: ((namespace?.path ?? "") + point).slice(tenantPath.length), mount_type: type };
 }
 
 function consumerOf({ request }: SearchedRecord): Pick<FoundRequest, "consumer"> | undefined {

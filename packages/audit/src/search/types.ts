@@ -91,6 +91,9 @@ export interface FoundRequest {
   readonly name?: string;
   /** For `only: "reads"`: the accessor of the recorded mount, or empty. A read of another mount has none. */
   readonly mount?: string;
+  /** Set for a write: the mount that has served it, which may be gone by now, and its type. */
+  readonly mount_path?: string;
+  readonly mount_type?: string;
   /** The path of the request that this read was a part of, such as a copy. */
   readonly via: string;
   /** The name that a consumer has sent with a read. */

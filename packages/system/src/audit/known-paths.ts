@@ -32,7 +32,8 @@ export class KnownPaths {
       if (this.#isKnown(recorded ?? own.path)) return found;
       // The enclosing request and an error may name the path too.
       const hidden = { via: via && HIDDEN, error: error && "(an error at another path)" };
-      return { ...found, ...hidden, ...(recorded !== undefined && { recorded_path: HIDDEN }) };
+      const mount = found.mount_path !== undefined && { mount_path: HIDDEN };
+      return { ...found, ...hidden, ...mount, ...(recorded !== undefined && { recorded_path: HIDDEN }) };
     });
   }
 

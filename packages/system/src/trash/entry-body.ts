@@ -29,19 +29,6 @@ export function entryBody(services: Services, tx: Transaction, object: DeletedOb
   };
 }
 
-/** True if `name` stands for the token, for one of its creators, or for its entity, user or role. */
-export function isNamed(services: Services, tx: Transaction, by: Deleter, name: string): boolean {
-  const entity = entityOf(services, tx, by);
-  const { displayName, accessor, entityId, role, creator } = by;
-  const roles = [role, ...(creator?.roles ?? [])];
-  return [
-    ...[displayName, accessor, entityId],
-    ...[creator?.displayName, ...(creator?.accessors ?? [])],
-    ...roles.flatMap((path) => [path, path?.slice(path.lastIndexOf("/") + 1)]),
-    ...[entity?.id, entity?.name, ...(entity?.aliases.map((alias) => alias.name) ?? [])],
-  ].some((each) => each?.toLowerCase() === name.toLowerCase());
-}
-
 function entityOf({ identities, namespaces }: Services, tx: Transaction, by: Deleter): Entity | undefined {
   const home = namespaces.tree(tx, "read").ownerOf(by);
   return home && inNamespace(tx, home, () => identities.entities.surviving(tx, by.entityId));

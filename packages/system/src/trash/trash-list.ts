@@ -8,11 +8,14 @@ import {
   withoutTrailingSlash,
 } from "@strongroom/core/endpoint";
 import { newestFirst, type TrashEntry } from "@strongroom/core/trash";
-import { flatMapPaced, invalidField } from "@strongroom/logical";
+import { flatMapPaced, formatTimestamp, invalidField } from "@strongroom/logical";
+import { parseTimeMs, TIME_FORMS } from "@strongroom/runtime";
+import type { ReviewServices } from "../access/review.ts";
 import { creationsOf, type DeletedObject, deletedAt, deletedObject, type TrashScope } from "./deleted-object.ts";
-import { entryBody, isNamed } from "./entry-body.ts";
+import { deleterTest } from "./deleting-client.ts";
+import { entryBody } from "./entry-body.ts";
 
-type Services = Pick<CoreServices, "identities" | "mounts" | "namespaces" | "policies" | "trash">;
+type Services = ReviewServices & Pick<CoreServices, "trash">;
 
 const DEFAULT_LIMIT = 1000;
 const MAX_LIMIT = 10_000;
@@ -31,11 +34,17 @@ export function trashListPaths(services: Services, systems: () => readonly Syste
       access: "authenticated",
       fields: {
         prefix: { type: "string", description: "Only paths that begin with this text.", default: "" },
-        since: { type: "duration", description: "Only deletions of this last span, such as 10m." },
+        since: { type: "string", description: `Only deletions from this time on: ${TIME_FORMS}.`, default: "" },
         by: {
           type: "string",
-          description: "Only deletions by this entity, user, role or token accessor.",
+          description:
+            "Only deletions by this client and the tokens that it has created, named as in sys/audit-search.",
           default: "",
+        },
+        by_levels_up: {
+          type: "int",
+          description: "The name in by is that of the namespace this many levels above the request's.",
+          default: 0,
         },
         limit: { type: "int", description: `The number of entries, at most ${MAX_LIMIT}.`, default: DEFAULT_LIMIT },
         after: { type: "string", description: "The member next of the previous page.", default: "" },
@@ -45,9 +54,11 @@ export function trashListPaths(services: Services, systems: () => readonly Syste
           summary: "List the trash, newest first.",
           async handler(context, fields) {
             const { transaction: tx, nowMs } = context;
-            const [scope, limit, by] = [scopeOf(context), fields.get("limit"), fields.get("by")];
+            const [scope, limit] = [scopeOf(context), fields.get("limit")];
             if (limit < 1 || limit > MAX_LIMIT) throw invalidField(`limit is between 1 and ${MAX_LIMIT}`);
-            const sinceMs = nowMs - (fields.get("since") ?? Number.POSITIVE_INFINITY) * 1000;
+            const sinceMs = startOf(fields.get("since"), nowMs);
+            const client = { name: fields.get("by"), levelsUp: fields.get("by_levels_up") };
+            const isOfClient = await deleterTest(services, context, client);
             const isOnPage = pageTest(fields.get("after"));
             const isShown = restorableTest(services, context, scope);
             const entries = (await Array.fromAsync(services.trash.entries(tx, nowMs))).flat();
@@ -58,14 +69,14 @@ export function trashListPaths(services: Services, systems: () => readonly Syste
               await context.pacer.step();
               const object = deletedObject(scope, entry);
               if (object === undefined || !beginsWith(object, fields.get("prefix"))) continue;
-              if (by !== "" && !isNamed(services, tx, entry.by, by)) continue;
-              if (isShown(object) && shown.push(object) > limit) break;
+              if (isOfClient(entry.by) && isShown(object) && shown.push(object) > limit) break;
             }
             const last = shown.length > limit ? shown[limit - 1]?.entry : undefined;
             const data = {
               entries: await flatMapPaced(context.pacer, shown.slice(0, limit), (each) => [
                 entryBody(services, tx, each),
               ]),
+              since: formatTimestamp(sinceMs),
               next: last === undefined ? "" : `${last.index}-${last.deletedMs}-${last.id}`,
             };
             return { kind: "data", data };
@@ -79,24 +90,41 @@ export function trashListPaths(services: Services, systems: () => readonly Syste
     defineSystemPath({
       pattern: "trash/entries/*path",
       access: "authenticated",
+      follows: "path",
+      sparesUses: true,
       names: { path: withoutTrailingSlash },
-      fields: { path: DELETED_PATH },
+      fields: {
+        path: DELETED_PATH,
+        request_id: {
+          type: "string",
+          description:
+            "Only the entry of this request. purge_time then gives its end, also if the token may not restore it.",
+          default: "",
+        },
+      },
       operations: {
         read: {
           summary: "List the entries of one path, newest first.",
           handler(context, fields) {
             const scope = scopeOf(context);
-            const objects = deletedAt(scope, fields.get("path"), { nowMs: context.nowMs });
+            const { followedPrefix: namespace, nowMs } = context;
+            const requestId = fields.get("request_id");
+            const all = deletedAt(scope, fields.get("path").slice(namespace.length), { nowMs });
+            // An approved request runs as a part of the one that the client has sent.
+            const own = all.find(({ entry }) => [requestId, `${requestId}.1`].includes(entry.requestId));
+            const objects = requestId === "" ? all : all.filter((each) => each === own);
             const shown = objects.filter(restorableTest(services, context, scope));
             const entries = shown.map((each) => entryBody(services, scope.tx, each));
             const retention = services.trash.isAvailable(scope.tx) ? services.trash.retentionSeconds(scope.tx) : 0;
-            return { kind: "data", data: { entries, retention } };
+            const end = own && { purge_time: formatTimestamp(own.entry.untilMs) };
+            return { kind: "data", data: { entries, namespace, retention, ...end } };
           },
         },
       },
       synopsis: "The deletions of one path.",
       description:
-        "It works like sys/trash, and takes the same time however full the trash is. `retention` is the number of seconds for which it will keep a deletion.",
+        "It works like sys/trash, and takes the same time however full the trash is. `retention` is the number of seconds for which it will keep a deletion. " +
+        "The path may begin with a child namespace, which `namespace` then names. It spends no use of a token.",
     }),
   ];
 }
@@ -114,6 +142,13 @@ export function restorableTest(
 
 function beginsWith({ entry, mountPath }: DeletedObject, prefix: string): boolean {
   return entry.paths.some((path) => (mountPath + path).startsWith(prefix));
+}
+
+/** Throws `LogicalError`. */
+function startOf(since: string, nowMs: number): number {
+  const sinceMs = since === "" ? 0 : parseTimeMs(since, nowMs);
+  if (sinceMs === undefined) throw invalidField(`since takes ${TIME_FORMS}`);
+  return Math.floor(sinceMs);
 }
 
 /** Throws `LogicalError`. */
