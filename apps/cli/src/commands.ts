@@ -11,6 +11,7 @@ import { RAFT_COMMANDS } from "./commands/operator/raft/group.ts";
 import { INVITE_COMMANDS } from "./commands/people/group.ts";
 import { POLICY_COMMANDS } from "./commands/policy/group.ts";
 import { ROLLOUT_COMMANDS } from "./commands/rollout/group.ts";
+import { TRASH_COMMANDS } from "./commands/trash/group.ts";
 
 export const COMMANDS: Commands = {
   agent: {
@@ -301,7 +302,7 @@ export const COMMANDS: Commands = {
     load: async () => (await import("./commands/operator/accept.ts")).operatorAccept,
   },
   "operator check-settings": {
-    summary: "List open settings, with the commands that narrow them",
+    summary: "List settings that grant too much",
     load: async () => (await import("./commands/operator/check-settings.ts")).operatorCheckSettings,
   },
   "operator diagnose": {
@@ -447,4 +448,5 @@ export const COMMANDS: Commands = {
     summary: "Import a new version of an imported key",
     load: async () => (await import("./commands/transit/import-command.ts")).transitImportVersion,
   },
+  ...TRASH_COMMANDS,
 };

@@ -96,23 +96,32 @@ describe("the deletion of a folder's last secret", () => {
     for (const line of ["share secret/shop ann editor", "protect secret/shop/prod bob", "share plain/shop ann viewer"])
       await site.run(`kv ${line}`);
     expect(
-      await site.session(
-        "kv metadata delete secret/shop/db",
-        "kv delete secret/shop/prod/db",
-        "kv metadata delete secret/shop/prod/db",
-        "kv delete plain/shop/db",
-      ),
+      (
+        await site.session(
+          "kv metadata delete secret/shop/db",
+          "kv delete secret/shop/prod/db",
+          "kv metadata delete secret/shop/prod/db",
+          "kv delete plain/shop/db",
+        )
+      ).replaceAll(/until .* UTC/g, "until <time>"),
     ).toMatchInlineSnapshot(`
       "$ kv metadata delete secret/shop/db
-      Success! Destroyed secret/shop/db with all its versions
+      ! The trash keeps it until <time>.
+      ! To undo it: strongroom trash restore secret/metadata/shop/db -id=<id>
+      Success! Deleted secret/shop/db with all its versions
       $ kv delete secret/shop/prod/db
+      ! To undo it, if your policies allow: strongroom kv undelete -versions=1 secret/shop/prod/db
       Success! Deleted version 1 of secret/shop/prod/db
       $ kv metadata delete secret/shop/prod/db
       ! WARNING! secret/shop/ is empty, but keeps its shares for later secrets: ann as editor. To end them: strongroom kv unshare secret/shop/ NAME
       ! WARNING! secret/shop/prod/ is empty, but keeps its shares for later secrets: bob as approver. To end them: strongroom kv unprotect secret/shop/prod/
-      Success! Destroyed secret/shop/prod/db with all its versions
+      ! The trash keeps it until <time>.
+      ! To undo it: strongroom trash restore secret/metadata/shop/prod/db -id=<id>
+      Success! Deleted secret/shop/prod/db with all its versions
       $ kv delete plain/shop/db
       ! WARNING! plain/shop/ is empty, but keeps its shares for later secrets: ann as viewer. To end them: strongroom kv unshare plain/shop/ NAME
+      ! The trash keeps it until <time>.
+      ! To undo it: strongroom trash restore plain/shop/db -id=<id>
       Success! Deleted plain/shop/db"
     `);
   });
@@ -121,7 +130,10 @@ describe("the deletion of a folder's last secret", () => {
     const { site, ann } = await open();
     await site.run("kv share secret/shop/prod ann editor");
     const line = "kv metadata delete secret/shop/prod/db";
-    expect(await site.run({ line, token: ann.token })).toMatchObject({ code: 0, err: "" });
+    expect(await site.run({ line, token: ann.token })).toMatchObject({
+      code: 0,
+      err: expect.not.stringContaining("WARNING"),
+    });
   });
 });
 

@@ -53,6 +53,8 @@ describe("kv reference", () => {
 
       No secret follows this one.
       $ kv reference delete secret/app
+      ! The trash keeps it until 2030-01-08 00:00 UTC.
+      ! To undo it: strongroom trash restore secret/references/app -id=<id>
       Success! References deleted (if they existed) at: secret/references/app
       $ kv references secret/app
       No key follows another secret.
@@ -92,6 +94,8 @@ describe("kv rotation", () => {
       $ kv rotation get -field=period secret/db
       720h0m0s
       $ kv rotation delete secret/db
+      ! The trash keeps it until 2030-01-08 00:00 UTC.
+      ! To undo it: strongroom trash restore secret/rotation/db -id=<id>
       Success! Data deleted (if it existed) at: secret/rotation/db
       $ kv rotate secret/db
       ! PUT secret/rotate/db: 400 * the secret has no rotation: set one with a period and a key

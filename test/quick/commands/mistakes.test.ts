@@ -161,7 +161,7 @@ describe("a secret's name", () => {
     await site.write("old/data/db", { n: "1" });
     const line = "kv delete old/data/db";
     expect((await site.run("kv delete old/data")).err).toContain("Nothing was changed: old/data is a folder");
-    expect(site.shown(await site.run(line))).toBe("Success! Deleted old/data/db");
+    expect((await site.run(line)).out).toBe("Success! Deleted old/data/db\n");
     expect(await site.run(line)).toMatchObject({
       code: 0,
       out: "",
@@ -169,7 +169,7 @@ describe("a secret's name", () => {
     });
     const counted = (await site.run("token create -use-limit=2 -field=token")).out.trim();
     for (const token of [counted, await site.token("blind", { "old/*": "delete" })])
-      expect(site.shown(await site.run({ line, token }))).toBe("Success! Deleted old/data/db (if it existed)");
+      expect((await site.run({ line, token })).out).toBe("Success! Deleted old/data/db (if it existed)\n");
     const { out } = await site.run("audit tail -lines=100 -path=old/");
     expect(out).toContain("delete  old/data/db");
     expect(out).not.toContain(" read ");
@@ -201,7 +201,9 @@ describe("a secret's name", () => {
       ! Nothing was changed: version 1 of secret/shop/db was destroyed earlier.
       $ kv metadata delete secret/shop/db
       ! WARNING! secret/shop/ is empty, but keeps its shares for later secrets: ann as editor. To end them: strongroom kv unshare secret/shop/ NAME
-      Success! Destroyed secret/shop/db with all its versions"
+      ! The trash keeps it until 2030-01-08 00:00 UTC.
+      ! To undo it: strongroom trash restore secret/metadata/shop/db -id=<id>
+      Success! Deleted secret/shop/db with all its versions"
     `);
   });
 });

@@ -35,6 +35,8 @@ describe("the versions of a policy", () => {
       default
       root
       $ policy delete app
+      ! The trash keeps it until 2030-01-08 00:02 UTC.
+      ! To undo it: strongroom trash restore sys/policies/acl/app -id=<id>
       Success! Deleted policy: app
       $ policy history app
       Version | Time | Author | Entity | Notes

@@ -251,6 +251,8 @@ describe("namespace", () => {
       team/
       team/app/
       $ namespace delete team/app
+      ! The trash keeps it until 2030-01-08 00:00 UTC.
+      ! To undo it: strongroom trash restore team/sys/namespaces/app -id=<id>
       Success! Namespace deletion scheduled: team/app
       $ namespace delete none
       ! WARNING! requested namespace does not exist

@@ -272,7 +272,8 @@ async function responseOf(reply: OpenReply): Promise<ApiResponse & { readonly ad
   const text =
     "body" in reply ? Buffer.from(reply.body).toString() : await readAll(whole(reply.message, address), status);
   const refusal = "body" in reply ? refusalOf(reply) : undefined;
-  return { status, address, refusal, text, contentType: headers["content-type"], json: parseBody(text) };
+  const requestId = headers["strongroom-request-id"]?.toString();
+  return { status, address, requestId, refusal, text, contentType: headers["content-type"], json: parseBody(text) };
 }
 
 async function readAll(body: AsyncIterable<Uint8Array>, status: number): Promise<string> {

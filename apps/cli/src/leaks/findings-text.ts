@@ -1,5 +1,7 @@
 /** The output of `leaks scan` for a person. */
+
 import type { Finding, Scan } from "@strongroom/leaks";
+import { counted } from "../output/counted.ts";
 import { table } from "../output/output.ts";
 
 /** The number of skipped files that are named for one reason. */
@@ -44,10 +46,6 @@ export function summaryLine(scan: Scan, findings: readonly Finding[]): string {
   const size = `${(bytes / 2 ** 20).toFixed(1)} MiB`;
   const scope = commits > 0 ? counted(commits, "commit") : counted(files, "file");
   return `${counted(findings.length, "finding")} in ${scope} (${size})${notes.join("")}.\n`;
-}
-
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 /** A name from outside must not control the terminal. */

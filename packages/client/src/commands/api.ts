@@ -37,6 +37,8 @@ export interface ApiResponse {
   readonly contentType?: string | undefined;
   /** The node that has answered. */
   readonly address?: URL;
+  /** The ID of a failed request, or of a deletion. */
+  readonly requestId?: string | undefined;
   /** The codes of an error. */
   readonly refusal?: Refusal | undefined;
   /** Parsed body; undefined if there is none. */

@@ -21,10 +21,12 @@ export interface TrashEntry {
 export interface TrashFilter {
   /** The start of the deleted paths. */
   readonly prefix?: string | undefined;
-  /** A span before now, such as `10m`. */
+  /** A span before now such as `10m`, a date, or a time in RFC 3339. */
   readonly since?: string | undefined;
   /** Any name of the client that has deleted them. */
   readonly by?: string | undefined;
+  /** `by` is a name in the namespace this many levels above. */
+  readonly byLevelsUp?: number;
 }
 
 interface Page {
@@ -36,8 +38,9 @@ const PAGE_SIZE = "10000";
 
 /** Returns all matching entries, the newest first, or undefined if the server has no trash. */
 export async function listTrash(api: Api, filter: TrashFilter = {}): Promise<readonly TrashEntry[] | undefined> {
-  const { prefix, since, by } = filter;
-  const query = { ...(prefix && { prefix }), ...(since && { since }), ...(by && { by }), limit: PAGE_SIZE };
+  const { prefix, since, by, byLevelsUp } = filter;
+  const client = by && { by, ...(byLevelsUp && { by_levels_up: String(byLevelsUp) }) };
+  const query = { ...(prefix && { prefix }), ...(since && { since }), ...client, limit: PAGE_SIZE };
   const pages: Page[] = [];
   do {
     const after = pages.at(-1)?.next;

@@ -4,9 +4,9 @@
  */
 import { type Api, list, orDenied, remove } from "../api.ts";
 import { type Folder, listPath } from "../shares/folder.ts";
-import { described, givesAccess, listShares, pathOf, removal, type StoredShare } from "../shares/share.ts";
+import { described, givesAccess, listShares, removal, type StoredShare } from "../shares/share.ts";
 import { shellWord } from "../shares/shell-word.ts";
-import { entriesAt, listTrash, retentionSeconds, type TrashEntry } from "./entries.ts";
+import { listTrash, retentionSeconds, type TrashEntry } from "./entries.ts";
 import { refusalOrThrow } from "./restore.ts";
 
 export interface FolderPlan {
@@ -23,13 +23,12 @@ export interface FolderPlan {
 
 export interface FolderDeletion {
   readonly deleted: readonly string[];
+  /** The trash does not keep shares. */
   readonly ended: readonly StoredShare[];
   /** `what` is the name of a secret, or describes a share. */
   readonly failures: readonly { readonly what: string; readonly error: Error }[];
   /** The new entries of the trash that this token can restore, the newest first. `restoreEach` undoes the deletion with them. */
   readonly entries: readonly TrashEntry[];
-  /** The ended shares that `entries` does not bring back. */
-  readonly lostShares: readonly StoredShare[];
 }
 
 /** Changes nothing. Throws the server's refusal if the token may not list one of the folders. */
@@ -68,20 +67,14 @@ export async function deleteFolder(api: Api, { folder, secrets, shares = [] }: F
   for (const share of failures.length === 0 ? shares : [])
     if (await succeeds(`the share with ${described(share)}`, removal(api, share).run())) ended.push(share);
   const entries = (await folderEntries(api, folder).catch(orDenied))?.filter(({ id }) => !earlier.has(id)) ?? [];
-  const lostShares: StoredShare[] = [];
-  for (const share of ended) {
-    const kept = await entriesAt(api, pathOf(share));
-    if (kept.every(({ id }) => earlier.has(id))) lostShares.push(share);
-  }
-  return { deleted, ended, failures, entries, lostShares };
+  return { deleted, ended, failures, entries };
 }
 
-/** Returns the entries of a folder's secrets and shares, the newest first. `since` is as in `TrashFilter`. */
+/** Returns the entries of a folder's secrets, the newest first. `since` is as in `TrashFilter`. */
 export async function folderEntries(api: Api, folder: Folder, since?: string): Promise<readonly TrashEntry[]> {
-  const shares = await listTrash(api, { prefix: `sys/shares/${folder.path}`, since });
-  const secrets = await listTrash(api, { prefix: listPath(folder), since });
+  const entries = (await listTrash(api, { prefix: listPath(folder), since })) ?? [];
   // The others belong to an earlier mount at this path.
-  return [...(shares ?? []), ...(secrets ?? [])].filter((entry) => entry.restore_first === "");
+  return entries.filter((entry) => entry.restore_first === "");
 }
 
 async function secretsIn(api: Api, folder: Folder): Promise<readonly string[]> {

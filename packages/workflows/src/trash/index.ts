@@ -1,6 +1,7 @@
 /** Lists the trash, restores from it, and deletes a folder into it. The command and the console both use it. */
 
-export { described } from "../shares/share.ts";
+export { described, pathOf as sharePath } from "../shares/share.ts";
+export { shellWord } from "../shares/shell-word.ts";
 export { entriesAt, listTrash, type TrashEntry, type TrashFilter } from "./entries.ts";
 export {
   deleteFolder,

@@ -4,8 +4,9 @@ import { trimAround } from "@strongroom/runtime";
 import { LocalError } from "../../errors.ts";
 import { type FlagDeclarations, type FlagValues, unsupported } from "../../input/flags.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
-import { display, print, printDone, printWarnings, table } from "../../output/output.ts";
+import { display, print, printDone, table } from "../../output/output.ts";
 import { type Command, defineApiCommand } from "./api-command.ts";
+import { deleteWithUndo, UNDO_HELP } from "./undo-line.ts";
 
 /** First word of the commands. */
 type Group = "auth" | "secrets";
@@ -178,11 +179,11 @@ export function mountDisableCommand(group: Group): Command {
   const kind = KINDS[group];
   return defineApiCommand({
     usage: "[options] PATH",
-    description: `Disables the ${kind.noun} at PATH${group === "auth" ? " and revokes the tokens that it issued" : ""}. It becomes unavailable at once; all its data is deleted in the background.\n\n  strongroom ${group} disable team`,
-    async run(context, { connect, format, positional }) {
+    description: `Disables the ${kind.noun} at PATH${group === "auth" ? " and revokes the tokens that it issued" : ""}. It becomes unavailable at once, and its leases are revoked. ${UNDO_HELP}\n\n  strongroom ${group} disable team`,
+    run(context, { readConnection, format, positional }) {
       const path = trimAround(positional[0] ?? "", "/");
-      printWarnings(context, (await connect().call({ method: "DELETE", path: `${kind.endpoint}/${path}` })).json);
-      return printDone(context, format, `Success! Disabled the ${kind.noun} (if it existed) at: ${path}/`);
+      const done = `Success! Disabled the ${kind.noun} (if it existed) at: ${path}/`;
+      return deleteWithUndo(context, readConnection(), { path: `${kind.endpoint}/${path}`, format, done });
     },
   });
 }

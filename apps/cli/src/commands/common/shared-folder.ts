@@ -1,13 +1,10 @@
 /** Connects `@strongroom/workflows/shares` to the server, and prints what it has done. */
-import { toHex } from "@strongroom/runtime";
-import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 import {
   type Api,
   contentsOf,
   type Folder,
   folderOf,
   type Outcome,
-  type Reply,
   SharingError,
   sharesOfEmptyFolders,
 } from "@strongroom/workflows/shares";
@@ -15,6 +12,7 @@ import { LocalError, RemoteError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import { type KvPath, kvPath, namespaceOf } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
+import { workflowApi } from "../../http/workflow-api.ts";
 import type { Context } from "../../input/context.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 
@@ -27,8 +25,6 @@ export interface OpenFolder {
 }
 
 export const PLAN_FLAG = { plan: { kind: "switch", help: "Print the steps, and change nothing." } } as const;
-
-const METHODS = { read: "GET", list: "LIST", update: "POST", delete: "DELETE" } as const;
 
 /** Works like `findFolder`, for a command whose many requests cannot be wrapped, previewed or held. */
 export function openFolder(connection: Connection, path: string, mountFlag: string | undefined): Promise<OpenFolder> {
@@ -49,22 +45,12 @@ async function findFolder(connection: Connection, path: string, mountFlag?: stri
 }
 
 /** `below` is the part of the mount's path that names a namespace. */
-async function folderAt(
+export async function folderAt(
   server: ServerApi,
   { mount, name, versioned }: KvPath,
 ): Promise<Omit<OpenFolder, "namespace"> & { readonly below: string }> {
   const below = mount.split("/").length > 2 ? ((await namespaceOf(server, mount)) ?? "") : "";
-  const api: Api = {
-    randomId: () => toHex(nodeEntropy.bytes(8)),
-    nowMs: () => nodeClock.wallMs(),
-    async send({ operation, path: own, body, ...rest }) {
-      // The token of a parent namespace looks itself up there.
-      const at = own === "auth/token/lookup-self" ? own : below + own;
-      const request = { ...rest, method: METHODS[operation], path: at, preflight: true } as const;
-      const { status, json } = await server.call({ ...request, ...(body && { body: JSON.stringify(body) }) }, [404]);
-      return status === 404 ? undefined : ((json ?? {}) as Reply);
-    },
-  };
+  const api = workflowApi(server, below);
   return { api, folder: folderOf({ mount: mount.slice(below.length), hasVersions: versioned }, name), below };
 }
 

@@ -1,6 +1,7 @@
 /** The report of `kubernetes check` for a person. */
 import type { Report } from "@strongroom/kubernetes/takeover";
-import { counted, printable } from "../../leaks/findings-text.ts";
+import { printable } from "../../leaks/findings-text.ts";
+import { counted } from "../../output/counted.ts";
 import { type Row, table } from "../../output/output.ts";
 
 const VERDICTS = ["served", "refused", "left", "unknown"] as const;

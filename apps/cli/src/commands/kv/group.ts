@@ -7,7 +7,7 @@ export const KV_COMMANDS: Commands = {
     load: async () => (await import("./transfer-command.ts")).kvTransferCommand("copy"),
   },
   "kv delete": {
-    summary: "Delete versions (see kv undelete)",
+    summary: "Delete versions, or a folder",
     load: async () => (await import("./delete.ts")).kvDelete,
   },
   "kv destroy": {
@@ -48,7 +48,7 @@ export const KV_COMMANDS: Commands = {
     load: async () => (await import("./list.ts")).kvList,
   },
   "kv metadata delete": {
-    summary: "Permanently remove a secret",
+    summary: "Delete a secret with all its versions",
     load: async () => (await import("./metadata-delete.ts")).kvMetadataDelete,
   },
   "kv metadata get": {

@@ -12,6 +12,7 @@ import { escapedTable, printDone, printKeys } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
 import { pause } from "../../wait.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
+import { deleteWithUndo, UNDO_HELP } from "../common/undo-line.ts";
 
 type Status = Readonly<Record<string, unknown>>;
 
@@ -188,15 +189,14 @@ export const kvLinkSync: Command = defineApiCommand({
 
 export const kvLinkDelete: Command = defineApiCommand({
   usage: "[options] MOUNT/NAME",
-  description: `Deletes a link and its credentials. The secrets stay at both ends.
+  description: `Deletes a link and its credentials. The secrets stay at both ends. ${UNDO_HELP}
 
   strongroom kv link delete secret/from-aws`,
   flags: FLAGS,
-  async run(context, { connect, flags, format, positional }) {
-    const api = connect();
-    const path = await linkPath(api, positional[0], flags.mount);
-    await api.call({ method: "DELETE", path });
-    return printDone(context, format, `Success! Data deleted (if it existed) at: ${path}`);
+  async run(context, { connect, readConnection, flags, format, positional }) {
+    const path = await linkPath(connect(), positional[0], flags.mount);
+    const done = `Success! Data deleted (if it existed) at: ${path}`;
+    return deleteWithUndo(context, readConnection(), { path, format, done });
   },
 });
 

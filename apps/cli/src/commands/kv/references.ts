@@ -7,6 +7,7 @@ import { FORMAT_FLAG } from "../../output/format.ts";
 import { escapedTable, print, printDone } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
+import { deleteWithUndo } from "../common/undo-line.ts";
 
 const FLAGS = { ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
 
@@ -62,12 +63,14 @@ export const kvReferenceDelete: Command = defineApiCommand({
   strongroom kv reference delete secret/app password`,
   flags: FLAGS,
   positional: { min: 1, max: Number.POSITIVE_INFINITY },
-  async run(context, { connect, flags, format, positional: [given = "", ...keys] }) {
+  async run(context, { connect, readConnection, flags, format, positional: [given = "", ...keys] }) {
     const api = connect();
     const path = endpoint(await kvPath(api, given, flags.mount, "versions"), "references");
+    const done = `Success! References deleted (if they existed) at: ${path}`;
+    if (keys.length === 0) return deleteWithUndo(context, readConnection(), { path, format, done });
     const body = JSON.stringify({ keys: Object.fromEntries(keys.map((key) => [key, null])) });
-    await send(api, keys.length === 0 ? { method: "DELETE", path } : { method: "PUT", path, body });
-    return printDone(context, format, `Success! References deleted (if they existed) at: ${path}`);
+    await send(api, { method: "PUT", path, body });
+    return printDone(context, format, done);
   },
 });
 

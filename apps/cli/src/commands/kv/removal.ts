@@ -1,12 +1,14 @@
 /** Deletes, undeletes or destroys, and says what has changed. The API answers alike if there was nothing to change. */
 import { nodeClock } from "@strongroom/runtime/node";
 import { EXIT } from "../../errors.ts";
+import type { Connection } from "../../http/connection.ts";
 import { endpoint, holdsSecrets, type KvPath, nameOf } from "../../http/kv-path.ts";
-import type { ServerApi } from "../../http/server-api.ts";
+import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import type { Format } from "../../output/format.ts";
 import { printDone, printWarnings } from "../../output/output.ts";
 import { leftShares, warn } from "../common/shared-folder.ts";
+import { commandLine, printUndo } from "../common/undo-line.ts";
 
 interface Removal {
   readonly target: KvPath;
@@ -26,25 +28,37 @@ interface Metadata {
   readonly versions: Readonly<Record<string, Version>>;
 }
 
-/** Either may be empty. */
-type Outcome = { readonly done: string; readonly left: string };
+interface Outcome {
+  /** This and `left` may be empty. */
+  readonly done: string;
+  readonly left: string;
+  /** The versions that change. Missing if the token cannot tell. */
+  readonly changed?: readonly number[];
+}
 
-const VERBS = { data: "Deleted", delete: "Deleted", undelete: "Restored", destroy: "Destroyed", metadata: "Destroyed" };
+const VERBS = { data: "Deleted", delete: "Deleted", undelete: "Restored", destroy: "Destroyed", metadata: "Deleted" };
 
 /** The exit code is 0 also if nothing has changed, as Vault's scripts expect. */
-export async function remove(context: Context, api: ServerApi, removal: Removal): Promise<number> {
+export async function remove(context: Context, connection: Connection, removal: Removal): Promise<number> {
   const { target, section, versions, format } = removal;
-  const { done, left } = await outcomeOf(api, removal);
+  const api = new ServerApi(connection);
+  const { done, left, changed = versions } = await outcomeOf(api, removal);
   const path = endpoint(target, section);
-  const { json } = await api.call(
+  const response = await api.call(
     versions.length === 0 ? { method: "DELETE", path } : { method: "PUT", path, body: JSON.stringify({ versions }) },
   );
-  printWarnings(context, json);
+  printWarnings(context, response.json);
   // A secret with versions stays in its folder until its metadata goes.
-  if (done !== "" && !target.isCounted && (section === "metadata" || !target.versioned))
-    warn(context, await leftShares(api, target));
+  const isWhole = section === "metadata" || !target.versioned;
+  if (done !== "" && !target.isCounted && isWhole) warn(context, await leftShares(api, target));
   if (left !== "") context.terminal.error(`${done === "" ? "Nothing was changed" : "Left unchanged"}: ${left}\n`);
-  return done === "" ? EXIT.ok : printDone(context, format, `Success! ${VERBS[section]} ${done}`);
+  if (done !== "") printDone(context, format, `Success! ${VERBS[section]} ${done}`);
+  if (isWhole) await printUndo(context, connection, { path, response });
+  else if (done !== "" && format === "table" && (section === "data" || section === "delete")) {
+    const words = ["undelete", `-versions=${changed.join(",") || "VERSION"}`, nameOf(target)];
+    context.terminal.error(`To undo it, if your policies allow: ${commandLine(connection, ["kv", ...words])}\n`);
+  }
+  return EXIT.ok;
 }
 
 async function outcomeOf(api: ServerApi, { target, section, versions }: Removal): Promise<Outcome> {
@@ -64,7 +78,8 @@ async function outcomeOf(api: ServerApi, { target, section, versions }: Removal)
   const reasons = asked.map((number) => whyUnchanged(section, metadata.versions[number]));
   const changed = asked.filter((_, i) => reasons[i] === undefined);
   const left = asked.flatMap((number, i) => (reasons[i] === undefined ? [] : `${subject([number])} ${reasons[i]}`));
-  return { done: changed.length === 0 ? "" : subject(changed), left: left.length === 0 ? "" : `${left.join("; ")}.` };
+  const done = changed.length === 0 ? "" : subject(changed);
+  return { done, left: left.length === 0 ? "" : `${left.join("; ")}.`, changed };
 }
 
 /** Without versions there is no metadata, and after a read the audit trail would count this client as a reader. */

@@ -3,9 +3,9 @@ import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { readPem, readText } from "../../input/text-input.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { readExisting } from "../../output/not-found.ts";
-import { printDone } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
+import { deleteWithUndo, UNDO_HELP } from "../common/undo-line.ts";
 
 const FLAGS = { ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
 
@@ -72,18 +72,18 @@ export const kvRotationGet: Command = defineApiCommand({
 
 export const kvRotationDelete: Command = defineApiCommand({
   usage: "[options] PATH",
-  description: `Ends a secret's rotation, or removes its due date. The secret keeps its versions.
+  description: `Ends a secret's rotation, or removes its due date. The secret keeps its versions. ${UNDO_HELP}
 
   strongroom kv rotation delete secret/app`,
   flags: {
     ...FLAGS,
     force: { kind: "switch", help: "Discard a new value that the webhook may have set but has not confirmed." },
   },
-  async run(context, { connect, flags, format, positional }) {
-    const api = connect();
-    const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotation");
-    await api.call({ method: "DELETE", path, ...(flags.force && { query: { force: "true" } }) });
-    return printDone(context, format, `Success! Data deleted (if it existed) at: ${path}`);
+  async run(context, { connect, readConnection, flags, format, positional }) {
+    const path = endpoint(await kvPath(connect(), positional[0] ?? "", flags.mount, "versions"), "rotation");
+    const query = flags.force ? { force: "true" } : {};
+    const done = `Success! Data deleted (if it existed) at: ${path}`;
+    return deleteWithUndo(context, readConnection(), { path, query, format, done });
   },
 });
 

@@ -25,12 +25,11 @@ function kvVersionsCommand(section: "undelete" | "destroy", description: string)
       ...FORMAT_FLAG,
       versions: { kind: "list", value: "N[,N…]", help: "Versions of the secret. Required." },
     },
-    async run(context, { connect, flags, format, positional }) {
+    async run(context, { connect, readConnection, flags, format, positional }) {
       const versions = versionsFrom(flags.versions);
       if (versions.length === 0) throw new LocalError("No versions given. Give them, such as -versions=1,2.");
-      const api = connect();
-      const target = await kvPath(api, positional[0] ?? "", flags.mount, "versions");
-      return remove(context, api, { target, section, versions, format });
+      const target = await kvPath(connect(), positional[0] ?? "", flags.mount, "versions");
+      return remove(context, readConnection(), { target, section, versions, format });
     },
   });
 }

@@ -23,7 +23,8 @@ import type { Connection } from "../../http/connection.ts";
 import type { Context } from "../../input/context.ts";
 import { readText } from "../../input/text-input.ts";
 import { type ClusterValues, clusterValues } from "../../leaks/cluster-values.ts";
-import { counted, findingsTable, omissionLines, summaryLine } from "../../leaks/findings-text.ts";
+import { findingsTable, omissionLines, summaryLine } from "../../leaks/findings-text.ts";
+import { counted } from "../../output/counted.ts";
 import { ProgressBar } from "../../output/progress-bar.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 

@@ -5,7 +5,7 @@ import { deletionText } from "./output.ts";
 
 export const namespaceDeleteSealed: Command = defineApiCommand({
   usage: "[options] PATH",
-  description: `Deletes a sealed namespace whose key shares are lost. Its leases cannot be revoked, so the credentials that it created in other systems stay valid. Needs the sudo capability.
+  description: `Deletes a sealed namespace whose key shares are lost. That is final: the trash does not keep it. Its leases cannot be revoked, so the credentials that it created in other systems stay valid. Needs the sudo capability.
 
   strongroom namespace delete-sealed team`,
   flags: { force: { kind: "switch", help: "Also delete its descendants." } },

@@ -1,13 +1,13 @@
-import { printDone } from "../../output/output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
+import { deleteWithUndo, UNDO_HELP } from "../common/undo-line.ts";
 
 export const policyDelete: Command = defineApiCommand({
   usage: "[options] NAME",
-  description:
-    "Deletes a policy. Tokens with this policy lose the access that it granted. For 30 days, policy rollback can restore it.\n\n  strongroom policy delete shop",
-  async run(context, { connect, format, positional }) {
-    const [name = ""] = positional;
-    await connect().call({ method: "DELETE", path: `sys/policies/acl/${name}` });
-    return printDone(context, format, `Success! Deleted policy: ${name}`);
+  description: `Deletes a policy. Tokens with this policy lose the access that it granted. ${UNDO_HELP} For 30 days, policy rollback can restore it too.
+
+  strongroom policy delete shop`,
+  run(context, { readConnection, format, positional: [name = ""] }) {
+    const deletion = { path: `sys/policies/acl/${name}`, format, done: `Success! Deleted policy: ${name}` };
+    return deleteWithUndo(context, readConnection(), deletion);
   },
 });

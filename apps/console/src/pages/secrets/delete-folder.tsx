@@ -85,7 +85,7 @@ function planLines({ secrets, shares = [], retentionSeconds }: FolderPlan): read
   ];
 }
 
-function announce(entry: Entry, { deleted, ended, failures, entries, lostShares }: FolderDeletion): void {
+function announce(entry: Entry, { deleted, ended, failures, entries }: FolderDeletion): void {
   const text = `Deleted ${counted(deleted.length, "secret")} of ${entry.path}, and ended ${counted(ended.length, "share")}.`;
   if (failures.length > 0 || entries.length === 0) {
     report(
@@ -101,7 +101,7 @@ function announce(entry: Entry, { deleted, ended, failures, entries, lostShares 
     return [
       `Restored ${entries.length - failed.length} of ${counted(entries.length, "object")}.`,
       ...failed,
-      ...lostShares.map((share) => `Share ${share.folder} with ${described(share)} again if you still want that.`),
+      ...ended.map((share) => `Share ${share.folder} with ${described(share)} again if you still want that.`),
     ];
   };
   if (entries.length > 0) offerUndo({ text, undo });

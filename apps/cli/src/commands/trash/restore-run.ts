@@ -1,0 +1,118 @@
+/** Plans and restores several entries, and reports each. One that fails does not stop the others. */
+import { type Restored, restoreEach } from "@strongroom/workflows/trash";
+import { RemoteError } from "../../errors.ts";
+import type { Context } from "../../input/context.ts";
+import { confirm } from "../../input/question.ts";
+import type { Format } from "../../output/format.ts";
+import { pause } from "../../wait.ts";
+import { linesOf } from "../common/shared-folder.ts";
+import { effectLines, reasonOf, subjectOf } from "./restore-text.ts";
+import type { PlacedEntry, Trash } from "./trash-access.ts";
+
+export interface RunOptions {
+  readonly plan: boolean;
+  readonly yes: boolean;
+  readonly format: Format;
+}
+
+interface Failure extends PlacedEntry {
+  readonly error: string;
+}
+
+export class RestoreRun {
+  readonly restored: (Restored & PlacedEntry)[] = [];
+  readonly failed: Failure[] = [];
+  /** The entries whose path a later deletion has too. A restore never overwrites, so only that one returns. */
+  readonly superseded: PlacedEntry[] = [];
+  readonly #context: Context;
+  readonly #trash: Trash;
+  readonly #options: RunOptions;
+  /** What the plan has said about each entry, by its ID. */
+  readonly #planned = new Map<string, readonly string[]>();
+
+  constructor(context: Context, trash: Trash, options: RunOptions) {
+    this.#context = context;
+    this.#trash = trash;
+    this.#options = options;
+  }
+
+  /** Prints lines for people, so that they do not mix with a format for programs. */
+  say(lines: readonly string[]): void {
+    const { terminal } = this.#context;
+    if (this.#options.format === "table") terminal.out(linesOf(lines));
+    else terminal.error(linesOf(lines));
+  }
+
+  /** Takes entries with the newest first, and returns the newest of each path. */
+  newest(entries: readonly PlacedEntry[]): readonly PlacedEntry[] {
+    const byPath = [...Map.groupBy(entries, ({ namespace, path }) => namespace + path).values()];
+    this.superseded.push(...byPath.flatMap((all) => all.slice(1)));
+    return byPath.flatMap((all) => all.slice(0, 1));
+  }
+
+  async showPlan(entries: readonly PlacedEntry[]): Promise<void> {
+    for (const entry of entries) {
+      // What lies in a deleted mount cannot be tried before that is back.
+      const follows = entries.some((each) => each.namespace === entry.namespace && each.path === entry.restore_first);
+      const { restored, error } = follows ? {} : await this.#attempt(entry, true);
+      const effects = restored === undefined ? [] : effectLines(restored);
+      this.#planned.set(entry.id, effects);
+      this.say([`Restore ${subjectOf(entry)}`, ...(error ? [`  Not possible now: ${reasonOf(error)}`] : effects)]);
+    }
+  }
+
+  /** Ends the plan. Returns false if only that was asked for, and throws `LocalError` if the user declines. */
+  async mayRun(): Promise<boolean> {
+    if (this.#options.plan) this.say(["This is the plan. Nothing was changed."]);
+    else if (!this.#options.yes) await confirm(this.#context.terminal);
+    return !this.#options.plan;
+  }
+
+  /**
+   * The reverse of the deletions puts a mount before its contents. A client that deletes in parallel may have removed what an
+   * object needs before the object, so the refused entries are tried again while others succeed.
+   */
+  async restore(entries: readonly PlacedEntry[]): Promise<void> {
+    let left = entries;
+    while (left.length > 0) {
+      const before = this.restored.length;
+      const refused: Failure[] = [];
+      for (const entry of left) {
+        const { restored, error } = await this.#attempt(entry, false);
+        if (restored !== undefined) this.#report({ ...restored, namespace: entry.namespace });
+        // A second attempt at a gate would ask its approvers twice.
+        const isInvalid = error instanceof RemoteError && error.refusal?.code === "invalid_request";
+        if (error !== undefined) (isInvalid ? refused : this.failed).push({ ...entry, error: reasonOf(error) });
+      }
+      left = this.restored.length > before ? refused : [];
+      if (left.length === 0) this.failed.push(...refused);
+    }
+  }
+
+  failureLines(): readonly string[] {
+    return this.failed.map((each) => `Not restored: ${subjectOf(each)} (ID ${each.id}): ${each.error}`);
+  }
+
+  supersededLines(): readonly string[] {
+    return this.superseded.map(
+      (each) => `An earlier deletion of ${subjectOf(each)} stays in the trash (ID ${each.id}).`,
+    );
+  }
+
+  async #attempt(
+    entry: PlacedEntry,
+    plans: boolean,
+  ): Promise<{ readonly restored?: Restored; readonly error?: Error }> {
+    const [result = {}] = await Array.fromAsync(
+      restoreEach(this.#trash.apiIn(entry.namespace), [entry], { plans, pause }),
+    );
+    return result;
+  }
+
+  /** It repeats nothing that the plan has said. */
+  #report(restored: Restored & PlacedEntry): void {
+    this.restored.push(restored);
+    const said = this.#planned.get(restored.id) ?? [];
+    this.say([`Restored ${subjectOf(restored)}`, ...effectLines(restored).filter((line) => !said.includes(line))]);
+  }
+}
