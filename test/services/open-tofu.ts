@@ -4,8 +4,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-/** Rejects unless OpenTofu exits with 0. */
-export type Tofu = (args: readonly string[], environment: NodeJS.ProcessEnv) => Promise<void>;
+/** Returns the standard output. Rejects unless OpenTofu exits with 0. */
+export type Tofu = (args: readonly string[], environment: NodeJS.ProcessEnv) => Promise<string>;
 
 const execute = promisify(execFile);
 
@@ -17,8 +17,11 @@ export async function openTofu(folder: string): Promise<Tofu> {
   writeFileSync(settings, `provider_installation {\n dev_overrides {\n "hashicorp/vault" = "${provider}"\n }\n}\n`);
   return async (args, environment) => {
     const env = { HOME: folder, CHECKPOINT_DISABLE: "1", TF_CLI_CONFIG_FILE: settings, ...environment };
-    await execute(program, [...args, "-input=false", "-no-color"], { cwd: folder, env }).catch((error) => {
-      throw new Error(`tofu ${args.join(" ")}:\n${error.stdout}\n${error.stderr}`);
-    });
+    const { stdout } = await execute(program, [...args, "-input=false", "-no-color"], { cwd: folder, env }).catch(
+      (error) => {
+        throw new Error(`tofu ${args.join(" ")}:\n${error.stdout}\n${error.stderr}`);
+      },
+    );
+    return stdout;
   };
 }

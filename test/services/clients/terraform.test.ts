@@ -40,7 +40,7 @@ const guide = (): string =>
     "tofu init\n": "",
   });
 
-function tofu(...args: string[]): Promise<void> {
+function tofu(...args: string[]): Promise<string> {
   const exported = [...guide().matchAll(/^export (\w+)=(.*)$/gm)].map(([, name, value]) => [name, value]);
   return runTofu(args, {
     TF_VAR_postgres_address: `127.0.0.1:${postgres.port}`,
