@@ -108,15 +108,21 @@ export function deleteIssuer(storage: LogicalStorage, issuer: Issuer): void {
 }
 
 /** Returns their number. */
-export function deleteAllIssuers(storage: LogicalStorage): number {
+export async function deleteAllIssuers(storage: LogicalStorage): Promise<number> {
   const { issuers } = readIssuers(storage);
-  for (const issuer of issuers) storage.delete(KEY_FOLDER + issuer.issuer_id);
+  for (const issuer of issuers) {
+    storage.delete(KEY_FOLDER + issuer.issuer_id);
+    await storage.pacer.step();
+  }
   if (issuers.length > 0) changeList(storage, { issuers: [], defaultId: "" });
   return issuers.length;
 }
 
 /** Puts back the issuers that a deletion has removed, beside those that the mount has now. Returns warnings. */
-export function restoreIssuers({ storage }: { storage: LogicalStorage }, deleted: DeletedRows): readonly string[] {
+export async function restoreIssuers(
+  { storage }: { storage: LogicalStorage },
+  deleted: DeletedRows,
+): Promise<readonly string[]> {
   const before = readIssuers(deleted);
   const removed = before.issuers.filter(({ issuer_id: id }) => deleted.paths.includes(KEY_FOLDER + id));
   for (const issuer of removed) {
@@ -129,8 +135,9 @@ export function restoreIssuers({ storage }: { storage: LogicalStorage }, deleted
       throw nameTaken(`the key of the issuer ${name || id}`);
     requireRoom(current);
     changeList(storage, { issuers: reinserted(issuer, { before: before.issuers, current }, (each) => each.issuer_id) });
+    deleted.putBack((path) => path === KEY_FOLDER + id);
+    await storage.pacer.step(current.length);
   }
-  deleted.putBack();
   if (!removed.some(({ issuer_id: id }) => id === before.defaultId)) return [];
   if (readIssuers(storage).defaultId !== "")
     return ["The mount has another default issuer now. To change that, write config/issuers."];

@@ -46,8 +46,8 @@ export const pathConfigCa: PathDefinition = definePath({
     },
     delete: {
       summary: "Delete all issuers. Their certificates stay valid until they expire.",
-      handler({ storage }) {
-        const count = deleteAllIssuers(storage);
+      async handler({ storage }) {
+        const count = await deleteAllIssuers(storage);
         // Vault's clients expect 204, which a warning would change.
         return withWarnings({ kind: "empty" }, count > 1 ? [`deleted all ${count} issuers`] : []);
       },

@@ -49,7 +49,8 @@ export const pathIssuer: PathDefinition = definePath({
     delete: {
       summary: "Delete the issuer. Its certificates stay valid until they expire.",
       prepare: ({ storage }) => ROLES.all(storage),
-      handler({ storage, prepared }, _request, fields) {
+      async handler({ storage, prepared }, _request, fields) {
+        await storage.pacer.step();
         const issuer = findIssuer(storage, fields.get("issuer_ref") ?? "");
         if (issuer === undefined) return { kind: "empty" };
         const isDefault = issuer.issuer_id === readIssuers(storage).defaultId;
