@@ -81,6 +81,18 @@ describe("an issuer of a PKI mount", () => {
     await expect(issue(id)).rejects.toThrow("lacks the usage");
   });
 
+  it("joins the chain of an intermediate that has arrived meanwhile", async () => {
+    await world.write("sys/mounts/team", { type: "pki" });
+    const { csr } = await world.write("team/intermediate/generate/internal", { ...CA, common_name: "team" });
+    const { certificate } = await world.write("pki/root/sign-intermediate", { csr, ttl: "50h", common_name: "team" });
+    await remove("pki/issuer/old");
+    const { imported_issuers } = await world.write<{ imported_issuers: string[] }>("pki/issuers/import/cert", {
+      pem_bundle: certificate,
+    });
+    await restore("pki/issuer/old");
+    expect((await world.read(`pki/issuer/${imported_issuers.join()}`))["ca_chain"]).toHaveLength(2);
+  });
+
   it("needs the right to make one, and not that to change one", async () => {
     await remove("pki/issuer/old");
     expect(await restore("pki/issuer/old", await world.token("editor", { "pki/issuer/*": "update" }))).toContain(

@@ -1,13 +1,21 @@
 /** Issuers and keys in the trash. They return under their IDs, and are linked with what the mount has by then. */
-import { type DeletedRows, nameTaken, type RestoreContext, type RowReader, type TrashRule } from "@strongroom/logical";
-import { equalBytes } from "@strongroom/runtime";
+import {
+  type DeletedRows,
+  flatMapPaced,
+  type LogicalStorage,
+  nameTaken,
+  type RestoreContext,
+  type RowReader,
+  type TrashRule,
+} from "@strongroom/logical";
+import { equalBytes, toHex } from "@strongroom/runtime";
 import { isIssuedBy } from "@strongroom/x509";
 import { republish } from "../revocation/crl-state.ts";
 import { revocationOf } from "../revocation/revocation-row.ts";
 import { ISSUERS, KEYS } from "./directory.ts";
 import { linkIssuer, linkKey } from "./import.ts";
-import { allIssuers, markRevoked, readIssuer, writeIssuer } from "./issuer-row.ts";
-import { findKeyId, readKey } from "./key-row.ts";
+import { allIssuers, type Issuer, markRevoked, readIssuer, writeIssuer } from "./issuer-row.ts";
+import { readKey } from "./key-row.ts";
 
 /** Each of these gives a mount both an issuer and a key. */
 const CREATE_BOTH = ["root/generate/internal", "issuers/generate/root/internal", "issuers/import/bundle", "config/ca"];
@@ -33,42 +41,61 @@ function pathsOf(storage: RowReader, noun: "issuer" | "key", reference: string):
 
 async function restore(context: RestoreContext, deleted: DeletedRows): Promise<readonly string[]> {
   const { storage } = context;
+  const keyIds = await keyIdsOf(storage);
   const warnings: string[] = [];
   for (const entry of KEYS.removedBy(deleted)) {
     const { spki } = readKey(deleted, entry.id);
-    if ((await findKeyId(storage, spki)) !== undefined) throw nameTaken(`the private key of ${entry.name || entry.id}`);
+    if (keyIds.has(toHex(spki))) throw nameTaken(`the private key of ${entry.name || entry.id}`);
     warnings.push(...KEYS.restore(storage, deleted, entry));
     deleted.putBack((path) => path === KEYS.rowPath(entry.id));
+    keyIds.set(toHex(spki), entry.id);
     linkKey(storage, entry.id, spki);
+    await storage.pacer.step();
   }
-  for (const entry of ISSUERS.removedBy(deleted)) {
+  const [others, removed] = [allIssuers(storage), ISSUERS.removedBy(deleted)];
+  for (const entry of removed) {
     const issuer = readIssuer(deleted, entry.id);
     const name = entry.name || entry.id;
-    if (allIssuers(storage).some(({ der }) => equalBytes(der, issuer.der)))
-      throw nameTaken(`the certificate of ${name}`);
-    const keyId = (await findKeyId(storage, issuer.parts.spki)) ?? "";
+    if (others.some(({ der }) => equalBytes(der, issuer.der))) throw nameTaken(`the certificate of ${name}`);
+    const keyId = keyIds.get(toHex(issuer.parts.spki)) ?? "";
     warnings.push(...ISSUERS.restore(storage, deleted, entry));
     writeIssuer(storage, { ...issuer, keyId });
     if (keyId === "" && issuer.keyId !== "")
       warnings.push(`The issuer ${name} cannot sign until key/${issuer.keyId} is restored too.`);
-    warnings.push(...relink(context, entry.id));
+    await storage.pacer.step();
+  }
+  await linkParents(storage);
+  for (const { id } of removed) {
+    const issuer = readIssuer(storage, id);
+    republish(context, issuer.authority);
+    warnings.push(...applyRevocation(storage, issuer));
     await storage.pacer.step();
   }
   return warnings;
 }
 
-/** Its parent or its children may have arrived meanwhile, and its certificate may have been revoked. Returns warnings. */
-function relink(context: RestoreContext, id: string): readonly string[] {
-  const { storage } = context;
-  const [own, all] = [readIssuer(storage, id), allIssuers(storage)];
-  const parent = own.signedBy === "" ? all.find(({ parts }) => isIssuedBy(own.der, parts)) : undefined;
-  if (parent !== undefined) linkIssuer(storage, own, parent.authority);
-  for (const child of all.filter((other) => other.signedBy === "" && isIssuedBy(other.der, own.parts)))
-    linkIssuer(storage, child, own.authority);
-  republish(context, own.authority);
-  const issuer = readIssuer(storage, id);
+/** By the public key in hexadecimal. */
+async function keyIdsOf(storage: LogicalStorage): Promise<Map<string, string>> {
+  const { entries } = KEYS.read(storage);
+  return new Map(
+    await flatMapPaced(storage.pacer, entries, ({ id }) => [[toHex(readKey(storage, id).spki), id] as const]),
+  );
+}
+
+/** The parent or the children of an issuer may have arrived while it was in the trash. */
+async function linkParents(storage: LogicalStorage): Promise<void> {
+  const all = allIssuers(storage);
+  for (const issuer of all.filter(({ signedBy }) => signedBy === "")) {
+    const parent = all.find(({ parts }) => isIssuedBy(issuer.der, parts));
+    if (parent !== undefined) linkIssuer(storage, issuer, parent.authority);
+    await storage.pacer.step();
+  }
+}
+
+/** Its certificate may have been revoked meanwhile, like any other. Returns warnings. */
+function applyRevocation(storage: LogicalStorage, issuer: Issuer): readonly string[] {
   const revocation = revocationOf(storage, { serial: issuer.serial, authority: issuer.signedBy });
   if (revocation === undefined || issuer.revokedMs !== undefined) return [];
   markRevoked(storage, issuer, revocation.revokedMs);
-  return [`The certificate of the issuer ${id} was revoked meanwhile, so it issues no certificates.`];
+  return [`The certificate of the issuer ${issuer.id} was revoked meanwhile, so it issues no certificates.`];
 }
