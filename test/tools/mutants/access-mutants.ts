@@ -135,7 +135,12 @@ const TOKEN_MUTANTS = [
 
 const POLICY_MUTANTS = [
   ...mutantsOf({ file: `${CORE}/pipeline/authorize.ts`, test: `${CORE}/pipeline/pipeline.test.ts` }, [
-    ["denial-ignored", "a request that no policy grants is served", 'if (decision.outcome === "denied")', "if (false)"],
+    [
+      "denial-ignored",
+      "a request that no policy grants is served",
+      'if (decision.outcome === "denied" && ',
+      "if (false && ",
+    ],
   ]),
   ...mutantsOf({ file: `${CORE}/endpoint/target.ts`, test: `${CORE}/pipeline/pipeline.test.ts` }, [
     ["route-needs-no-sudo", "an engine's protected path needs no sudo", "route.sudo === true || "],
