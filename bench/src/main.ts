@@ -12,6 +12,7 @@ import { companyBench } from "./company.ts";
 import { consumersBench } from "./consumers.ts";
 import { consumersWaitBench } from "./consumers-wait.ts";
 import { cpuBench } from "./cpu.ts";
+import { deletionsBench } from "./deletions.ts";
 import { deploymentBench } from "./deployment.ts";
 import { distanceBench } from "./distance.ts";
 import { failoverBench } from "./failover-bench.ts";
@@ -44,6 +45,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   consumers: consumersBench,
   "consumers-wait": consumersWaitBench,
   cpu: cpuBench,
+  deletions: deletionsBench,
   deployment: deploymentBench,
   distance: distanceBench,
   "audit-search": auditSearchBench,

@@ -130,6 +130,7 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
     const head = ["node that stops responding", "leases", "shortest pause of writes, ms", "longest of three"];
     return `${leaseTable(withoutBaseline(loads))}\n\n${table(head, rows)}`;
   },
+  deletions: () => table(["request", "ms"], result<{ figures: readonly (readonly Cell[])[] }>("deletions").figures),
   failover() {
     type Failover = Figures<"minMs" | "medianMs" | "maxMs" | "lost"> & { readonly gapsMs: readonly number[] };
     const { gapsMs, minMs, medianMs, maxMs, lost } = result<Failover>("failover-default");
