@@ -6,7 +6,9 @@ import { UNITS } from "./time-units.ts";
 /** Shows nothing while that is unknown. */
 export function TrashNote({ path }: { readonly path: string }): ReactNode {
   const { data } = useRead<{ readonly retention: number; readonly except?: string }>(`sys/trash/entries/${path}`);
-  return data && <p>{[retentionText(data.retention), data.except].join(" ")}</p>;
+  return (
+    data && <p>{retentionText(data.retention) + (data.except === undefined ? "" : ` ${data.except} That is final.`)}</p>
+  );
 }
 
 export function retentionText(seconds: number): string {

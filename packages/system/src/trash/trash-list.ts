@@ -13,6 +13,7 @@ import { parseTimeMs, TIME_FORMS } from "@strongroom/runtime";
 import type { ReviewServices } from "../access/review.ts";
 import { creationsOf, type DeletedObject, deletedAt, deletedObject, type TrashScope } from "./deleted-object.ts";
 import { deleterTest } from "./deleting-client.ts";
+import { deletionTerms } from "./deletion-terms.ts";
 import { entryBody } from "./entry-body.ts";
 
 type Services = ReviewServices & Pick<CoreServices, "trash">;
@@ -109,21 +110,22 @@ export function trashListPaths(services: Services, systems: () => readonly Syste
             const scope = scopeOf(context);
             const { followedPrefix: namespace, nowMs } = context;
             const requestId = fields.get("request_id");
-            const all = deletedAt(scope, fields.get("path").slice(namespace.length), { nowMs });
+            const path = fields.get("path").slice(namespace.length);
+            const all = deletedAt(scope, path, { nowMs });
             // An approved request runs as a part of the one that the client has sent.
             const own = all.find(({ entry }) => [requestId, `${requestId}.1`].includes(entry.requestId));
             const objects = requestId === "" ? all : all.filter((each) => each === own);
             const shown = objects.filter(restorableTest(services, context, scope));
             const entries = shown.map((each) => entryBody(services, scope.tx, each));
-            const retention = services.trash.isAvailable(scope.tx) ? services.trash.retentionSeconds(scope.tx) : 0;
+            const terms = deletionTerms(scope, services.policies.aclOf(scope.tx, context.token, "read"), path);
             const end = own && { purge_time: formatTimestamp(own.entry.untilMs) };
-            return { kind: "data", data: { entries, namespace, retention, ...end } };
+            return { kind: "data", data: { entries, namespace, ...terms, ...end } };
           },
         },
       },
       synopsis: "The deletions of one path.",
       description:
-        "It works like sys/trash, and takes the same time however full the trash is. `retention` is the number of seconds for which it will keep a deletion. " +
+        "It works like sys/trash, and takes the same time however full the trash is. `retention` is the number of seconds for which it will keep a deletion there, and `except` names the cases that are final. " +
         "The path may begin with a child namespace, which `namespace` then names. It spends no use of a token.",
     }),
   ];

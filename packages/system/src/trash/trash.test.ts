@@ -132,6 +132,18 @@ describe("an entry", () => {
     expect(await paths()).toEqual([]);
   });
 
+  it("is not promised for a deletion that is final, to a client that may send it", async () => {
+    const token = await world.token("none", { other: "read" });
+    const retention = async (path: string, options = {}) =>
+      (await world.read(`sys/trash/entries/${path}`, options))["retention"];
+    const share = "sys/shares/secret/viewer:ann";
+    expect([await retention(DB), await retention(share), await retention(share, { token })]).toEqual([
+      WEEK_SECONDS,
+      0,
+      WEEK_SECONDS,
+    ]);
+  });
+
   it("stays after a look at its restore", async () => {
     await remove(DB);
     expect(await world.read(RESTORE)).toMatchObject({ path: DB, kind: "secret" });
