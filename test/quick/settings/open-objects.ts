@@ -46,7 +46,7 @@ const MOUNTS: Readonly<Record<string, Body>> = {
 
 /** What the operator enters at prompts, and sets in the shell. */
 export const SECRET = "the same as before";
-export const VARIABLES = {
+const VARIABLES = {
   NEW_BOUND_SUBJECT: "repo:shop/web:ref:refs/heads/main",
   NEW_BOUND_PROJECTS: "shop",
   NEW_BOUND_AUDIENCES: "vault",

@@ -2,7 +2,7 @@
 import type { Transaction } from "@strongroom/storage";
 
 /** A deleted object, as its handler gives it to the trash. */
-export interface TrashedObject<T extends object = object> {
+interface TrashedObject<T extends object = object> {
   /** Its paths below the mount. Lists show the first. */
   readonly paths: readonly string[];
   /** The paths below the mount that create such an object. A restore needs one of them. The default is `paths`. */

@@ -32,7 +32,7 @@ interface Walk {
 }
 
 /** The result stays in memory, and an acceptance names each object. */
-export const MOST_OPEN_OBJECTS = 20_000;
+const MOST_OPEN_OBJECTS = 20_000;
 
 /** Stops after `mostSteps`. The result then has more steps than that. */
 export async function findOpenObjects(walk: Walk, mostSteps: number = Number.POSITIVE_INFINITY): Promise<OpenObjects> {

@@ -2,7 +2,6 @@ export {
   type CheckOptions,
   checkSettings,
   groupsOf,
-  type OpenObject,
   type SettingsReport,
   summaryOf,
 } from "./check.ts";
