@@ -8,6 +8,7 @@ export const GUIDES_OF_PAGES: Readonly<Record<string, string>> = {
   "access/groups": "guides/access/identity",
   "access/namespaces": "guides/access/namespaces",
   "access/settings": "guides/operate/safe-defaults",
+  trash: "guides/operate/trash",
   approvals: "guides/access/approvals",
   audit: "guides/operate/audit-search",
   "audit/devices": "guides/operate/audit",
