@@ -33,6 +33,8 @@ export interface TokenCreators {
 export interface GatedCreator {
   readonly policies: readonly string[];
   readonly entityId: string;
+  /** Its denies apply too, because the token has its policies from this creator, and not from a token role. */
+  readonly withDenies?: true | undefined;
 }
 
 /** A group membership with an end, without which a request would have been refused. */

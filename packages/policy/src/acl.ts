@@ -9,23 +9,15 @@
 
 import { respelled, type Spelling, spellingBelow } from "@strongroom/logical";
 import { commonPath } from "./common-paths.ts";
-import type {
-  Acl,
-  AclOperation,
-  AclQuery,
-  Decision,
-  DecisionReason,
-  EffectPath,
-  RequestParameters,
-} from "./decision.ts";
+import type { Acl, AclOperation, AclQuery, Decision, EffectPath, RequestParameters } from "./decision.ts";
 import { MixedRootPolicyError } from "./errors.ts";
 import { gateOf, joinedGate } from "./gate.ts";
 import type { ListFilter } from "./list-filter.ts";
 import { CAPABILITY_BIT, type CapabilityMask, capabilitiesOf, type MergedRule } from "./merged-rule.ts";
 import { NarrowingRules } from "./narrowing-rules.ts";
-import { refuseParameters } from "./parameters.ts";
 import { parsePattern } from "./path-pattern.ts";
 import type { Capability, Gate, PathRule, Policy } from "./policy.ts";
+import { decisionOf, denied, withParameters } from "./rule-decision.ts";
 import { mergeRules, RuleSet } from "./rule-set.ts";
 import { renderLiterally, renderTemplate } from "./template.ts";
 import type { TemplateContext } from "./template-context.ts";
@@ -101,6 +93,7 @@ interface Paths {
 interface Derivation {
   readonly acl: CompiledAcl;
   readonly creator?: CompiledAcl;
+  readonly denier?: CompiledAcl;
   readonly shares?: RuleSet;
   readonly ceiling?: CompiledAcl;
 }
@@ -120,12 +113,15 @@ export class CompiledAcl implements Acl {
   readonly #granted = new Map<MergedRule, Map<Capability, Decision>>();
   /** The ACLs whose gates apply too. */
   readonly #creators: readonly CompiledAcl[];
+  /** The ACLs whose denies apply too. */
+  readonly #deniers: readonly CompiledAcl[];
   /** The ACL that must allow each request too. */
   readonly #ceiling: CompiledAcl | undefined;
   readonly #derived = new WeakMap<CompiledAcl | RuleSet, CompiledAcl>();
   #byCeiling: WeakMap<CompiledAcl, CompiledAcl> | undefined;
+  #byDenier: WeakMap<CompiledAcl, CompiledAcl> | undefined;
 
-  /** `base` is for `withGatesOf`, `withShares` and `within`: an ACL with the same rules, and what is added to it. */
+  /** `base` is for the methods that derive an ACL: one with the same rules, and what is added to it. */
   constructor(rules: readonly MergedRule[] | "root", prefix = "", narrowing?: NarrowingRules, base?: Derivation) {
     this.prefix = prefix;
     this.root = rules === "root";
@@ -135,6 +131,7 @@ export class CompiledAcl implements Acl {
     this.#shares = base && (base.shares ?? base.acl.#shares);
     this.#ceiling = base && (base.ceiling ?? base.acl.#ceiling);
     this.#creators = base === undefined ? [] : base.acl.#creators.concat(base.creator ?? []);
+    this.#deniers = base === undefined ? [] : base.acl.#deniers.concat(base.denier ?? []);
     const added = base === undefined ? [...this.rules, ...(narrowing?.rules ?? [])] : (base.shares?.rules ?? []);
     const gated = added.filter(({ gates }) => gates !== undefined);
     this.gated = [...(base?.acl.gated ?? []), ...((base?.creator ?? base?.ceiling)?.gated ?? []), ...gated];
@@ -184,6 +181,17 @@ export class CompiledAcl implements Acl {
     return derived;
   }
 
+  /** Returns an ACL that refuses a path also where a deny decides for `denier`. No own rule lifts that. */
+  withDeniesOf(denier: CompiledAcl): CompiledAcl {
+    if (denier === this || this.root) return this;
+    this.#byDenier ??= new WeakMap();
+    return this.#byDenier.getOrInsertComputed(denier, () =>
+      [...denier.rules, ...denier.narrowingRules].some(({ denies }) => denies)
+        ? new CompiledAcl(this.rules, this.prefix, this.#narrowing, { acl: this, denier })
+        : this,
+    );
+  }
+
   /**
    * Returns an ACL that allows only what `ceiling` allows too, under the conditions of both. `ceiling` is made of the same policies and
    * shares, and of further ones.
@@ -197,10 +205,11 @@ export class CompiledAcl implements Acl {
     );
   }
 
-  /** The rules that a request must satisfy besides `rules`: those of `NarrowingRules`, and those of `within`. */
+  /** The rules that a request must satisfy besides `rules`: those of `NarrowingRules`, `within` and `withDeniesOf`. */
   get narrowingRules(): readonly MergedRule[] {
     const own = this.#narrowing?.rules ?? [];
-    return this.#ceiling === undefined ? own : [...own, ...this.#ceiling.rules, ...this.#ceiling.narrowingRules];
+    const others = this.#deniers.concat(this.#ceiling ?? []);
+    return others.length === 0 ? own : [...own, ...others.flatMap((acl) => [...acl.rules, ...acl.narrowingRules])];
   }
 
   check(query: AclQuery): Decision {
@@ -279,6 +288,10 @@ export class CompiledAcl implements Acl {
 
   /** The rules that decide. All of them must grant the request. `prefix` leads from the policies to the path. */
   deciding(asked: AskedPath, prefix: string = this.prefix, only?: "policies"): readonly MergedRule[] {
+    for (const denier of this.#deniers) {
+      const denies = denier.deciding(asked, prefix, "policies").filter((rule) => rule.denies);
+      if (denies.length > 0) return denies;
+    }
     const own = this.#ownDeciding(asked, prefix, only);
     if (this.#ceiling === undefined) return own;
     if (own.length === 0 || (only === undefined && !allGrant(own, asked.operation))) {
@@ -439,39 +452,6 @@ export function allGrant(rules: readonly MergedRule[], operation: AclOperation):
 function limitsAt(rules: RuleSet, path: string, operation: AclOperation): readonly MergedRule[] {
   const found = rules.deciding(path, operation);
   return found.length === 0 && path.endsWith("/") ? rules.deciding(path.slice(0, -1), operation) : found;
-}
-
-function decisionOf(rule: MergedRule, needed: Capability): Decision {
-  const { origins: rules, minWrappingTtlSeconds, maxWrappingTtlSeconds } = rule;
-  const sudo = rule.grants("sudo");
-  const rest = { sudo, rules, minWrappingTtlSeconds, maxWrappingTtlSeconds };
-  if (rule.grants(needed)) {
-    return {
-      ...rest,
-      outcome: "allowed",
-      reason: { type: "granted" },
-      grantingPolicies: rule.grantingPolicies(needed),
-    };
-  }
-  const reason: DecisionReason = rule.denies
-    ? { type: "explicit-deny" }
-    : { type: "missing-capability", capability: needed };
-  return { ...rest, outcome: "denied", reason, grantingPolicies: [] };
-}
-
-function denied(decision: Decision, reason: DecisionReason): Decision {
-  return { ...decision, outcome: "denied", reason, grantingPolicies: [] };
-}
-
-function withParameters(
-  rule: MergedRule,
-  granted: Decision,
-  { route, captures }: AclQuery,
-  parameters: RequestParameters | undefined,
-): Decision {
-  if (!rule.restrictsParameters) return granted;
-  const refusal = refuseParameters(rule.parameters, parameters, route, captures);
-  return refusal === undefined ? granted : denied(granted, refusal);
 }
 
 /** Listeners reject leading slashes, but a path in a body may have them. */

@@ -31,8 +31,8 @@ const TOKEN_MUTANTS = [
     [
       "forbidding-role-widens",
       "a role that only forbids policies gives all others",
-      "|| role.allowsOthers || sudo",
-      "|| restricts(role) || sudo",
+      "(givesOwnPolicies(role) || sudo",
+      "(restricts(role) || sudo",
     ],
   ]),
   ...mutantsOf({ file: `${CORE}/token/token-store.ts`, test: TOKENS }, [

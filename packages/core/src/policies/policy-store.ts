@@ -171,7 +171,7 @@ export class PolicyStore {
     return creators === undefined ? acl : this.#underGates(tx, acl, creators, mode, home);
   }
 
-  /** Adds the gates that creators of `home` meet now. Disabling the entity of one lifts none of them. */
+  /** Adds the gates and denies that creators of `home` meet now. Disabling the entity of one lifts none of them. */
   #underGates(
     tx: Transaction,
     acl: CompiledAcl,
@@ -180,12 +180,13 @@ export class PolicyStore {
     home: Namespace,
   ): CompiledAcl {
     let gated = acl;
-    for (const { policies, entityId, identity: assumed } of creators) {
+    for (const { policies, entityId, withDenies, identity: assumed } of creators) {
       const identity =
         assumed ?? this.#identities.ofToken(tx, { ...ownedBy(home), entityId }, "disabled") ?? EMPTY_IDENTITY;
       const theirs = this.acl(tx, allPolicies(policies, identity), identity.templates, mode, home, identity);
       if (theirs === OVERSIZED_ACL || acl === OVERSIZED_ACL) return OVERSIZED_ACL;
       gated = gated.withGatesOf(theirs);
+      if (withDenies) gated = gated.withDeniesOf(theirs);
     }
     return gated;
   }

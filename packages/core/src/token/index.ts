@@ -24,7 +24,7 @@ export { isBatchId, SERVICE_TOKEN_CHARACTERS } from "./token-id.ts";
 export type { NewToken } from "./token-issuer.ts";
 export { ACCESSOR_RANGE, childHashOf, childrenRange } from "./token-keys.ts";
 export { creatorsWith, gatesOfChild, joinedCreators, ORIGIN_LIST_MAX, ownerOfCredential } from "./token-origin.ts";
-export { allowedBy, allowsAllOthers, grantPolicies, isBounded, matcher } from "./token-policies.ts";
+export { allowedBy, allowsAllOthers, givesOwnPolicies, grantPolicies, isBounded, matcher } from "./token-policies.ts";
 export type { Commands } from "./token-revoker.ts";
 export { NEW_ROLE, restricts, type TokenRole } from "./token-role.ts";
 export type { TokenServices } from "./token-services.ts";

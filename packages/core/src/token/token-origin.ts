@@ -36,12 +36,18 @@ export function joinedCreators(near: TokenCreators, far: TokenCreators | undefin
 
 /**
  * Returns the creators whose gates a child meets that `parent` makes without sudo. One with the child's own policies and
- * entity adds nothing. Throws `LogicalError` if they are too many, since leaving one out would lift its gates.
+ * entity adds nothing. With `keepsDenies` the child also meets the denies that `parent` meets. Throws `LogicalError` if they
+ * are too many, since leaving one out would lift its gates.
  */
-export function gatesOfChild(parent: TokenEntry, child: GatedCreator): Origin["gates"] {
+export function gatesOfChild(parent: TokenEntry, child: GatedCreator, keepsDenies = false): Origin["gates"] {
   const keyOf = ({ policies, entityId }: GatedCreator): string => JSON.stringify([policies, entityId]);
-  const all = [{ policies: parent.policies, entityId: parent.entityId }, ...(parent.origin?.gates ?? [])];
-  const creators = new Map(all.map((each) => [keyOf(each), each]));
+  const nearest: GatedCreator = { policies: parent.policies, entityId: parent.entityId, withDenies: true };
+  const creators = new Map<string, GatedCreator>();
+  for (const { withDenies, ...creator } of [nearest, ...(parent.origin?.gates ?? [])]) {
+    const key = keyOf(creator);
+    if (keepsDenies && withDenies) creators.set(key, { ...creator, withDenies });
+    else creators.getOrInsert(key, creator);
+  }
   creators.delete(keyOf(child));
   if (creators.size > ORIGIN_LIST_MAX) {
     throw refused(

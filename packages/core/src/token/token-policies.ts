@@ -29,8 +29,9 @@ export function grantPolicies(
 }
 
 function byParent({ policies }: PolicyWish, parent: TokenEntry, sudo: boolean): readonly string[] {
+  // A blank name, as from an unset variable, is no request for all.
+  if (policies.length === 0) return parent.policies;
   const asked = cleanPolicies(policies, false);
-  if (asked.length === 0) return parent.policies;
   if (sudo) return cleanPolicies(asked, true);
   const held = new Set(parent.policies);
   if (!held.has(ROOT_POLICY) && asked.some((name) => !held.has(name))) {
@@ -42,6 +43,11 @@ function byParent({ policies }: PolicyWish, parent: TokenEntry, sudo: boolean): 
 /** True if the role has names or patterns of allowed policies. */
 export function isBounded(role: TokenRole): boolean {
   return role.allowedPolicies.length > 0 || role.allowedPoliciesGlob.length > 0;
+}
+
+/** True if the role gives policies whether or not a token's creator has them. */
+export function givesOwnPolicies(role: TokenRole): boolean {
+  return isBounded(role) || allowsAllOthers(role);
 }
 
 /** True if the role only forbids policies, and gives all others: those that a request names, or else those of its creator. */
@@ -71,7 +77,7 @@ function byRole(
   if (refused !== undefined) {
     throw invalid(`token policy "${refused}" is disallowed by this role`);
   }
-  if (isBounded(role) || role.allowsOthers || sudo || parent.policies.includes(ROOT_POLICY)) return policies;
+  if (givesOwnPolicies(role) || sudo || parent.policies.includes(ROOT_POLICY)) return policies;
   const lacking = policies.find((name) => ![DEFAULT_POLICY, ROOT_POLICY, ...parent.policies].includes(name));
   if (lacking !== undefined) {
     throw invalid(

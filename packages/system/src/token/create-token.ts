@@ -135,7 +135,7 @@ function withholdsIdentity(
     throw invalid("this token has no policies of its entity to pass on: create it with no_identity_policies=false too");
   }
   const isChosenByRole = role !== undefined && restricts(role) && !allowsAllOthers(role);
-  return wish.noIdentityPolicies ?? (isChosenByRole || cleanPolicies(wish.policies, false).length > 0);
+  return wish.noIdentityPolicies ?? (isChosenByRole || wish.policies.length > 0);
 }
 
 /** The parent as far as the new token can inherit from it: policies and entities mean nothing in another namespace. */

@@ -16,7 +16,7 @@ import {
   type Identity,
   withIdentity,
 } from "@strongroom/core/identity";
-import { gatesOfChild, matcher, type TokenRole } from "@strongroom/core/token";
+import { gatesOfChild, givesOwnPolicies, matcher, type TokenRole } from "@strongroom/core/token";
 import { type FieldSchemas, type Fields, invalid, LogicalError, refused } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 import { utf8 } from "@strongroom/runtime";
@@ -169,10 +169,11 @@ async function create(
   if (wish.id !== "" && tokens.store.lookup(transaction, tokens.store.hash(utf8(wish.id)), "write") !== undefined) {
     throw refused("cannot create a token with a duplicate ID");
   }
+  const isGrantedByRole = entity !== undefined || (by.role !== undefined && givesOwnPolicies(by.role.role));
   const origin = {
     ...inherited,
     role: by.role ? `${namespace.path}auth/token/roles/${by.role.name}` : "",
-    gates: sudo ? undefined : gatesOfChild(bearer.entry, token),
+    gates: sudo ? undefined : gatesOfChild(bearer.entry, token, !isGrantedByRole),
   };
   const granting = grantingIdentity(token, identity);
   context.answerAuth(withIdentity(tokens.issuer.issue(transaction, { ...token, origin }, nowMs), granting));

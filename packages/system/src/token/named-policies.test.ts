@@ -30,6 +30,55 @@ async function readable({ token }: { readonly token: string }): Promise<readonly
   return ALL.filter((_name, i) => codes[i] === "ok");
 }
 
+describe("a token that is created without sudo", () => {
+  const ROOT_MAIL = "secret/data/mail/root";
+
+  it("meets the denies of its creator's entity, also as an orphan, and so do the tokens that it creates", async () => {
+    await world.write("auth/token/roles/apart", { orphan: true });
+    const orphan = await create({}, ann.token, "create-orphan");
+    const tokens = [
+      orphan,
+      await create({ type: "batch" }, ann.token, "create-orphan"),
+      await create({}, ann.token, "create/apart"),
+      await create({}, orphan.token),
+      await create({ policies: "mailer" }, orphan.token, "create-orphan"),
+    ];
+    for (const each of tokens) expect(await readable(each)).toEqual(["mail/smtp"]);
+    await world.policy("staff", { "secret/data/mail/*": "deny", [ROOT_MAIL]: "read" });
+    expect(await readable(orphan)).toEqual(["mail/root"]);
+  });
+
+  it("meets the denies of a policy that it has left out", async () => {
+    await world.policy("limit", { [ROOT_MAIL]: "deny" });
+    const parent = await world.createToken({ policies: "mailer,limit" });
+    const job = await create({ policies: "mailer" }, parent.token);
+    expect(await readable(job)).toEqual(["mail/smtp"]);
+    expect(await world.write("sys/capabilities-self", { path: ROOT_MAIL }, job)).toMatchObject({
+      [ROOT_MAIL]: ["deny"],
+    });
+    expect(await world.write("sys/policies/explain", { path: ROOT_MAIL }, job)).toMatchObject({
+      allowed: false,
+    });
+  });
+
+  it("does not meet them if a role gives its policies, or if 0.7.0 has made it", async () => {
+    await world.write("auth/token/roles/ci", { allowed_policies: "mailer", orphan: true });
+    const orphan = await create({}, ann.token, "create-orphan");
+    const tokens = [
+      await create({}, ann.token, "create/ci"),
+      await create({}, orphan.token, "create/ci"),
+      await storedWithout(["withDenies"], () => create({}, ann.token, "create-orphan")),
+    ];
+    for (const each of tokens) expect(await readable(each)).toEqual(["mail/smtp", "mail/root"]);
+  });
+
+  it("gets only the default policy for a blank name, as from an unset variable", async () => {
+    const job = await create({ policies: [""] });
+    expect(job.policies).toEqual(["default"]);
+    expect(await readable(job)).toEqual([]);
+  });
+});
+
 describe("a child with named policies", () => {
   const NAMED = ["mail/smtp", "home/ann/key"];
   const WHOLE = ["mail/smtp", "payroll", "shared/key", "home/ann/key"];

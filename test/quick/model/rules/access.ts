@@ -1,7 +1,16 @@
 /** Who may have what. Each function returns the reason for a refusal, or undefined if the access is permitted. */
 
 import type { Access } from "../ways.ts";
-import { ancestorsOf, gatekeepersOf, hasLapsed, heldBy, isSamePerson, policiesOf, rulesOf } from "./origin.ts";
+import {
+  ancestorsOf,
+  gatekeepersOf,
+  hasLapsed,
+  heldBy,
+  isDeniedByCreator,
+  isSamePerson,
+  policiesOf,
+  rulesOf,
+} from "./origin.ts";
 import { type Capability, denies, gates, grants } from "./policy.ts";
 import type { Entity, Invitation, Notices, Parcel, Standing, State, Token } from "./state.ts";
 
@@ -66,6 +75,7 @@ export function may(state: State, token: Token, capability: Capability, path: st
   if ((closureOf(state, path) ?? endOfToken(state, token)) !== undefined || !path.startsWith(token.namespace))
     return false;
   const own = path.slice(token.namespace.length);
+  if (isDeniedByCreator(state, token, own)) return false;
   return (
     token.policies.includes("root") ||
     heldBy(state, token).every((names) => grants(rulesOf(state, names), capability, own))
@@ -187,6 +197,7 @@ function denialOf(
   const own = path.slice(namespace.length);
   const limits = [...held, ...(chosen ? [chosen] : [])];
   if (!limits.every((names) => allows(names, "read", own))) return "no policy grants the read";
+  if (isDeniedByCreator(state, token, own)) return "no policy grants the read";
   if (approval === undefined) {
     if (limits.some((names) => gates(rulesOf(state, names), "read", own))) return "the read needs approval";
     if (isGated(state, token, "read", path)) return "a creator's read needs approval";

@@ -1,6 +1,6 @@
 /** Where access comes from: the policies of a token, its creators, and the memberships that it depends on. */
 
-import { type Capability, gates, grants, type Rule } from "./policy.ts";
+import { type Capability, denies, gates, grants, type Rule } from "./policy.ts";
 import { sharedRules } from "./shares.ts";
 import type { Bound, Entity, Membership, Standing, State, Token } from "./state.ts";
 
@@ -33,6 +33,16 @@ export function isSamePerson(one: Token, other: Token): boolean {
 /** Returns the creators whose gates the token meets. */
 export function gatekeepersOf({ creator, keepsGates }: Token): readonly Token[] {
   return creator !== undefined && keepsGates ? [creator, ...gatekeepersOf(creator)] : [];
+}
+
+/** Returns the creators whose denies the token meets. */
+function deniersOf({ creator, keepsDenies }: Token): readonly Token[] {
+  return creator !== undefined && keepsDenies ? [creator, ...deniersOf(creator)] : [];
+}
+
+/** True if a deny of a creator decides about the path, which begins at the token's namespace. */
+export function isDeniedByCreator(state: State, token: Token, path: string): boolean {
+  return deniersOf(token).some((each) => denies(rulesOf(state, policiesOf(state, each)), path));
 }
 
 /**
@@ -76,7 +86,7 @@ export function setEnd(state: State, entity: Entity, endMs: number): void {
 
 /**
  * Returns the bounds of what a token makes at a path: the token's own, and each membership without which it could not use
- * one of the capabilities at once. A creator's membership counts if it lifts that creator's gate.
+ * one of the capabilities at once. A creator's membership counts if it lifts that creator's gate or deny.
  */
 export function boundsOf(
   state: State,
@@ -92,7 +102,8 @@ export function boundsOf(
         names.filter((name) => name !== ON_CALL || each.entity !== absent),
       );
     const isGranted = heldBy(state, token).every((names) => grants(rules(token, names), capability, own));
-    return isGranted && !keepers.some((each) => gates(rules(each), capability, own));
+    const isDenied = deniersOf(token).some((each) => denies(rules(each), own));
+    return isGranted && !isDenied && !keepers.some((each) => gates(rules(each), capability, own));
   };
   const needed = keepers.filter(({ entity }) => capabilities.some((each) => allows(each) && !allows(each, entity)));
   return [...token.bounds, ...needed.flatMap(({ entity }) => membershipsOf(state, entity))];

@@ -118,6 +118,8 @@ export interface Token extends Bound {
   isLoggedOut?: true;
   /** True if it was created without `sudo`. */
   readonly keepsGates?: boolean;
+  /** True if, besides, no token role gave its policies or its entity. */
+  readonly keepsDenies?: boolean;
   isRevoked: boolean;
 }
 

@@ -117,6 +117,7 @@ async function create(world: World, { slot, from, variant, only, type, ttlSecond
     parent,
     creator,
     keepsGates: !hasSudo,
+    keepsDenies: !hasSudo && role === undefined,
     secretId: creator.secretId,
     sponsor: creator.sponsor,
     user: parent?.user,
