@@ -38,8 +38,8 @@ const OWNER_CLAIMS: ReadonlySet<string> = new Set(
   ].flatMap((names) => names.split(" ")),
 );
 
-/** A glob with a wildcard in the place of the owner, such as `*` or `repo:*:ref:refs/heads/main`. */
-const ANY_OWNER = /^(?:\w+:)?\*+(?:[:/]|$)/;
+/** A glob with a wildcard in the owner's name, such as `repo:*:ref:refs/heads/main`, or `shop*`, which admits `shoplifter`. */
+const ANY_OWNER = /^(?:\w+:)?[^:/@*]*\*[^:/@]*(?:[:/]|$)/;
 
 /** Returns the public issuer whose tokens a JWT mount accepts. Keys in PEM without `bound_issuer` do not show one. */
 export function publicIssuerOf(config: Settings): string | undefined {
@@ -53,8 +53,7 @@ export function publicIssuerOf(config: Settings): string | undefined {
 
 /** True for a role of the type jwt that binds neither a subject, nor a claim that names a customer, nor a network. */
 export function bindsNoOwner(role: Settings): boolean {
-  const cidrs = role["token_bound_cidrs"];
-  if (role["role_type"] !== "jwt" || role["bound_subject"] || (Array.isArray(cidrs) && cidrs.length > 0)) return false;
+  if (role["role_type"] !== "jwt" || role["bound_subject"] || bindsNetwork(role["token_bound_cidrs"])) return false;
   const isWildcard = (value: unknown): boolean => role["bound_claims_type"] === "glob" && ANY_OWNER.test(String(value));
   return !Object.entries(role["bound_claims"] ?? {}).some(
     ([claim, allowed]) => OWNER_CLAIMS.has(claim.replace(/^\//, "")) && ![allowed].flat().some(isWildcard),
@@ -64,6 +63,11 @@ export function bindsNoOwner(role: Settings): boolean {
 /** True if any customer of a public issuer can log in with the role. */
 export function admitsStrangers(config: Settings, role: Settings): boolean {
   return bindsNoOwner(role) && publicIssuerOf(config) !== undefined;
+}
+
+/** A block such as `0.0.0.0/0` has every address. */
+function bindsNetwork(cidrs: unknown): boolean {
+  return Array.isArray(cidrs) && cidrs.length > 0 && !cidrs.some((cidr) => /\/0+$/.test(String(cidr)));
 }
 
 function bareAddress(address: unknown): string {

@@ -13,7 +13,7 @@ import { DELETE_ROLE_SUMMARY, settingsBody, type TokenSettings } from "./token-s
 /** `bodyOf` shows a role without the settings of its tokens. `handler` both creates and changes one. */
 export function rolePath<Row extends { readonly token: TokenSettings }, const S extends FieldSchemas>(
   roles: NamedRows<Row>,
-  route: Pick<PathDefinition<S>, "description" | "emptyIsAbsent" | "fields" | "form" | "openSettings"> &
+  route: Pick<PathDefinition<S>, "description" | "emptyIsAbsent" | "fields" | "form" | "openSettings" | "trash"> &
     Pick<OperationDefinition<S>, "handler" | "prepare"> & {
       readonly bodyOf: (role: Omit<Row, "token">, storage: RowReader, row: Row) => Readonly<Record<string, JsonValue>>;
     },

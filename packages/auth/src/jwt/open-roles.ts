@@ -11,6 +11,7 @@ import {
   type RowReader,
   refused,
   SingleRow,
+  type TrashRule,
 } from "@strongroom/logical";
 import { CONFIG, type JwtConfig } from "./config-row.ts";
 import { type JwtRole, ROLES } from "./role-row.ts";
@@ -57,6 +58,16 @@ export function storeRole(storage: LogicalStorage, name: string, role: JwtRole, 
   }
   ROLES.write(storage, name, isAllowed ? { ...role, allow_any_subject: true } : role);
 }
+
+/** Checks a restored role like a new one, since the mount may have got a public issuer while it lay in the trash. */
+export const RESTORED_ROLE: TrashRule = {
+  restore({ storage }, deleted, { name = "" }) {
+    const role = ROLES.require(deleted, name);
+    deleted.putBack();
+    storeRole(storage, name, role, role.allow_any_subject === true);
+    return [];
+  },
+};
 
 /** Throws `LogicalError` if `config` would open a role to strangers. The answer holds while `ownerlessWrites` is unchanged. */
 export async function checkRolesUnder(storage: PrepareContext["storage"], config: JwtConfig): Promise<void> {

@@ -4,7 +4,7 @@ import { roleName } from "../common/names.ts";
 import { rolePath } from "../common/role-path.ts";
 import { changedSettings, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { claimText } from "./claim-value.ts";
-import { ANY_SUBJECT, ANY_SUBJECT_FIELD, allowsAnySubject, storeRole } from "./open-roles.ts";
+import { ANY_SUBJECT, ANY_SUBJECT_FIELD, allowsAnySubject, RESTORED_ROLE, storeRole } from "./open-roles.ts";
 import { checkPolicyTemplates } from "./policy-templates.ts";
 import { VALIDITY_FIELDS } from "./registered-claims.ts";
 import { type JwtRole, ROLE_FIELDS, ROLES } from "./role-row.ts";
@@ -19,6 +19,7 @@ const FIELDS = {
 
 export const pathRole: PathDefinition = rolePath(ROLES, {
   openSettings: [ANY_SUBJECT],
+  trash: RESTORED_ROLE,
   form: {
     required: ["user_claim"],
     common: [
