@@ -42,6 +42,21 @@ describe("keys in PEM", () => {
   });
 });
 
+describe("a role from the trash", () => {
+  it("admits no strangers of an issuer that the mount has got since, unless it says so", async () => {
+    const { world } = mount;
+    const role = { role_type: "jwt", user_claim: "sub", bound_audiences: "vault" };
+    await mount.write("role/own", { ...role, bound_subject: "shop" });
+    await mount.write("role/open", { ...role, allow_any_subject: true });
+    for (const name of ["CI", "own", "open"]) await world.call("delete", `auth/it/role/${name}`);
+    await mount.write("config", { jwt_validation_pubkeys: pem, bound_issuer: "https://gitlab.com" });
+    const restore = (name: string) => world.code("update", `sys/trash/restore/auth/it/role/${name}`);
+    expect(await restore("ci")).toContain("every customer of gitlab.com");
+    expect([await restore("own"), await restore("open")]).toEqual(["ok", "ok"]);
+    expect(await world.data("list", "auth/it/role/")).toMatchObject({ keys: ["open", "own"] });
+  });
+});
+
 describe("the name of a person", () => {
   const nameOf = async (claims: object) => {
     const { entityId } = await login(signed(claims));
@@ -124,10 +139,13 @@ describe("a JWT login", () => {
     await expect(mount.renew({ token })).rejects.toThrow("permission denied");
   });
 
-  it("is renewed with its own policies after those of the role have changed", async () => {
-    const { token } = await login();
-    await mount.write("role/ci", { policies: "reader" });
-    expect((await mount.renew({ token })).policies).toEqual(["app", "default"]);
+  it("is renewed with its own policies, until the role loses one of them", async () => {
+    await mount.write("role/ci", { policies: "app,team-{{.team}}", token_policies_template_claims: true });
+    const { token } = await login(signed({ team: "red" }));
+    await mount.write("role/ci", { policies: "App,team-{{.team}},reader" });
+    expect((await mount.renew({ token })).policies).toEqual(["app", "default", "team-red"]);
+    await mount.write("role/ci", { policies: "app,reader" });
+    await expect(mount.renew({ token })).rejects.toThrow("token_policies no longer have");
   });
 
   it("needs a bound audience, as a string or in a list (CVE-2024-5798)", async () => {

@@ -5,13 +5,13 @@
 import { isDeepStrictEqual } from "node:util";
 import { matchesGlob } from "@strongroom/logical";
 import { matchesPattern, type ParameterValue, type PathRule, widestPattern } from "@strongroom/policy";
+import { OF_ORIGINS } from "./declared-origins.ts";
 import { OF_PKI } from "./declared-pki.ts";
 import { OF_TOKEN_ROLES } from "./declared-token-roles.ts";
 import { type Evidence, tokenOf } from "./evidence.ts";
 import {
   type Declared,
   given,
-  hasLostRole,
   isAt,
   isLifetime,
   onlyVaultAdmits,
@@ -341,19 +341,6 @@ const OF_TOKENS: readonly Declared[] = [
     },
   },
   {
-    name: "a token of a deleted AppRole",
-    manual: [TOKENS, "The tokens of a deleted user or login role are refused"],
-    effect: "stricter",
-    explains: (it) =>
-      it.ours.answer !== "admitted" && [tokenOf(it.step), it.step.as].some((name) => hasLostRole(it, name)),
-  },
-  {
-    name: "a renewal after its secret ID was destroyed",
-    manual: [TOKENS, "The tokens of a destroyed secret ID are not renewed"],
-    effect: "stricter",
-    explains: (it) => weSay(it, /secret ID was destroyed/),
-  },
-  {
     name: "the role's limits on a batch token",
     manual: [TOKENS, "A batch token from a role lives at most as long as the role's period and explicit maximum"],
     effect: "stricter",
@@ -484,6 +471,7 @@ const OF_KV: readonly Declared[] = [
 export const DECLARED: readonly Declared[] = [
   ...OF_POLICIES,
   ...OF_TOKENS,
+  ...OF_ORIGINS,
   ...OF_TOKEN_ROLES,
   ...OF_LOGINS,
   ...OF_KV,

@@ -112,7 +112,7 @@ function grant({ remoteAddress }: LogicalRequest, name: string, role: RoleRow, s
     metadata,
     role: name,
     rolePath: `role/${name}`,
-    internal: { name, number: role.number },
+    internal: { name, number: role.number, rolePolicies: role.token.policies },
   });
   const own = secret?.tokenBoundCidrs ?? [];
   const cidrs = boundCidrs(role.token, remoteAddress, own.length === 0 ? role.token.boundCidrs : withinRole(own, role));

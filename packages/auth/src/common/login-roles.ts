@@ -1,6 +1,7 @@
 /** The hooks with which an auth method shows its roles and their policies to reviews of access. */
 import {
   type Backend,
+  canonicalPolicyName,
   type HeldLogin,
   type ImportedLogin,
   type Internal,
@@ -49,7 +50,10 @@ export function loginRole(path: string, settings: TokenSettings, added: readonly
   return { path, policies: [...policies, ...added], noDefaultPolicy, aliasCustomMetadata };
 }
 
-/** Renews a token with the settings that its role has now. Throws `LogicalError` if there are none. */
+/**
+ * Renews a token with the settings that its role has now. Throws `LogicalError` if there are none, or if they lack one of the
+ * `rolePolicies` that the login has recorded. A login of 0.7.0 has recorded none.
+ */
 export function renewedBy(
   role: string,
   token: TokenSettings | undefined,
@@ -58,6 +62,15 @@ export function renewedBy(
 ): TokenGrant {
   if (token === undefined) throw refused(`role ${role} does not exist during renewal`);
   const { displayName, metadata, internal } = login;
+  const kept = new Set(["default", ...token.policies.map(canonicalPolicyName)]);
+  const lost = (internal["rolePolicies"] as readonly string[] | undefined)?.find(
+    (name) => !kept.has(canonicalPolicyName(name)),
+  );
+  if (lost !== undefined) {
+    throw refused(
+      `policies have changed, not renewing: the role's token_policies no longer have ${JSON.stringify(lost)}, so log in again`,
+    );
+  }
   return grantOf(token, { displayName, aliasName, metadata, internal });
 }
 

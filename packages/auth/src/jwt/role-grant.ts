@@ -38,7 +38,7 @@ export function roleGrant(claims: Claims, { config, roleName, role, remoteAddres
     metadata,
     role: roleName,
     rolePath: `role/${roleName}`,
-    internal: { role: roleName },
+    internal: { role: roleName, rolePolicies: token.policies },
   });
 }
 

@@ -165,6 +165,15 @@ it("spares the login that changes its own password, until the next end", async (
   expect(await working(own, child)).toEqual([false, false]);
 });
 
+it("renews no token of an AppRole that has lost one of its policies, except those of 0.7.0", async () => {
+  const [token, old] = [await web(), await storedWithout(["rolePolicies"], () => web())];
+  await world.write(WEB, { token_policies: "app,further" });
+  expect(await renewal(token)).toBe("ok");
+  await world.write(WEB, { token_policies: "further" });
+  expect(await renewal(token)).toContain('token_policies no longer have "app"');
+  expect(await renewal(old)).toBe("ok");
+});
+
 describe("the tokens of a secret ID", () => {
   it.each(["secret-id", "secret-id-accessor"])("work after %s/destroy, but are not renewed", async (by) => {
     const made = await secretId();
