@@ -34,8 +34,12 @@ export function withNetworks(
   stored: Role | undefined,
   given: Given,
 ): Role {
-  if (given.has("allowed_ip_sans_cidr")) return role;
-  if (stored !== undefined && !stored.hasDefaultNetworks) return role;
+  const isNamed = stored !== undefined && !stored.hasDefaultNetworks;
+  // An empty list stands for all addresses, but does not ask for them: it only keeps a role so.
+  const keeps = given.has("allowed_ip_sans_cidr")
+    ? role.allowed_ip_sans_cidr.length > 0 || (isNamed && stored.allowed_ip_sans_cidr.length === 0)
+    : isNamed;
+  if (keeps) return role;
   if (given.has("allow_ip_sans")) return { ...role, allowed_ip_sans_cidr: [] };
   return { ...role, allowed_ip_sans_cidr: role.allow_any_name ? [] : LOOPBACK, hasDefaultNetworks: true };
 }

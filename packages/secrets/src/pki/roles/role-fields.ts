@@ -44,7 +44,7 @@ const OWN_FIELDS = {
   allowed_ip_sans_cidr: {
     type: "comma-string-slice",
     description:
-      "The networks of IP addresses; empty for all. The default is loopback, or all if allow_ip_sans or allow_any_name is given as true.",
+      "The networks of IP addresses. Without any it is loopback, or all if allow_ip_sans or allow_any_name is given as true. A read shows all as an empty list.",
   },
   allowed_uri_sans: { type: "comma-string-slice", description: "The allowed URIs; * matches any text." },
   allowed_uri_sans_template: { type: "bool", description: "allowed_uri_sans may contain identity templates." },
