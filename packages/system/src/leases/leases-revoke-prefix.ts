@@ -28,8 +28,8 @@ const FIELDS = {
 /** Each mount under the prefix needs a task of its own in the command. */
 const MAX_MOUNTS = 1000;
 const OTHER_SPELLINGS =
-  "There are too many names to find all spellings of this one. Old leases that were issued under another " +
-  "spelling may remain: revoke that spelling, or a shorter prefix.";
+  "the leases under this prefix have ended, but there are too many names to find all its spellings: old leases " +
+  "that were issued under another one may remain. Revoke a shorter prefix";
 
 export function leaseRevokePrefixPaths(services: Services): readonly SystemPath[] {
   return [
@@ -59,10 +59,14 @@ function pathOf(services: Services, pattern: string, force: boolean): SystemPath
         longestMs: OUTSIDE_LIMIT_MS,
         prepare: ({ transaction }, fields) => findSpellings(services, transaction, fields.get("prefix") ?? ""),
         handler: (context, fields) => {
-          const { settled, warnings, mountUuids } = order(services, context, {
+          const { settled, warnings, mountUuids, isComplete } = order(services, context, {
             prefix: fields.get("prefix") ?? "",
             force,
           });
+          if (!isComplete) {
+            context.doAfterCommit(() => Promise.reject(invalid(OTHER_SPELLINGS)));
+            return { kind: "empty" };
+          }
           if (!fields.get("sync")) return { kind: "empty", status: 202, warnings: [QUEUED, ...warnings] };
           context.doAfterCommit(async (commands, revision, warn) => {
             const askedAtIndex = revision?.index ?? Number.POSITIVE_INFINITY;
@@ -126,6 +130,8 @@ interface Order {
   readonly settled: RevocationProgress;
   readonly warnings: readonly string[];
   readonly mountUuids: readonly string[];
+  /** False if the tasks may miss a spelling of the prefix. */
+  readonly isComplete: boolean;
 }
 
 /** Commits the tasks. Throws `LogicalError`. */
@@ -140,10 +146,12 @@ function order(
   const one = prefix.endsWith("/") ? undefined : leases.manager.find(transaction, prefix, "write");
   if (one !== undefined) {
     leases.manager.queue(transaction, one, { force });
-    return { settled: async (tx) => revocationOf(tx, leases, one.ref), warnings: [], mountUuids: [one.ref.mountUuid] };
+    const settled: RevocationProgress = async (tx) => revocationOf(tx, leases, one.ref);
+    return { settled, warnings: [], mountUuids: [one.ref.mountUuid], isComplete: true };
   }
   const covered: LeasePrefix[] = [];
   const warnings: string[] = [];
+  let isComplete = true;
   const places = prefixesOf(mounts.table(transaction, "write"), directoryOf(prefix));
   for (const place of places) {
     if (isSuperseded(place, places, directoryOf(prefix))) {
@@ -151,17 +159,14 @@ function order(
       warnings.push(`The mount that had this path before keeps its leases and tokens. To end them, revoke ${moved}.`);
       continue;
     }
-    const { prefixes, isComplete } = (prepared as FoundSpellings).get(keyOf(place)) ?? {
-      prefixes: [place],
-      isComplete: true,
-    };
-    covered.push(...prefixes.slice(0, MAX_MOUNTS));
-    if (!isComplete || prefixes.length > MAX_MOUNTS) warnings.push(OTHER_SPELLINGS);
+    const found = (prepared as FoundSpellings).get(keyOf(place)) ?? { prefixes: [place], isComplete: true };
+    covered.push(...found.prefixes.slice(0, MAX_MOUNTS));
+    isComplete &&= found.isComplete && found.prefixes.length <= MAX_MOUNTS;
   }
   if (covered.length === 0) checkOutsideChildren(services.namespaces, transaction, directoryOf(prefix), SEND_THERE);
   if (covered.length > MAX_MOUNTS) throw invalid(`the prefix covers more than ${MAX_MOUNTS} mounts; give a longer one`);
   const logins = covered.filter(({ mount }) => isAuthMount(mount)).map(pathSubject);
   if (logins.length > 0) tokens.cutoffs.set(transaction, logins, nowMs);
   const mountUuids = covered.map(({ mount }) => mount.uuid);
-  return { settled: revokePrefixes(services, transaction, covered, { force }), warnings, mountUuids };
+  return { settled: revokePrefixes(services, transaction, covered, { force }), warnings, mountUuids, isComplete };
 }

@@ -1,5 +1,6 @@
 /** Tests what the end of a user, a role, a password or a secret ID does to the tokens that were issued for it. */
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { ListTooLargeError } from "@strongroom/barrier";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { type MemoryCluster, openCluster } from "../testing/memory-cluster.ts";
 import { storedWithout } from "../testing/old-rows.ts";
 import { sweepTokens, tokenWorks } from "../testing/scenes/tokens.ts";
@@ -202,4 +203,17 @@ describe("the tokens of a secret ID", () => {
     await world.write("auth/approle/tidy/secret-id");
     expect((await world.store.rows()).length).toBeLessThan(before);
   });
+});
+
+it.each([true, false])("a revocation by prefix that may miss a spelling fails, with sync=%s", async (sync) => {
+  const token = await ann();
+  const { rows } = world.node.services.leases;
+  const view = rows.view.bind(rows);
+  vi.spyOn(rows, "view").mockImplementationOnce((...place) =>
+    Object.assign(view(...place), { list: () => Promise.reject(new ListTooLargeError(1)) }),
+  );
+  const answer = await world.code("update", "sys/leases/revoke-prefix/auth/userpass/login/ann", { body: { sync } });
+  expect(answer).toMatch(/^invalid_request: .*Revoke a shorter prefix/);
+  await world.runTasks("lease-tasks", "lease-expiry");
+  expect(await working(token)).toEqual([false]);
 });
