@@ -20,6 +20,8 @@ export type Captures = Readonly<Record<string, string>>;
 export interface DeletedRows extends RowReader {
   /** The paths of the rows that the deletion has removed. */
   readonly paths: readonly string[];
+  /** Tells whether the entry has a row of its own at the path. */
+  holds(path: string): boolean;
   /** Writes the removed rows again. Throws `LogicalError` if one of them exists. */
   putBack(only?: (path: string) => boolean): void;
 }
@@ -41,6 +43,8 @@ export interface TrashRule {
   createdAt?(captures: Captures): readonly string[];
   /** Returns the object's other paths below the mount, by which a client may look for it. Runs before the deletion. */
   otherPaths?(storage: RowReader, captures: Captures): readonly string[];
+  /** Returns the rows that stay, but that `restore` needs as they were. Runs before the deletion. */
+  keeps?(storage: RowReader): readonly string[];
   /** Folders whose rows the deletion removes although they are no part of the object. */
   readonly ignores?: readonly string[];
   /** Makes the checks that need a listing, if `restore` returns `NEEDS_PREPARE`. Throws `LogicalError`. */

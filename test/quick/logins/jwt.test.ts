@@ -1,5 +1,5 @@
 import { generateKeyPairSync, sign } from "node:crypto";
-import { bodyOf } from "@strongroom/system/testing";
+import { bodyOf, storedWithout } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type Data, type LoginMount, openMount, serve } from "./login-mount.ts";
@@ -54,6 +54,19 @@ describe("a role from the trash", () => {
     expect(await restore("ci")).toContain("every customer of gitlab.com");
     expect([await restore("own"), await restore("open")]).toEqual(["ok", "ok"]);
     expect(await world.data("list", "auth/it/role/")).toMatchObject({ keys: ["open", "own"] });
+  });
+
+  it.each([
+    ["https://gitlab.com", "ok"],
+    ["https://token.actions.githubusercontent.com", "every customer of token.actions.githubusercontent.com"],
+  ])("that 0.7.0 has left open to GitLab meets %s with: %s", async (issuer, answer) => {
+    const { world } = mount;
+    await mount.write("role/ci", { allow_any_subject: true });
+    await mount.write("config", { jwt_validation_pubkeys: pem, bound_issuer: "https://gitlab.com" });
+    await storedWithout(["allow_any_subject"], () => mount.write("role/ci", {}));
+    await world.call("delete", "auth/it/role/ci");
+    await mount.write("config", { jwt_validation_pubkeys: pem, bound_issuer: issuer });
+    expect(await world.code("update", "sys/trash/restore/auth/it/role/ci")).toContain(answer);
   });
 });
 

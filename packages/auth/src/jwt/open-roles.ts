@@ -61,10 +61,13 @@ export function storeRole(storage: LogicalStorage, name: string, role: JwtRole, 
 
 /** Checks a restored role like a new one, since the mount may have got a public issuer while it lay in the trash. */
 export const RESTORED_ROLE: TrashRule = {
+  // An open role of an earlier release does not store that it is open. The configuration shows for which issuer it was.
+  keeps: (storage) => (storedIssuer(storage) === undefined ? [] : [CONFIG.path]),
   restore({ storage }, deleted, { name = "" }) {
     const role = ROLES.require(deleted, name);
     deleted.putBack();
-    storeRole(storage, name, role, role.allow_any_subject === true);
+    const hasSameIssuer = deleted.holds(CONFIG.path) && storedIssuer(deleted) === storedIssuer(storage);
+    storeRole(storage, name, role, role.allow_any_subject === true || hasSameIssuer);
     return [];
   },
 };

@@ -35,6 +35,7 @@ export function watchDeletion(attempt: Attempt, admitted: Admitted): Deletion | 
   const path = target.path.slice(target.mount.path.length);
   const paths = [path, ...(rule.otherPaths?.(context.storage, captures) ?? [])];
   const journal = new RowJournal(context.storage, rule.ignores);
+  for (const kept of rule.keeps?.(context.storage) ?? []) journal.keep(kept);
   return {
     admitted: { ...admitted, context: { ...context, storage: journal.storage, trash: journal } },
     finish({ kind }) {

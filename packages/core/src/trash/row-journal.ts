@@ -62,6 +62,7 @@ export function deletedRows(storage: LogicalStorage, contents: Contents): Delete
   const removed = [...contents].filter(([, { isRemoved }]) => isRemoved);
   return {
     paths: removed.map(([path]) => path),
+    holds: (path) => contents.has(path),
     get: (path) => contents.get(path)?.value ?? storage.get(path),
     decoded(path, decode) {
       const kept = contents.get(path);
