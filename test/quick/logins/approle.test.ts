@@ -133,8 +133,9 @@ describe.each(ROLES)("on the %s", (role) => {
       await role({ role_id: "the-web" });
       expect(await refusal(node, "auth/approle/login", { role_id: "the-web", secret_id })).toMatch(/^invalid_request/);
       expect(await wireCode(node.call("update", "auth/token/renew-self", { token }))).toMatch(/^permission_denied/);
-      const tidied = await node.call("update", "auth/approle/tidy/secret-id");
-      expect(JSON.stringify(tidied)).toContain("Removed 1 secret IDs");
+      const tidy = async () => JSON.stringify(await node.call("update", "auth/approle/tidy/secret-id"));
+      // The secret ID would return with its role, which lies in the trash.
+      expect(await tidy()).toContain("Removed 0 secret IDs");
     });
 
     it("accepts custom secret IDs, once, and each setting separately", async () => {
