@@ -89,9 +89,19 @@ function inputOf(value: NewValue, data: Members, earlier: Input | undefined): In
   const shown = value.from.split(".").reduce<unknown>((inner, step) => (inner as Members | undefined)?.[step], data);
   const source = earlier ?? copied(shown);
   if (source.kind !== "value" || value.replace === undefined) return source;
-  const [part, by] = value.replace;
-  const text = JSON.stringify(source.value).replaceAll(new RegExp(RegExp.escape(part), "gi"), by);
-  return { kind: "value", value: JSON.parse(text) };
+  return { kind: "value", value: JSON.parse(replacedInAnyCase(JSON.stringify(source.value), ...value.replace)) };
+}
+
+function replacedInAnyCase(text: string, part: string, by: string): string {
+  // Other letters may change their length.
+  const lowered = (each: string): string => each.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase());
+  const pieces: string[] = [];
+  let start = 0;
+  for (const { length } of lowered(text).split(lowered(part))) {
+    pieces.push(text.slice(start, start + length));
+    start += length + part.length;
+  }
+  return pieces.join(by);
 }
 
 /** Writing a masked text back would replace its password. */
