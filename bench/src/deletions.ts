@@ -58,7 +58,7 @@ export async function deletionsBench(args: readonly string[]): Promise<void> {
     mkdirSync(dirname(json), { recursive: true });
     writeFileSync(json, `${JSON.stringify({ machine, figures }, undefined, 2)}\n`);
   } finally {
-    for (const client of clients) await client.close();
+    for (const client of clients) client.close();
     await cluster.close();
   }
 }

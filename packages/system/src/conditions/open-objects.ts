@@ -8,7 +8,7 @@ import type { Transaction } from "@strongroom/storage";
 
 export type WalkServices = InspectorServices & Pick<CoreServices, "budgets" | "namespaceKeys">;
 
-export interface OpenObject {
+interface OpenObject {
   readonly namespace: Namespace;
   /** It begins with the mount. */
   readonly path: string;

@@ -35,7 +35,7 @@ describe("a policy", () => {
 describe("a group", () => {
   it("returns under its ID with its members, parents and shares, and says who gains", async () => {
     const ann = await world.person("ann");
-    const { id } = await world.write(DEVS, { member_entity_ids: [ann.id], policies: ["dev"] });
+    const { id } = await world.write<{ id: string }>(DEVS, { member_entity_ids: [ann.id], policies: ["dev"] });
     await world.write("identity/group/name/all", { member_group_ids: [id] });
     await world.write("sys/shares/secret/viewer:group:Devs");
     const before = await world.read(DEVS);
@@ -54,7 +54,7 @@ describe("a group", () => {
     await world.fill({ "sys/mounts/db": { type: "lease-test" }, "db/roles/app": { ttl: "8h" } });
     await world.policy("dev", { "secret/*": "read", "db/creds/*": "read" });
     const ann = await world.person("ann");
-    const { id } = await world.write(DEVS, { policies: ["dev"] });
+    const { id } = await world.write<{ id: string }>(DEVS, { policies: ["dev"] });
     await world.write(`identity/membership/${id}/${ann.id}`, { ttl: "8h" });
     await world.read("db/creds/app", { token: ann.token });
     await remove(DEVS);
@@ -66,7 +66,7 @@ describe("a group", () => {
 
   it("leaves its members when it is purged", async () => {
     const ann = await world.person("ann");
-    const { id } = await world.write(DEVS, { member_entity_ids: [ann.id] });
+    const { id } = await world.write<{ id: string }>(DEVS, { member_entity_ids: [ann.id] });
     await remove(DEVS);
     await settle(world, WEEK_SECONDS);
     expect((await identityRows(world, "")).filter((path) => path.includes(String(id)))).toEqual([]);

@@ -162,7 +162,7 @@ describe("the list", () => {
     expect(await trashOf(world)).toMatchObject([{ deleted_by: "ann" }, { deleted_by: "root" }]);
     for (const query of ["by=ann", "since=10m", "prefix=secret/metadata/app/", "limit=1"])
       expect(await paths(query)).toEqual(["secret/metadata/app/key"]);
-    expect(await paths(`after=${(await world.read("sys/trash?limit=1"))["next"]}`)).toEqual([DB]);
+    expect(await paths(`after=${(await world.read<{ next: string }>("sys/trash?limit=1")).next}`)).toEqual([DB]);
   });
 });
 
