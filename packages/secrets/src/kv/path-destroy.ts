@@ -2,6 +2,7 @@
 import { definePath, type PathDefinition, withWarnings } from "@strongroom/logical";
 import { changeVersions } from "./change-versions.ts";
 import { describedVersions } from "./described-versions.ts";
+import { destroyInTrash } from "./generations.ts";
 import { KvRows } from "./kv-rows.ts";
 import { versionWarnings } from "./references/followers.ts";
 import { PATH_FIELD, secretKey } from "./secret-key.ts";
@@ -20,6 +21,7 @@ export const pathDestroy: PathDefinition = definePath({
         const key = secretKey(fields);
         const numbers = namedVersions(fields.get("versions"), "no version number provided");
         const rows = KvRows.of(context);
+        if (rows.metadata(key) === undefined) destroyInTrash(context.storage, key, numbers);
         const destroyed = changeVersions(context, { operation: "destroy", key, numbers }, (version) =>
           version.destroyed ? undefined : { ...version, destroyed: true },
         );
@@ -29,5 +31,6 @@ export const pathDestroy: PathDefinition = definePath({
     },
   },
   synopsis: "Erases the values of versions for good.",
-  description: "The version's number and times stay in the metadata, marked as destroyed.",
+  description:
+    "The version's number and times stay in the metadata, marked as destroyed. If the secret lies in the trash, it returns without these versions.",
 });

@@ -10,13 +10,15 @@ import {
 } from "@strongroom/logical";
 import { keepExposure, restoreExposure } from "../common/exposures.ts";
 import { announce } from "./changes.ts";
-import { releaseGeneration, reserveGeneration, versionPath } from "./generations.ts";
+import { releaseGeneration, reserveGeneration, takeDestroyed, versionPath } from "./generations.ts";
+import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows, storedMetadata } from "./kv-rows.ts";
 import { mirrorOf } from "./links/link-rows.ts";
 import { deletePlain, readPlain } from "./plain-rows.ts";
 import { checkChains } from "./references/chains.ts";
 import { reindex } from "./references/followers.ts";
 import { REFERENCES, referenceOf } from "./references/reference-rows.ts";
+import type { VersionMetadata } from "./version-table.ts";
 
 /** For a mount without versions. */
 export const TRASHED_PLAIN: TrashRule = {
@@ -38,7 +40,11 @@ export const TRASHED_VERSIONED: TrashRule = {
     const name = nameOf(captures);
     if (KvRows.of(context).metadata(name) !== undefined) throw nameTaken();
     deleted.putBack();
-    if (storedMetadata(storage, name) !== undefined) releaseGeneration(storage, name);
+    const stored = storedMetadata(storage, name);
+    if (stored !== undefined) {
+      applyDestructions(context, name, stored);
+      releaseGeneration(storage, name);
+    }
     restoreExposure(storage, deleted, name);
     const mirror = mirrorOf(storage, name);
     if (mirror === undefined) await restoreReference(context, deleted, name);
@@ -67,11 +73,23 @@ export function deleteSecret(context: Pick<RequestContext, "storage" | "mount" |
     for (const version of rows.metadata(name)?.versions.versions() ?? []) rows.deleteData(name, version);
   } else {
     const stored = storedMetadata(storage, name);
-    if (stored !== undefined) reserveGeneration(storage, name, stored.generation);
+    if (stored !== undefined) reserveGeneration(storage, name, stored);
     if (readPlain(storage, name) !== undefined) deletePlain(storage, name);
     keepExposure(trash, name);
   }
   rows.deleteMetadata(name);
+}
+
+function applyDestructions(context: RestoreContext, name: string, metadata: KeyMetadata): void {
+  const changed = new Map<number, VersionMetadata>();
+  for (const number of takeDestroyed(context.storage, name, metadata.generation)) {
+    const version = metadata.versions.get(number);
+    if (version?.destroyed === false) changed.set(number, { ...version, destroyed: true });
+  }
+  if (changed.size === 0) return;
+  const rows = KvRows.of(context);
+  rows.putMetadata(name, { ...metadata, versions: metadata.versions.with(changed) });
+  for (const number of changed.keys()) rows.deleteData(name, number);
 }
 
 /** The deletion has only marked the reference as ended, and its job may have removed it since. */

@@ -45,6 +45,34 @@ describe("a deleted secret", () => {
     expect((await world.read("secret/data/db?version=1"))?.["data"] ?? undefined).toBeUndefined();
   });
 
+  it("returns without the versions that were destroyed meanwhile, while a later secret keeps its own", async () => {
+    const passwords = async () =>
+      Promise.all([1, 2].map(async (version) => (await world.read(`secret/data/db?version=${version}`))?.["data"]));
+    await remove(DB);
+    await world.write("secret/destroy/db", { versions: [1, 7] });
+    const id = (await trashOf(world))[0]?.id;
+    await world.put("db", { password: "later" });
+    await remove(DB);
+    await world.write(RESTORE);
+    expect(await passwords()).toEqual([{ password: "later" }, undefined]);
+    await remove(DB);
+    await world.write(RESTORE, { id });
+    expect(await passwords()).toEqual([null, { password: "two" }]);
+    expect(await world.read(DB)).toMatchObject({ versions: { 1: { destroyed: true }, 2: { destroyed: false } } });
+  });
+
+  it("keeps a version that it has got since such a destruction", async () => {
+    await remove(DB);
+    await world.put("db", { password: "later" });
+    await remove(DB);
+    await world.write("secret/destroy/db", { versions: [2] });
+    await world.write(RESTORE);
+    await world.put("db", { password: "newest" });
+    await remove(DB);
+    await world.write(RESTORE);
+    expect(await world.get("db")).toEqual({ password: "newest" });
+  });
+
   it("frees its name, overwrites no successor, and is told from it by the ID", async () => {
     await remove(DB);
     await world.put("db", { password: "new" });

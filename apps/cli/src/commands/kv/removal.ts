@@ -69,7 +69,9 @@ async function outcomeOf(api: ServerApi, { target, section, versions }: Removal)
   const read = { method: "GET", path: endpoint(target, "metadata"), preflight: true } as const;
   const before = target.isCounted ? undefined : await api.send(read);
   if (before?.status === 404) {
-    return { done: "", left: (await holdsSecrets(api, target)) ? folderAdvice(name) : `there is no secret ${name}.` };
+    const trashed = section === "destroy" ? " If the trash has one, it can no longer return with these versions." : "";
+    const missing = `there is no secret ${name}.${trashed}`;
+    return { done: "", left: (await holdsSecrets(api, target)) ? folderAdvice(name) : missing };
   }
   const metadata = before?.json?.data as Metadata | null | undefined;
   if (!metadata?.versions) return { done: `${subject(versions)} (if it existed)`, left: "" };
