@@ -108,6 +108,8 @@ export interface SystemPath extends SystemAccess {
   readonly path: PathDefinition;
   /** True if every namespace has the endpoint, and not only the root; `system-backend.ts` decides. */
   readonly namespaced?: true;
+  /** As in `SystemPathDefinition`. */
+  source?(this: void, tx: Transaction, fields: Fields<FieldSchemas>): unknown;
 }
 
 /** What a handler gets that runs without a transaction. */
@@ -160,6 +162,8 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
   readonly fields?: S;
   /** What the operations do to objects, as in `PathDefinition`. It is unrelated to `run`. */
   readonly effect?: DeclaredEffect<S, SystemTouchContext>;
+  /** Describes, as JSON, the stored state that a write acts on, if no read returns it. An approval does not outlast a change of it. */
+  source?(this: void, tx: Transaction, fields: Fields<S>): unknown;
   /** The default is `transaction`. */
   readonly run?: R;
   /** The default is `envelope`. */

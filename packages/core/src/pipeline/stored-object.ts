@@ -79,7 +79,7 @@ export function atObject(write: InspectedWrite, operation: Operation, body: Json
   }
 }
 
-/** Describes the state from which a copy or a rotation takes its values. Undefined for other writes. */
+/** Describes the state from which a copy, a rotation or a restore takes its values. Undefined for other writes. */
 export async function sourceOf(
   write: InspectedWrite,
   operation: Operation,
@@ -89,6 +89,8 @@ export async function sourceOf(
   if (target.match === undefined) return undefined;
   const { route } = target.match;
   const request = { operation, body, query: new Map() };
+  if (target.kind === "system" && target.declared?.source)
+    return target.declared.source(tx, fieldsOf(target.match, request));
   if (target.kind === "engine" && route.comparison?.source) {
     const source = await route.comparison.source(
       engineContextOf(write, target.engine),

@@ -80,6 +80,12 @@ export function deletedAt(
   return entries.sort(newestFirst).flatMap((entry) => deletedObject(scope, entry) ?? []);
 }
 
+/** Returns the IDs of the entries that a request may mean. An approval of it stands for these, and not for a later deletion. */
+export function candidateIds(scope: TrashScope, path: string, id: string): readonly string[] {
+  // An entry whose time is over counts until its job has run.
+  return deletedAt(scope, path, { id, nowMs: 0 }).map(({ entry }) => entry.id);
+}
+
 /** Returns the requests that create such an object. A client that may send one of them may restore it. */
 export function creationsOf(scope: TrashScope, object: DeletedObject): readonly Creation[] {
   const { services, tx } = scope;

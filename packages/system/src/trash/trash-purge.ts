@@ -10,7 +10,7 @@ import type { CoreJobKind } from "@strongroom/core/jobs";
 import { deletedRows, TRASH_FOLDER, trashEntryIn, valueOfContents } from "@strongroom/core/trash";
 import { refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
-import { deletedAt, deletedObject } from "./deleted-object.ts";
+import { candidateIds, deletedAt, deletedObject } from "./deleted-object.ts";
 import { entryBody } from "./entry-body.ts";
 import { DELETED_PATH } from "./trash-list.ts";
 import { ENTRY_ID } from "./trash-restore.ts";
@@ -28,6 +28,7 @@ export function trashPurgePath(services: Services, systems: () => readonly Syste
     mountedPath: "path",
     names: { path: withoutTrailingSlash },
     fields: { path: DELETED_PATH, id: ENTRY_ID },
+    source: (tx, fields) => candidateIds({ services, systems: systems(), tx }, fields.get("path"), fields.get("id")),
     operations: {
       update: {
         summary: "Erase a deleted object for good.",

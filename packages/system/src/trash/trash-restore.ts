@@ -23,7 +23,7 @@ import {
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { pathInSys } from "../mounts/trashed-mount.ts";
-import { creationsOf, type DeletedObject, deletedAt, type TrashScope } from "./deleted-object.ts";
+import { candidateIds, creationsOf, type DeletedObject, deletedAt, type TrashScope } from "./deleted-object.ts";
 import { entryBody } from "./entry-body.ts";
 import { DELETED_PATH, restorableTest } from "./trash-list.ts";
 
@@ -74,6 +74,7 @@ export function trashRestorePath(services: Services, systems: () => readonly Sys
       asksPolicies: true,
       touches: ({ transaction: tx }, fields) => touches({ services, systems: systems(), tx }, fields),
     },
+    source: (tx, fields) => candidateIds({ services, systems: systems(), tx }, fields.get("path"), fields.get("id")),
     operations: {
       read: {
         summary: "Show what a restore would do, or why it would fail.",

@@ -243,4 +243,25 @@ describe("a client", () => {
     await world.write("sys/approvals/run", body, { token: ann.token });
     expect(await world.get("prod/key")).toEqual({ value: 1 });
   });
+
+  it.each(["restore", "purge"])("has no approval to %s a later deletion of the path", async (step) => {
+    const gate = `control_group = { factor "ops" { identity { group_names = ["ops"], approvals = 1 } } }`;
+    const policy = `path "secret/*" { capabilities = ["create"] }
+      path "sys/trash/${step}/*" { capabilities = ["update", "sudo"], ${gate} }`;
+    await world.write("sys/policies/acl/gated", { policy });
+    await world.policy("approve", { "sys/control-group/authorize": "update" });
+    const [ann, bob] = [await world.person("ann", ["gated"]), await world.person("bob", ["approve"])];
+    await world.write("identity/group/name/ops", { member_entity_ids: [bob.id] });
+    await remove(DB);
+    const held = await world.call("update", `sys/trash/${step}/${DB}`, { token: ann.token, wrapTtlSeconds: 600 });
+    const body = { accessor: held.kind === "data" && held.wrap?.accessor };
+    const approve = () => world.write("sys/control-group/authorize", body, { token: bob.token });
+    const run = () => world.code("update", "sys/approvals/run", { body, token: ann.token });
+    await approve();
+    await world.put("db", { password: "unseen" });
+    await remove(DB);
+    expect([await run(), await paths()]).toEqual([expect.stringContaining("changed since the approval"), [DB, DB]]);
+    await approve();
+    expect([await run(), await paths()]).toEqual(["ok", [DB]]);
+  });
 });
