@@ -53,6 +53,15 @@ describe("a certificate that this cluster has revoked", () => {
     await login(await issue());
   });
 
+  it.each(["machines/issuer/default", "machines/root"])("stays refused after the deletion of %s", async (path) => {
+    const { issue, login, remove, revoke, web } = await open();
+    const sibling = await issue();
+    await revoke("machines", web);
+    await remove(path);
+    await expect(login(web)).rejects.toThrow("is revoked");
+    await login(sibling);
+  });
+
   it("stays refused while its mount lies in the trash", async () => {
     const { issue, login, remove, revoke, web } = await open();
     const sibling = await issue();
@@ -89,12 +98,16 @@ describe("an intermediate CA that this cluster has revoked", () => {
   });
 
   it("counts if its own mount has revoked it, but not if one without its key has", async () => {
-    const { login, middle, web, write } = await open();
+    const { login, middle, remove, web, write } = await open();
     await write("sys/mounts/copy", { type: "pki" });
     const { mapping = {} } = await write("copy/issuers/import/cert", { pem_bundle: middle["certificate"] });
     await write(`copy/issuer/${Object.keys(mapping)[0]}/revoke`);
     await login(web);
+    await remove("copy/root");
+    await login(web);
     await write("machines/issuer/default/revoke");
+    await expect(login(web)).rejects.toThrow("is revoked");
+    await remove("machines/root");
     await expect(login(web)).rejects.toThrow("is revoked");
   });
 });

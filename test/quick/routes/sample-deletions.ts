@@ -232,7 +232,7 @@ export const SAMPLE_DELETIONS: Readonly<Record<string, SampleDeletion>> = {
       await write(table, "pki/root/generate/internal", { ...ROOT_CA, issuer_name });
       return { use: () => write(table, `pki/issuer/${issuer_name}/issue/unstored`, { common_name: "a.test" }) };
     },
-    leaves: [2, CA_ROWS],
+    leaves: [3, `${CA_ROWS}, and the copy by which logins find its revocations`],
   },
   "ssh/config/ca": {
     setUp: (table) => table.call("delete", "ssh/config/ca"),

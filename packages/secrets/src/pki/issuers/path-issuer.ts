@@ -17,6 +17,7 @@ import { republish } from "../revocation/crl-state.ts";
 import { revocationTimes } from "../revocation/revocation-row.ts";
 import { withGiven } from "../settings.ts";
 import { ISSUERS, namedIssuer } from "./directory.ts";
+import { deleteIssuer } from "./former-issuers.ts";
 import { possibleUsages } from "./import.ts";
 import {
   chainOf,
@@ -75,7 +76,7 @@ export const pathIssuer: PathDefinition = definePath({
         const issuer = findIssuer(context.storage, fields.get("issuer_ref"));
         if (issuer === undefined) return { kind: "empty" };
         const wasDefault = ISSUERS.read(context.storage).defaultId === issuer.id;
-        ISSUERS.delete(context.storage, issuer.id);
+        deleteIssuer(context.storage, issuer.id);
         republish(context, issuer.authority);
         return {
           kind: "empty",

@@ -30,6 +30,7 @@ import { unixSeconds } from "../times.ts";
 import { CA_KEY_CONDITIONS, CA_KEY_FIELDS, caKey, KEY_SOURCE_FIELD, prepareCaKey, revealsKey } from "./ca-key.ts";
 import { CA_FIELDS, caExtensions, caNames, caRequestOf } from "./ca-template.ts";
 import { ISSUERS, KEYS } from "./directory.ts";
+import { deleteIssuer } from "./former-issuers.ts";
 import { followLatest, importIssuer } from "./import.ts";
 import { DEFAULT_SETTINGS, readIssuer } from "./issuer-row.ts";
 import { TRASHED_ROOT } from "./trashed-issuers.ts";
@@ -75,11 +76,13 @@ export const rootPaths: readonly PathDefinition[] = [
       delete: {
         summary: "Delete all issuers and keys.",
         async handler({ storage }) {
-          for (const directory of [ISSUERS, KEYS]) {
-            for (const { id } of directory.read(storage).entries) {
-              directory.delete(storage, id);
-              await storage.pacer.step();
-            }
+          for (const { id } of ISSUERS.read(storage).entries) {
+            deleteIssuer(storage, id);
+            await storage.pacer.step();
+          }
+          for (const { id } of KEYS.read(storage).entries) {
+            KEYS.delete(storage, id);
+            await storage.pacer.step();
           }
           return { kind: "empty", warnings: ["All issuers and keys of the mount were deleted."] };
         },
