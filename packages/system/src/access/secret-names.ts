@@ -83,6 +83,17 @@ export function otherPathsOf(scope: Scope, within: Namespace, path: string): rea
   return [...sections.filter((each) => each !== section), ...former].map((each) => mount + each + name);
 }
 
+/** Returns the paths that restore or purge the object at a path, or the objects of a folder or a pattern. */
+export function trashPathsOf(scope: Scope, within: Namespace, path: string): readonly string[] {
+  const secret = secretAt(scope, within, path);
+  const deleted = secret?.hasValues ? `${secret.mount}metadata/${secret.name}` : path;
+  const { namespace, path: below } = scope.services.namespaces.tree(scope.tx, "read").resolve(within, deleted);
+  // A whole namespace includes them already.
+  if (below === "" || below === "*") return [];
+  const prefix = namespace.path.slice(within.path.length);
+  return ["restore", "purge"].map((step) => `${prefix}sys/trash/${step}/${below}`);
+}
+
 /** Divides a path of a versioned KV mount. `hasValues` is true in the section that reads the secret. */
 export function secretAt(
   scope: Scope,

@@ -314,3 +314,20 @@ describe("a search for readers", () => {
     await expect(search({ readers: "true", errors: "true" })).rejects.toThrow("cannot be combined");
   });
 });
+
+it.each(["", "shop"])("finds restores and purges by the path that was deleted, in the namespace '%s'", async (name) => {
+  const { node, write, search } = await world(name);
+  const prefix = name && `${name}/`;
+  for (const [asked, deleted] of [
+    ["kv/db", "kv/metadata/db"],
+    ["sys/policies/acl/app", "sys/policies/acl/app"],
+  ] as const) {
+    const paths = ["restore", "purge"].map((step) => `sys/trash/${step}/${deleted}`);
+    for (const path of paths) {
+      await node.call("delete", deleted, { namespace: name });
+      await write(path, {});
+    }
+    const { requests } = await search({ path: prefix + asked, operations: "update" }, "");
+    expect(requests.slice(-2).map(({ path }) => path)).toEqual(paths.map((path) => prefix + path));
+  }
+});

@@ -15,7 +15,7 @@ import { readSnapshot } from "@strongroom/storage";
 import { resolveClient } from "../access/resolve-client.ts";
 import { type Review, type ReviewServices, reviewOf } from "../access/review.ts";
 import { forClient, searchMembers, tenantOf } from "../access/search-members.ts";
-import { namedSecret, otherPathsOf } from "../access/secret-names.ts";
+import { namedSecret, otherPathsOf, trashPathsOf } from "../access/secret-names.ts";
 import { requireAuditAccess, searchablePaths } from "./audit-access.ts";
 import { followerReads } from "./follower-reads.ts";
 import { KnownPaths } from "./known-paths.ts";
@@ -159,7 +159,8 @@ async function search(
 /** A search for reads asks who has got the values, so it leaves out a secret's other routes. */
 function atAllPaths(review: Review, namespace: Context["namespace"], query: SearchQuery): SearchQuery {
   const path = namedSecret(review, namespace, query.path)?.path ?? query.path;
-  const others = query.operations.join() === "read" ? [] : otherPathsOf(review, namespace, path);
+  const isOfReads = query.operations.join() === "read";
+  const others = isOfReads ? [] : [...otherPathsOf(review, namespace, path), ...trashPathsOf(review, namespace, path)];
   const alsoAt = path === query.path ? others : [query.path, ...others];
   return { ...query, path, ...(alsoAt.length > 0 && { alsoAt }) };
 }
