@@ -36,7 +36,7 @@ afterAll(async () => {
 
 type Body = Readonly<Record<string, unknown>>;
 
-async function call(index: number, method: "GET" | "PUT", path: string, body?: Body): Promise<Body> {
+async function call(index: number, method: "GET" | "PUT" | "DELETE", path: string, body?: Body): Promise<Body> {
   const sent = body === undefined ? {} : { body: JSON.stringify(body) };
   const { status, json } = await cluster.request(index, { method, path, ...sent });
   if (status !== 200 && status !== 204) throw new Error(`${path}: ${status} ${JSON.stringify(json)}`);
@@ -76,6 +76,11 @@ describe("a restore", () => {
   it("refuses a directory that contains a node, a damaged file, and one of another version, and changes nothing", async () => {
     await put(0, "saved");
     await call(1, "PUT", "sys/policies/acl/kept", { policy: 'path "secret/*" { capabilities = ["read"] }' });
+    await put(0, "deleted");
+    await call(1, "DELETE", "secret/metadata/deleted");
+    await call(2, "PUT", "sys/mounts/deleted", { type: "kv" });
+    await call(2, "PUT", "deleted/db", { name: "in a deleted mount" });
+    await call(2, "DELETE", "sys/mounts/deleted");
     execCli("save", backup);
     await put(2, "after the save");
     oldClusterId = await clusterId(0);
@@ -168,6 +173,16 @@ describe("a restore", () => {
     await cluster.kill(lastLeader);
     expect(await read((lastLeader + 1) % 3, "new")).toBe("new");
     await put((lastLeader + 1) % 3, "last");
+  });
+
+  it("keeps the trash, also after that change of the leader", async () => {
+    const [first, second] = [(lastLeader + 1) % 3, (lastLeader + 2) % 3];
+    expect(await read(first, "deleted")).toBe(404);
+    for (const path of ["secret/metadata/deleted", "sys/mounts/deleted"])
+      await call(first, "PUT", `sys/trash/restore/${path}`);
+    expect(await read(second, "deleted")).toBe("deleted");
+    expect(await call(second, "GET", "deleted/db")).toMatchObject({ data: { name: "in a deleted mount" } });
+    await put(first, "last");
   });
 
   it("from a survivor's directory loses no acknowledged write", async () => {
