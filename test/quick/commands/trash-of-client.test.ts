@@ -57,6 +57,7 @@ describe("trash restore -since -by", () => {
         Its tokens do not return: its clients must log in again.
       Restore the secrets engine sys/mounts/secret
       Restore the namespace sys/namespaces/gone
+        Its auth methods admit their clients again, with the policies that they had in it.
         Its tokens and leases do not return, and neither do the credentials that went with them, such as database users.
       Restore the secrets engine kept/sys/mounts/kv
       Restore the secret kept/kv/metadata/a
@@ -70,6 +71,7 @@ describe("trash restore -since -by", () => {
         Its tokens do not return: its clients must log in again.
       Restore the secrets engine sys/mounts/secret
       Restore the namespace sys/namespaces/gone
+        Its auth methods admit their clients again, with the policies that they had in it.
         Its tokens and leases do not return, and neither do the credentials that went with them, such as database users.
       Restore the secrets engine kept/sys/mounts/kv
       Restore the secret kept/kv/metadata/a
@@ -106,7 +108,7 @@ describe("trash restore -since -by", () => {
       Restore the policy sys/policies/acl/b
         Not possible now: the name is in use again, and a restore never overwrites: delete or rename the new object first
       Restore the policy sys/policies/acl/a
-      These other writes of the client are not undone:
+      This command does not undo these other writes of the client:
         2030-01-01T00:00:00Z update secret/destroy/db
       This is the plan. Nothing was changed.
       exit 3
@@ -115,11 +117,11 @@ describe("trash restore -since -by", () => {
       Restore the policy sys/policies/acl/b
         Not possible now: the name is in use again, and a restore never overwrites: delete or rename the new object first
       Restore the policy sys/policies/acl/a
-      These other writes of the client are not undone:
+      This command does not undo these other writes of the client:
         2030-01-01T00:00:00Z update secret/destroy/db
       Restored the policy sys/policies/acl/a
       Undid 1 deletion by terraform.
-      These other writes of the client are not undone:
+      This command does not undo these other writes of the client:
         2030-01-01T00:00:00Z update secret/destroy/db
       exit 2
       $ trash restore -since=10m -by=nobody

@@ -24,6 +24,7 @@ interface TrashedNamespace {
 
 const ENDED =
   "Its tokens and leases do not return, and neither do the credentials that went with them, such as database users.";
+const ADMITS = "Its auth methods admit their clients again, with the policies that they had in it.";
 const IS_SEALED = "It is sealed, and its key shares unseal it.";
 
 /** Disables the mounts of a child that the transaction marks as closing, and keeps them in the trash. */
@@ -75,7 +76,7 @@ export function trashedNamespaceKind(services: Services, onRestore: NamespaceHoo
         );
         mounts.change(tx, (state) => ({ ...state, trashed: state.trashed.filter(({ uuid }) => uuid !== tokens) }));
       });
-      return { warnings: hasSeal ? [ENDED, IS_SEALED] : [ENDED] };
+      return { warnings: hasSeal ? [ADMITS, ENDED, IS_SEALED] : [ADMITS, ENDED] };
     },
     async purge(store, { id }) {
       if (await store.read((tx) => namespaces.tree(tx, "read").ownerOf({ namespaceId: id }))) return false;

@@ -159,7 +159,7 @@ function remarksOn(run: RestoreRun, others: readonly FoundRequest[], { gaps }: F
   });
   return [
     ...run.supersededLines(),
-    ...(lines.length === 0 ? [] : ["These other writes of the client are not undone:", ...lines]),
+    ...(lines.length === 0 ? [] : ["This command does not undo these other writes of the client:", ...lines]),
     ...[...gaps].map((gap) => `Not searched, so the client may have changed more: ${gap}.`),
   ];
 }
