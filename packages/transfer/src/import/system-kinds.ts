@@ -179,6 +179,7 @@ export const SYSTEM_KINDS: readonly Kind[] = kindsAt("sys/", {
     },
   },
   "member-unseal": { isDefault: ({ enabled }) => enabled !== true },
+  "trash/config": { isDefault: ({ retention }) => retention === 7 * 86_400 },
   "rotate/config": {
     isOptional: true,
     // The default number of encryptions differs between servers.
