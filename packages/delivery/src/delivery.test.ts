@@ -381,7 +381,9 @@ describe("the package", () => {
     const urls = execFileSync(process.execPath, ["--conditions=source", "--input-type=module", "-e", script], {
       encoding: "utf8",
     });
-    const owners = urls.split("\n").flatMap((url) => /.*\/(?:packages|node_modules)\/([^/]+)/.exec(url)?.[1] ?? []);
+    // The catalogue takes the rules for open settings from these two files, which import nothing else.
+    const others = urls.split("\n").filter((url) => !/\/logical\/src\/(open-setting|public-issuers)\.ts$/.test(url));
+    const owners = others.flatMap((url) => /.*\/(?:packages|node_modules)\/([^/]+)/.exec(url)?.[1] ?? []);
     expect([...new Set(owners)].sort()).toEqual([
       "catalogue",
       "client",

@@ -24,7 +24,7 @@ describe("a folder", () => {
     await press("shop/");
     await shows(rows("Secrets"), ["dev/", "prod/", "readme"]);
     await shows(rows("Folders"), ["secret", "shop", "dev", "prod"]);
-    expect(actions()).toEqual(["Compare", "Share", "Copy or move", "Import .env", "Create secret"]);
+    expect(actions()).toEqual(["Compare", "Share", "Copy or move", "Delete folder", "Import .env", "Create secret"]);
     expect(commands()).toEqual(["kv list secret/shop/"]);
     await fill({ "Filter by name": "RE" });
     await shows(rows("Secrets"), ["readme"]);
@@ -166,7 +166,7 @@ describe("a copy or a move", () => {
     await press("Copy or move");
     await press("Move");
     await fill({ "To engine": "secret/", "New name": "moved/" });
-    await sees("The source stays until the copy is stored. Then it is deleted for good.");
+    await sees("The source stays until the copy is stored. Then it goes to the trash.");
     await press("Move folder");
     await sees("Secret/moved/a exists already, so nothing was changed.");
     await fill({ "Leave out secrets that exist there": true });

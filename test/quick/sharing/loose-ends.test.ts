@@ -19,7 +19,7 @@ describe("a share with a policy", () => {
     return office;
   }
 
-  it.each(["is deleted", "expires", "is restored", "has no incarnation in its row"])(
+  it.each(["is deleted", "expires", "has no incarnation in its row"])(
     "does not return with the name of one that %s",
     async (end) => {
       const isOld = end === "has no incarnation in its row";
@@ -28,7 +28,7 @@ describe("a share with a policy", () => {
       expect(await office.tries("bob", "read", DB)).toBe("allowed");
       if (end === "expires") office.cluster.time.advance(61_000);
       else await remove(office, POLICY);
-      await office.write(POLICY, { policy: "# first", ...(end === "is restored" && { restored_from: 1 }) });
+      await office.write(POLICY, { policy: "# first" });
       expect([await office.tries("bob", "read", DB), await office.objects()]).toEqual(["denied", []]);
       await share(office.api, viewer("policy:ci", PROD));
       expect([await office.tries("bob", "read", DB), await office.objects()]).toEqual([

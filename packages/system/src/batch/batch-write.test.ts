@@ -87,8 +87,9 @@ describe("sys/batch-write", () => {
     const whole = world.node.auditRecords().at(-1) as { request: { id: string } };
     expect(whole).toMatchObject({ status: "ok", request: { path: "sys/batch-write" } });
     expect(whole).not.toHaveProperty("request.data");
+    const value = expect.stringMatching(/^hmac-sha256:/);
     const [first, second] = [
-      { id: `${whole.request.id}.1`, operation: "update", path: "secret/data/a", data: { data: { value: 2 } } },
+      { id: `${whole.request.id}.1`, operation: "update", path: "secret/data/a", data: { data: { value } } },
       { id: `${whole.request.id}.2`, operation: "create", path: "secret/data/b" },
     ];
     expect(partRecords()).toMatchObject([
