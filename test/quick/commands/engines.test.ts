@@ -69,6 +69,8 @@ describe("kv link", () => {
       ! Name the link after its mount, such as secret/from-aws.
       exit 1
       $ kv link delete secret/cloud
+      ! The trash keeps it until 2030-01-08 00:00 UTC.
+      ! To undo it: strongroom trash restore secret/links/cloud -id=<id>
       Success! Data deleted (if it existed) at: secret/links/cloud
       $ kv link status secret/cloud
       ! No value found at secret/links/cloud
