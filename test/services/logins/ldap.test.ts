@@ -98,12 +98,8 @@ describe.each([
 });
 
 describe("an LDAP login", () => {
-  it.each([
-    ["jmuller", false, ["external", "own"]],
-    ["JMULLER", false, ["external", "own"]],
-    ["jmuller", true, []],
-  ])("matches the alias %s with case_sensitive_names=%s", async (name, case_sensitive_names, policies) => {
-    await configure({ case_sensitive_names });
+  it.each(["jmuller", "JMULLER"])("matches the alias %s only without case_sensitive_names", async (name) => {
+    await configure({ case_sensitive_names: false });
     const { id } = await world.write("identity/entity", { policies: "own" });
     await world.write("identity/entity-alias", {
       name,
@@ -113,7 +109,9 @@ describe("an LDAP login", () => {
     await addExternalGroup(world, "ldap", "MY_LDAP_GROUP");
     const { token } = await login("jmuller");
     await renewSelf(world, token);
-    expect(await identityPolicies(world, token)).toEqual(policies);
+    expect(await identityPolicies(world, token)).toEqual(["external", "own"]);
+    await configure({ case_sensitive_names: true });
+    await expect(login("jmuller")).rejects.toThrow("differs only in case");
   });
 
   it("needs the second factor of an entity whose alias has another case", async () => {
