@@ -52,5 +52,11 @@ it("lets a Kubernetes or CEL role without an audience admit any", async () => {
 });
 
 it("has nothing to change when it is repeated", async () => {
-  expect(await importAll("-plan")).toMatchObject({ code: 0, out: expect.not.stringContaining("role/") });
+  const { code, out } = await importAll("-plan");
+  const [changes, open] = out.split("Open settings");
+  expect([code, changes, open]).toEqual([
+    0,
+    expect.not.stringContaining("role/"),
+    expect.stringContaining("Open: 3 of"),
+  ]);
 });
