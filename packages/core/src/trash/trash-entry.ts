@@ -8,7 +8,7 @@ export interface Deleter extends Owned {
   readonly displayName: string;
   readonly accessor: string;
   readonly entityId: string;
-  /** As in the token's origin. */
+  /** The role through which the deleting client has logged in. */
   readonly role?: Origin["role"] | undefined;
   readonly creator?: Origin["creator"] | undefined;
 }
@@ -43,7 +43,7 @@ export interface KeptRow {
   readonly isRemoved: boolean;
 }
 
-/** By the rows' paths. */
+/** The rows of an entry, by their paths. */
 export type Contents = ReadonlyMap<string, KeptRow>;
 
 export function encodeContents(contents: Contents): Uint8Array {

@@ -22,7 +22,7 @@ interface Kept {
 
 export class KeptAnswers {
   readonly #parts: CeremonyParts;
-  /** By id, oldest first. */
+  /** The answers by their IDs, oldest first. */
   readonly #kept = new Map<string, Kept>();
 
   constructor(parts: CeremonyParts) {

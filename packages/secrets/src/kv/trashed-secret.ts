@@ -20,7 +20,7 @@ import { reindex } from "./references/followers.ts";
 import { REFERENCES, referenceOf } from "./references/reference-rows.ts";
 import type { VersionMetadata } from "./version-table.ts";
 
-/** For a mount without versions. */
+/** Restores a secret of a mount without versions. */
 export const TRASHED_PLAIN: TrashRule = {
   restore({ storage, nowMs }, deleted, captures) {
     const name = nameOf(captures);

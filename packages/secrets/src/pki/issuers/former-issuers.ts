@@ -10,7 +10,7 @@ type Former = Pick<Issuer, "authority" | "certificate">;
 const isName = (hex: string): boolean => hex !== "" && hex.length <= 128;
 
 const KIND = { noun: "issuer", format: 1, cached: true, isName } as const;
-/** By key identifier. */
+/** The deleted issuers, by key identifier. */
 const SIGNERS = new NamedRows<Former>({ ...KIND, folder: "former-signers/" });
 /** The issuers that were revoked themselves, by serial number. */
 const REVOKED = new NamedRows<Former>({ ...KIND, folder: "former-revoked/" });
