@@ -34,7 +34,7 @@ export function httpsFor({ ca, address }: { readonly ca: string; readonly addres
 export function skippedVerification(mends: readonly (Mend & { readonly when: Match })[]): OpenSetting {
   return {
     name: "skipped_verification",
-    risk: "A connection accepts any certificate, so whoever answers in the server's place gets its passwords.",
+    risk: "A connection accepts any certificate, so a server that poses as the real one gets its passwords.",
     advice: "Give the server's CA first, unless the system's authorities have signed its certificate.",
     when: mends.map(({ when }) => when),
     mends,

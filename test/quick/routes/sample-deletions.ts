@@ -142,7 +142,7 @@ const pkiIssuer: Make = async (table, name) => {
 const unstoredRole = (table: RouteTable) =>
   write(table, "pki/roles/unstored", { ...SAMPLE_BODIES["pki/roles/:name"], no_store: true });
 
-/** By the name of the route. */
+/** The sample deletions, by the name of their route. */
 export const SAMPLE_DELETIONS: Readonly<Record<string, SampleDeletion>> = {
   "sys/mounts/*path": { make: own(() => ({ type: "kv" })) },
   "sys/auth/*path": {

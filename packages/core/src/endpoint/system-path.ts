@@ -108,7 +108,7 @@ export interface SystemPath extends SystemAccess {
   readonly path: PathDefinition;
   /** True if every namespace has the endpoint, and not only the root; `system-backend.ts` decides. */
   readonly namespaced?: true;
-  /** As in `SystemPathDefinition`. */
+  /** Describes the stored state that a write acts on, as in `SystemPathDefinition`. */
   source?(this: void, tx: Transaction, fields: Fields<FieldSchemas>): unknown;
 }
 

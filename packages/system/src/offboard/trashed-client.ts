@@ -109,7 +109,7 @@ async function clientsNamed(review: Review, home: Namespace, name: string): Prom
   return [person, ...others.filter((other) => !same.has(other.name))];
 }
 
-/** In lower case. */
+/** Returns the names of an entity, in lower case. */
 function namesOf(mounts: AuthMounts, entity: Entity): readonly string[] {
   const logins = entity.aliases.flatMap(({ mountAccessor, name }) => {
     const mount = mounts.get(mountAccessor);

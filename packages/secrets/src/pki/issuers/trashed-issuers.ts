@@ -74,7 +74,7 @@ async function restore(context: RestoreContext, deleted: DeletedRows): Promise<r
   return warnings;
 }
 
-/** By the public key in hexadecimal. */
+/** Returns the IDs of the keys, by their public key in hexadecimal. */
 async function keyIdsOf(storage: LogicalStorage): Promise<Map<string, string>> {
   const { entries } = KEYS.read(storage);
   return new Map(
