@@ -39,6 +39,7 @@ import { JobPlanner } from "./jobs/job-planner.ts";
 import { JobRows } from "./jobs/job-rows.ts";
 import { createLeases, type Leases } from "./lease/leases.ts";
 import { MountSweeper } from "./lease/mount-sweeper.ts";
+import { KEPT_REVOCATION_JOBS, Revocations } from "./lease/revocations.ts";
 import { Mounts } from "./mounts/mounts.ts";
 import { KeyKeeper } from "./namespaces/key-keeper.ts";
 import { lostKeySweeper } from "./namespaces/lost-key-sweeper.ts";
@@ -105,6 +106,7 @@ export function createServices(
     TIMED_CHANGE_JOBS,
     moveSweepJob(identityRows, () => dependencies.auditMembers()),
     SHARE_JOBS,
+    KEPT_REVOCATION_JOBS,
     ...endpoints.identityJobs(() => services, systems),
   ];
   const schedules = new Schedules({ barrier, planner });
@@ -150,7 +152,8 @@ export function createServices(
     bounds,
     entropy,
   });
-  const mountSweeper = new MountSweeper({ mounts, jobs, leases: leases.tasks, logger, metrics });
+  const revocations = new Revocations({ mounts, namespaces, keys, rows: identityRows });
+  const mountSweeper = new MountSweeper({ mounts, jobs, revocations, leases: leases.tasks, logger, metrics });
   const tokenSweeper = new TokenSweeper(tokens);
   const loadedSnapshots = new LoadedSnapshots(dependencies);
   const { configuredAuditDevices = [] } = dependencies;
@@ -178,6 +181,7 @@ export function createServices(
     tokens,
     roles,
     leases,
+    revocations,
     schedules,
   };
   const scheduled = {

@@ -26,7 +26,7 @@ import type { PasswordHooks } from "./password-hooks.ts";
 import type { PrepareContext } from "./prepare.ts";
 import type { ImportState, JsonObject, LogicalRequest, MountInfo, RequestContext } from "./request.ts";
 import type { LogicalResponse, NeedResponse } from "./response.ts";
-import type { CertificateName } from "./revoked-certificate.ts";
+import type { Revoker } from "./revoked-certificate.ts";
 import { captureNames } from "./router.ts";
 import type { StandingHooks, StandingScope } from "./standing.ts";
 import type { LogicalStorage } from "./storage.ts";
@@ -343,8 +343,8 @@ export interface BackendFactory {
   readonly aliases?: ReadonlyMap<string, ReadonlyMap<string, string>>;
   /** Returns the CAs that a mount signs with or trusts, for `sys/expiring`. */
   authorities?(storage: LogicalStorage, nowMs: number): readonly Authority[] | Promise<readonly Authority[]>;
-  /** Set by an engine that issues certificates. Each certificate login asks each such mount, so it reads one uncached row at most. */
-  hasRevoked?(storage: RowReader, certificate: CertificateName): boolean;
+  /** Set by an engine that issues certificates. */
+  readonly revoker?: Revoker;
   /** Adds the secrets of a mount that reach its maximum age. Returns false if it has not examined all of them. */
   agedSecrets?(survey: AgeSurvey): Promise<boolean>;
   /** Options that `retune` sets for the engine's own use. They are not shown with the mount. */

@@ -182,7 +182,13 @@ export type {
   RawResponse,
 } from "./response.ts";
 export { listResponse, NEEDS_PREPARE, withWarnings } from "./response.ts";
-export type { CertificateName, RevocationCheck } from "./revoked-certificate.ts";
+export type {
+  CertificateName,
+  KeptRevocation,
+  RevocationCheck,
+  RevocationPage,
+  Revoker,
+} from "./revoked-certificate.ts";
 export { type RootCredential, rootRotated, rootRotatedMs, scheduledRoot } from "./root-schedule.ts";
 export type { Rotatable, RotationContext } from "./rotation.ts";
 export { claimRotation, completeRotation, rotatePassword, rotationBusyError, rotationFreeMs } from "./rotation.ts";

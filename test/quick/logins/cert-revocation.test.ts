@@ -2,7 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import { certFactory } from "@strongroom/auth";
 import { pkiFactory } from "@strongroom/secrets";
-import { authOf, tokenScene } from "@strongroom/system/testing";
+import { authOf, settle, tokenScene } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 import type { Data } from "./login-mount.ts";
 
@@ -27,7 +27,14 @@ async function open(namespace = "") {
     clientCertificates: () => [leaf, middle].map(({ certificate = "" }) => new X509Certificate(certificate).raw),
   });
   return {
+    world,
     write,
+    /** Deletes a mount past the trash. */
+    erase: async (mount: string) => {
+      await write("sys/trash/config", { retention: 0 });
+      await world.call("delete", `sys/mounts/${mount}`);
+      await settle(world);
+    },
     remove: (path: string) => world.call("delete", path),
     trust,
     issue,
@@ -62,13 +69,31 @@ describe("a certificate that this cluster has revoked", () => {
     await login(sibling);
   });
 
-  it("stays refused while its mount lies in the trash", async () => {
-    const { issue, login, remove, revoke, web } = await open();
+  it("stays refused in the trash, during the purge of its mount and after it", async () => {
+    const { issue, login, remove, revoke, web, world } = await open("shop/");
     const sibling = await issue();
     await revoke("machines", web);
     await remove("sys/mounts/machines");
     await expect(login(web)).rejects.toThrow("is revoked");
+    await world.write("sys/trash/purge/sys/mounts/machines");
+    await expect(login(web)).rejects.toThrow("is revoked");
+    await settle(world);
+    await settle(world);
+    await expect(login(web)).rejects.toThrow("is revoked");
     await login(sibling);
+  });
+
+  it("stays refused among many after a final deletion, and is forgotten once it has expired", async () => {
+    const { erase, issue, login, remove, revoke, web, world } = await open();
+    const revoked = [web];
+    while (revoked.length < 140) revoked.push(await issue());
+    for (const leaf of revoked) await revoke("machines", leaf);
+    await remove("machines/root");
+    await erase("machines");
+    for (const leaf of revoked) await expect(login(leaf)).rejects.toThrow("is revoked");
+    const kept = (await world.store.rows()).length;
+    await settle(world, 31 * 86_400);
+    expect((await world.store.rows()).length).toBeLessThan(kept - revoked.length);
   });
 
   it("is refused by a role that trusts only this certificate", async () => {
@@ -95,19 +120,25 @@ describe("an intermediate CA that this cluster has revoked", () => {
     await scene.trust(scene[trusted]);
     await scene.revoke("root", scene.middle);
     await expect(scene.login(scene.web)).rejects.toThrow("is revoked");
+    await scene.erase("root");
+    await expect(scene.login(scene.web)).rejects.toThrow("is revoked");
   });
 
   it("counts if its own mount has revoked it, but not if one without its key has", async () => {
-    const { login, middle, remove, web, write } = await open();
+    const { erase, login, middle, remove, web, write } = await open();
     await write("sys/mounts/copy", { type: "pki" });
     const { mapping = {} } = await write("copy/issuers/import/cert", { pem_bundle: middle["certificate"] });
     await write(`copy/issuer/${Object.keys(mapping)[0]}/revoke`);
     await login(web);
     await remove("copy/root");
     await login(web);
+    await erase("copy");
+    await login(web);
     await write("machines/issuer/default/revoke");
     await expect(login(web)).rejects.toThrow("is revoked");
     await remove("machines/root");
+    await expect(login(web)).rejects.toThrow("is revoked");
+    await erase("machines");
     await expect(login(web)).rejects.toThrow("is revoked");
   });
 });

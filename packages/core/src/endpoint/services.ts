@@ -11,6 +11,7 @@ import type { Bounds } from "../identity/bounds.ts";
 import type { Identities } from "../identity/identities.ts";
 import type { JobRows } from "../jobs/job-rows.ts";
 import type { Leases } from "../lease/leases.ts";
+import type { Revocations } from "../lease/revocations.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { KeyKeeper } from "../namespaces/key-keeper.ts";
 import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
@@ -61,6 +62,7 @@ export interface CoreServices {
   readonly jobs: JobRows;
   readonly trash: TrashStore;
   readonly trashedPlaces: TrashedPlaces;
+  readonly revocations: Revocations;
   readonly bounds: Bounds;
   readonly standing: StandingService;
   readonly wrapper: ResponseWrapper;

@@ -19,6 +19,7 @@ import { isAuthMount } from "../mounts/mount-entry.ts";
 import type { Mounts, SweptMount } from "../mounts/mounts.ts";
 import { closingMounts } from "./lease-metrics.ts";
 import type { LeaseTasks } from "./lease-tasks.ts";
+import type { Revocations } from "./revocations.ts";
 
 /** Their reads and commits share round trips, and one command removes them from the table. */
 const MOUNTS_AT_A_TIME = 32;
@@ -27,6 +28,7 @@ interface MountSweeperParts {
   readonly mounts: Mounts;
   readonly jobs: JobRows;
   readonly leases: Pick<LeaseTasks, "endAll" | "hasLeases">;
+  readonly revocations: Pick<Revocations, "keep">;
   readonly logger: Logger;
   readonly metrics: Metrics;
 }
@@ -101,6 +103,7 @@ export class MountSweeper implements BackgroundTask {
       if (await this.#parts.leases.hasLeases(store, mount)) return undefined;
     }
     if (swept.isKept) return swept;
+    if (!(await this.#parts.revocations.keep(store, mount))) return undefined;
     const deleted = await this.#parts.jobs.deleteWithRows(store, scopeKey(scopeOf(mount)));
     this.#parts.logger.info("deleted the data of a disabled mount", { mount: uuid, rows: deleted });
     return swept;

@@ -19,4 +19,3 @@ export {
 export type { Mount, MountTable, MountView } from "./mount-table.ts";
 export { createMountTable, findMount, Mounts } from "./mounts.ts";
 export { resolveBelow } from "./resolved-path.ts";
-export { askRevokers } from "./revocation-check.ts";

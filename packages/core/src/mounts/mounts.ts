@@ -12,6 +12,7 @@ import {
   type MountInfo,
   type MountWith,
   type RequestContext,
+  type Revoker,
   type UserLockout,
 } from "@strongroom/logical";
 import { assert, fromUtf8, present, utf8 } from "@strongroom/runtime";
@@ -61,8 +62,8 @@ export interface MountMove {
   readonly to: string;
 }
 
-interface Revoker {
-  readonly factory: BackendFactory;
+interface RevokingMount {
+  readonly revoker: Revoker;
   readonly mount: Mount;
 }
 
@@ -99,7 +100,7 @@ export class Mounts {
   readonly #aliases = new Map<string, { readonly type: string; readonly options: ReadonlyMap<string, string> }>();
   readonly #cache = new StateCache<ClusterMounts>("epoch", 1);
   readonly #lists = new MountLists();
-  readonly #revokers = new WeakMap<MountTable, readonly Revoker[]>();
+  readonly #revokers = new WeakMap<MountTable, readonly RevokingMount[]>();
   readonly #epochs = new Epochs();
   /** Rows that engines read for their decisions: metadata, settings, roles. */
   readonly #decodedRows = new StateCache<DecodedRow>("row", DECODED_ROWS);
@@ -374,15 +375,20 @@ export class Mounts {
     return this.#lists.credentials({ tx, backend: mount.backend, storage: this.storage(tx, mount) }, nowMs);
   }
 
-  /** Returns the mounts of a namespace whose engines revoke certificates, also those in the trash. */
-  revokers(tx: Transaction, { id }: Namespace): readonly Revoker[] {
+  /** Returns the mounts of a namespace whose engines revoke certificates, also deleted ones whose rows are not yet erased. */
+  revokers(tx: Transaction, { id }: Namespace): readonly RevokingMount[] {
     return this.#revokers.getOrInsertComputed(this.all(tx, "read").of(id), ({ state }) =>
-      [...state.mounts, ...state.trashed].flatMap((entry) => {
-        const factory = this.#factoryOf(entry);
-        const mount = factory?.hasRevoked && this.#running.mountOf(entry);
-        return factory && mount ? { factory, mount } : [];
+      [...state.mounts, ...state.trashed, ...state.closing].flatMap((entry) => {
+        const revoker = this.#factoryOf(entry)?.revoker;
+        const mount = revoker && this.#running.mountOf(entry);
+        return revoker && mount ? { revoker, mount } : [];
       }),
     );
+  }
+
+  /** Returns undefined unless the secrets engine of this type issues certificates. */
+  revokerOf(type: string): Revoker | undefined {
+    return this.#factories.get(`secret/${type}`)?.revoker;
   }
 
   /** Finds the mounts of a namespace by their UUIDs, whichever namespace the transaction is in by then. */

@@ -12,7 +12,6 @@ import type { Logger } from "@strongroom/runtime";
 import { SystemContext } from "../endpoint/system-context.ts";
 import { accessOf } from "../endpoint/system-path.ts";
 import { isLogin, type Target } from "../endpoint/target.ts";
-import { askRevokers } from "../mounts/revocation-check.ts";
 import { type Admitted, noHandler } from "./admit.ts";
 import { filteredList } from "./filtered-list.ts";
 import { listPage, needsListPage } from "./list-page.ts";
@@ -43,7 +42,7 @@ export async function prepare(
     const aliasCase = target.backend.aliasCase?.(context.storage);
     return services.identities.entities.isLockedOut(tx, { mountAccessor: context.mount.accessor, name, aliasCase });
   };
-  const isAnyRevoked: RevocationCheck = (certificates) => askRevokers(services.mounts, tx, certificates);
+  const isAnyRevoked: RevocationCheck = (certificates) => services.revocations.isAnyRevoked(tx, certificates);
   const preparing = Object.assign(context, { kdf, logger, metrics, isDisabled, isAnyRevoked, deadlineMs, signal });
   const prepared = meter.pacer.timed(async () => definition.prepare?.(preparing, asked, fields));
   const value = await (isLogin(target) ? prepared.catch(withholding(state.request.path, logger)) : prepared);

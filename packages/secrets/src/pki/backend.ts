@@ -22,12 +22,12 @@ import { rootPaths } from "./issuers/path-root.ts";
 import { signIntermediatePaths } from "./issuers/path-sign-intermediate.ts";
 import { signSelfIssuedPaths } from "./issuers/path-sign-self-issued.ts";
 import { CRL_ROTATION } from "./revocation/crl-rotation.ts";
-import { hasRevoked } from "./revocation/has-revoked.ts";
 import { crlPaths, pathAdvanceCrls } from "./revocation/path-crl.ts";
 import { ocspPaths } from "./revocation/path-ocsp.ts";
 import { revokePaths } from "./revocation/path-revoke.ts";
 import { signCrlPaths } from "./revocation/path-sign-crl.ts";
 import { MOVED_CERTIFICATES, revokeLeased } from "./revocation/revoke.ts";
+import { revoker } from "./revocation/revoker.ts";
 import { SignedCrls } from "./revocation/signed-crls.ts";
 import { rolePaths } from "./roles/path-roles.ts";
 import { TIDY } from "./tidy/operation.ts";
@@ -67,7 +67,7 @@ export const pkiFactory: BackendFactory = {
   category: "secret",
   create: createBackend,
   authorities: authoritiesOf,
-  hasRevoked,
+  revoker,
 };
 
 function createBackend(): Backend {

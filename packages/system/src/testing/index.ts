@@ -28,7 +28,7 @@ export { firstAliasId, identityScene } from "./scenes/identities.ts";
 export { clientToken, streamScene } from "./scenes/streams.ts";
 export { addTenant, sweepTenants, tenantLease, tenantScene } from "./scenes/tenants.ts";
 export { rowCensus, sweepTokens, tokenScene, tokenWorks } from "./scenes/tokens.ts";
-export { emptyTrash } from "./scenes/trash.ts";
+export { emptyTrash, settle } from "./scenes/trash.ts";
 export { SealedNamespace } from "./sealed-namespace.ts";
 export { SingleNodeGate } from "./single-node-gate.ts";
 export type { Message } from "./stream-client.ts";

@@ -9,7 +9,7 @@ import {
   type SystemPath,
 } from "@strongroom/core/endpoint";
 import { EMPTY_IDENTITY, grantingIdentity, syncGroups, withIdentity } from "@strongroom/core/identity";
-import { askRevokers, findMount } from "@strongroom/core/mounts";
+import { findMount } from "@strongroom/core/mounts";
 import { requireAvailable } from "@strongroom/core/namespaces";
 import { isBatchId, renewToken, type TokenEntry, type TokenRole } from "@strongroom/core/token";
 import {
@@ -31,7 +31,7 @@ import {
 import { present, utf8 } from "@strongroom/runtime";
 import { namespaceOfNamed, TOKEN_TEXT } from "../common/named-token.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "roles" | "tokens">;
+type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "revocations" | "roles" | "tokens">;
 
 const INCREMENT = {
   increment: {
@@ -150,7 +150,7 @@ function renewal<S extends FieldSchemas>(
       const login = loginOf(services, context, find(context, fields));
       const { deadlineMs, signal } = context.request;
       const { kdf } = services.dependencies;
-      const isAnyRevoked: RevocationCheck = (names) => askRevokers(services.mounts, context.transaction, names);
+      const isAnyRevoked: RevocationCheck = (names) => services.revocations.isAnyRevoked(context.transaction, names);
       return {
         value: await login?.backend.prepareRenewal?.(
           { ...login.context, kdf, isAnyRevoked, deadlineMs, signal },

@@ -1,4 +1,5 @@
 /** What a mount remembers of a deleted issuer whose key it had, so that certificate logins still meet its revocations. */
+import { X509Certificate } from "node:crypto";
 import { type LogicalStorage, NamedRows, type RowReader } from "@strongroom/logical";
 import { type CertificateParts, partsOf } from "@strongroom/x509";
 import { ISSUERS } from "./directory.ts";
@@ -35,6 +36,23 @@ export function formerSigners(
 export function formerRevoked(storage: RowReader, serial: string): readonly Uint8Array[] {
   const row = REVOKED.read(storage, serial);
   return row === undefined ? [] : [derOf(row)];
+}
+
+export async function allFormerSigners(
+  storage: LogicalStorage,
+): Promise<readonly (Former & Pick<Issuer, "keyIdentifier">)[]> {
+  return (await SIGNERS.all(storage)).map(([keyIdentifier, row]) => ({ ...row, keyIdentifier }));
+}
+
+export async function allFormerRevoked(
+  storage: LogicalStorage,
+): Promise<readonly (Former & Pick<Issuer, "serial" | "notAfterMs">)[]> {
+  const rows = await REVOKED.all(storage);
+  return rows.map(([serial, row]) => ({
+    ...row,
+    serial,
+    notAfterMs: new X509Certificate(derOf(row)).validToDate.getTime(),
+  }));
 }
 
 function derOf({ certificate }: Former): Uint8Array {

@@ -93,6 +93,11 @@ export function allIssuers(storage: RowReader): Issuer[] {
   return ISSUERS.read(storage).entries.map(({ id }) => readIssuer(storage, id));
 }
 
+/** Works like `allIssuers`, also while the mount's rows are being erased. */
+export function storedIssuers(storage: RowReader): Issuer[] {
+  return ISSUERS.read(storage).entries.flatMap(({ id }) => storage.decoded(ISSUERS.rowPath(id), decode) ?? []);
+}
+
 /** Parses no certificate, and skips an issuer whose row the transaction has not written yet. */
 export function allAuthorities(storage: RowReader): string[] {
   const rows = ISSUERS.read(storage).entries.flatMap(({ id }) => storage.get(ISSUERS.rowPath(id)) ?? []);
