@@ -74,6 +74,7 @@ export { asUtf8, decodeText, decodeTextLoosely, LINE_FEED, TextEncodingError } f
 export type { Cancel, Timers } from "./timers.ts";
 export { trimAround, trimEnd } from "./trim.ts";
 export { DAY_MS, HOUR_MS, MIB, MINUTE_MS } from "./units.ts";
+export { untilAborted } from "./until-aborted.ts";
 export { type CaUse, caOverHttp, caOverRemoteHttp, findUnusedCa } from "./unused-ca.ts";
 export { type Verdict, verdictOf } from "./verdict.ts";
 export { BUILD_DATE, VERSION } from "./version.ts";

@@ -18,6 +18,26 @@ const BYTES_PER_FILE = 200;
 /** S3 takes 10,000 parts of at least 5 MiB, so a file can have 78 GiB. */
 const PART_BYTES = 8 * 1024 * 1024;
 const ABORT_WAIT_MS = 5000;
+const REFUSALS_OF_A_PARAMETER = [400, 500, 501];
+
+interface Listing {
+  readonly action: string;
+  /** The root element of each page. */
+  readonly root: string;
+  /** Maps the parameters that continue the listing to the elements that have their values. */
+  readonly markers: Readonly<Record<string, string>>;
+}
+
+const FILES: Listing = {
+  action: "list the files",
+  root: "ListBucketResult",
+  markers: { "continuation-token": "NextContinuationToken" },
+};
+const UPLOADS: Listing = {
+  action: "list the open uploads",
+  root: "ListMultipartUploadsResult",
+  markers: { "key-marker": "NextKeyMarker", "upload-id-marker": "NextUploadIdMarker" },
+};
 
 export class BucketStore implements BackupStore {
   readonly #location: BucketLocation;
@@ -91,20 +111,28 @@ export class BucketStore implements BackupStore {
   async list(prefix: string, signal: AbortSignal): Promise<StoredFile[]> {
     const files: StoredFile[] = [];
     let listedBytes = 0;
-    for await (const file of this.#files({ prefix: this.#folder + prefix }, signal)) {
-      if (!file.name.startsWith(prefix)) continue;
-      listedBytes += 2 * file.name.length + BYTES_PER_FILE;
+    for await (const page of this.#files({ prefix: this.#folder + prefix }, signal)) {
+      const wanted = page.filter(({ name }) => name.startsWith(prefix));
+      for (const { name } of wanted) listedBytes += 2 * name.length + BYTES_PER_FILE;
       if (listedBytes > MAX_LISTING_MIB * 2 ** 20) {
         throw new BackupStoreError(`cannot list the files: their names take more than ${MAX_LISTING_MIB} MiB`);
       }
-      files.push(file);
+      files.push(...wanted);
     }
-    return files;
+    return files.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   async *namesAfter(after: string, signal: AbortSignal): AsyncGenerator<string> {
-    for await (const { name } of this.#files({ prefix: this.#folder, "start-after": this.#folder + after }, signal)) {
-      if (name > after) yield name;
+    let last = Buffer.alloc(0);
+    for await (const page of this.#pagesAfter(after, signal)) {
+      // A caller may stop at any name, so it gets none from a page that is out of order.
+      for (const { name } of page) {
+        const bytes = Buffer.from(name);
+        if (bytes.compare(last) <= 0)
+          throw this.#failure(FILES.action, "the S3 store does not list them in the order of their names");
+        last = bytes;
+      }
+      for (const { name } of page) if (name > after) yield name;
     }
   }
 
@@ -113,9 +141,7 @@ export class BucketStore implements BackupStore {
   }
 
   async removeUnfinished(isOurs: (name: string) => boolean, signal: AbortSignal): Promise<void> {
-    const query = { uploads: "", prefix: this.#folder };
-    const markers = { "key-marker": "NextKeyMarker", "upload-id-marker": "NextUploadIdMarker" };
-    for await (const page of this.#pages("list the open uploads", { query, markers, signal })) {
+    for await (const page of this.#pages(UPLOADS, { uploads: "", prefix: this.#folder }, signal)) {
       for (const upload of xmlList(page, "Upload")) {
         const name = this.#nameOf(upload);
         if (name !== undefined && isOurs(name))
@@ -124,32 +150,45 @@ export class BucketStore implements BackupStore {
     }
   }
 
-  async *#files(selection: Record<string, string>, signal: AbortSignal): AsyncGenerator<StoredFile> {
-    const query = { "list-type": "2", ...selection, delimiter: "/" };
-    const markers = { "continuation-token": "NextContinuationToken" };
-    for await (const page of this.#pages("list the files", { query, markers, signal })) {
-      for (const file of xmlList(page, "Contents")) {
-        const name = this.#nameOf(file);
-        // A part of the page's text would keep all of it in memory.
-        if (name !== undefined) yield { name: Buffer.from(name).toString(), bytes: Number(xmlText(file, "Size")) };
+  /** May begin before `after`: a gateway to Azure refuses `start-after`, and then lists the whole folder. */
+  async *#pagesAfter(after: string, signal: AbortSignal): AsyncGenerator<StoredFile[]> {
+    const all = { prefix: this.#folder };
+    let hasBegun = false;
+    try {
+      for await (const page of this.#files({ ...all, "start-after": this.#folder + after }, signal)) {
+        hasBegun = true;
+        yield page;
       }
+    } catch (error) {
+      if (hasBegun || !REFUSALS_OF_A_PARAMETER.includes(failureOf(error)?.status ?? 0)) throw error;
+      yield* this.#files(all, signal);
     }
   }
 
-  /** `markers` maps the parameters that continue a listing to the elements that have their values. */
-  async *#pages(
-    action: string,
-    { query, markers, signal }: Record<"query" | "markers", Record<string, string>> & { signal: AbortSignal },
-  ): AsyncGenerator<unknown> {
+  /** Yields the files of each page. */
+  async *#files(selection: Record<string, string>, signal: AbortSignal): AsyncGenerator<StoredFile[]> {
+    for await (const page of this.#pages(FILES, { "list-type": "2", ...selection, delimiter: "/" }, signal)) {
+      yield xmlList(page, "Contents").flatMap((file) => {
+        const name = this.#nameOf(file);
+        // A part of the page's text would keep all of it in memory.
+        return name === undefined ? [] : [{ name: Buffer.from(name).toString(), bytes: Number(xmlText(file, "Size")) }];
+      });
+    }
+  }
+
+  async *#pages(listing: Listing, query: Record<string, string>, signal: AbortSignal): AsyncGenerator<unknown> {
+    const { action, markers } = listing;
     let position = {};
     for (;;) {
-      const { document } = await this.#send(action, { method: "GET", query: { ...query, ...position }, signal });
-      yield document;
-      if (xmlText(document, "IsTruncated") !== "true") return;
-      const next = Object.fromEntries(Object.entries(markers).map(([name, tag]) => [name, xmlText(document, tag)]));
-      if (JSON.stringify(next) === JSON.stringify(position)) {
-        throw new BackupStoreError(`cannot ${action}: the S3 store repeats a page`);
+      const { root, document } = await this.#send(action, { method: "GET", query: { ...query, ...position }, signal });
+      const isTruncated = xmlText(document, "IsTruncated");
+      if (root !== listing.root || (isTruncated !== "true" && isTruncated !== "false")) {
+        throw this.#failure(action, "the S3 store answers with something other than a listing");
       }
+      yield document;
+      if (isTruncated === "false") return;
+      const next = Object.fromEntries(Object.entries(markers).map(([name, tag]) => [name, xmlText(document, tag)]));
+      if (JSON.stringify(next) === JSON.stringify(position)) throw this.#failure(action, "the S3 store repeats a page");
       position = next;
     }
   }
@@ -219,7 +258,11 @@ function completion(tags: readonly string[]): Uint8Array {
   return utf8(`<CompleteMultipartUpload>${list.join("")}</CompleteMultipartUpload>`);
 }
 
+function failureOf(error: unknown): ProviderError["failure"] | undefined {
+  return (asError(error).cause as Partial<ProviderError> | undefined)?.failure;
+}
+
 function ignoreMissing(error: BackupStoreError): void {
-  const code = (error.cause as Partial<ProviderError>).failure?.code;
+  const code = failureOf(error)?.code;
   if (code !== "NoSuchKey" && code !== "NoSuchUpload") throw error;
 }

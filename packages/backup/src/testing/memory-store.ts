@@ -47,12 +47,13 @@ export class MemoryStore implements BackupStore {
     const start = await this.#call("list", prefix, signal);
     return [...this.state.files]
       .filter(([path]) => path.startsWith(start) && !path.includes("/", this.#folder.length))
-      .map(([path, file]) => ({ name: path.slice(this.#folder.length), bytes: file.length }));
+      .map(([path, file]) => ({ name: path.slice(this.#folder.length), bytes: file.length }))
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   async *namesAfter(after: string, signal: AbortSignal): AsyncGenerator<string> {
     const names = (await this.list("", signal)).map(({ name }) => name);
-    yield* names.filter((name) => name > after).sort();
+    yield* names.filter((name) => name > after);
   }
 
   async remove(name: string, signal: AbortSignal): Promise<void> {

@@ -68,13 +68,16 @@ export class S3Client {
     this.#silenceMs = silenceMs;
   }
 
-  /** Returns the headers and the content of the XML document's root element. Throws `LogicalError`. */
-  async send(call: S3Call): Promise<{ readonly headers: IncomingHttpHeaders; readonly document: unknown }> {
+  /** Returns the headers, and the name and the content of the XML document's root element. Throws `LogicalError`. */
+  async send(
+    call: S3Call,
+  ): Promise<{ readonly headers: IncomingHttpHeaders; readonly root: string; readonly document: unknown }> {
     const { headers, body } = await this.#call(call, { streams: false });
     const { parseXML } = await import("./sdk.ts");
     try {
-      const root = body.length > 0 ? parseXML(Buffer.from(body).toString()) : {};
-      return { headers, document: Object.values(root)[0] };
+      const [root = "", document] =
+        Object.entries(body.length > 0 ? parseXML(Buffer.from(body).toString()) : {})[0] ?? [];
+      return { headers, root, document };
     } catch {
       throw new AwsError("the server does not answer like an S3 store: check the endpoint");
     }

@@ -1,6 +1,6 @@
 /** Bounds the work of an engine at another system, which may hang. */
 import { endingIn, LogicalError, OUTSIDE_LIMIT_MS } from "@strongroom/logical";
-import type { Clock, Timers } from "@strongroom/runtime";
+import { type Clock, type Timers, untilAborted } from "@strongroom/runtime";
 
 export interface EngineDeadline {
   readonly clock: Clock;
@@ -37,18 +37,8 @@ export async function withDeadline<T>(
   const cancel = timers.after(leftMs, () => limit.abort());
   const limited = signal === undefined ? limit.signal : AbortSignal.any([signal, limit.signal]);
   try {
-    return await untilAborted(work(endingIn(limited, leftMs)), limited);
+    return await untilAborted(work(endingIn(limited, leftMs)), limited, () => new EngineTimeoutError());
   } finally {
     cancel();
   }
-}
-
-function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(new EngineTimeoutError());
-    const settled = (): void => signal.removeEventListener("abort", abort);
-    signal.addEventListener("abort", abort, { once: true });
-    if (signal.aborted) abort();
-    work.then(resolve, reject).finally(settled);
-  });
 }
