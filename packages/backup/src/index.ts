@@ -16,3 +16,4 @@ export { type BackupStore, BackupStoreError, type StoredFile } from "./store/bac
 export { type BucketLocation, BucketStore } from "./store/bucket-store.ts";
 export { type FolderGuard, FolderStore } from "./store/folder-store.ts";
 export { removeOldBackups } from "./store/retention.ts";
+export { tryStore } from "./store/store-trial.ts";

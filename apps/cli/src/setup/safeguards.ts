@@ -4,7 +4,8 @@ import type { ServerApi } from "../http/server-api.ts";
 import { patiently, read, write } from "./cluster-calls.ts";
 import type { SetupPlan } from "./plan.ts";
 
-export const SCHEDULE = "sys/storage/raft/snapshot-auto/config/main";
+const SCHEDULES = "sys/storage/raft/snapshot-auto/config";
+export const SCHEDULE: string = `${SCHEDULES}/main`;
 const STATUS = "sys/storage/raft/snapshot-auto/status/main";
 const EARLIER_TIMEOUT_MS = 30_000;
 
@@ -21,11 +22,12 @@ export interface FirstBackup {
   readonly failure: string | undefined;
 }
 
-/** True if the schedule exists and has never saved a backup. Undefined if the node does not say, as to a client without a token. */
+/** True if the schedule has never saved a backup, or the cluster has none at all. Undefined if the node does not say, as to a client without a token. */
 export async function awaitsFirstBackup(api: ServerApi): Promise<boolean | undefined> {
   try {
     const status = await read(api, STATUS);
-    return status !== undefined && !status["last_success_start"];
+    if (status !== undefined) return !status["last_success_start"];
+    return (await api.call({ method: "LIST", path: SCHEDULES }, [404])).status === 404;
   } catch (error) {
     if (error instanceof RemoteError) return undefined;
     throw error;
@@ -45,7 +47,9 @@ export async function scheduleBackups(api: ServerApi, fields: SetupPlan["backups
     // The failures of an earlier run must not count for these settings.
     await api.call({ method: "DELETE", path: SCHEDULE });
   }
-  await write(api, SCHEDULE, fields);
+  // A store that fails its trial must not keep the operator from the administrator's login, which is shown later.
+  const written = await api.call({ method: "POST", path: SCHEDULE, body: JSON.stringify(fields) }, [400]);
+  if (written.status === 400) return { isNew: true, failure: written.json?.errors?.join("; ") ?? "it was refused" };
   const status = await patiently("the first backup", ended);
   return { isNew: true, failure: status["last_success_start"] ? undefined : String(status["last_snapshot_error"]) };
 }

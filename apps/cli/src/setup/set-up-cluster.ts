@@ -2,7 +2,7 @@
  * The steps from a running node to a cluster that is fit for production, for `setup` and `kubernetes init`. Each looks at the
  * state and does what is missing, so a second run resumes.
  */
-import { type ConditionReport, sleep, type Timers } from "@strongroom/runtime";
+import { type ConditionReport, shellQuoted, sleep, type Timers } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { EXIT, LocalError } from "../errors.ts";
 import { conditionsOf } from "../http/conditions.ts";
@@ -25,7 +25,7 @@ import {
 } from "./cluster-calls.ts";
 import { checkHandOver, handOver, warnOfFile } from "./hand-over.ts";
 import type { SetupHost, SetupPlan } from "./plan.ts";
-import { enableAudit, scheduleBackups } from "./safeguards.ts";
+import { enableAudit, SCHEDULE, scheduleBackups } from "./safeguards.ts";
 
 const CONDITION_ATTEMPTS = 20;
 const FIRST_CHECK_ATTEMPTS = 5;
@@ -166,8 +166,12 @@ async function finish({ terminal, steps, host, plan }: Run, connection: Connecti
         : "Schedule backups: the schedule of the interrupted run stays",
   );
   if (failure !== undefined) {
-    const again = "To correct the bucket's options, log in as the administrator and run this command again.\n";
-    terminal.error(`The first backup has failed: ${failure}\n${plan.backups["storage_type"] === "local" ? "" : again}`);
+    const fields = Object.entries(plan.backups).map(([name, value]) => shellQuoted(`${name}=${value}`));
+    const remedy =
+      plan.backups["storage_type"] === "local"
+        ? `Repair the folder, log in as the administrator, and run: strongroom write ${SCHEDULE} ${fields.join(" ")}\n`
+        : "To correct the bucket's options, log in as the administrator and run this command again.\n";
+    terminal.error(`The first backup has failed: ${failure}\n${remedy}`);
   }
   const members = await host.addMembers(api);
   const report = await finalConditions(connection);

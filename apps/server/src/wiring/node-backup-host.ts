@@ -2,10 +2,12 @@
  * Implements core's host of backups. Any worker may receive a snapshot and write its rows to a table of their own in
  * the data directory. Worker 0 then serves them to all workers of all members.
  */
+import { randomUUID } from "node:crypto";
 import { realpathSync } from "node:fs";
 import { readdir, rm, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { checkFilePath } from "@strongroom/audit";
+import { type BackupStore, tryStore } from "@strongroom/backup";
 import type { SharedKeys } from "@strongroom/barrier";
 import {
   type ClusterClient,
@@ -78,6 +80,10 @@ export class NodeBackupHost implements BackupHost {
     const { audit, dataDirectory, disk } = this.#parts.settings;
     if (!(await sharesDisk(folder, [dataDirectory, audit.directory]))) return Number.POSITIVE_INFINITY;
     return spareBytes(diskLevel(folder, disk.lowBytes), "copies");
+  }
+
+  tryStore(store: BackupStore, signal: AbortSignal): Promise<void> {
+    return tryStore(store, randomUUID(), signal);
   }
 
   async verify(

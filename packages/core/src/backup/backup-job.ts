@@ -47,13 +47,14 @@ export function backupJobs(parts: BackupJobParts): CoreJobKind {
       const schedule = await store.read((tx) => parts.schedules.get(tx, name));
       if (schedule === undefined) return;
       const position = schedule.logWindowSeconds ? (await parts.backups.log.read(0, 0)).applied : undefined;
-      const deposed = new AbortController();
+      const abandoned = new AbortController();
+      const ended = AbortSignal.any([signal, abandoned.signal]);
+      const run = new BackupRun(parts, { store, name, schedule, position, signal: ended });
       const stop = parts.timers.every(LEADER_CHECK_MS, () => {
-        if (!store.isCurrent()) deposed.abort();
+        void run.isSuperseded().then((isSuperseded) => (isSuperseded || !store.isCurrent()) && abandoned.abort());
       });
       try {
-        const ended = AbortSignal.any([signal, deposed.signal]);
-        await new BackupRun(parts, { store, name, schedule, position, signal: ended }).run();
+        await run.run();
       } finally {
         stop();
       }
@@ -115,10 +116,22 @@ class BackupRun {
       const followsUpgrade = schedule.verified !== undefined && schedule.verified.sealIndex === undefined;
       if (isKept && !(followsUpgrade && schedule.retain === 1)) await this.#removeOld(this.#run.startMs);
     } catch (thrown) {
+      // The failure says nothing about the new place, whose backup is due at once.
+      if (await this.isSuperseded()) {
+        await this.#change(() => ({ running: undefined }));
+        return;
+      }
       const error = asError(thrown).message.slice(0, MAX_ERROR_LENGTH);
       if (store.isCurrent()) await this.#change(() => ({ errors: schedule.errors + 1, last: ended(error) }));
       throw thrown;
     }
+  }
+
+  /** True if the operator has chosen another place. A store that hangs must not delay the first backup there. Never rejects. */
+  async isSuperseded(): Promise<boolean> {
+    const { store, name } = this.#options;
+    const now = await store.readLocally((tx) => this.#parts.schedules.get(tx, name)).catch(() => undefined);
+    return now !== undefined && !this.#isSamePlace(now);
   }
 
   /** Removes the remains of earlier runs first, since they may be what fills the store. */

@@ -32,6 +32,8 @@ interface KeptLog extends CommittedLog {
 
 export interface BackupHost extends FolderGuard {
   readonly log: KeptLog;
+  /** Writes, lists, reads and removes a few small files. Throws a `StrongroomError` with the store's reason. */
+  tryStore(store: BackupStore, signal: AbortSignal): Promise<void>;
   /** Throws a `StrongroomError` unless the snapshot is whole and signed with this cluster's keyring. */
   verify(file: AsyncIterable<Uint8Array>): Promise<VerifiedSnapshot>;
   /** Works like `verify`, and keeps the still encrypted rows of mounts on this node. A failure leaves nothing behind. */

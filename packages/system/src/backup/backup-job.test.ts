@@ -2,9 +2,10 @@
 import { appendFileSync } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { encodeHold, HOLD_KEY, runTransaction } from "@strongroom/storage";
-import { beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type BackupScene, backupScene } from "../testing/scenes/backups.ts";
 
+const CONFIG = "sys/storage/raft/snapshot-auto/config/daily";
 const TAKE = "sys/storage/raft/snapshot-auto/take";
 let scene: BackupScene;
 let first: string;
@@ -61,6 +62,36 @@ describe("a scheduled backup", () => {
         expect(await world.read("sys/storage/raft/snapshot-auto/status/daily", { core })).toEqual(expected);
       }
     }
+  });
+});
+
+describe("a write of a schedule", () => {
+  const configure = (settings: object) => scene.members.world.write(CONFIG, { ...settings });
+
+  it("is refused with the reason of a store that fails its trial, and changes nothing", async () => {
+    await expect(configure({ path_prefix: `${first}/below` })).rejects.toThrow(/failed its trial: .*ENOTDIR/);
+    expect(await scene.members.world.read(CONFIG)).toMatchObject({ path_prefix: scene.folder });
+  });
+
+  it("needs no store if it names the same one", async () => {
+    using trial = vi.spyOn(scene.members.world.leader.dependencies.backups, "tryStore");
+    await configure({ interval: "2h", storage_type: "local", path_prefix: scene.folder, local_max_space: 1e9 });
+    expect(trial).not.toHaveBeenCalled();
+  });
+
+  it("ends a run that hangs in the former store", async () => {
+    using room = vi.spyOn(scene.members.world.leader.dependencies.backups, "roomIn");
+    const answer = Promise.withResolvers<number>();
+    onTestFinished(() => answer.resolve(0));
+    room.mockImplementation((folder) => (folder === scene.folder ? answer.promise : Promise.resolve(1e9)));
+    await take();
+    const run = scene.members.world.pass(5);
+    await expect.poll(() => scene.files().join()).toContain(".part");
+    await configure({ path_prefix: `${scene.folder}/new` });
+    await scene.members.world.tick(1);
+    await run;
+    await scene.later(scene.newest).toContain("/new/");
+    expect(await scene.status()).toMatchObject({ consecutive_errors: 0 });
   });
 });
 

@@ -1,6 +1,6 @@
 /** `sys/storage/raft/snapshot-auto`: the schedules of backups, and the outcome of their runs. */
 
-import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import {
   ageSeconds,
   archiveDueMs,
@@ -19,10 +19,13 @@ import { StrongroomError } from "@strongroom/runtime";
 import { nameListPath } from "../common/name-list.ts";
 import { namedTrash } from "../common/named-trash.ts";
 import { backupConditions } from "./backup-conditions.ts";
+import { checkedUrls, saveSchedule } from "./save-schedule.ts";
 import { changedSettings, SCHEDULE_FIELDS, SCHEDULE_FORM, settingsBody, UNUSED_STORE_CA } from "./schedule-fields.ts";
 import { takeBackupPath } from "./take-backup.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "schedules">;
+
+const TRIAL_MS = 10_000;
 
 export function snapshotAutoPaths(services: Services): readonly SystemPath[] {
   return [schedulesPath(services), schedulePath(services), statusPath(services), takeBackupPath(services)];
@@ -39,7 +42,9 @@ function schedulesPath({ schedules }: Services): SystemPath {
   });
 }
 
-function schedulePath({ schedules, dependencies: { backups } }: Services): SystemPath {
+function schedulePath(services: Services): SystemPath {
+  const { schedules } = services;
+  const { backups } = services.dependencies;
   const trash = namedTrash({
     noun: "backup schedule",
     path: (name) => `storage/raft/snapshot-auto/config/${name}`,
@@ -79,29 +84,19 @@ function schedulePath({ schedules, dependencies: { backups } }: Services): Syste
       },
       update: {
         summary: "Create or change a backup schedule.",
+        longestMs: TRIAL_MS,
+        async prepare({ transaction }, fields) {
+          const before = schedules.get(transaction, checkedName(fields.get("name")));
+          const { destination } = changedSettings(before, fields);
+          checkedUrls(destination, backups);
+          // The other settings must stay writable while the store is away.
+          if (before === undefined || !isSameAccess(before.destination, destination))
+            await tryOut(destination, backups);
+        },
         handler: ({ transaction, nowMs }, fields) => {
-          const name = fields.get("name");
-          if (!/^\w[\w.-]{0,127}$/.test(name)) {
-            throw invalid("a schedule's name has at most 128 letters, digits, dots, hyphens and underscores");
-          }
-          const before = schedules.get(transaction, name);
-          const settings = changedSettings(before, fields);
-          const urlOf = checkedUrls(settings.destination, backups);
-          const createdMs = Math.floor(nowMs);
-          const { verified } = before ?? {};
-          // A place without a backup gets one at once.
-          const lastMs =
-            verified && urlOf(verified.file) === verified.url ? verified.startMs : Number.NEGATIVE_INFINITY;
-          const isSamePlace = before !== undefined && storeAt(before.destination, backups).url("") === urlOf("");
-          const kept = isSamePlace ? before.archive : undefined;
-          // Without a window only the owner stays, so that the next backup removes the segments.
-          const archive = settings.logWindowSeconds ? kept : kept && { owner: kept.owner };
-          const changed = { createdMs, errors: 0, ...before, ...settings, archive };
-          const regularMs = Math.max(createdMs, lastMs + settings.intervalSeconds * 1000);
-          schedules.put(transaction, name, {
-            ...changed,
-            dueMs: Math.min(regularMs, archiveDueMs(changed, createdMs)),
-          });
+          const name = checkedName(fields.get("name"));
+          const settings = changedSettings(schedules.get(transaction, name), fields);
+          saveSchedule(services, transaction, { name, settings, nowMs });
           return { kind: "empty" };
         },
       },
@@ -117,6 +112,7 @@ function schedulePath({ schedules, dependencies: { backups } }: Services): Syste
     synopsis: "Take backups at an interval.",
     description:
       "The leader streams a snapshot to a folder or a bucket, reads it back, and then removes the schedule's oldest backups. " +
+      "A write that changes the store or its credentials first tries it, and is refused with the store's reason. " +
       "The first backup begins at once. With log_window it also archives each write within five seconds.",
   });
 }
@@ -180,13 +176,20 @@ function time(ms: number | undefined): string {
   return ms === undefined ? "" : formatTimestamp(ms);
 }
 
-/** Returns the addresses of files at a destination. Throws `LogicalError` if this node cannot use it. */
-function checkedUrls(destination: Destination, host: BackupHost): (file: string) => string {
-  try {
-    if (destination.type === "local") host.checkPath(join(destination.pathPrefix, "backup"));
-    const store = storeAt(destination, host);
-    return (file) => store.url(file);
-  } catch (error) {
-    throw error instanceof StrongroomError ? invalid(error.message) : error;
-  }
+function checkedName(name: string): string {
+  if (/^\w[\w.-]{0,127}$/.test(name)) return name;
+  throw invalid("a schedule's name has at most 128 letters, digits, dots, hyphens and underscores");
+}
+
+/** True if both reach the same store in the same way. A setting that is empty equals one that is absent. */
+function isSameAccess(a: Destination, b: Destination): boolean {
+  const given = (destination: Destination) =>
+    Object.fromEntries(Object.entries(destination).filter(([name, value]) => value && name !== "maxBytes"));
+  return isDeepStrictEqual(given(a), given(b));
+}
+
+async function tryOut(destination: Destination, host: BackupHost): Promise<void> {
+  await host.tryStore(storeAt(destination, host), AbortSignal.timeout(TRIAL_MS)).catch((error: unknown) => {
+    throw error instanceof StrongroomError ? invalid(`the store has failed its trial: ${error.message}`) : error;
+  });
 }

@@ -13,7 +13,7 @@ export function memoryBackups(store: MemoryStore): BackupHost {
   const within = ({ gte, lt }: KeyRange) =>
     (saved.get(store) ?? []).filter(({ key }) => compareKeys(key, gte) >= 0 && compareKeys(key, lt) < 0);
   return {
-    log: NO_BACKUP_HOST.log,
+    ...NO_BACKUP_HOST,
     checkPath: () => {},
     roomIn: async () => 0,
     verify: async () => verified(),
@@ -23,7 +23,5 @@ export function memoryBackups(store: MemoryStore): BackupHost {
     },
     loadMoment: () => Promise.reject(new Error("a model has no archived log")),
     rows: async (_place, range, count) => within(range).slice(0, count),
-    unload: async () => {},
-    sweep: async () => {},
   };
 }

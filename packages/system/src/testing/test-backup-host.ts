@@ -17,6 +17,7 @@ export const NO_BACKUP_HOST: BackupHost = {
     throw new LogicalError("invalid_request", "this node writes no files");
   },
   roomIn: async () => 0,
+  tryStore: async () => {},
   verify: refuse,
   load: refuse,
   loadMoment: refuse,

@@ -8,7 +8,7 @@ import { askBackups, BUCKET, SETUP_FLAGS, type SetupFlags } from "./setup-flags.
 const isOfBackups = (name: string): boolean => /^(?:backup|s3-)/.test(name);
 
 /**
- * Gives the options of a bucket to a schedule that has never saved a backup, and names the options that have no effect. The same
+ * Gives the options of a bucket to a cluster that has no backup yet, and names the options that have no effect. The same
  * command starts a node after a reboot, so it changes nothing that works. Returns false if the first backup has failed again.
  */
 export async function amendSetup(context: Context, flags: SetupFlags, connection: Connection): Promise<boolean> {

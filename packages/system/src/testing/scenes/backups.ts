@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { tryStore } from "@strongroom/backup";
 import type { BackupHost } from "@strongroom/core/node";
 import type { ReplicatedStore } from "@strongroom/storage";
 import { expect, onTestFinished } from "vitest";
@@ -79,6 +80,7 @@ function folderHost(): BackupHost {
   return {
     ...NO_BACKUP_HOST,
     checkPath() {},
+    tryStore: (store, signal) => tryStore(store, "test", signal),
     roomIn: async () => Number.POSITIVE_INFINITY,
     verify: async (file) => ({ clusterId: "", index: (await buffer(file)).length, logTimeMs: 0 }),
   };
