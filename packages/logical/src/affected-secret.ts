@@ -24,3 +24,13 @@ export interface AffectedSecret {
   /** The key that gets a generated value. */
   readonly key?: string;
 }
+
+/** The stored state of a secret, without its values. */
+export interface SecretState {
+  /** Tells the secret from an earlier or a later one of its name. */
+  readonly createdMs: number;
+  /** The time of its last version. */
+  readonly writtenMs: number;
+  /** Changes with each new version, and when one is deleted, undeleted or destroyed. */
+  readonly versions: string;
+}

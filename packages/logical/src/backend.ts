@@ -4,7 +4,7 @@
  */
 
 import { assert } from "@strongroom/runtime";
-import type { AffectedSecret, SecretAction } from "./affected-secret.ts";
+import type { AffectedSecret, SecretAction, SecretState } from "./affected-secret.ts";
 import type { BridgeHooks } from "./bridge-hooks.ts";
 import type { SecretVersion, Watchable } from "./change.ts";
 import type { EngineTransactions, RevokeContext } from "./effect.ts";
@@ -311,6 +311,8 @@ export interface Backend {
    * of consumers, and lists `REPORTS_JOB` among its jobs.
    */
   currentVersion?(storage: RowReader, name: string, nowMs: number): SecretVersion | undefined;
+  /** Describes a secret, so that a held write of it can keep the state that it saw. Returns undefined if there is none. */
+  secretState?(storage: RowReader, name: string): SecretState | undefined;
   /** Set by an engine that keeps versions. Returns the reason why nothing may go back to one, such as "is deleted". */
   whyRetired?(scope: StandingScope, name: string, version: SecretVersion): Promise<string | undefined>;
   /** Set by an engine whose secrets stay the same from one read to the next. */

@@ -32,7 +32,7 @@ export interface WriteBatch {
    * Audits the writes as held, with the response that `store` returns. It gets the batch's own request, with
    * its headers. Throws `PermissionDeniedError` if the client cannot wait.
    */
-  hold<T extends { readonly result: CoreResult }>(gate: Gate, store: (request: CoreRequest) => T): Promise<T>;
+  hold<T extends { readonly result: CoreResult }>(gate: Gate, store: (request: CoreRequest) => Promise<T>): Promise<T>;
 }
 
 export type BatchWriter = (writes: readonly BatchWrite[], author?: ApprovedAuthor) => WriteBatch;

@@ -26,10 +26,10 @@ export interface GatedRequest<Services> extends Requester<Services> {
 /** The methods refuse by throwing `LogicalError`. They return it if they have ended the request, which must be committed. */
 export interface Gatekeeper<Services> {
   /** Stores the request for its approvers, and returns the response with its wrapping token. */
-  hold(gated: GatedRequest<Services>): { readonly result: CoreResult; readonly afterCommit: AfterCommit };
+  hold(gated: GatedRequest<Services>): Promise<{ readonly result: CoreResult; readonly afterCommit: AfterCommit }>;
   /** Requires that the held request has the approvals that its gate needs now. */
   pass(gated: GatedRequest<Services>, id: string): LogicalError | undefined;
-  /** Requires that the object of an approved write is as its approvers saw it. It is asked also if the gate is gone. */
+  /** Requires that the object of an approved write is as its requester and its approvers saw it. It is asked also if the gate is gone. */
   requireUnchanged(
     run: Requester<Services> & Pick<GatedRequest<Services>, "request" | "target">,
     id: string,

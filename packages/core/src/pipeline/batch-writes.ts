@@ -54,10 +54,13 @@ export class BatchOfWrites implements WriteBatch {
     return results;
   }
 
-  async hold<T extends { readonly result: CoreResult }>(gate: Gate, store: (request: CoreRequest) => T): Promise<T> {
+  async hold<T extends { readonly result: CoreResult }>(
+    gate: Gate,
+    store: (request: CoreRequest) => Promise<T>,
+  ): Promise<T> {
     const { services, state, tx } = this.#batch;
     requireMayWait(state.request, gate);
-    const held = store(state.request);
+    const held = await store(state.request);
     for (const part of state.parts ?? []) {
       await tx.pacer.step(part.write?.body.bytes().length);
       part.trail.setHeld(true);

@@ -44,9 +44,10 @@ export function atGate(attempt: Attempt, resolved: Resolved, permit: Gated): Out
   const call = callOf(admitted.target.match, asked);
   const { asksPolicies, rehearses = asksPolicies } = effectOf(call.route, asked.operation);
   if (rehearses && state.isRehearsal !== false) return rehearse(attempt, admitted, call);
-  const held = services.gatekeeper.hold(gated);
-  once?.store(tx, held.result);
-  return { kind: "answer", ...held };
+  return services.gatekeeper.hold(gated).then((held) => {
+    once?.store(tx, held.result);
+    return { kind: "answer", ...held };
+  });
 }
 
 /** Throws `PermissionDeniedError` unless the client can take a wrapping token in place of its response. */

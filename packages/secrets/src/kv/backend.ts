@@ -7,7 +7,7 @@ import { type Backend, type BackendFactory, defineBackend, LogicalError, REPORTS
 import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { agedSecrets } from "./aged-secrets.ts";
 import { WATCH_PLAIN, WATCH_VERSIONED } from "./changes.ts";
-import { currentPlain, currentVersioned } from "./current-version.ts";
+import { currentPlain, currentVersioned, secretState } from "./current-version.ts";
 import { EXPOSED_PLAIN, EXPOSED_VERSIONED } from "./exposed-values.ts";
 import { UPGRADED } from "./kv-rows.ts";
 import { forgetClients, LINK_JOBS } from "./links/link-jobs.ts";
@@ -78,6 +78,7 @@ const versioned: Backend = defineBackend({
   exposures: exposureHooks(EXPOSED_VERSIONED),
   jobs: [ROTATION_JOB, ...LINK_JOBS, exposureJob(EXPOSED_VERSIONED), REPORTS_JOB, ...REFERENCE_JOBS],
   currentVersion: currentVersioned,
+  secretState,
   whyRetired,
   standing: KV_STANDING,
   release: forgetClients,
@@ -91,6 +92,7 @@ const plain: Backend = defineBackend({
   exposures: exposureHooks(EXPOSED_PLAIN),
   jobs: [exposureJob(EXPOSED_PLAIN), REPORTS_JOB],
   currentVersion: currentPlain,
+  secretState,
 });
 
 function versionOf(options: ReadonlyMap<string, string>): "1" | "2" {

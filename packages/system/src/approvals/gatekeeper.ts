@@ -2,7 +2,7 @@
 import { unescape as unescapeQuery } from "node:querystring";
 import { enclosingOwner, namespaceOf, ownedBy } from "@strongroom/core/common";
 import type { AfterCommit, CoreServices, GatedRequest, Gatekeeper, Requester } from "@strongroom/core/endpoint";
-import { changesState, type InspectedWrite } from "@strongroom/core/pipeline";
+import { changesState, type InspectedWrite, type InspectorServices } from "@strongroom/core/pipeline";
 import { type CoreRequest, type CoreResult, HELD_STATUS, type WrapInfo } from "@strongroom/core/request";
 import { creatorsWith } from "@strongroom/core/token";
 import { invalid, LogicalError, refused } from "@strongroom/logical";
@@ -12,6 +12,7 @@ import { checkedReason, describeNamed, requireApproved, requireEntity, requireOp
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
 import { secretCall } from "./held-secret.ts";
 import { heldWrite, isOutdated } from "./held-write.ts";
+import { lastMovesOf, obstacleOfMove } from "./moved-secrets.ts";
 import { notify } from "./notices.ts";
 import { changedGate, end, obstacleOfWrite, predatesRestore, RESTORED } from "./obstacle.ts";
 import { type HeldCall, type HeldRequest, PAYLOAD_ROW, PAYLOADS, type Payload } from "./request-rows.ts";
@@ -31,7 +32,7 @@ const PLACEHOLDER = {
 
 export const GATEKEEPER: Gatekeeper<CoreServices> = { hold, pass, requireUnchanged, finish };
 
-export type HoldServices = RequestServices & Pick<CoreServices, "dependencies" | "wrapper">;
+export type HoldServices = RequestServices & InspectorServices & Pick<CoreServices, "wrapper">;
 
 interface Held {
   readonly result: CoreResult & {
@@ -43,33 +44,30 @@ interface Held {
 }
 
 /** `sys/change` holds its request itself, and passes what only it knows. */
-export function hold(
+export async function hold(
   gated: GatedRequest<HoldServices>,
   { secrets, change }: Pick<HeldCall, "secrets"> & Pick<Payload, "change"> = {},
-): Held {
+): Promise<Held> {
   const { services, tx, nowMs, bearer, gate, request, target, asked } = gated;
   const requesterId = requireEntity(bearer.identity).id;
   requireStorable(gated);
   const requests = requestsOf(gated);
   const place = namespaceOf(tx);
-  const wrapping = { id: request.id, path: request.path, wrapTtlSeconds: gate.ttlSeconds };
-  // It needs no bound: the request runs with the rights of that moment.
-  const origin = { creator: creatorsWith(bearer.entry) };
-  const wrapped = services.wrapper.wrap(tx, PLACEHOLDER, { request: wrapping, origin, nowMs });
-  const wrap = present(wrapped.kind === "data" ? wrapped.wrap : undefined, "the placeholder is wrapped");
   const path = place.path.slice(requests.home.path.length) + shownPath(target);
   const named = secrets ?? secretCall(requests, place, { path, operation: asked.operation }, asked);
-  const call: HeldRequest = {
-    id: wrap.accessor,
-    subject: {
-      kind: "call",
-      ...ownedBy(place),
-      path,
-      operation: asked.operation,
-      tokenHash: toHex(services.tokens.store.hash(wrap.token)),
-      ...(named && { secrets: { name: named.name, title: named.title } }),
-      ...(change?.author && { appliesOnApproval: true }),
-    },
+  const subject: HeldCall = {
+    kind: "call",
+    ...ownedBy(place),
+    path,
+    operation: asked.operation,
+    tokenHash: "",
+    ...(named && { secrets: { name: named.name, title: named.title } }),
+    ...(change?.author && { appliesOnApproval: true }),
+  };
+  // The stored state can be read only before the first write, which is that of the wrapping token with the request's ID.
+  const draft: HeldRequest = {
+    id: "",
+    subject,
     requesterId,
     reason: reasonOf(request),
     createdMs: requests.nowMs,
@@ -77,9 +75,34 @@ export function hold(
     factors: gate.factors,
     approvals: [],
   };
-  const held = requests.add(call, bearer.entry);
+  const payload = await payloadOf(gated, { requests, request: draft }, change);
+  const wrapping = { id: request.id, path: request.path, wrapTtlSeconds: gate.ttlSeconds };
+  // It needs no bound: the request runs with the rights of that moment.
+  const origin = { creator: creatorsWith(bearer.entry) };
+  const wrapped = services.wrapper.wrap(tx, PLACEHOLDER, { request: wrapping, origin, nowMs });
+  const wrap = present(wrapped.kind === "data" ? wrapped.wrap : undefined, "the placeholder is wrapped");
+  const tokenHash = toHex(services.tokens.store.hash(wrap.token));
+  const held = requests.add({ ...draft, id: wrap.accessor, subject: { ...subject, tokenHash } }, bearer.entry);
   PAYLOAD_ROW.write(services.identities.rows.view(tx), PAYLOADS + held.id, {
-    expiresMs: held.expiresMs,
+    ...payload,
+    sealedToken: sealToken(present(request.token, "a token was checked"), wrap.token, services.dependencies.entropy),
+  });
+  notify(requests, held, "requested");
+  const { status, next } = answerTo(request, held.id, change?.author !== undefined);
+  const warning = `This request has not run: it needs ${describeNamed(requests, gate.factors)}. ${next}`;
+  const result = { ...PLACEHOLDER, status, data: null, mountType: target.mount.type, wrap, warnings: [warning] };
+  return { result, afterCommit: counted(services, "request") };
+}
+
+/** Returns the call with the state that it sees, and without its token. */
+async function payloadOf(
+  gated: GatedRequest<HoldServices>,
+  found: FoundRequest,
+  change: Payload["change"],
+): Promise<Payload> {
+  const { request, target, asked } = gated;
+  const payload: Payload = {
+    expiresMs: found.request.expiresMs,
     shown: shownParameters(target, { query: [...request.query], body: asked.body }),
     basis: "",
     namespace: request.namespace,
@@ -88,14 +111,11 @@ export function hold(
     body: request.body && Buffer.from(request.body).toString("base64"),
     contentType: request.contentType,
     wrapTtlSeconds: request.wrapTtlSeconds,
-    sealedToken: sealToken(present(request.token, "a token was checked"), wrap.token, services.dependencies.entropy),
+    sealedToken: "",
     change,
-  });
-  notify(requests, held, "requested");
-  const { status, next } = answerTo(request, held.id, change?.author !== undefined);
-  const warning = `This request has not run: it needs ${describeNamed(requests, gate.factors)}. ${next}`;
-  const result = { ...PLACEHOLDER, status, data: null, mountType: target.mount.type, wrap, warnings: [warning] };
-  return { result, afterCommit: counted(services, "request") };
+  };
+  const write = target.backend.secretState && (await heldWrite(gated, found.request, payload));
+  return { ...payload, askedState: write?.secret?.state, lastMoves: await lastMovesOf(found, payload) };
 }
 
 /** A client takes any 2xx of a write for "done", unless it has asked for something in place of the write's response. */
@@ -123,6 +143,8 @@ function pass(gated: GatedRequest<CoreServices>, id: string): LogicalError | und
 
 async function requireUnchanged(run: InspectedWrite, id: string): Promise<LogicalError | undefined> {
   const found = requireRequest(requestsOf(run), id);
+  const moved = await obstacleOfMove(run.services, found);
+  if (moved !== undefined) return ended(found, moved, "object_changed");
   const payload = found.requests.payloadOf(found.request);
   const write = payload?.basis ? await heldWrite(run, found.request, payload) : undefined;
   const obstacle = write && obstacleOfWrite(write);

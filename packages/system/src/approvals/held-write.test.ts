@@ -192,17 +192,11 @@ describe("an approved write", () => {
   type Case = [Operation, string, Body | undefined, string, Body];
 
   it.each<Case>([
-    ["update", DB, data({ host: "mine" }), DB, data({ password: "rotated" })],
-    ["update", DB, data({ host: "mine" }), DB, data({ more: 1 })],
-    ["patch", DB, { data: { tls: { ca: "mine" } } }, DB, data({ tls: { ca: "theirs" } })],
-    ["delete", DB, undefined, DB, data({ host: "theirs" })],
-    ["delete", "secret/metadata/db", undefined, DB, data({})],
     ["update", USER, { token_policies: "mine" }, USER, { token_policies: "theirs" }],
     ["update", POLICY, { policy: reads("mine") }, POLICY, { policy: reads("theirs") }],
     ["update", `${USER}/policies`, { policies: "mine" }, USER, { token_policies: "theirs" }],
     ["update", "identity/group", { name: "Security", policies: "mine" }, `${GROUP}/security`, { policies: "theirs" }],
     ["update", "identity/group", { name: "fresh", policies: "mine" }, `${GROUP}/fresh`, {}],
-    ["update", "secret/destroy/db", { versions: [1] }, DB, data({ host: "theirs" })],
   ])("does not run once it would do something else: %s %s %j", async (operation, path, body, other, theirs) => {
     const id = await hold(operation, path, body);
     await sendAccessor(world, "cat", AUTHORIZE, id);
@@ -217,7 +211,6 @@ describe("an approved write", () => {
   });
 
   it.each<Case>([
-    ["update", DB, data({ host: "mine" }), DB, data({})],
     ["update", DB, data({ host: "mine" }), "secret/metadata/db", { max_versions: 5 }],
     ["patch", DB, { data: { tls: { ca: "mine" } } }, DB, data({ host: "theirs", tls: { ca: "a" } })],
     ["update", USER, { token_policies: "mine" }, USER, { token_ttl: 5 }],
@@ -271,10 +264,10 @@ describe("an approved write", () => {
 
   it("needs all of its approvals for one state of the object", async () => {
     await world.policy("gate", gated(2));
-    const id = await hold("update", DB, data({ host: "mine" }));
+    const id = await hold("update", USER, { token_policies: "mine" });
     const seen = (await changeOf("cat", id))["id"];
     await sendAccessor(world, "bob", AUTHORIZE, id, { change_id: seen });
-    await world.write(DB, data({ password: "rotated" }));
+    await world.write(USER, { token_policies: "theirs" });
     await expect(sendAccessor(world, "cat", AUTHORIZE, id, { change_id: seen })).rejects.toThrow("since you saw");
     expect(await sendAccessor(world, "cat", AUTHORIZE, id)).toMatchObject({
       approved: false,
@@ -305,5 +298,101 @@ describe("an approved write", () => {
     await world.write(USER, { token_policies: "theirs" });
     await sendAccessor(world, "ann", RUN, id);
     expect(await world.read(USER)).toMatchObject({ token_policies: ["mine"] });
+  });
+});
+
+describe("a held write of a secret", () => {
+  const theirs = { ...STORED, password: "replaced" };
+  const write = () => world.write(DB, { data: theirs });
+  const versions = (section: string) => () => world.write(`secret/${section}/db`, { versions: [1] });
+  const stateOf = async () => [
+    await world.read("secret/metadata/db"),
+    await world.read("secret/subkeys/db"),
+    await world.read("plain/db"),
+  ];
+  const again = async () => {
+    await world.call("delete", "secret/metadata/db");
+    await world.write(DB, { data: STORED });
+  };
+
+  beforeEach(async () => {
+    await world.fill({ "sys/mounts/plain": { type: "kv" }, "plain/db": STORED });
+    await world.write("secret/rotation/db", { period: "720h", key: "password" });
+    await world.policy("more", reads("*"));
+  });
+
+  describe.each(["before", "after"])("with a later write %s its approval", (when) => {
+    it.each<[Operation, string, Body | undefined, () => Promise<unknown>]>([
+      ["update", DB, { data: STORED }, write],
+      ["update", DB, { data: { a: 1 } }, () => world.write(DB, { data: STORED })],
+      ["update", DB, { data: STORED }, versions("delete")],
+      ["update", "plain/db", STORED, () => world.write("plain/db", theirs)],
+      ["delete", "plain/db", undefined, () => world.write("plain/db", theirs)],
+      ["patch", DB, { data: { password: "mine" } }, write],
+      ["patch", DB, { data: { more: "mine" } }, again],
+      ["delete", DB, undefined, write],
+      ["update", "secret/delete/db", { versions: [1] }, again],
+      ["update", "secret/undelete/db", { versions: [1] }, versions("delete")],
+      ["update", "secret/destroy/db", { versions: [1] }, again],
+      ["delete", "secret/metadata/db", undefined, write],
+      [
+        "update",
+        "secret/metadata/db",
+        { max_versions: 1 },
+        () => world.write("secret/metadata/db", { max_versions: 9 }),
+      ],
+      ["update", "secret/rotate/db", {}, write],
+      ["update", "secret/copy/db", { destination: "secret/other" }, write],
+    ])("ends, and undoes nothing: %s %s %j", async (operation, path, body, later) => {
+      const id = await hold(operation, path, body);
+      if (when === "after") await sendAccessor(world, "cat", AUTHORIZE, id);
+      await world.pass(1);
+      await later();
+      const state = await stateOf();
+      if (when === "before") await sendAccessor(world, "cat", AUTHORIZE, id);
+      await expect(sendAccessor(world, "ann", RUN, id)).rejects.toThrow("after this request was made");
+      expect(await sendAccessor(world, "ann", REQUEST, id)).toMatchObject({ state: "withdrawn" });
+      expect(await stateOf()).toEqual(state);
+    });
+  });
+
+  it("ends after a later write also if 0.7.0 has held it", async () => {
+    const id = await hold("update", DB, { data: STORED });
+    const { store, services } = world.node;
+    await requestCommands(store, ROOT_NAMESPACE, { deadlineMs: Number.POSITIVE_INFINITY, pacer: UNPACED }).write(
+      (tx) => {
+        const view = services.identities.rows.view(tx);
+        const payload = present(PAYLOAD_ROW.read(view, PAYLOADS + id), "the call is held");
+        PAYLOAD_ROW.write(view, PAYLOADS + id, { ...payload, askedState: undefined, lastMoves: undefined });
+      },
+    );
+    expect(await sendAccessor(world, "ann", REQUEST, id)).toMatchObject({ state: "pending" });
+    await world.pass(1);
+    await write();
+    expect(await sendAccessor(world, "cat", AUTHORIZE, id)).toMatchObject({ state: "withdrawn" });
+  });
+
+  const NEW = "secret/data/prod/new";
+  it.each<[string, Body]>([
+    [NEW, { data: { a: 1 } }],
+    ["sys/change", { secrets: [{ path: NEW, version: 0, set: { a: 1 } }] }],
+    ["secret/copy/db", { destination: "secret/prod/new" }],
+  ])("ends when the folder of a new secret moves, and only then: %s", async (path, body) => {
+    const move = (from: string) =>
+      world.write(`secret/move/${from}`, { destination: `secret/${from}2`, recursive: true });
+    await world.put("prod/earlier");
+    await move("prod");
+    await world.put("prod/app");
+    await world.put("production/app");
+    const [waiting, approved] = [await hold("update", path, body), await hold("update", path, body)];
+    await move("production");
+    expect(await sendAccessor(world, "cat", AUTHORIZE, approved)).toMatchObject({ state: "approved" });
+    await move("prod");
+    const reason = "the folder of secret/prod/new was moved";
+    expect(await sendAccessor(world, "cat", AUTHORIZE, waiting)).toMatchObject({
+      ended: { reason: expect.stringContaining(reason) },
+    });
+    await expect(sendAccessor(world, "ann", RUN, approved)).rejects.toThrow(reason);
+    expect(await world.get("prod/new")).toBeUndefined();
   });
 });

@@ -27,6 +27,15 @@ export interface HeldWrite extends InspectedWrite, Write {
   readonly comparison: Comparison | undefined;
   /** Changes with the stored values that the write replaces, and with its source. It is keyed, so it tells nothing about them. */
   readonly basis: string;
+  /** Set for a write of secrets. */
+  readonly secret: WrittenSecret | undefined;
+}
+
+interface WrittenSecret {
+  /** Changes with each later write that this one would undo. It is keyed like the basis. */
+  readonly state: string;
+  /** True if such a write has come since the request was made. */
+  readonly isOvertaken: boolean;
 }
 
 /** Who looks at a held write. */
@@ -96,15 +105,37 @@ export async function heldWrite(
   const compared =
     stored === "unknown" ? undefined : compareWrite(whole ?? write, stored === "absent" ? undefined : stored);
   const source = await sourceOf(inspected, write.operation, write.body);
-  const digest = createHash("sha256")
-    .update(JSON.stringify([held.id, target.mount.uuid, compared?.basis]))
-    .update(JSON.stringify(source) ?? "")
-    .digest("hex");
-  const basis = toHex(services.tokens.store.hash(utf8(`basis of an approval ${digest}`)).subarray(0, ID_BYTES));
+  const digestOf = (own: unknown): string => {
+    const digest = createHash("sha256")
+      .update(JSON.stringify([own, target.mount.uuid, compared?.basis]))
+      .update(JSON.stringify(source) ?? "")
+      .digest("hex");
+    return toHex(services.tokens.store.hash(utf8(`basis of an approval ${digest}`)).subarray(0, ID_BYTES));
+  };
+  const basis = digestOf(held.id);
+  const secret = writtenSecret({ ...inspected, ...write, payload }, held, digestOf);
   // A write without fields to another route's object does something that no entry would show.
   const isSilent = object !== inspected && compared?.entries.length === 0;
   const comparison = whole !== undefined || isSilent ? undefined : compared;
-  return { ...inspected, ...write, payload, object, stored, comparison, basis };
+  return { ...inspected, ...write, payload, object, stored, comparison, basis, secret };
+}
+
+/** A patch and a write of settings replace only what they name, which `digestOf` covers. Any other depends on all versions. */
+function writtenSecret(
+  { services, tx, target, route, operation, payload }: InspectedWrite & Write & Pick<HeldWrite, "payload">,
+  { createdMs }: HeldRequest,
+  digestOf: (own: unknown) => string,
+): WrittenSecret | undefined {
+  if (target.kind !== "engine" || target.backend.secretState === undefined) return undefined;
+  const name = target.match?.captures.get("path");
+  if (name === undefined && route.comparison?.action === undefined) return undefined;
+  const isName = name !== undefined && !name.split("/").includes("");
+  const stored = isName ? target.backend.secretState(services.mounts.storage(tx, target.engine), name) : undefined;
+  const isPartial = operation === "patch" || effectOf(route, operation).class === "setting";
+  const state = digestOf([createdMs, stored?.createdMs, isPartial ? "" : stored?.versions]);
+  const { askedState } = payload;
+  if (askedState !== undefined) return { state, isOvertaken: state !== askedState };
+  return { state, isOvertaken: (stored?.writtenMs ?? 0) > createdMs };
 }
 
 /** For a write whose fields do not say what it replaces, returns one that replaces all of its object. */

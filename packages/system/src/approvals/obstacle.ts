@@ -12,6 +12,7 @@ import { obstacleOfChange } from "./change-plan.ts";
 import { describeNamed } from "./checks.ts";
 import type { FoundRequest } from "./held-requests.ts";
 import { type HeldWrite, type Inspector, isOutdated, scopeOf, withHeldWrite } from "./held-write.ts";
+import { obstacleOfMove } from "./moved-secrets.ts";
 import { abandon } from "./notices.ts";
 import type { HeldCall } from "./request-rows.ts";
 import { bodyOf, heldTarget } from "./shown-parameters.ts";
@@ -30,6 +31,8 @@ export async function obstacleOf(inspector: Inspector, found: FoundRequest): Pro
   if (predatesRestore(inspector.services, found)) return RESTORED;
   const payload = requests.payloadOf(request);
   if (payload && !heldTarget(found, payload, inspector.systems)) return "no mount serves its path any more";
+  const moved = await obstacleOfMove(inspector.services, found);
+  if (moved !== undefined) return moved;
   const awaited = await awaitedOf(found);
   const short = awaited.flatMap(({ factor, people, isAll }) =>
     isAll && people.length < factor.approvals ? factor : [],
@@ -78,13 +81,15 @@ function currentFactors({ services, systems, context }: Inspector, { path, opera
 }
 
 export function obstacleOfWrite(write: HeldWrite): string | undefined {
-  const { route, fields, operation, stored } = write;
-  const noun = route.object?.noun ?? "object";
+  const { route, fields, operation, stored, secret } = write;
+  const noun = route.object?.noun ?? (secret ? "secret" : "object");
   const because = (event: string): string =>
     `the ${noun} was ${event} after this request was made: make the change again`;
-  if (typeof stored === "string")
-    return stored === "absent" && operation === "patch" && isOutdated(write) ? because("deleted") : undefined;
-  if (operation === "create" && route.comparison?.contents) return because("created");
+  if (stored === "absent" && operation === "patch" && (secret?.isOvertaken || isOutdated(write)))
+    return because("deleted");
+  if (typeof stored !== "string" && operation === "create" && route.comparison?.contents) return because("created");
+  if (secret?.isOvertaken) return because("changed");
+  if (typeof stored === "string") return undefined;
   const isOvertaken = Object.entries(fields).some(([name, schema]) => {
     const given = schema.isOvertaken && givenValue(write, name);
     return given !== undefined && schema.isOvertaken?.(given, stored, operation);

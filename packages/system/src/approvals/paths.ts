@@ -26,6 +26,7 @@ import {
 import { applyIfApproved } from "./held-change.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
 import { type Inspector, isOutdated, withHeldWrite } from "./held-write.ts";
+import { obstacleOfMove } from "./moved-secrets.ts";
 import { abandon, webhookPath } from "./notices.ts";
 import { endIfFutile, obstacleOf } from "./obstacle.ts";
 import { requestBody, summaryOf } from "./request-body.ts";
@@ -120,7 +121,7 @@ export function approvalPaths(services: Services, systems: () => readonly System
       synopsis: "Approve a request.",
       description:
         "The client's entity must be in a group that the request names, and must not be the requester. If the object of a " +
-        "write has changed since earlier approvals, they no longer count. The last approval applies a change whose author has asked for that.",
+        "write has changed since earlier approvals, they no longer count, and a write of secrets ends. The last approval applies a change whose author has asked for that.",
     }),
     defineSystemPath({
       ...OWN,
@@ -176,9 +177,10 @@ export function approvalPaths(services: Services, systems: () => readonly System
             requireRequester(found, context.identity);
             if (found.request.subject.kind === "access")
               throw refused("a membership begins by itself, with its last approval");
-            // The gatekeeper judges an approved one.
+            // The gatekeeper judges an approved one, unless a move has taken its requester's share to the new path.
             const isPending = found.requests.stateOf(found.request) === "pending";
-            if (isPending && (await failsAsFutile(inspector(context), found))) return { kind: "empty" };
+            const isJudgedHere = isPending || (await obstacleOfMove(services, found)) !== undefined;
+            if (isJudgedHere && (await failsAsFutile(inspector(context), found))) return { kind: "empty" };
             return runHeld(context, found);
           },
         },

@@ -1,5 +1,6 @@
 /** The rows of held requests, in the identity store of the requester's namespace (docs/formats/approvals.md). */
 import { createHash } from "node:crypto";
+import type { LastMove } from "@strongroom/core/history";
 import {
   type Delegation,
   expiringRows,
@@ -106,6 +107,10 @@ export interface Payload {
    * cluster version 10: such a call's `shown` may have secrets, and it runs whatever has changed.
    */
   readonly basis?: string;
+  /** Identifies the state of its secret when a write was asked. Missing if a member of cluster version 12 has held it. */
+  readonly askedState?: string | undefined;
+  /** For a request about secrets: the last move before it, by the IDs of their namespaces. Missing like `askedState`. */
+  readonly lastMoves?: Readonly<Record<string, LastMove>> | undefined;
   readonly namespace: string;
   readonly path: string;
   readonly query: readonly (readonly [string, readonly string[]])[];

@@ -48,9 +48,10 @@ describe("an approval", () => {
     await approve(id);
     await cluster.write(`secret/${changed}`, change);
     await expect(run(id)).rejects.toMatchObject({ subcode: "object_changed" });
-    await approve(id);
+    const repeated = await hold("secret/data/*", `secret/${path}`, body);
+    await approve(repeated);
     await cluster.put("stage-two/db");
-    await run(id);
+    await run(repeated);
   });
 
   it("of a root rotation does not outlast a change of the connection", async () => {
