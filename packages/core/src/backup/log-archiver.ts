@@ -1,6 +1,6 @@
 /**
  * Runs a shipper for each schedule that archives the log, on the leader, and records in the schedule's row when one is
- * behind or has lost entries. Every node keeps the entries of the last seconds, since it may be the next leader.
+ * behind or has lost entries. Every node keeps the entries that wait, since it may be the next leader.
  */
 import { LogShipper, segmentFolder } from "@strongroom/backup";
 import type { Barrier } from "@strongroom/barrier";
@@ -9,17 +9,14 @@ import type { ReplicatedStore, Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import { type ArchiveState, archiveDueMs, archiveOf, hasOpenGap, positionOf, recordedEndMs } from "./archive-state.ts";
+import { KeptEntries, type KeptEntriesParts } from "./kept-entries.ts";
 import { type Schedule, type Schedules, storeAt } from "./schedules.ts";
 
 /** Twice the time within which a write is archived. */
 const BEHIND_MS = 10_000;
-/** A node keeps the entries of one to two such periods. */
-const KEEP_MS = 6_000;
 const MAX_ERROR_LENGTH = 1024;
-/** The index above all entries. */
-const KEEP_NONE = Number.POSITIVE_INFINITY;
 
-export interface LogArchiverParts {
+export interface LogArchiverParts extends Pick<KeptEntriesParts, "cluster" | "process"> {
   readonly store: ReplicatedStore;
   readonly barrier: Barrier;
   readonly backups: BackupHost;
@@ -30,16 +27,11 @@ export interface LogArchiverParts {
 export class LogArchiver {
   readonly #parts: LogArchiverParts;
   readonly #shipments = new Map<string, Shipment>();
-  /** The applied index at the start of the last period, and of this one. */
-  #period = { lastIndex: 0, index: 0, endMs: Number.NEGATIVE_INFINITY };
-  /** The last request to the node. The next tick repeats one that has failed. */
-  #kept: { readonly kind: "asked"; readonly afterIndex: number } | { readonly kind: "failed" } = {
-    kind: "asked",
-    afterIndex: KEEP_NONE,
-  };
+  readonly #kept: KeptEntries;
 
   constructor(parts: LogArchiverParts) {
     this.#parts = parts;
+    this.#kept = new KeptEntries({ ...parts, clock: parts.store.clock });
   }
 
   tick(tx: Transaction, all: ReadonlyMap<string, Schedule>, leader: LeaderStore | undefined): void {
@@ -50,13 +42,16 @@ export class LogArchiver {
     }
     const archiving = [...all].filter(([, { logWindowSeconds }]) => logWindowSeconds);
     for (const [name, schedule] of archiving) if (leader !== undefined) this.#ship(name, schedule, leader);
-    this.#keep(archiving.length === 0 ? KEEP_NONE : this.#neededAfter(tx.appliedIndex));
+    const shipped = [...this.#shipments.values()].map(({ neededAfter }) => neededAfter);
+    if (archiving.length === 0) this.#kept.release();
+    else if (leader === undefined) this.#kept.follow(tx.appliedIndex);
+    else this.#kept.lead(tx.appliedIndex, shipped);
   }
 
   /** The node is sealed. */
   stop(): void {
     for (const shipment of this.#shipments.values()) shipment.stop();
-    this.#keep(KEEP_NONE);
+    this.#kept.release();
   }
 
   #ship(name: string, schedule: Schedule, leader: LeaderStore): void {
@@ -64,22 +59,6 @@ export class LogArchiver {
     if (archive?.start === undefined) return;
     const options = { name, schedule, leader, start: archive.start };
     this.#shipments.getOrInsertComputed(name, () => new Shipment(this.#parts, options)).report(archive, leader);
-  }
-
-  #neededAfter(appliedIndex: number): number {
-    const nowMs = this.#parts.store.clock.monotonicMs();
-    if (nowMs >= this.#period.endMs) {
-      this.#period = { lastIndex: this.#period.index, index: appliedIndex, endMs: nowMs + KEEP_MS };
-    }
-    return Math.min(this.#period.lastIndex, ...[...this.#shipments.values()].map(({ neededAfter }) => neededAfter));
-  }
-
-  #keep(index: number): void {
-    if (this.#kept.kind === "asked" && this.#kept.afterIndex === index) return;
-    this.#kept = { kind: "asked", afterIndex: index };
-    this.#parts.backups.log.keepAfter(index).catch(() => {
-      this.#kept = { kind: "failed" };
-    });
   }
 }
 
