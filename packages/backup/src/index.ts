@@ -11,6 +11,10 @@ export {
 } from "./log/segment.ts";
 export { type ListedSegment, listSegments, segmentFileName, segmentFolder } from "./log/segment-name.ts";
 export { ArchiveBrokenError, type NamedSegment, readSegments } from "./log/segment-reader.ts";
+export type { MemberLink } from "./members/folder-calls.ts";
+export { FolderPeers } from "./members/folder-peers.ts";
+export { FolderService } from "./members/folder-service.ts";
+export { MemberFolder } from "./members/member-folder.ts";
 export { backupFileName, listBackups, parseBackupName, type StoredBackup } from "./store/backup-name.ts";
 export { type BackupStore, BackupStoreError, type StoredFile } from "./store/backup-store.ts";
 export { type BucketLocation, BucketStore } from "./store/bucket-store.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Drill } from "./drill.ts";
-import { ONE_NODE } from "./plans.ts";
+import { ONE_NODE, THREE_NODES } from "./plans.ts";
 
 const AUTO = "sys/storage/raft/snapshot-auto";
 
@@ -37,4 +37,27 @@ const behind: Drill = {
   },
 };
 
-export const ARCHIVE_DRILLS: readonly Drill[] = [behind];
+const notCopied: Drill = {
+  name: "a member returns, and the folder for its copies is gone",
+  kinds: ["backup_copy_failing"],
+  plan: THREE_NODES,
+  async run(site, onCall) {
+    const { cluster } = site;
+    const [folder, away] = [join(site.directory, "copied"), join(site.directory, "unmounted")];
+    await site.write(`${AUTO}/config/copied`, { interval: "1h", storage_type: "local", path_prefix: folder });
+    await site.shell(0, "strongroom operator raft snapshot take copied");
+    await cluster.kill(2);
+    renameSync(folder, away);
+    writeFileSync(folder, "");
+    await site.start(2);
+    await cluster.openNode(2);
+    const remedy = await onCall.paged("backup_copy_failing");
+    remedy.says("Repair the folder");
+    rmSync(folder);
+    renameSync(away, folder);
+    await remedy.cleared();
+    await cluster.request(0, { method: "DELETE", path: `${AUTO}/config/copied` });
+  },
+};
+
+export const ARCHIVE_DRILLS: readonly Drill[] = [behind, notCopied];

@@ -2,7 +2,6 @@
  * Reads the audit streams of all members over the control plane. A sealed member can call that too, and may be in the
  * wrong hands. Each call therefore carries a MAC that only an unsealed member can compute.
  */
-import { createHmac, hkdfSync, timingSafeEqual } from "node:crypto";
 import {
   AuditSalt,
   type SearchGap,
@@ -12,13 +11,13 @@ import {
   type TailQuestion,
   tailBatch,
 } from "@strongroom/audit";
-import { SealedError } from "@strongroom/barrier";
 import type { ClusterClient } from "@strongroom/cluster";
 import type { AuditMembers, Budgets } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
-import { asError, type Clock, concatBytes, fromUtf8, StrongroomError, utf8 } from "@strongroom/runtime";
+import { asError, type Clock, fromUtf8, StrongroomError, utf8 } from "@strongroom/runtime";
 import { AuditIndexes, type AuditIndexesParts, indexKey } from "./audit-indexes.ts";
 import { AuditSearchThreads, SEARCH_TIMEOUT_MS } from "./audit-search-threads.ts";
+import { MemberMac } from "./member-mac.ts";
 
 interface NodeAuditMembersParts extends AuditIndexesParts {
   readonly cluster: Pick<ClusterClient, "call" | "serve" | "status">;
@@ -35,19 +34,19 @@ type Question =
   | ({ readonly type: "tail" } & TailQuestion);
 
 const METHOD = "audit.read";
-const MAC_BYTES = 32;
-const KEY_SALT = "strongroom audit.read 1";
 const TIMEOUTS_MS = { ping: 5_000, tail: 10_000, search: SEARCH_TIMEOUT_MS + 2_000 } as const;
 
 export class NodeAuditMembers {
   readonly #parts: NodeAuditMembersParts;
   readonly #salt: AuditSalt;
+  readonly #mac: MemberMac;
   readonly #threads: AuditSearchThreads;
   readonly #indexes: AuditIndexes | undefined;
 
   constructor(parts: NodeAuditMembersParts) {
     this.#parts = parts;
     this.#salt = new AuditSalt(parts.barrier);
+    this.#mac = new MemberMac(parts.barrier, METHOD);
     this.#threads = new AuditSearchThreads(parts.disk.directory, parts.timers, parts.budgets);
     this.#indexes = parts.index === 0 ? new AuditIndexes(parts) : undefined;
     if (parts.index === 0) parts.cluster.serve(METHOD, (payload, { nodeId }) => this.#answer(payload, nodeId));
@@ -86,17 +85,15 @@ export class NodeAuditMembers {
 
   async #ask<T>(to: number, question: Question): Promise<T> {
     const { cluster, nodeId } = this.#parts;
-    const body = utf8(JSON.stringify(question));
-    const payload = concatBytes([this.#mac(nodeId, body), body]);
+    const payload = this.#mac.sign(nodeId, utf8(JSON.stringify(question)));
     return JSON.parse(
       fromUtf8(await cluster.call(to, METHOD, payload, { timeoutMs: TIMEOUTS_MS[question.type] })),
     ) as T;
   }
 
   async #answer(payload: Uint8Array, caller: number | undefined): Promise<Uint8Array> {
-    const body = payload.subarray(MAC_BYTES);
-    const expected = this.#mac(caller ?? 0, body);
-    if (body.length === 0 || !timingSafeEqual(payload.subarray(0, MAC_BYTES), expected))
+    const body = this.#mac.verify(caller, payload);
+    if (body === undefined)
       throw new LogicalError("permission_denied", "only an unsealed member can read audit records");
     const question = JSON.parse(fromUtf8(body)) as Question;
     switch (question.type) {
@@ -109,19 +106,6 @@ export class NodeAuditMembers {
       case "tail":
         return utf8(JSON.stringify(await tailBatch(question, { ...this.#parts, salt: this.#salt })));
     }
-  }
-
-  /** Covers the caller's id, so that a member cannot repeat a call that it has received. Throws `SealedError`. */
-  #mac(caller: number, body: Uint8Array): Uint8Array {
-    const { barrier } = this.#parts;
-    if (barrier.sealed) throw new SealedError();
-    // The audit key itself would not do: `sys/audit-hash` computes HMACs with it for clients.
-    const auditKey = barrier.auditKey();
-    const key = new Uint8Array(hkdfSync("sha256", auditKey.expose(), KEY_SALT, "", MAC_BYTES));
-    const mac = createHmac("sha256", key).update(`${caller}\n`).update(body).digest();
-    auditKey.wipe();
-    key.fill(0);
-    return mac;
   }
 }
 

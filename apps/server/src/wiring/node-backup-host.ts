@@ -18,7 +18,7 @@ import {
 } from "@strongroom/cluster";
 import type { ArchivedMoment, BackupHost, SnapshotPlace, VerifiedSnapshot } from "@strongroom/core";
 import { invalid, LogicalError } from "@strongroom/logical";
-import { asError, ByteReader, ByteWriter, type Clock, fromUtf8, type Logger, toUuid, utf8 } from "@strongroom/runtime";
+import { asError, ByteReader, ByteWriter, fromUtf8, type Logger, toUuid, utf8 } from "@strongroom/runtime";
 import {
   decodeRow,
   diskLevel,
@@ -34,6 +34,7 @@ import { replayMoment } from "../replay/loaded-moment.ts";
 import { findWrongSignature } from "../replay/signatures.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { committedLog } from "./committed-log.ts";
+import { NodeFolders, type NodeFoldersParts } from "./node-folders.ts";
 
 const ROWS_METHOD = "snapshots.rows";
 const UNLOAD_METHOD = "snapshots.unload";
@@ -43,19 +44,16 @@ const SMALL_TABLE = { cacheBytes: 1024 * 1024, writeBufferBytes: 4 * 1024 * 1024
 const GRACE_MS = 10 * 60_000;
 const UUID = /^[\da-f-]{36}$/;
 
-export interface NodeBackupHostParts {
+export interface NodeBackupHostParts extends NodeFoldersParts {
   readonly settings: Pick<NodeSettings, "audit" | "dataDirectory" | "disk">;
-  readonly cluster: Pick<ClusterClient, "call" | "serve" | "committed" | "keepCommitted">;
-  readonly nodeId: number;
-  /** The index of this worker. */
-  readonly index: number;
+  readonly cluster: Pick<ClusterClient, "call" | "serve" | "status" | "committed" | "keepCommitted">;
   readonly keys: SharedKeys;
-  readonly clock: Clock;
   readonly logger: Logger;
 }
 
 export class NodeBackupHost implements BackupHost {
   readonly log: BackupHost["log"];
+  readonly folders: NodeFolders;
   readonly #parts: NodeBackupHostParts;
   readonly #directory: string;
   /** The open tables of worker 0, by snapshot id. */
@@ -64,6 +62,7 @@ export class NodeBackupHost implements BackupHost {
   constructor(parts: NodeBackupHostParts) {
     this.#parts = parts;
     this.log = committedLog(parts.cluster, parts.keys);
+    this.folders = new NodeFolders(this, parts);
     this.#directory = join(parts.settings.dataDirectory, "loaded");
     if (parts.index !== 0) return;
     parts.cluster.serve(ROWS_METHOD, (payload) => this.#serveRows(new ByteReader(payload)));
@@ -165,6 +164,7 @@ export class NodeBackupHost implements BackupHost {
   }
 
   async close(): Promise<void> {
+    this.folders.keep([]);
     for (const id of this.#tables.keys()) await this.#closeTable(id);
   }
 

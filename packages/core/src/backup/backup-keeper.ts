@@ -36,15 +36,18 @@ export class BackupKeeper implements BackgroundTask {
   }
 
   standBy(leader?: LeaderStore): void {
-    const { store, barrier } = this.#parts;
+    const { store, barrier, backups } = this.#parts;
     if (barrier.sealed) {
       this.#reportOnly([]);
+      backups.folders?.keep([]);
       this.#archiver.stop();
       this.#watch.pause();
       return;
     }
     readLocally(store, (tx) => {
       const all = this.#report(tx);
+      const folders = [...all.values()].filter(({ destination }) => destination.type === "local");
+      backups.folders?.keep(folders.map(({ destination }) => destination.pathPrefix));
       this.#archiver.tick(tx, all, leader);
       this.#watch.tick(tx, all, leader);
       this.#sweep(tx);

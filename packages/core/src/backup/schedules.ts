@@ -134,7 +134,8 @@ export function sealIndexOf(tx: Transaction): number {
 
 /** Contacts nothing. Throws a `StrongroomError` for settings that give no address. */
 export function storeAt(destination: Destination, host: BackupHost): BackupStore {
-  return destination.type === "local" ? new FolderStore(destination.pathPrefix, host) : new BucketStore(destination);
+  if (destination.type !== "local") return new BucketStore(destination);
+  return host.folders?.at(destination.pathPrefix) ?? new FolderStore(destination.pathPrefix, host);
 }
 
 /** The time since the state of the newest verified backup, or since the schedule was created if there is none. */

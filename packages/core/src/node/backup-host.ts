@@ -30,7 +30,17 @@ interface KeptLog extends CommittedLog {
   keepAfter(index: number): Promise<void>;
 }
 
+/** The folders that each member may have on a disk of its own. */
+interface MemberFolders {
+  /** The folder of all members, as one store. */
+  at(path: string): BackupStore;
+  /** Lets the other members use these folders of this node, and copies what they lack. The background work calls it each second. */
+  keep(paths: readonly string[]): void;
+}
+
 export interface BackupHost extends FolderGuard {
+  /** Absent on a node without a control plane. */
+  readonly folders?: MemberFolders;
   readonly log: KeptLog;
   /** Writes, lists, reads and removes a few small files. Throws a `StrongroomError` with the store's reason. */
   tryStore(store: BackupStore, signal: AbortSignal): Promise<void>;
