@@ -207,7 +207,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "This restored cluster revokes, rotates and backs up nothing: see operator raft hold status"
+          summary: "This restored cluster revokes and rotates nothing: see operator raft hold status"
       - alert: StrongroomBackupOld
         # A node that is cut off does not learn of new backups, so the youngest report counts.
         expr: >-

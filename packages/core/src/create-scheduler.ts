@@ -4,6 +4,7 @@ import { type JobContext, type JobKind, jobAt, type Pacer } from "@strongroom/lo
 import type { Verdict } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "./background/background-work.ts";
+import { releaseOf } from "./background/hold.ts";
 import type { LeaderStore } from "./background/leader-store.ts";
 import { backupJobs } from "./backup/backup-job.ts";
 import { accountIn } from "./budgets/budgets.ts";
@@ -144,6 +145,7 @@ function inCore(services: SchedulerServices, namespace: Namespace, { info }: Mou
         ...delegatedWork(services, namespace, work, store),
         metrics: dependencies.metrics,
         memory,
+        releasedMs: (await store.readLocally(releaseOf))?.releasedMs,
         someLease: (test) => leases.revoker.someLease(store, info.uuid, test),
         consumerVerdict: (secret) => store.read((tx) => services.consumerVerdict({ tx, pacer }, info.path + secret)),
       };

@@ -29,6 +29,7 @@ export type { NodeLogs } from "./node/node-logs.ts";
 export type { ListenerReport, ProcessView, Subsystem } from "./node/process-view.ts";
 export { replaceSeal } from "./node/replace-seal.ts";
 export type { InitializeOptions, SealGate, SealStatus, StaticKeyStatus } from "./node/seal-gate.ts";
+export { keepSuccessionNotice } from "./node/succession.ts";
 export { vitalsOf } from "./node/vitals.ts";
 export type { WorkerCalls } from "./node/worker-calls.ts";
 export { envelopeJson } from "./request/envelope.ts";

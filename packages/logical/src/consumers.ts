@@ -182,6 +182,7 @@ export const REPORTS_JOB: JobKind = {
     const consumed = CONSUMED.read(storage, name);
     return consumed && { dueMs: consumed.sweptMs + SWEEP_MS, lane: REPORTS_FOLDER };
   },
+  isLocal: true,
   async run(work, name) {
     const nowMs = work.nowMs();
     const isOld = (report: ConsumerReport | undefined): boolean =>

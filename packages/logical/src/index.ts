@@ -123,7 +123,7 @@ export {
 export type { IrrevocableCredential, IrrevocableHooks, IrrevocableKind } from "./irrevocable-credential.ts";
 export type { CredentialHooks, IssuedCredential } from "./issued-credential.ts";
 export type { JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from "./job.ts";
-export { expiringRows, jobAt, jobsAffectedBy } from "./job.ts";
+export { expiringRows, isLocalJob, jobAt, jobsAffectedBy } from "./job.ts";
 export { descriptionOf, noEffect, readBack, unsupported } from "./lacking-field.ts";
 export { type MissingOperations, missingOperation } from "./missing-operation.ts";
 export { isMountPath } from "./mount-path.ts";

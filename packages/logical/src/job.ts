@@ -40,11 +40,29 @@ export interface JobRule {
   plan(storage: RowReader, name: string, nowMs: number): JobPlan | undefined;
   /** Describes the row of a rotation or a due date for `sys/expiring`. Undefined leaves it out. */
   subject?(storage: RowReader, name: string, nowMs: number): JobSubject | undefined;
+  /** Says what an operator must do about the row after a restore. The status of the hold lists it while the job is due within a day. */
+  restoreTask?(storage: RowReader, name: string, restore: RestoreState): RestoreTask | undefined;
+}
+
+interface RestoreState {
+  /** The mount's path, with that of its namespace. */
+  readonly mountPath: string;
+  /** Undefined during the hold. */
+  readonly releasedMs: number | undefined;
+}
+
+interface RestoreTask {
+  readonly kind: string;
+  /** The path below the mount. */
+  readonly path: string;
+  readonly remedy: string;
 }
 
 export interface JobContext extends EngineTransactions, DelegatedWork {
   readonly metrics: Pick<Metrics, "counter">;
   readonly memory: JobMemory;
+  /** The log time at which the hold of the last restore was released. Older rows may not know what the old cluster did last. */
+  readonly releasedMs?: number | undefined;
   /** True if `test` holds for a lease of the mount, in any state. It may read all of them. */
   someLease(test: (lease: HeldLease) => boolean): Promise<boolean>;
   /** Answers whether all holders of a secret have its current version, as `sys/consumers` does. Absent where no core runs. */
@@ -54,6 +72,11 @@ export interface JobContext extends EngineTransactions, DelegatedWork {
 interface RunningJob<Context> extends JobRule {
   /** The time after which `signal` is aborted, for a job that may need more than a minute. */
   readonly limitMs?: number;
+  /**
+   * Set if the job reaches no system that a test copy shares with its original, such as a database or a webhook. A function
+   * decides for each row. A test copy runs only these jobs, and those that need only storage.
+   */
+  readonly isLocal?: true | ((storage: RowReader, name: string) => boolean);
   /**
    * Does the job on the leader, and writes the row so that `plan` gives a later time. If the plan stays the same, the
    * result is the log time of the next run. A few jobs of a lane run at once. `signal` is aborted after a minute. A request
@@ -79,6 +102,12 @@ export interface NamedJob<Kind> {
 export function jobAt<Kind extends JobRule>(kinds: readonly Kind[], path: string): NamedJob<Kind> | undefined {
   const kind = kinds.find(({ rows }) => (rows.endsWith("/") ? path.startsWith(rows) : path === rows));
   return kind && { kind, name: path.slice(kind.rows.length) };
+}
+
+/** True if a test copy may do the job. */
+export function isLocalJob<Context>(storage: RowReader, { kind, name }: NamedJob<JobKind<Context>>): boolean {
+  if ("apply" in kind) return true;
+  return typeof kind.isLocal === "function" ? kind.isLocal(storage, name) : kind.isLocal === true;
 }
 
 /** The jobs whose plans may change with the row at `path`. */

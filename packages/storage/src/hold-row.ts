@@ -43,3 +43,30 @@ export function decodeHold(value: Uint8Array): Hold {
 export function decodeRestores(value: Uint8Array): Hold[] {
   return Array.from({ length: value.length / HOLD_BYTES }, (_, i) => decodeHold(value.subarray(i * HOLD_BYTES)));
 }
+
+/** The row that the last release of a hold has left. A later restore keeps it. */
+export const RELEASE_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(0x10));
+
+export interface Release {
+  readonly role: "successor" | "copy";
+  /** The leases that were issued until this log time are those of the cluster that was restored. */
+  readonly inheritedUntilMs: number;
+  readonly releasedMs: number;
+}
+
+const ROLE = { successor: 1, copy: 2 } as const;
+
+export function encodeRelease({ role, inheritedUntilMs, releasedMs }: Release): Uint8Array {
+  return new ByteWriter().u8(ROLE[role]).u48(inheritedUntilMs).u48(releasedMs).finish();
+}
+
+export function decodeRelease(value: Uint8Array): Release {
+  const reader = new ByteReader(value);
+  const role = reader.u8() === ROLE.successor ? "successor" : "copy";
+  return { role, inheritedUntilMs: reader.u48(), releasedMs: reader.u48() };
+}
+
+/** The row that a recovery from survivors writes: the value of the survivors' cluster row. */
+export const RECOVERED_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(0x11));
+/** The row with the notices that stop the nodes of the clusters which this one was recovered from. A release writes it. */
+export const SUCCESSION_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(0x12));

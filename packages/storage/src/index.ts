@@ -45,13 +45,19 @@ export {
 } from "./errors.ts";
 export {
   decodeHold,
+  decodeRelease,
   decodeRestores,
   encodeHold,
+  encodeRelease,
   HOLD_KEY,
   type Hold,
   OLD_MEMBERS_KEY,
   OLD_NAMES_KEY,
+  RECOVERED_KEY,
+  RELEASE_KEY,
   RESTORES_KEY,
+  type Release,
+  SUCCESSION_KEY,
   UNKNOWN_MEMBER,
 } from "./hold-row.ts";
 export type { KeyKind, KeyRange } from "./keys.ts";

@@ -14,6 +14,7 @@ import { auditSearchPath } from "./audit/audit-search.ts";
 import { auditStatusPath } from "./audit/audit-status.ts";
 import { importedSaltPath } from "./audit/imported-salts.ts";
 import { holdNamePaths } from "./backup/hold-names.ts";
+import { holdCopyPath } from "./backup/hold-release.ts";
 import { holdTaskPaths } from "./backup/hold-tasks.ts";
 import { raftHoldPath } from "./backup/raft-hold.ts";
 import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
@@ -205,6 +206,7 @@ const SYSTEM_PATHS = [
   raftDemotePath,
   raftDigestPath,
   raftHoldPath,
+  holdCopyPath,
   holdNamePaths,
   holdTaskPaths,
   raftJoinPath,

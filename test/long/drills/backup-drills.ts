@@ -105,9 +105,9 @@ const restore: Drill = {
   },
 };
 
-const unheld: Drill = {
-  name: "a backup is restored without a hold",
-  kinds: ["restore_unreconciled"],
+const byCommand: Drill = {
+  name: "a backup is restored by the command, and reconciled during its hold",
+  kinds: ["restore_unreconciled", "restore_hold"],
   plan: { ...ONE_NODE },
   async run(site, onCall) {
     const [backup, records] = [join(site.directory, "backup"), join(site.directory, "records")];
@@ -127,7 +127,10 @@ const unheld: Drill = {
     assert.match(await remedy.run("operator raft hold status"), /withdrawn: sys\/policies\/acl\/former/);
     await remedy.run("operator raft hold done", { values: { PATH: "sys/policies/acl/former" } });
     await remedy.cleared();
+    const hold = await onCall.paged("restore_hold");
+    await hold.run("operator raft hold release");
+    await hold.cleared();
   },
 };
 
-export const BACKUP_DRILLS: readonly Drill[] = [failing, sameDisk, restore, unheld];
+export const BACKUP_DRILLS: readonly Drill[] = [failing, sameDisk, restore, byCommand];

@@ -347,6 +347,7 @@ describe.each(["label", "annotation", "plain"] as const)("the %s life of a relea
       await expect(asAdmin("scale 1")).rejects.toThrow("A recovery is under way");
       const printed = await machine.shell(`${recover} -lost=strongroom-1`, [PASSWORD, ...shop.shares]);
       expect(printed).toMatch(/The most advanced survivor is \S+strongroom-2/);
+      await machine.shell(procedure("Recover from a lost majority", 3));
       await shop.expectSize(3);
       await shop.expectDelivery();
       await machine.shell(UPGRADE);

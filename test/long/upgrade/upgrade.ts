@@ -108,6 +108,7 @@ export class Upgrade {
     await local.startNode(0);
     await local.openNode(0);
     match(JSON.stringify(await this.writer.call("sys/conditions")), /restore_unreconciled/);
+    await local.request(0, { method: "DELETE", path: "sys/storage/raft/hold", query: { force: "true" } });
     await local.joinOthers();
     for (const node of ALL_NODES) await local.openNode(node);
     await this.verify("the release's snapshot restored");

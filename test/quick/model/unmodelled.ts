@@ -104,6 +104,7 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
     "sys/storage/raft/bootstrap/answer",
     "sys/storage/raft/bootstrap/challenge",
     "sys/storage/raft/hold",
+    "sys/storage/raft/hold/copy",
     "sys/storage/raft/hold/done",
     "sys/storage/raft/hold/tasks",
     "sys/storage/raft/snapshot-auto/snapshot-load/:name",

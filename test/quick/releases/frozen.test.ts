@@ -32,6 +32,7 @@ describe.each(frozenReleases())("release $version of cluster version $clusterVer
     const thawed = await ThawedNode.unpack(release);
     await thawed.restore("snapshot");
     await thawed.start();
+    await thawed.node.ask("DELETE", "sys/storage/raft/hold");
     await expectEveryAnswer(thawed, release);
   });
 

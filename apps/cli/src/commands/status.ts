@@ -46,6 +46,7 @@ export const status: Command = defineApiCommand({
     if (seal["cluster_name"] !== undefined) rows.push(["Cluster Name", display(seal["cluster_name"])]);
     if (seal["cluster_id"] !== undefined) rows.push(["Cluster ID", display(seal["cluster_id"])]);
     if (seal["restore_hold"] === true) rows.push(["Restore Hold", "true (see operator raft hold status)"]);
+    if (seal["test_copy"] === true) rows.push(["Test Copy", "true (runs no job that reaches another system)"]);
     if (leader !== undefined) {
       rows.push(
         ["HA Enabled", display(leader["ha_enabled"])],

@@ -45,25 +45,8 @@ describe("a repeated recovery", () => {
     expect(await stepsAfter({ ...prepared, isJoining: true, backup: "a" }, options)).toContain(DISCARD);
   });
 
-  it("keeps the hold of the first run, and claims none that the first node lacks", async () => {
-    const holds = async (progress: object, hold: boolean) =>
-      (
-        await Recovery.plan((await interrupted(progress)).cluster, {
-          lost: [] as readonly string[],
-          hold,
-        } as RecoveryOptions)
-      ).hold;
-    expect([await holds({ hold: true }, false), await holds({}, true), await holds(prepared, true)]).toEqual([
-      true,
-      true,
-      false,
-    ]);
-  });
-
-  it.each([true, false])("copies the audit records before it changes a volume (hold: %s)", async (hold) => {
-    expect((await stepsAfter({}, { hold, folder: "f" })).join("\n")).toContain(
-      "audit records to f\nMake a new cluster",
-    );
+  it("copies the audit records before it changes a volume", async () => {
+    expect((await stepsAfter({}, { folder: "f" })).join("\n")).toContain("audit records to f\nMake a new cluster");
   });
 
   it("takes no node without a cluster for a survivor, although its pod did not answer at the start", async () => {

@@ -34,7 +34,6 @@ import type { Unsealer } from "./unseal.ts";
 export interface RecoveryOptions {
   /** A backup on this machine, in place of the survivors. */
   readonly snapshot: { readonly file: string; readonly id: string } | undefined;
-  readonly hold: boolean;
   /** The pods whose volumes cannot be read. */
   readonly lost: readonly string[];
   /** The folder of this machine for the survivors' state and audit records. */
@@ -55,8 +54,6 @@ interface Progress {
   /** The pods that had no cluster, or that the operator has given up. */
   readonly empty: readonly string[];
   readonly lost: readonly string[];
-  /** The new cluster starts on hold. A run that resumes need not repeat the flag. */
-  readonly hold?: boolean;
   /** The first node of the new cluster. From here on, the old cluster cannot start again. */
   readonly first?: string;
   /** The ID of the backup that the first node has. */
@@ -85,7 +82,7 @@ export class Recovery {
   }
 
   /** Looks at the release, and changes nothing. Throws `LocalError` if it needs no recovery. */
-  static async plan(cluster: PodCluster, options: RecoveryOptions): Promise<Plan & { readonly hold: boolean }> {
+  static async plan(cluster: PodCluster, options: RecoveryOptions): Promise<Plan> {
     const { release } = cluster;
     const noted = await progressOf(cluster);
     const progress = noted ?? (await firstProgress(cluster, options));
@@ -99,11 +96,9 @@ export class Recovery {
     const again = options.snapshot !== undefined && options.snapshot.id !== progress.backup;
     // Once the others join, a pod that was given up is a new member.
     const lost = progress.isJoining && !again ? progress.lost : [...new Set([...progress.lost, ...options.lost])];
-    const hold = progress.hold === true || (options.hold && (again || !progress.isPrepared));
     const recovery = new Recovery(cluster, options, {
       ...progress,
       lost,
-      hold,
       ...(again && { isPrepared: false, isJoining: false }),
     });
     const notice = noted
@@ -131,7 +126,7 @@ export class Recovery {
         `This starts the pods. Set server.ha.replicas=${progress.replicas} in the values, and pause their sync until then.`,
       loss.notice,
     ];
-    return { steps: recovery.#steps(), ...loss, notice: lines.filter(Boolean).join("\n"), hold, authorize };
+    return { steps: recovery.#steps(), ...loss, notice: lines.filter(Boolean).join("\n"), authorize };
   }
 
   /** Plans the start of the old cluster. Throws `LocalError` if a volume may have been changed. */
@@ -255,13 +250,13 @@ export class Recovery {
         `The claim of ${this.#progress.first} is gone. Restore its saved state with -snapshot=FILE.`,
       );
     const raft = (...args: readonly string[]): Promise<string> => text(first.strongroom("operator", "raft", ...args));
-    const holding = this.#progress.hold ? ["-hold"] : [];
-    if (snapshot === undefined) await raft("recover", "-in-place", ...holding, DATA_DIRECTORY);
+    // A pod with 0.7.0 holds only if it is asked to.
+    if (snapshot === undefined) await raft("recover", "-in-place", "-hold", DATA_DIRECTORY);
     else {
       await first.withFile(snapshot.file, async (path) => {
         await this.#note({ first: first.server, backup: snapshot.id });
         await first.setDataAside();
-        await raft("snapshot", "restore", "-accept-unsigned", ...holding, `-data-dir=${DATA_DIRECTORY}`, path);
+        await raft("snapshot", "restore", "-accept-unsigned", "-hold", `-data-dir=${DATA_DIRECTORY}`, path);
       });
     }
     for (const pod of this.#offline) if (pod !== first) await pod.setDataAside();

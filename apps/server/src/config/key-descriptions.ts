@@ -94,7 +94,7 @@ export const SERVER_BLOCKS: readonly BlockDescription[] = [
       until: ["Leaves out the writes after this time, such as `2026-01-02T14:02:30Z`.", "the newest moment"],
       file_prefix:
         "Limits the search for the newest backup to names with this beginning. Set it if several clusters share the folder.",
-      hold: ["Starts the cluster on hold, so that it does nothing in other systems by itself.", "`true`"],
+      hold: ["Has no effect: every restored cluster starts on hold.", "`true`"],
       accept_unsigned: ["Accepts a snapshot of a stopped node, which has no signature.", "`false`"],
       aws_s3_bucket: "The bucket. Required for `aws-s3`.",
       aws_s3_region: ["The bucket's region.", "the region that the store names"],

@@ -5,9 +5,8 @@ const parse = (keys: string) =>
   parseServerConfig(`storage "raft" { path = "/data"\n restore { ${keys} } }\nlistener "tcp" {}`).storage.restore;
 
 describe("the restore block", () => {
-  it("names a file, and holds unless it says otherwise", () => {
-    expect(parse('file = "/b.snap"')).toMatchObject({ source: { file: "/b.snap" }, hold: true, acceptUnsigned: false });
-    expect(parse('file = "/b.snap"\n hold = false')).toMatchObject({ hold: false });
+  it("names a file", () => {
+    expect(parse('file = "/b.snap"')).toMatchObject({ source: { file: "/b.snap" }, acceptUnsigned: false });
   });
 
   it("names a folder or a bucket with the keys of a schedule", () => {

@@ -12,7 +12,6 @@ export interface RestoreConfig {
   readonly filePrefix: string;
   /** The log time after which writes are left out. Undefined: the newest moment of the folder. */
   readonly untilMs: number | undefined;
-  readonly hold: boolean;
   readonly acceptUnsigned: boolean;
 }
 
@@ -43,9 +42,10 @@ export function readRestore([section, second]: readonly HclObject[], warnings: s
       until === undefined
         ? undefined
         : (parseTimeMs(until) ?? fail("needs a time such as 2026-01-02T15:04:05Z as until")),
-    hold: reader.boolean("hold") ?? true,
     acceptUnsigned: reader.boolean("accept_unsigned") ?? false,
   };
+  if (reader.boolean("hold") === false)
+    warnings.push(`line ${section.at.line}: restore ignores hold = false: every restored cluster starts on hold`);
   reader.finish();
   if (until !== undefined && (file ?? config.backup) !== undefined)
     fail("takes until only for a folder or a bucket, without file or backup");

@@ -54,9 +54,8 @@ export async function restoreAtStart(
   beginRestore(dataDirectory, { replacesEmptyNode: true });
   try {
     await using state = await prepare();
-    const { header, clusterId, held } = await buildDataDirectory(dataDirectory, state.open(), {
+    const { header, clusterId } = await buildDataDirectory(dataDirectory, state.open(), {
       replay: state.replay,
-      hold: config.hold,
       approve: async ({ trailer, sealRecord }) => {
         if (!config.acceptUnsigned) requireSignature(trailer, "accept_unsigned = true");
         await requireKey(sealRecord, settings, parts);
@@ -70,7 +69,6 @@ export async function restoreAtStart(
       taken: new Date(header.logTimeMs).toISOString(),
       archiveEnd: state.replay?.reachedEnd ?? false,
       clusterId,
-      held,
     });
   } catch (cause) {
     abandonRestore(dataDirectory);

@@ -137,12 +137,8 @@ describe("a node with key shares, step by step", () => {
     const given = { dataDirectory: node.settings.dataDirectory, open: opening(snapshot), acceptUnsigned: false };
     await expect(restoreInPlace({ ...given, open: opening(snapshot.subarray(0, -40)) })).rejects.toThrow("snapshot");
     await expect(restoreDataDirectory(given)).rejects.toThrow(given.dataDirectory);
-    const { clusterId, oldDirectory = "", held } = await restoreInPlace(given);
-    expect([existsSync(join(oldDirectory, "wal")), held, finishInPlace(given.dataDirectory)]).toEqual([
-      true,
-      false,
-      undefined,
-    ]);
+    const { clusterId, oldDirectory = "" } = await restoreInPlace(given);
+    expect([existsSync(join(oldDirectory, "wal")), finishInPlace(given.dataDirectory)]).toEqual([true, undefined]);
     expect(clusterId).not.toBe(former);
     expect(await unseal(await node.start())).toMatchObject({ sealed: false, cluster_id: clusterId });
     expect(await node.ask("GET", "kv/app")).toEqual({ key: "first" });

@@ -29,13 +29,11 @@ import { present, toUuid } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 import type { RestorableState } from "../replay/restore-point.ts";
 
-export interface RestoreArguments extends RestorableState {
+export interface RestoreArguments extends RestorableState, Pick<RestoreOptions, "isRecovery"> {
   readonly dataDirectory: string;
   readonly acceptUnsigned: boolean;
   /** See `beginRestore`. */
   readonly replacesEmptyNode?: boolean;
-  /** The new cluster holds its work in other systems until an operator releases it. Default: false. */
-  readonly hold?: boolean;
 }
 
 export interface RestoredDirectory {
@@ -43,7 +41,6 @@ export interface RestoredDirectory {
   readonly trailer: SnapshotTrailer;
   readonly clusterId: string;
   readonly nodeId: number;
-  readonly held: boolean;
   /** The folder with the node that was in the directory before. */
   readonly oldDirectory?: string;
 }
@@ -60,7 +57,7 @@ export async function restoreDataDirectory({
   replay,
   acceptUnsigned,
   replacesEmptyNode = false,
-  hold = false,
+  isRecovery,
 }: RestoreArguments): Promise<RestoredDirectory> {
   // LevelDB creates files with mode 0644 unless the umask prevents it.
   process.umask(0o077);
@@ -70,7 +67,7 @@ export async function restoreDataDirectory({
   const owner = ownerOf(directory);
   beginRestore(directory, { replacesEmptyNode });
   try {
-    return await buildDataDirectory(directory, open(), { hold, replay });
+    return await buildDataDirectory(directory, open(), { replay, isRecovery });
   } finally {
     // The server's user could not open the files of root.
     if (process.getuid?.() === 0) giveTo(owner, directory);
@@ -128,7 +125,7 @@ export function requireSignature({ mac }: SnapshotTrailer, option: string): void
 export async function buildDataDirectory(
   directory: string,
   snapshot: AsyncIterable<Uint8Array>,
-  { hold, approve, replay }: { readonly hold: boolean } & Pick<RestoreOptions, "approve" | "replay">,
+  { approve, replay, isRecovery }: Pick<RestoreOptions, "approve" | "replay" | "isRecovery">,
 ): Promise<RestoredDirectory> {
   const clusterId = nodeEntropy.bytes(CLUSTER_ID_BYTES);
   const nodeId = toNodeId(drawNodeId(nodeEntropy));
@@ -139,8 +136,8 @@ export async function buildDataDirectory(
     {
       approve,
       replay,
+      isRecovery,
       restoredMs,
-      holdSinceMs: hold ? restoredMs : undefined,
       nodeId,
       // The first unsealing records the node's addresses.
       node: { name: "", clusterAddress: "", apiAddress: "", grpcAddress: "", identityPublicKey: publicKeySpki },

@@ -64,6 +64,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"storage/raft/demote","operations":["update"],"effects":{"update":{"class":"setting"}}},
     {"pattern":"storage/raft/digest","operations":["read"]},
     {"pattern":"storage/raft/hold","operations":["read","delete"],"effects":{"delete":{"class":"session"}},"withoutTrash":"It deletes no object, and the work that it starts cannot be taken back."},
+    {"pattern":"storage/raft/hold/copy","operations":["update"],"effects":{"update":{"class":"session"}}},
     {"pattern":"storage/raft/hold/tokens","operations":["update"],"effects":{"update":{"class":"revocation"}}},
     {"pattern":"storage/raft/hold/hashes","operations":["update"]},
     {"pattern":"storage/raft/hold/tasks","operations":["update"],"effects":{"update":{"class":"session"}}},

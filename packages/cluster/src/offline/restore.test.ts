@@ -52,6 +52,7 @@ const node = { name: "", clusterAddress: "", apiAddress: "", grpcAddress: "", id
 const options: RestoreOptions = {
   nodeId: toNodeId(77),
   node,
+  restoredMs: 1_750_000_000_000,
   renewCluster: (record) => Uint8Array.of(...record, 0xff),
 };
 
@@ -125,13 +126,11 @@ async function restored(stream: AsyncIterable<Uint8Array>, more: Partial<Restore
 
 describe("a restored state", () => {
   it("has the hold from the start", async () => {
-    const old = await clusterState();
-    const { table } = await restored(streamOf(old), { holdSinceMs: 1_800_000_000_000 });
+    const { table } = await restored(streamOf(await clusterState()));
     // A second restore verifies the digest of the first.
-    const again = await restored(streamOf(table));
+    const again = await restored(streamOf(table), { restoredMs: 1_800_000_000_000 });
     const hold = decodeHold(decodeRow(again.table.getSync(HOLD_KEY) ?? new Uint8Array(0)).value);
     expect(hold).toEqual({ snapshotMs: 1_700_000_000_000, restoredMs: 1_800_000_000_000 });
-    expect((await restored(streamOf(old))).table.getSync(HOLD_KEY)).toBeUndefined();
   });
 
   it("has the newest version, whatever the snapshot's was", async () => {
@@ -141,14 +140,13 @@ describe("a restored state", () => {
     }
   });
 
-  it("records each restore, also without a hold", async () => {
+  it("records each restore", async () => {
     const first = await restored(streamOf(await clusterState()), { restoredMs: 1 });
     const { table } = await restored(streamOf(first.table), { restoredMs: 2 });
     const restores = decodeRestores(decodeRow(table.getSync(RESTORES_KEY) ?? new Uint8Array(0)).value);
     expect(restores).toEqual([1, 2].map((restoredMs) => ({ snapshotMs: 1_700_000_000_000, restoredMs })));
     const members = [first.table, table].map((each) => decodeRow(each.getSync(OLD_MEMBERS_KEY) as Uint8Array).value);
     expect(members).toEqual([utf8("1"), utf8("77")]);
-    expect(table.getSync(HOLD_KEY)).toBeUndefined();
   });
 
   it("records the names of the snapshot's members, and drops those of an earlier restore", async () => {
@@ -192,7 +190,7 @@ describe("a restored state", () => {
     });
     expect(decodeNodeRecord(row(nodeKey(77)).value)).toEqual(node);
     const image = await table.image();
-    expect(await scrubPass(image, async () => {})).toMatchObject({ index: 101, rows: 7, difference: undefined });
+    expect(await scrubPass(image, async () => {})).toMatchObject({ index: 101, rows: 11, difference: undefined });
     await image.close();
   });
 

@@ -17,8 +17,10 @@ import {
   KEYRING_KEY,
   OLD_MEMBERS_KEY,
   OLD_NAMES_KEY,
+  RECOVERED_KEY,
   RESTORES_KEY,
   SEAL_RECORD_KEY,
+  SUCCESSION_KEY,
   type TableOp,
   UNKNOWN_MEMBER,
 } from "@strongroom/storage";
@@ -52,10 +54,10 @@ export interface RestoreOptions {
   readonly node: NodeRecord;
   /** Returns the cluster's row with a new id. */
   readonly renewCluster: (clusterRecord: Uint8Array) => Uint8Array;
-  /** If set, the new cluster starts on hold, and records this time of the restore. A snapshot's own hold always stays. */
-  readonly holdSinceMs?: number | undefined;
-  /** The time of the restore, which the new cluster records for its reconciliation (default: `holdSinceMs`). */
-  readonly restoredMs?: number;
+  /** The time of the restore, which the new cluster records for its hold and its reconciliation. */
+  readonly restoredMs: number;
+  /** The stream is the state of a survivor, so the release of the new cluster stops the old one's nodes. */
+  readonly isRecovery?: boolean | undefined;
   /** Set if the stream is the state after this replay, whose signatures then stand for it. */
   readonly replay?: Pick<Replay, "trailer" | "signature" | "reachedEnd"> | undefined;
   /** Called when the whole snapshot was verified, before it takes effect. An error cancels the restore. */
@@ -67,8 +69,6 @@ export interface RestoreOptions {
 export interface Restored {
   readonly header: SnapshotHeader;
   readonly trailer: SnapshotTrailer;
-  /** True if the new cluster starts on hold. */
-  readonly held: boolean;
 }
 
 export interface RestoreParts {
@@ -79,10 +79,18 @@ export interface RestoreParts {
 
 const BATCH_BYTES = 1024 * 1024;
 const DROPPED_KINDS: ReadonlySet<number> = new Set([KEY_KIND.node, KEY_KIND.joinToken, KEY_KIND.removedNode]);
-const DROPPED_KEYS = [MEMBERSHIP_KEY, CHECKPOINT_KEY, OLD_MEMBERS_KEY, OLD_NAMES_KEY];
+const DROPPED_KEYS = [
+  MEMBERSHIP_KEY,
+  CHECKPOINT_KEY,
+  HOLD_KEY,
+  OLD_MEMBERS_KEY,
+  OLD_NAMES_KEY,
+  RECOVERED_KEY,
+  SUCCESSION_KEY,
+];
 
 /**
- * Restores a snapshot as the state of a new node. Throws `SnapshotDamagedError` or `SnapshotRefusedError` and then
+ * Restores a snapshot as the state of a new node, on hold. Throws `SnapshotDamagedError` or `SnapshotRefusedError` and then
  * leaves nothing behind. A signature is verified when the node is unsealed; without one, the caller is responsible for
  * the snapshot's origin.
  */
@@ -118,7 +126,6 @@ class Restore {
   readonly #members = new Map<number, string | undefined>();
   #hasKeyring = false;
   #joinableUntilMs = 0;
-  #isHeld = false;
 
   constructor(options: RestoreOptions, parts: RestoreParts) {
     this.#options = options;
@@ -152,7 +159,7 @@ class Restore {
       { nodeId: this.#options.nodeId, clusterId: new Uint8Array(0) },
       { installed: { metadata, generation: build.name } },
     );
-    return { header, trailer, held: this.#isHeld };
+    return { header, trailer };
   }
 
   async abort(): Promise<void> {
@@ -173,7 +180,6 @@ class Restore {
       requireKnown(decodeClusterVersion(decodeRow(value).value));
       return;
     }
-    if (equalBytes(key, HOLD_KEY) && this.#options.holdSinceMs !== undefined) return;
     if (equalBytes(key, CLUSTER_KEY)) this.#cluster = decodeRow(value).value;
     else if (equalBytes(key, RESTORES_KEY)) this.#restores = decodeRow(value).value;
     else this.#keep(key, value);
@@ -182,7 +188,6 @@ class Restore {
   #keep(key: Uint8Array, value: Uint8Array): void {
     if (equalBytes(key, SEAL_RECORD_KEY)) this.#sealRecord = decodeRow(value).value;
     this.#hasKeyring ||= equalBytes(key, KEYRING_KEY);
-    this.#isHeld ||= equalBytes(key, HOLD_KEY);
     this.#digest.add(hashRow(key, value));
     this.#put(key, value);
   }
@@ -198,21 +203,20 @@ class Restore {
         "The snapshot comes from a cluster that was never initialised: there is nothing to restore.",
       );
     }
-    const { nodeId, node, renewCluster, holdSinceMs, restoredMs = holdSinceMs, replay } = this.#options;
+    const { nodeId, node, renewCluster, restoredMs, replay } = this.#options;
     const moment = { snapshotMs: logTimeMs, reachedArchiveEnd: replay?.reachedEnd };
     const row = (value: Uint8Array) => encodeRow({ revision: { index, position: 0 }, term: 0, value });
     this.#keep(CLUSTER_KEY, row(renewCluster(this.#cluster)));
     // As at an init: this node is the only member, and the rows below have the newest formats.
     this.#keep(CLUSTER_VERSION_KEY, row(encodeClusterVersion(SUPPORTED_VERSION)));
     this.#keep(nodeKey(nodeId), row(encodeNodeRecord(node)));
-    if (restoredMs !== undefined) {
-      const own = encodeHold({ ...moment, restoredMs });
-      this.#keep(RESTORES_KEY, row(Uint8Array.of(...this.#restores, ...own)));
-      if (this.#joinableUntilMs > logTimeMs) this.#members.set(UNKNOWN_MEMBER, undefined);
-      this.#keep(OLD_MEMBERS_KEY, row(utf8([...this.#members.keys()].join())));
-      this.#keep(OLD_NAMES_KEY, row(utf8(JSON.stringify(Object.fromEntries(this.#members)))));
-    }
-    if (holdSinceMs !== undefined) this.#keep(HOLD_KEY, row(encodeHold({ ...moment, restoredMs: holdSinceMs })));
+    const hold = encodeHold({ ...moment, restoredMs });
+    this.#keep(HOLD_KEY, row(hold));
+    if (this.#options.isRecovery) this.#keep(RECOVERED_KEY, row(this.#cluster));
+    this.#keep(RESTORES_KEY, row(Uint8Array.of(...this.#restores, ...hold)));
+    if (this.#joinableUntilMs > logTimeMs) this.#members.set(UNKNOWN_MEMBER, undefined);
+    this.#keep(OLD_MEMBERS_KEY, row(utf8([...this.#members.keys()].join())));
+    this.#keep(OLD_NAMES_KEY, row(utf8(JSON.stringify(Object.fromEntries(this.#members)))));
     const { epochRevision } = decodeReplicaState(present(this.#state, "a valid snapshot has its replica's position"));
     const state = {
       appliedIndex: index,

@@ -1,9 +1,9 @@
 /**
- * The hold of a restored cluster: the leader does nothing by itself that acts outside, until an operator releases it.
+ * The hold of a restored cluster: the leader changes nothing in other systems by itself, until an operator releases it.
  * The restore writes the row, so no state of the cluster is older than the hold, and a local read never misses it.
  */
 import type { Gauge, Logger, Metrics } from "@strongroom/runtime";
-import { HOLD_KEY, type Transaction } from "@strongroom/storage";
+import { decodeRelease, HOLD_KEY, RELEASE_KEY, type Release, type Transaction } from "@strongroom/storage";
 import { holdGauge } from "./background-metrics.ts";
 import type { BackgroundTask } from "./background-work.ts";
 import type { LeaderStore } from "./leader-store.ts";
@@ -11,6 +11,22 @@ import type { LeaderStore } from "./leader-store.ts";
 /** Reads without a guard: a release that overtakes the transaction only delays the work until the next pass. */
 export function isHeld(tx: Transaction): boolean {
   return tx.peek(HOLD_KEY) !== undefined;
+}
+
+/** Returns the last release of a hold, of this cluster or of one that it descends from. */
+export function releaseOf(tx: Transaction): Release | undefined {
+  const row = tx.peek(RELEASE_KEY);
+  return row && decodeRelease(row.value);
+}
+
+/** True if this cluster, or one that it descends from, was released as a test copy. That is never undone. */
+export function isTestCopy(tx: Transaction): boolean {
+  return releaseOf(tx)?.role === "copy";
+}
+
+/** True if this cluster was restored, and has not taken the place of the original. */
+export function isCopy(tx: Transaction): boolean {
+  return isHeld(tx) || isTestCopy(tx);
 }
 
 /** Reports the hold in the leader's metrics and log. */

@@ -2,6 +2,6 @@
 
 export { type BackgroundTask, BackgroundWork } from "./background-work.ts";
 export { eachAtMost } from "./each-at-most.ts";
-export { isHeld } from "./hold.ts";
+export { isCopy, isHeld, isTestCopy, releaseOf } from "./hold.ts";
 export { Lanes } from "./lanes.ts";
 export type { LeaderStore } from "./leader-store.ts";

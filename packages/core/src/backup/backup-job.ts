@@ -43,6 +43,8 @@ export function backupJobs(parts: BackupJobParts): CoreJobKind {
   return {
     ...BACKUP_JOBS,
     limitMs: LIMIT_MS,
+    // A copy writes only below its own timeline.
+    isLocal: true,
     async run({ store, signal }, name) {
       const schedule = await store.read((tx) => parts.schedules.get(tx, name));
       if (schedule === undefined) return;

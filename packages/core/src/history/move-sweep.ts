@@ -23,6 +23,7 @@ export function moveSweepJob(rows: IdentityRows, auditMembers: AuditMembers): Co
       const head = readHead(storage);
       return head && { dueMs: head.sweepMs };
     },
+    isLocal: true,
     async run({ store }) {
       const beforeMs = Math.min(store.nowMs() - MOVES_KEPT_MS, await firstRecordMs(auditMembers));
       for (let isDone = false; !isDone; ) {

@@ -11,6 +11,7 @@ export function groupSweepJobs(groups: GroupStore): CoreJobKind {
     rows: DELETED,
     endsAccess: true,
     plan: (storage, groupId) => storage.get(DELETED + groupId) && { dueMs: 0, lane: "groups" },
+    isLocal: true,
     async run({ store, signal }, groupId) {
       while (!signal.aborted) {
         // No entity becomes a member of a deleted group, so there are fewer each time.
@@ -31,6 +32,7 @@ export function trashedGroupJobs(rows: IdentityRows, groups: GroupStore): CoreJo
       readJson<TrashedGroup>(storage, TRASHED + groupId)?.hasNewGrants === false
         ? { dueMs: 0, lane: "groups" }
         : undefined,
+    isLocal: true,
     async run({ store }, groupId) {
       const ids = await store.read((tx) => rows.view(tx).list(`${MEMBER_ENDS}${groupId}/`));
       for (let at = 0; at <= ids.length; at += ENTITIES_PER_COMMAND) {

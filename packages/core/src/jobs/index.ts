@@ -1,4 +1,4 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
-export { backfillIdOf, DUE_JOBS, isHeldJob, mountOfJob } from "./job-keys.ts";
+export { backfillIdOf, DUE_JOBS, isBackfill, isHeldJob, mountOfJob } from "./job-keys.ts";
 export type { CoreJobKind } from "./job-owner.ts";

@@ -5,12 +5,13 @@ import { concatBytes, equalBytes, toHex, toUuid } from "@strongroom/runtime";
 import { KEY_KIND, type KeyRange, makeKey, prefixRange } from "@strongroom/storage";
 import { DueIndex } from "../background/due-index.ts";
 import type { Owned } from "../common/namespace.ts";
-import { IDENTITY_MOUNT_UUID, ROOT_NAMESPACE_ID } from "../common/system-scope.ts";
+import { IDENTITY_MOUNT_UUID, ROOT_NAMESPACE_ID, SYSTEM_SCOPE } from "../common/system-scope.ts";
 
 const INDEX = { job: 0x11, due: 0x12, failing: 0x13, unfinished: 0x14 } as const;
 const NAMESPACE_BYTES = 4;
 const HASH_BYTES = 16;
 const BACKFILL_HASH = new Uint8Array(HASH_BYTES);
+const UNHELD_MOUNTS: readonly string[] = [IDENTITY_MOUNT_UUID, toUuid(SYSTEM_SCOPE.mountId)];
 
 /** The scope of a job's row, then a hash of the row's key. */
 export type JobId = Uint8Array;
@@ -33,9 +34,9 @@ export function isBackfill(id: JobId): boolean {
   return equalBytes(id.subarray(-HASH_BYTES), BACKFILL_HASH);
 }
 
-/** True if a hold stops the job. Backfills and the jobs of identity stores never act outside. */
+/** True if a hold stops the job. Backfills, the jobs of identity stores and backups change no credential in another system. */
 export function isHeldJob(id: JobId): boolean {
-  return !isBackfill(id) && mountOfJob(id).uuid !== IDENTITY_MOUNT_UUID;
+  return !isBackfill(id) && !UNHELD_MOUNTS.includes(mountOfJob(id).uuid);
 }
 
 /** The mount that has the job's row. */

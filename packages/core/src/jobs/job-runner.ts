@@ -3,10 +3,11 @@
  * leader repeats an interrupted one. A job that has failed, or was interrupted twice, moves back with a growing, capped
  * pause and is never dropped.
  */
-import { type JobPlan, jobAt, type NamedJob } from "@strongroom/logical";
+import { isLocalJob, type JobPlan, jobAt, type NamedJob } from "@strongroom/logical";
 import { asError, equalBytes, type Logger, present, StrongroomError, type Timers } from "@strongroom/runtime";
 import { LeadershipLostError, mapKey, type Transaction, type TransactionPacer } from "@strongroom/storage";
 import { PARKED_MS } from "../background/due-index.ts";
+import { isTestCopy } from "../background/hold.ts";
 import type { Lane } from "../background/lanes.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { enterNamespace, ownerId } from "../common/namespace.ts";
@@ -124,7 +125,8 @@ export class JobRunner {
     enterNamespace(tx, owner.namespace);
     if (isBackfill(id)) return owner.kinds.length === 0 ? "gone" : { id, owner, state, job: undefined };
     const job = jobAt(owner.kinds, path());
-    return job === undefined ? "gone" : { id, owner, state, job };
+    if (job === undefined || (isTestCopy(tx) && !isLocalJob(owner.view(tx), job))) return "gone";
+    return { id, owner, state, job };
   }
 
   /** Does all that one transaction can do for a job. Returns the job if it needs a run. */

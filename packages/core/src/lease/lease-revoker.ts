@@ -15,6 +15,7 @@ import {
 import { asError, assert, present, type RuntimeParts, StrongroomError } from "@strongroom/runtime";
 import { LeadershipLostError, type Transaction } from "@strongroom/storage";
 import { eachAtMost } from "../background/each-at-most.ts";
+import { releaseOf } from "../background/hold.ts";
 import type { Lane } from "../background/lanes.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { ownerId } from "../common/namespace.ts";
@@ -254,7 +255,11 @@ export class LeaseRevoker {
       return "dropped";
     }
     if (obstacle === undefined) {
-      if (hasEffect(tx, entry, mount)) return undefined;
+      if (hasEffect(tx, entry, mount)) {
+        if (!belongsToOriginal(tx, entry)) return undefined;
+        rows.remove(tx, ref, entry);
+        return "deleted";
+      }
       if (entry.kind === "secret" && mount?.backend.forget !== undefined) {
         mount.backend.forget(
           mounts.storage(tx, mount),
@@ -431,4 +436,10 @@ function aborted(signal: AbortSignal): Promise<never> {
     if (signal.aborted) fail();
     else signal.addEventListener("abort", fail, { once: true });
   });
+}
+
+/** True for a credential that a test copy has inherited. The original may still use it, and revokes it itself. */
+function belongsToOriginal(tx: Transaction, { kind, issueTimeMs }: LeaseEntry): boolean {
+  const release = kind === "secret" ? releaseOf(tx) : undefined;
+  return release?.role === "copy" && issueTimeMs <= release.inheritedUntilMs;
 }

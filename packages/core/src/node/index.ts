@@ -35,6 +35,7 @@ export { readPlan, writePlan } from "./plan.ts";
 export { SUBSYSTEMS } from "./process-view.ts";
 export { replaceSeal } from "./replace-seal.ts";
 export type { InitializeOptions, SealGate, SealStatus, StaticKeyStatus } from "./seal-gate.ts";
+export { publishSuccessionNotices } from "./succession.ts";
 export { readVersionHistory, recordVersion } from "./version-history.ts";
 export { vitalsOf } from "./vitals.ts";
 export type { WorkerCalls } from "./worker-calls.ts";

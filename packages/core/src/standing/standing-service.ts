@@ -12,7 +12,7 @@ import type {
 } from "@strongroom/logical";
 import { NO_BYTES } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
-import { isHeld } from "../background/hold.ts";
+import { isHeld, isTestCopy } from "../background/hold.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { inNamespace, isBehindSeal, lockedBy, type Namespace, namespaceOf } from "../common/namespace.ts";
 import { SYSTEM_MOUNT } from "../mounts/mount-entry.ts";
@@ -284,5 +284,6 @@ export class StandingService {
 function whyWaiting(tx: Transaction, namespace: Namespace): string | undefined {
   const locked = lockedBy(namespace);
   if (locked !== undefined) return `the namespace ${locked.path} is locked`;
+  if (isTestCopy(tx)) return "the cluster is a test copy";
   return isHeld(tx) ? "the restored cluster is on hold" : undefined;
 }

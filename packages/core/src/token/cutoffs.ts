@@ -145,6 +145,7 @@ export function cutoffJobs(rows: IdentityRows, stopEnded: (store: LeaderStore) =
       const cutoff = readJson<Cutoff>(storage, DIRECTORY + name);
       return cutoff && { dueMs: cutoff.keepUntilMs };
     },
+    isLocal: true,
     async run({ store }, name) {
       const read = (tx: Transaction) => {
         const view = rows.view(tx);

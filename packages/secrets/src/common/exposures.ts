@@ -219,6 +219,7 @@ export function exposureJob(kind: ExposedKind): JobKind {
         detail: "a client that has lost its access knows its value",
       };
     },
+    isLocal: true,
     async run(work, name) {
       await work.writeAs(undefined, async (storage) => {
         const secret = { storage, name, nowMs: work.nowMs() };

@@ -102,6 +102,7 @@ export class RetiredSettings<T extends object> {
       const row = this.#rows.read(storage, FOLDER + name);
       return row && { dueMs: row.retiredMs };
     },
+    isLocal: true,
     run: async (context, name) => {
       const [connection = "", id] = name.split("/");
       const read = (storage: RowReader) => this.#rows.read(storage, FOLDER + name);

@@ -76,6 +76,7 @@ export const ROTATION_JOB: JobKind = {
       ? { paths, dueMs: dueMsOf(row, metadata) }
       : { paths, error: row.error, rotatedAt: `rotate/${name}` };
   },
+  isLocal: (storage, name) => ROTATIONS.read(storage, name)?.webhook === undefined,
   async run(work, name) {
     const { row, isDeleted } = await work.read((storage) => ({
       row: ROTATIONS.read(storage, name),

@@ -2,7 +2,7 @@
  * The conditions about backups say one of three things: none is known to open, they are too old, or they would not survive a
  * machine. The kinds of the second name its cause.
  */
-import { isHeld } from "@strongroom/core/background";
+import { isCopy } from "@strongroom/core/background";
 import { ageSeconds, BACKUP_SHARES_DISK, BACKUP_UNREADABLE, type Schedule } from "@strongroom/core/backup";
 import { inNamespace, isBehindSeal, ROOT_NAMESPACE } from "@strongroom/core/common";
 import type { ConditionSource, ConditionSurvey, CoreServices } from "@strongroom/core/endpoint";
@@ -83,18 +83,17 @@ export function backupConditions(services: Services): ConditionSource {
         if (schedule === undefined) continue;
         addRuns(survey, name, schedule);
         addFindings(survey, { name, schedule, mustBeShared }, reports);
-        // A hold takes no backup on purpose, and is a condition of its own.
-        const detail = isHeld(tx) ? undefined : schedules.whyOutdated(tx, name, members);
+        const detail = schedules.whyOutdated(tx, name, members);
         if (detail !== undefined) add(BACKUP_OUTDATED, { name, detail });
       }
     },
   };
 }
 
-/** Undefined if a cluster without a schedule has nothing to lose, or a recent snapshot. A hold is a condition of its own. */
+/** Undefined if a cluster without a schedule has nothing to lose, or a recent snapshot. A copy needs no backups. */
 async function whyUnsaved(services: Services, { tx, nowMs }: ConditionSurvey): Promise<string | undefined> {
   const { barrier, isTemporary } = services.dependencies;
-  if (isTemporary || isHeld(tx)) return undefined;
+  if (isTemporary || isCopy(tx)) return undefined;
   const savedMs = lastSavedMs(tx, barrier);
   if (savedMs !== undefined && nowMs - savedMs <= SAVED_DAYS_MAX * DAY_MS) return undefined;
   if (!(await hasSecrets(services, tx))) return undefined;

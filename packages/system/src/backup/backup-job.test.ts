@@ -1,7 +1,7 @@
 /** A run of a schedule that keeps one backup, so that each success removes the file before it. */
 import { appendFileSync } from "node:fs";
 import { buffer } from "node:stream/consumers";
-import { encodeHold, HOLD_KEY, runTransaction } from "@strongroom/storage";
+
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type BackupScene, backupScene } from "../testing/scenes/backups.ts";
 
@@ -96,14 +96,10 @@ describe("a write of a schedule", () => {
 });
 
 describe("the request for a backup", () => {
-  it("needs sudo, a schedule, and a cluster that is not on hold", async () => {
+  it("needs sudo and a schedule", async () => {
     const { world } = scene.members;
     const token = await world.token("writer", { "sys/*": "update" });
     expect(await world.code("update", `${TAKE}/daily`, { token })).toMatch(/^permission_denied/);
     await expect(world.write(`${TAKE}/weekly`)).rejects.toThrow("unknown backup schedule: weekly");
-    const hold = encodeHold({ snapshotMs: 1000, restoredMs: 2000 });
-    const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
-    await runTransaction(world.store, (tx) => tx.put(HOLD_KEY, 0, hold), wait);
-    await expect(take()).rejects.toThrow("on hold");
   });
 });

@@ -1,4 +1,5 @@
 /** What an operator must still do about a restore: `sys/storage/raft/hold/tasks` and `done`. */
+import { isTestCopy } from "@strongroom/core/background";
 import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import { type ConditionSource, type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
@@ -128,7 +129,8 @@ function restoreConditions(services: Services): ConditionSource {
     search(survey) {
       if (survey.namespace.id !== ROOT_NAMESPACE.id || !survey.viewer.may("read", "sys/storage/raft/hold")) return;
       const list = findRestore(services, survey.tx)?.list;
-      if (list === undefined) return;
+      // No client of the original uses a test copy.
+      if (list === undefined || isTestCopy(survey.tx)) return;
       for (const task of openTasks(list)) {
         const subject = { name: task.path, detail: task.remedy, sinceMs: list.restoredMs };
         // The tasks that did not fit may concern access.

@@ -1,19 +1,22 @@
 /** `sys/storage/raft/hold`: shows what a restored cluster holds back, and releases it. */
 
-import { inNamespace, isBehindSeal, ownerId } from "@strongroom/core/common";
+import { isTestCopy } from "@strongroom/core/background";
+import { ownerId } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { DUE_JOBS, isHeldJob, mountOfJob } from "@strongroom/core/jobs";
+import { DUE_JOBS, isHeldJob } from "@strongroom/core/jobs";
 import { DUE_LEASES, leaseIdOf, leaseOwner } from "@strongroom/core/lease";
-import { findMount, SYSTEM_MOUNT } from "@strongroom/core/mounts";
 import type { JsonMembers } from "@strongroom/core/request";
-import { formatTimestamp, type JobSubject, jobAt } from "@strongroom/logical";
-import { shellQuoted } from "@strongroom/runtime";
-import { HOLD_KEY, type KeyedRow, type KeyRange, type Transaction } from "@strongroom/storage";
-import { findRestore, writeRestore } from "../common/restore-row.ts";
-import type { Task } from "../common/task-list.ts";
+import { formatTimestamp } from "@strongroom/logical";
+import type { KeyedRow, KeyRange, Transaction } from "@strongroom/storage";
+import { findRestore } from "../common/restore-row.ts";
+import { declaredTasks, dueJobOf, passwordTask } from "./held-jobs.ts";
+import { release } from "./hold-release.ts";
 import { tasksBody } from "./hold-tasks.ts";
 
-type Services = Pick<CoreServices, "jobs" | "leases" | "mounts" | "namespaceKeys" | "namespaces">;
+type Services = Pick<
+  CoreServices,
+  "dependencies" | "jobs" | "leases" | "mounts" | "namespaceKeys" | "namespaces" | "schedules"
+>;
 
 const MAX_LISTED = 1000;
 const MAX_COUNTED = 100_000;
@@ -32,13 +35,17 @@ export function raftHoldPath(services: Services): SystemPath {
         summary: "Show the hold, the work that is due, and the operator's tasks.",
         handler: async ({ transaction: tx, nowMs }) => {
           const restore = findRestore(services, tx);
-          if (!restore?.isHeld) return { kind: "data", data: { held: false, ...(restore && tasksBody(restore, [])) } };
+          if (restore === undefined) return { kind: "data", data: { held: false } };
+          if (!restore.isHeld && isTestCopy(tx))
+            return { kind: "data", data: { held: false, test_copy: true, ...tasksBody(restore, []) } };
+          const declared = await declaredTasks(services, { tx, nowMs }, restore.list.restoredMs);
+          if (!restore.isHeld) return { kind: "data", data: { held: false, ...tasksBody(restore, declared) } };
           const { snapshotMs, restoredMs, reachedArchiveEnd } = restore.list;
           const oldEndMs = reachedArchiveEnd ? snapshotMs + ARCHIVE_LAG_MS : restoredMs;
           const jobs = await firstOf(tx, DUE_JOBS.until(nowMs), ({ key }) => isHeldJob(DUE_JOBS.idOf(key)));
           // The leader parks each lease that it may not revoke.
           const leases = await firstOf(tx, DUE_LEASES.parked, () => true);
-          const due = jobs.rows.map((each) => jobOf(services, { tx, nowMs }, each));
+          const due = jobs.rows.map((each) => dueJobOf(services, { tx, nowMs }, each));
           const data = {
             held: true,
             job_count: jobs.count,
@@ -50,19 +57,15 @@ export function raftHoldPath(services: Services): SystemPath {
             })),
             lease_count: leases.count,
             leases: leases.rows.map((each) => leaseBody(services, tx, each)),
-            ...tasksBody(restore, due.filter(({ dueMs }) => dueMs <= oldEndMs).flatMap(passwordTask)),
+            ...tasksBody(restore, [...due.filter(({ dueMs }) => dueMs <= oldEndMs).flatMap(passwordTask), ...declared]),
           };
           return { kind: "data", data };
         },
       },
       delete: {
         summary: "Release the hold: all work that is due starts at once. The tasks stay.",
-        handler: ({ transaction: tx }) => {
-          const restore = findRestore(services, tx);
-          if (!restore?.isHeld) return { kind: "empty" };
-          // The list takes over the times of the hold, for later reconciliations.
-          writeRestore(services, tx, restore);
-          tx.delete(HOLD_KEY);
+        handler: (context) => {
+          release(services, context, "successor");
           return { kind: "empty" };
         },
       },
@@ -84,52 +87,6 @@ async function firstOf(
     if (count >= MAX_COUNTED) break;
   }
   return { rows, count };
-}
-
-interface DueJob {
-  readonly namespace: string;
-  readonly mount: string;
-  /** The path of the job's row. Empty if its namespace is sealed. */
-  readonly name: string;
-  readonly dueMs: number;
-  /** Undefined unless the job is a rotation or a reminder. */
-  readonly subject: JobSubject | undefined;
-}
-
-/** The old cluster has probably made a rotation that was due before its end. */
-function passwordTask({ namespace, mount, subject, dueMs }: DueJob): readonly Task[] {
-  const [at = ""] = subject?.paths ?? [];
-  if (subject?.rotatesRoot) {
-    const remedy = "Its rotation was due, so its root credential may be dead: replace it in that system and here";
-    return [{ kind: "password", path: namespace + mount + at, remedy, time: formatTimestamp(dueMs) }];
-  }
-  if (subject?.rotatedAt === undefined) return [];
-  const path = namespace + mount + subject.rotatedAt;
-  const remedy = `Its rotation was due, so it may hand out a dead password: strongroom write -f ${shellQuoted(path)}`;
-  return [{ kind: "password", path, remedy, time: formatTimestamp(dueMs) }];
-}
-
-function jobOf(
-  services: Services,
-  { tx, nowMs }: { readonly tx: Transaction; readonly nowMs: number },
-  { key }: KeyedRow,
-): DueJob {
-  const { namespaces, namespaceKeys, mounts, jobs } = services;
-  const id = DUE_JOBS.idOf(key);
-  const owner = mountOfJob(id);
-  const namespace = namespaces.tree(tx, "read").ownerOf(owner);
-  const isReadable = namespace !== undefined && !isBehindSeal(namespace) && namespaceKeys.isOpen(namespace);
-  const path =
-    mounts.all(tx, "read").entries.enabled(owner.uuid)?.path ??
-    (owner.uuid === SYSTEM_MOUNT.uuid ? SYSTEM_MOUNT.path : "");
-  const name = isReadable ? jobs.pathOf(tx, id) : "";
-  const subjectOf = (): JobSubject | undefined => {
-    const mount = findMount(mounts.table(tx, "read"), path);
-    const job = jobAt(mount?.backend.jobs ?? [], name);
-    return mount && job?.kind.subject?.(mounts.storage(tx, mount), job.name, nowMs);
-  };
-  const subject = isReadable ? inNamespace(tx, namespace, subjectOf) : undefined;
-  return { namespace: namespace?.path ?? "", mount: path, name, dueMs: jobs.get(tx, id)?.dueMs ?? 0, subject };
 }
 
 function leaseBody({ namespaces, mounts, leases }: Services, tx: Transaction, row: KeyedRow): JsonMembers {

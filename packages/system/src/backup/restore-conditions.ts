@@ -1,4 +1,4 @@
-/** The conditions that a restore leaves, with or without a hold. */
+/** The conditions that a restore leaves, also after the release of its hold. */
 import { type ConditionKind, defineCondition } from "@strongroom/runtime";
 
 export const RESTORE_UNRECONCILED: ConditionKind = defineCondition({

@@ -1,5 +1,4 @@
 /** `sys/storage/raft/snapshot-auto/take/:name`: makes a schedule's next backup due now. */
-import { isHeld } from "@strongroom/core/background";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { formatTimestamp, refused } from "@strongroom/logical";
 
@@ -19,11 +18,6 @@ export function takeBackupPath({ schedules }: Pick<CoreServices, "schedules">): 
           const name = fields.get("name");
           const schedule = schedules.get(tx, name);
           if (schedule === undefined) throw refused(`unknown backup schedule: ${name}`);
-          if (isHeld(tx)) {
-            throw refused(
-              "a cluster on hold takes no scheduled backup: release the hold, or run `strongroom operator raft snapshot save`",
-            );
-          }
           const dueMs = Math.floor(nowMs);
           schedules.put(tx, name, { ...schedule, dueMs });
           return { kind: "data", data: { next_snapshot_start: formatTimestamp(dueMs) } };

@@ -7,10 +7,10 @@ export const RESTORE_HOLD: ConditionKind = defineCondition({
   severity: "warning",
   scope: "cluster",
   isPublic: true,
-  summary: "The restored cluster is on hold: it revokes, rotates and backs up nothing.",
+  summary: "The restored cluster is on hold: it revokes and rotates nothing, and archives only as a copy.",
   remedy:
-    "Do what `strongroom operator raft hold status` lists. Then, unless this is a test copy, run " +
-    "`strongroom operator raft hold release`.",
+    "Do what `strongroom operator raft hold status` lists. Then run `strongroom operator raft hold release`, " +
+    "for a test copy with `-copy`.",
 });
 
 /** The row of the hold is not encrypted, so a sealed node finds it too. */

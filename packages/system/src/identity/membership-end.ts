@@ -27,6 +27,7 @@ export function membershipJobs(getServices: () => Services): CoreJobKind {
       const row = storage.get(MEMBER_ENDS + name);
       return row && { dueMs: Number(fromUtf8(row)), lane: "groups" };
     },
+    isLocal: true,
     async run({ store, signal }, name) {
       const services = getServices();
       const { rows, entities, groups } = services.identities;

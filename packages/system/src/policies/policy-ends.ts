@@ -17,6 +17,7 @@ export function policyEndJobs(services: () => HistoryServices): ReturnType<Endpo
       const end = END.read(storage, ENDS_FOLDER + id);
       return end && { dueMs: end.dueMs };
     },
+    isLocal: true,
     run: ({ store }, id) =>
       store.write((tx) => {
         const end = END.read(services().identities.rows.view(tx), ENDS_FOLDER + id);

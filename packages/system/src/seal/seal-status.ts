@@ -1,6 +1,6 @@
 /** `sys/seal-status`: the seal's state and the progress of an unseal. */
 
-import { isHeld } from "@strongroom/core/background";
+import { isHeld, isTestCopy } from "@strongroom/core/background";
 import { readLocally } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { StaticKeyStatus } from "@strongroom/core/node";
@@ -25,6 +25,7 @@ export function sealStatusPath({ dependencies }: Pick<CoreServices, "dependencie
           const body = {
             ...(await sealStatusBody({ ...status, nonce: ceremony?.nonce ?? "" }, dependencies)),
             ...(readLocally(store, isHeld) ? { restore_hold: true } : {}),
+            ...(readLocally(store, isTestCopy) ? { test_copy: true } : {}),
           };
           const keys = (await seal.staticKeys?.()) ?? [];
           return { kind: "data", data: keys.length === 0 ? body : { ...body, static_keys: keys.map(staticKeyBody) } };

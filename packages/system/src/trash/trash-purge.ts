@@ -56,6 +56,7 @@ export function purgeJobs(services: () => Services, systems: () => readonly Syst
       const entry = trashEntryIn(storage, id);
       return entry && { dueMs: entry.untilMs, lane: "trash" };
     },
+    isLocal: true,
     async run({ store }, id) {
       const { mounts, trash } = services();
       const due = (tx: Transaction) => {

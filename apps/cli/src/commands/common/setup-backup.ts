@@ -40,7 +40,6 @@ export async function readBackup(
     keyService: types.find((type) => type === flags.unseal) ?? types[0],
     threshold: record.threshold,
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
-    restore: () =>
-      restoreDataDirectory({ dataDirectory, open, replay, acceptUnsigned, hold: true, replacesEmptyNode: true }),
+    restore: () => restoreDataDirectory({ dataDirectory, open, replay, acceptUnsigned, replacesEmptyNode: true }),
   };
 }

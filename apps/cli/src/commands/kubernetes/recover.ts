@@ -8,18 +8,19 @@ import { confirm } from "../../input/question.ts";
 import type { Terminal } from "../../input/terminal.ts";
 import { carryOut } from "../../pods/plan.ts";
 import { Recovery } from "../../pods/recovery.ts";
+import { HOLD_FLAG } from "../operator/raft/hold-flag.ts";
 import { saveSnapshot, snapshotTarget } from "../operator/raft/snapshot-file.ts";
 import { surveyReport, surveySurvivors, surveyText } from "../operator/raft/survivors.ts";
 import { LOGIN_FLAGS, PLAN_FLAGS, POD_FLAGS, unsealerOf, withPods } from "./release-flags.ts";
 
 export const kubernetesRecover: Command = defineCommand({
-  description: `Recovers a release of the Helm chart that has lost the majority of its voters for good. It stops all servers, saves the state of each survivor on this machine, and shows what may be lost. It then makes a new cluster of the best one, asks for the key shares, and lets the other pods join. Each volume keeps its old data directory.
+  description: `Recovers a release of the Helm chart that has lost the majority of its voters for good. It stops all servers, saves the state of each survivor on this machine, and shows what may be lost. It then makes a new cluster of the best one, on hold, asks for the key shares, and lets the other pods join. Each volume keeps its old data directory.
 
   strongroom kubernetes recover -n secrets -username=admin
   strongroom kubernetes recover -n secrets -username=admin -lost=strongroom-1
   strongroom kubernetes recover -n secrets -username=admin -snapshot=backup.snap
 
-With -snapshot it restores that backup instead, on hold, and all later writes are lost. The shares and the administrator are then those of the backup. It prints its plan first, and a second run resumes. Without a terminal it needs -yes.`,
+With -snapshot it restores that backup instead, and all later writes are lost. The shares and the administrator are then those of the backup. It prints its plan first, and a second run resumes. Without a terminal it needs -yes.`,
   flags: {
     ...POD_FLAGS,
     ...LOGIN_FLAGS,
@@ -31,10 +32,7 @@ With -snapshot it restores that backup instead, on hold, and all later writes ar
     },
     snapshot: { kind: "string", value: "FILE", help: "Restore this backup, in place of the survivors' state." },
     "accept-unsigned": { kind: "switch", help: "Accept a snapshot without a signature, such as a survivor's." },
-    hold: {
-      kind: "switch",
-      help: "Hold revocations and scheduled jobs until `operator raft hold release`.",
-    },
+    ...HOLD_FLAG,
     folder: {
       kind: "string",
       value: "DIR",
@@ -49,13 +47,12 @@ With -snapshot it restores that backup instead, on hold, and all later writes ar
     if (!flags.yes && !flags.plan && !flags.abort && terminal.ask === undefined)
       throw new LocalError("A recovery stops all servers, and may lose writes. Without a terminal, add -yes.");
     const snapshot = file === undefined ? undefined : { file, id: await backupId(file, flags["accept-unsigned"]) };
-    const [folder, hold] = [flags.folder || "strongroom-recovery", flags.hold || snapshot !== undefined];
+    const folder = flags.folder || "strongroom-recovery";
     return withPods(context, flags, async (cluster) => {
       if (flags.abort) return carryOut(terminal, await Recovery.planAbort(cluster), flags).then(() => EXIT.ok);
       if (!flags.plan) cluster.requireCredentials();
       const plan = await Recovery.plan(cluster, {
         snapshot,
-        hold,
         lost,
         folder,
         unsealer: unsealerOf(context, cluster),
@@ -64,7 +61,9 @@ With -snapshot it restores that backup instead, on hold, and all later writes ar
       });
       if (!(await carryOut(terminal, plan, flags))) return EXIT.ok;
       const reconcile = `strongroom operator raft hold reconcile ${join(folder, "audit", "*")}`;
-      terminal.out(`\nThe new cluster serves.${plan.hold ? " It is on hold." : ""} Next: ${reconcile}\n`);
+      terminal.out(
+        `\nThe new cluster serves. It is on hold. Next: ${reconcile}\nThen: strongroom operator raft hold release\n`,
+      );
       return EXIT.ok;
     });
   },

@@ -14,6 +14,7 @@ export function keyRotationJobs({ keys }: OidcStore, entropy: Entropy): CoreJobK
       const key = readJson<SigningKey>(storage, keys.directory + segment);
       return key === undefined || key.imported?.paused ? undefined : { dueMs: key.nextRotationMs };
     },
+    isLocal: true,
     async run({ store }, segment) {
       const name = decodeURIComponent(segment);
       const algorithm = await store.read((tx) => keys.get(tx, name)?.algorithm);

@@ -30,6 +30,7 @@ const PASSES = 8;
 const SOURCE_JOB: JobKind = {
   rows: CHANGED.folder,
   plan: (storage, name) => CHANGED.read(storage, name) && { dueMs: 0, lane: LANE },
+  isLocal: true,
   async run(work, name) {
     for (let pass = 0, isDone = false; pass < PASSES && !isDone; pass++) {
       const { changes, places } = await work.readAs(undefined, (storage) => ({
@@ -52,6 +53,7 @@ const FOLLOWER_JOB: JobKind = {
     const dueMs = REFERENCES.read(storage, name)?.checkMs;
     return dueMs === undefined ? undefined : { dueMs, lane: LANE };
   },
+  isLocal: true,
   async run(work, name) {
     const place = { mountUuid: work.mount.uuid, name };
     const reference = await work.writeAs(undefined, async (storage, _mandate, mountWith) => {

@@ -21,6 +21,7 @@ export const CRL_ROTATION: JobKind = {
     const times = allAuthorities(storage).flatMap((id) => Object.values(dueTimes(storage, readEditions(storage, id))));
     return times.length === 0 ? undefined : { dueMs: Math.min(...times), lane: "crl" };
   },
+  isLocal: true,
   async run(work) {
     await rotateCrls(work);
     return work.read(async (storage) => {

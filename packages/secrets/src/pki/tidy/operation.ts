@@ -66,6 +66,7 @@ export const TIDY: JobKind = {
     const dueMs = last?.state === "Running" ? last.resumeMs : nextStartMs(storage);
     return dueMs === undefined ? undefined : { dueMs, lane: "tidy" };
   },
+  isLocal: true,
   async run(work) {
     await work.write((storage) => {
       const nowMs = work.nowMs();

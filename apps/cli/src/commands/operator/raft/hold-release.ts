@@ -11,15 +11,27 @@ const UNRECONCILED =
 const UNKNOWN = "Warning: this token may not read the hold, so it is unknown whether access is reconciled.\n";
 
 export const operatorRaftHoldRelease: Command = defineCommand({
-  description: `Releases the hold of a restored cluster. The leader at once revokes the credentials and runs the jobs that "operator raft hold status" lists. A release cannot be undone. Never release a test copy: it would act on the original's databases.
+  description: `Releases the hold of a restored cluster. The leader at once revokes the credentials and runs the jobs that "operator raft hold status" lists. A release cannot be undone.
+
+With -copy the cluster becomes a test copy for good. It deletes its backup schedules, runs no job that reaches another system, and lets the original's leases end without revoking them.
 
 Run "operator raft hold reconcile" first. While access is unreconciled, the command asks at a terminal, and only warns in a script. The open tasks stay after the release.
 
-  strongroom operator raft hold release`,
-  flags: { ...CONNECTION_FLAGS, yes: { kind: "switch", help: "Do not ask at a terminal." } },
+  strongroom operator raft hold release
+  strongroom operator raft hold release -copy`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    copy: { kind: "switch", help: "Make it a test copy, and not the successor of the original." },
+    yes: { kind: "switch", help: "Do not ask at a terminal." },
+  },
   async run(context, { flags }) {
     const { terminal } = context;
     const [api, path] = [new ServerApi(connectionFrom(context, flags)), HOLD];
+    if (flags.copy) {
+      await api.call({ method: "PUT", path: `${path}/copy` });
+      terminal.out("Success! The cluster is a test copy.\n");
+      return EXIT.ok;
+    }
     const { status, json } = await api.call({ method: "GET", path }, [403]);
     const { held, tasks = [], task_count: count = 0, access_reconciled: isReconciled = count === 0 } = json?.data ?? {};
     terminal.error(tasksText(tasks as readonly Task[], Number(count)));

@@ -7,7 +7,7 @@ import { tasksText } from "./hold-tasks-text.ts";
 type Json = Readonly<Record<string, unknown>>;
 
 export const operatorRaftHoldStatus: Command = defineApiCommand({
-  description: `Shows whether this restored cluster holds its work in other systems, and what a release would start: the scheduled jobs that are due, such as rotations and backups, and the leases whose credentials would be revoked.
+  description: `Shows whether this restored cluster holds its work in other systems, and what a release would start: the scheduled jobs that are due, such as rotations, and the leases whose credentials would be revoked.
 
 It also lists what is still to be done, even after the release: what "operator raft hold reconcile" has left, and the static roles that may hand out a dead password. "operator raft hold done" takes a task off that list.
 

@@ -13,3 +13,6 @@ export function tasksText(tasks: readonly Task[], count: number): string {
 
 export const RECONCILE_NEXT =
   "Access that was withdrawn after this state works again, until you run: strongroom operator raft hold reconcile AUDIT_FILES";
+
+export const RELEASE_NEXT =
+  "The new cluster revokes and rotates nothing until you run: strongroom operator raft hold release (for a test copy, with -copy)";

@@ -7,7 +7,8 @@ import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { display, print } from "../../../output/output.ts";
-import { RECONCILE_NEXT } from "./hold-tasks-text.ts";
+import { HOLD_FLAG } from "./hold-flag.ts";
+import { RECONCILE_NEXT, RELEASE_NEXT } from "./hold-tasks-text.ts";
 import { fileSource } from "./snapshot-file.ts";
 import { surveyReport, surveySurvivors, surveyText } from "./survivors.ts";
 
@@ -17,7 +18,7 @@ export const operatorRaftRecover: Command = defineCommand({
 
 A SURVIVOR is the data directory of a stopped node, voter or not. For a node on another machine, run "operator raft snapshot save -data-dir" there and name the file, a pipe, or - for standard input. No key is available to verify any of them, so name only what you trust.
 
-Then start the server with the new directory, unseal it, and let other nodes join with empty directories. The new cluster refuses all nodes of the old one.
+Then start the server with the new directory, unseal it, and let other nodes join with empty directories. The new cluster refuses all nodes of the old one. Once its hold is released, those that reach it stop.
 
   strongroom operator raft recover /srv/node-3 node-4.snap
   strongroom operator raft recover -data-dir=/srv/new /srv/node-3 node-4.snap
@@ -32,13 +33,13 @@ Then start the server with the new directory, unseal it, and let other nodes joi
       kind: "switch",
       help: "Create the node in the directory of the first SURVIVOR, whose files move into a folder before-recovery-TIME there.",
     },
-    hold: { kind: "switch", help: "Hold revocations and scheduled jobs until `operator raft hold release`." },
+    ...HOLD_FLAG,
     "skip-unusable": { kind: "switch", help: "Create the cluster even if a SURVIVOR cannot be read." },
     ...FORMAT_FLAG,
   },
   positional: { min: 1, max: 64 },
   async run(context, { flags, format, positional }) {
-    const { hold, "in-place": isInPlace } = flags;
+    const { "in-place": isInPlace } = flags;
     if (isInPlace && flags["data-dir"] !== undefined) throw new LocalError("Give either -data-dir or -in-place.");
     const dataDirectory = isInPlace ? positional[0] : flags["data-dir"];
     requireLinux("The recovery of a node");
@@ -48,7 +49,7 @@ Then start the server with the new directory, unseal it, and let other nodes joi
       throw new LocalError("With -in-place, the first SURVIVOR must be a data directory.");
     const resumed = isInPlace ? finishInPlace(dataDirectory ?? "") : undefined;
     if (resumed !== undefined) {
-      const text = `Completed the interrupted recovery in ${dataDirectory}. The old node is kept in ${resumed}. Start the server, and unseal it. ${RECONCILE_NEXT}\n`;
+      const text = `Completed the interrupted recovery in ${dataDirectory}. The old node is kept in ${resumed}. Start the server, and unseal it. ${RECONCILE_NEXT}\n${RELEASE_NEXT}\n`;
       return print(context, format, { body: { old_directory: resumed }, table: () => text });
     }
     const work = isInPlace ? emptied(join(dataDirectory ?? "", SWAP_WORK)) : workDirectory(dataDirectory);
@@ -65,10 +66,10 @@ Then start the server with the new directory, unseal it, and let other nodes joi
       const restored =
         dataDirectory === undefined
           ? undefined
-          : await restore({ dataDirectory, open: fileSource(best.file).open, acceptUnsigned: true, hold });
+          : await restore({ dataDirectory, open: fileSource(best.file).open, acceptUnsigned: true, isRecovery: true });
       const body = {
         ...surveyReport(best, survey),
-        ...(restored && { cluster_id: restored.clusterId, held: restored.held }),
+        ...(restored && { cluster_id: restored.clusterId, held: true }),
         ...(restored?.oldDirectory && { old_directory: restored.oldDirectory }),
       };
       const start =
@@ -78,7 +79,7 @@ Then start the server with the new directory, unseal it, and let other nodes joi
       const next =
         restored === undefined
           ? "Nothing was created. Add -in-place or -data-dir=DIR to make a new cluster of it."
-          : `Created the first node of the cluster ${restored.clusterId} in ${dataDirectory}. ${start} Keep clients away from the old nodes. ${RECONCILE_NEXT}`;
+          : `Created the first node of the cluster ${restored.clusterId} in ${dataDirectory}. ${start} Keep clients away from the old nodes. ${RECONCILE_NEXT}\n${RELEASE_NEXT}`;
       const text = () => `${surveyText(body, problems)}${next}\n`;
       return await print(context, format, { body, table: text });
     } finally {

@@ -5,7 +5,8 @@ import { LocalError } from "../../../errors.ts";
 import { unsupported } from "../../../input/flags.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { keyValueTable, print } from "../../../output/output.ts";
-import { RECONCILE_NEXT } from "./hold-tasks-text.ts";
+import { HOLD_FLAG } from "./hold-flag.ts";
+import { RECONCILE_NEXT, RELEASE_NEXT } from "./hold-tasks-text.ts";
 import { InterruptibleWriter } from "./interruptible-writer.ts";
 import { RESTORE_SOURCE_HELP, readRestoreSource, replayFacts, restoreSource, UNTIL_FLAG } from "./restore-source.ts";
 import { sealFacts, snapshotFacts } from "./snapshot-file.ts";
@@ -29,7 +30,7 @@ ${RESTORE_SOURCE_HELP}
 Then start the server with DIR, unseal it with the key shares or the key service's key of that moment, and let the other nodes join with empty directories. Never start nodes of the old cluster again: the new cluster does not accept them.
 
   strongroom operator raft snapshot restore -data-dir=/srv/node-0 backup.snap
-  strongroom operator raft snapshot restore -hold -data-dir=/srv/node-0 \\
+  strongroom operator raft snapshot restore -data-dir=/srv/node-0 \\
     -until=2026-01-02T14:02:30Z s3://backups/strongroom/`,
   flags: {
     "data-dir": {
@@ -41,10 +42,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
       kind: "switch",
       help: "Accept a snapshot without a signature, such as one from a stopped node. Use it only if you trust where the file comes from.",
     },
-    hold: {
-      kind: "switch",
-      help: "Hold revocations, rotations and backups until `operator raft hold release`. Use it for a test copy, and whenever leases may have been renewed since the restored moment.",
-    },
+    ...HOLD_FLAG,
     ...UNTIL_FLAG,
     ...BUCKET_FLAGS,
     ...FORMAT_FLAG,
@@ -73,7 +71,6 @@ Then start the server with DIR, unseal it with the key shares or the key service
         open: () => untilAborted(open(), signal),
         replay,
         acceptUnsigned,
-        hold: flags.hold,
       }),
     );
     const { index, log_time, rows, signed } = snapshotFacts(restored);
@@ -85,7 +82,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
       rows,
       signed,
       ...replayFacts(replay),
-      ...(restored.held ? { held: true } : {}),
+      held: true,
       ...seal,
     };
     const next =
@@ -96,7 +93,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
     return print(context, format, {
       body: facts,
       table: () =>
-        `Restored: ${dataDirectory}\n\n${keyValueTable(facts)}\nIt has the state of ${log_time}. ${next}\n\n${TEMPORARY_CA}\n\n${reconcile}\n`,
+        `Restored: ${dataDirectory}\n\n${keyValueTable(facts)}\nIt has the state of ${log_time}. ${next}\n\n${TEMPORARY_CA}\n\n${reconcile}\n${RELEASE_NEXT}\n`,
     });
   },
 });
