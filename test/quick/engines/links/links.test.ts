@@ -3,7 +3,7 @@ import { AzureServer, GoogleServer, type VaultServer } from "@strongroom/cloud/t
 import { encodeJson } from "@strongroom/logical";
 import { fromUtf8, metricsText } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
-import { HOLD_KEY, runTransaction } from "@strongroom/storage";
+import { encodeHold, HOLD_KEY, runTransaction } from "@strongroom/storage";
 import type { MemoryCluster } from "@strongroom/system/testing";
 import { authOf } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -30,6 +30,21 @@ const push = (fields: Body = {}, options = {}) =>
 const steps = () =>
   jobRecords(world).map(({ request, error }) => `${request.operation} ${request.path} ${error ?? ""}`.trim());
 const isListing = (url: URL) => url.pathname.endsWith("/secrets");
+
+const HOLD = "sys/storage/raft/hold";
+
+/** Puts the cluster on hold as a restore does, a second after its last write. */
+async function hold(): Promise<void> {
+  world.time.advance(1000);
+  const row = encodeHold({ snapshotMs: world.time.wallMs(), restoredMs: world.time.wallMs() });
+  const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
+  await runTransaction(world.node.store, (tx) => tx.put(HOLD_KEY, 0, row), wait);
+}
+
+async function tasks(): Promise<string[]> {
+  const status = await world.read<{ tasks: { kind: string; path: string }[] }>(HOLD);
+  return status.tasks.filter(({ path }) => path !== HOLD).map(({ kind, path }) => `${kind} ${path}`);
+}
 
 function use(Server: new () => VaultServer): void {
   beforeEach(async () => {
@@ -364,6 +379,48 @@ describe("a link", () => {
     await world.put("app/a", { value: "second" });
     expect([await runLink(world), vault.value("a")]).toEqual([undefined, "first"]);
     expect([await push(), vault.value("a")]).toMatchObject([{ state: "synced" }, "second"]);
+  });
+
+  it("overwrites nothing that has changed since a restored moment, until an operator decides", async () => {
+    const names = ["adopted", "newer", "same"];
+    for (const name of names) await world.put(`app/${name}`, { value: "backup" });
+    await push();
+    for (const name of ["adopted", "newer"]) vault.put(name, "later");
+    await hold();
+    await world.put("app/same", { value: "held" });
+    expect(await tasks()).toEqual(["link secret/links/cloud"]);
+    await world.data("delete", HOLD);
+    await world.write("secret/links/cloud/sync");
+    expect(await runLink(world)).toMatchObject({ state: "failing", secrets: { failed: 2 } });
+    expect(names.map((name) => vault.value(name))).toEqual(["later", "later", "held"]);
+
+    await world.put("app/adopted", { value: "later" });
+    await world.put("app/newer", { value: "patched" });
+    expect(await runLink(world)).toMatchObject({ problems: [{ name: "newer" }] });
+    expect([vault.value("newer"), await tasks()]).toEqual(["later", ["conflict secret/links/cloud/sync"]]);
+    vault.put("adopted", "drift");
+    await runLink(world);
+    expect(vault.value("adopted")).toBe("later");
+
+    const token = await world.token("syncer", { "secret/links/*": "update" });
+    const body = { overwrite_changed: true };
+    await expect(world.write("secret/links/cloud/sync", body, { token })).rejects.toThrow("permission denied");
+    await world.write("secret/links/cloud/sync", body);
+    expect([await runLink(world), vault.value("newer"), await tasks()]).toMatchObject([
+      { state: "synced" },
+      "patched",
+      [],
+    ]);
+  });
+
+  it("never runs in a test copy", async () => {
+    await world.put("app/a", { value: "first" });
+    await push();
+    await hold();
+    await world.write(`${HOLD}/copy`);
+    await world.put("app/a", { value: "second" });
+    await runLink(world, 7200);
+    expect(vault.value("a")).toBe("first");
   });
 
   it("refuses settings that cannot work, and folders that could form a circle", async () => {

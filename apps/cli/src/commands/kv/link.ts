@@ -163,19 +163,23 @@ export const kvLinkSync: Command = defineApiCommand({
       default: "5m",
       help: "Longest wait for the result; 0s only begins the sync.",
     },
+    "overwrite-changed": {
+      kind: "switch",
+      help: "After a restore, let a push replace the values that have changed in the cloud since the restored moment.",
+    },
   },
   async run(context, { connect, flags, format, positional }) {
     const waitMs = durationFlagMs("wait", flags.wait ?? "5m", { minMs: 0, maxMs: 86_400_000 });
     const api = connect();
     const path = await linkPath(api, positional[0], flags.mount);
-    await api.call({ method: "PUT", path: `${path}/sync` });
+    await api.put(`${path}/sync`, flags["overwrite-changed"] ? { overwrite_changed: true } : {});
     if (waitMs === 0) return printDone(context, format, `Success! Requested a sync of: ${path}`);
     const untilMs = nodeClock.monotonicMs() + waitMs;
     let body = await readExisting(api, path);
     while (body.data?.["syncing"] === true) {
       if (nodeClock.monotonicMs() > untilMs) {
         throw new RemoteError(
-          "The sync has not ended yet. It goes on, unless the cluster is on hold after a restore.",
+          "The sync has not ended yet. It goes on, unless the cluster is on hold or a test copy.",
           504,
         );
       }

@@ -2,10 +2,11 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { type JobContext, type JobKind, LogicalError, refused } from "@strongroom/logical";
+import { shellQuoted } from "@strongroom/runtime";
 import { LRUCache } from "lru-cache";
 import { STOPPED_CHECK_MS } from "../ownership.ts";
 import { linkSyncs } from "./link-metrics.ts";
-import { failureOf, LEFTOVERS, LINKS, type Link, QUEUE, SECRETS, STATES } from "./link-rows.ts";
+import { failureOf, LEFTOVERS, LINKS, type Link, predates, QUEUE, SECRETS, STATES } from "./link-rows.ts";
 import { LinkChangedError, LinkRun } from "./link-run.ts";
 import { LinkSync } from "./link-sync.ts";
 import type { CloudVault } from "./vaults/cloud-vault.ts";
@@ -30,6 +31,19 @@ const SYNC_JOB: JobKind = {
   subject(storage, name) {
     const state = STATES.read(storage, name);
     return state && { kind: "failed_link", paths: [`links/${name}`], error: failureOf(state) };
+  },
+  restoreTask(storage, name, { mountPath, releasedMs }) {
+    const state = STATES.read(storage, name);
+    if (state === undefined || LINKS.read(storage, name)?.direction !== "push") return undefined;
+    if (releasedMs !== undefined && !predates(state, releasedMs)) return undefined;
+    const [link, conflicts] = [shellQuoted(mountPath + name), state.report?.conflicts];
+    if (releasedMs !== undefined && conflicts) {
+      const remedy = `${conflicts} of its secrets changed in the cloud since the restored moment. Write those values here, or replace them: strongroom kv link sync -overwrite-changed ${link}`;
+      return { kind: "conflict", path: `links/${name}/sync`, remedy };
+    }
+    if ((state.syncedMs ?? 0) >= (releasedMs ?? Number.POSITIVE_INFINITY)) return undefined;
+    const remedy = `The cloud may have newer values, which it will not overwrite. After the release, compare them: strongroom kv link sync ${link}`;
+    return { kind: "link", path: `links/${name}`, remedy };
   },
   async run(work, name) {
     const { link, request } = await work.read((storage) => ({
@@ -64,6 +78,7 @@ const SYNC_JOB: JobKind = {
 const LEFTOVER_JOB: JobKind = {
   rows: LEFTOVERS.folder,
   plan: (storage, id) => LEFTOVERS.read(storage, id) && { dueMs: 0 },
+  isLocal: true,
   async run(work, id) {
     clients.delete(id);
     for (const folder of [SECRETS.path(`${id}/`), QUEUE.path(`${id}/`)]) {

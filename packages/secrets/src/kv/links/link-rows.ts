@@ -31,6 +31,8 @@ export interface Report {
   readonly counts: Readonly<Record<Outcome, number>>;
   /** The first of the failed secrets. */
   readonly problems: readonly Problem[];
+  /** The number of failed secrets whose targets have changed since the moment of a restore. */
+  readonly conflicts?: number;
 }
 
 /** A full sync that has begun. */
@@ -57,6 +59,8 @@ export interface LinkState {
   readonly succeededMs?: number;
   /** The reason why the last run stopped. */
   readonly error?: string | undefined;
+  /** The link's creation, or the last request to replace changed values. A restore before this time does not concern the link. */
+  readonly trustedMs?: number;
 }
 
 /** One secret as the link has last seen it at both ends. */
@@ -71,6 +75,10 @@ export interface LinkedSecret {
   readonly stamp?: string | undefined;
   /** The version at the target, if the link has written it. Only that one may be deleted. */
   readonly written?: string | undefined;
+  /** The version at the target that had the value when a push last compared or wrote it. */
+  readonly sent?: string | undefined;
+  /** The release of a restore's hold, after which a push has found the target as it had left it, or with the value. */
+  readonly releasedMs?: number | undefined;
 }
 
 /** A secret that a push has to look at. */
@@ -122,6 +130,11 @@ export function failureOf({ error, report }: LinkState): string | undefined {
   const { failed, denied, written, deleted, unchanged } = report.counts;
   if (failed > 0) return `${failed} ${failed === 1 ? "secret has" : "secrets have"} failed`;
   return denied > 0 && written + deleted + unchanged === 0 ? "the link's policies deny every secret" : undefined;
+}
+
+/** True if the link's knowledge of its target may be from before the restore whose hold was released at that time. */
+export function predates({ trustedMs = 0 }: LinkState, releasedMs: number): boolean {
+  return trustedMs < releasedMs;
 }
 
 /** A short name for a text of any length. */

@@ -48,13 +48,16 @@ export interface Seen extends Pick<RequestContext, "storage" | "mount" | "nowMs"
   require(capability: Operation): void;
   /** Throws `DeniedError` unless the link could find the secret by listing folders. */
   requireListed(): void;
-  remember(secret: Pick<LinkedSecret, "local" | "stamp" | "written">): void;
+  remember(secret: Pick<LinkedSecret, "local" | "stamp" | "written" | "sent" | "releasedMs">): void;
 }
 
 /** One secret cannot be synced. The others go on. */
 export class SecretProblem extends StrongroomError {
   readonly code = "link_problem";
 }
+
+/** The target of a push has a value that this restored cluster does not know. */
+export class SecretConflict extends SecretProblem {}
 
 export class DeniedError extends LogicalError {
   readonly capability: Operation;
@@ -124,8 +127,8 @@ export class LinkRun {
           const isKnown = keepsKnownNames(this.link) && linked?.key === pair.key;
           if (!isKnown && !isListed(mandate, mount, this.link, pair.key)) throw new DeniedError("list");
         },
-        remember: ({ local, stamp, written }) => {
-          const secret = { ...pair, vault: this.vaultId, local, stamp, written };
+        remember: ({ local, stamp, written, sent, releasedMs = linked?.releasedMs }) => {
+          const secret = { ...pair, vault: this.vaultId, local, stamp, written, sent, releasedMs };
           if (JSON.stringify(secret) !== JSON.stringify(linked)) SECRETS.write(storage, row, secret);
         },
       });

@@ -15,7 +15,15 @@ import {
   SECRETS,
   STATES,
 } from "./link-rows.ts";
-import { DeniedError, type Direction, type LinkRun, type Listing, type Pair, SecretProblem } from "./link-run.ts";
+import {
+  DeniedError,
+  type Direction,
+  type LinkRun,
+  type Listing,
+  type Pair,
+  SecretConflict,
+  SecretProblem,
+} from "./link-run.ts";
 import { Mirror } from "./mirror.ts";
 import { Push } from "./push.ts";
 import { heapBytesOf, VaultError } from "./vaults/cloud-vault.ts";
@@ -97,11 +105,11 @@ export class LinkSync {
     return hasMore;
   }
 
-  async #finish({ counts, problems, request }: Progress): Promise<void> {
+  async #finish({ counts, problems, conflicts, request }: Progress): Promise<void> {
     const { work, link } = this.#run;
     await this.#change((state) => {
       const nowMs = Math.floor(work.nowMs());
-      const report = { counts, problems };
+      const report = { counts, problems, ...(conflicts && { conflicts }) };
       const hasFailed = failureOf({ ...state, report, error: undefined }) !== undefined;
       const intervalMs = link.intervalSeconds * 1000;
       // A queued secret that has failed meanwhile keeps its early retry.
@@ -120,7 +128,7 @@ export class LinkSync {
     const queued = await Array.fromAsync(this.#rowsOf(QUEUE, ROWS_PER_READ));
     for (let at = 0; at < queued.length; at += BATCH) {
       const batch = queued.slice(at, at + BATCH);
-      const { counts, problems } = await this.#syncBatch(
+      const { counts, problems, conflicts } = await this.#syncBatch(
         batch.map(([, { key }]) => push.pairOf(key)),
         undefined,
         EMPTY,
@@ -134,7 +142,12 @@ export class LinkSync {
         const failed = report.counts.failed - (report.problems.length - others.length) + counts.failed;
         if (failed === 0 && report.counts.failed === 0) return {};
         return {
-          report: { counts: { ...report.counts, failed }, problems: [...others, ...problems].slice(0, MOST_LISTED) },
+          report: {
+            counts: { ...report.counts, failed },
+            problems: [...others, ...problems].slice(0, MOST_LISTED),
+            // The full sync that follows counts them exactly.
+            conflicts: Math.min(failed, Math.max(report.conflicts ?? 0, conflicts ?? 0)),
+          },
           nextFullMs: Math.min(nextFullMs, Math.floor(work.nowMs()) + RETRY_MS),
         };
       });
@@ -146,6 +159,7 @@ export class LinkSync {
   async #syncBatch(pairs: readonly Pair[], listing: Listing | undefined, before: Report): Promise<Report> {
     const run = this.#run;
     const [counts, problems] = [{ ...before.counts }, [...before.problems]];
+    let { conflicts = 0 } = before;
     const outcomeOf = async (pair: Pair): Promise<Outcome> => {
       try {
         return await this.#direction.sync(pair, listing);
@@ -153,6 +167,7 @@ export class LinkSync {
         if (error instanceof DeniedError)
           return counts.denied < MOST_LISTED ? this.#recordDenial(pair, error) : "denied";
         if (!(error instanceof SecretProblem || error instanceof VaultError)) throw error;
+        if (error instanceof SecretConflict) conflicts++;
         problems.push({ name: shownName(pair.key, run.link.folder), reason: error.message });
         return "failed";
       }
@@ -171,7 +186,7 @@ export class LinkSync {
     };
     await Promise.all(Array.from({ length: CALLS_AT_ONCE }, () => worker().catch((error) => failures.push(error))));
     if (failures.length > 0) throw failures[0];
-    return { counts, problems: problems.slice(0, MOST_LISTED) };
+    return { counts, problems: problems.slice(0, MOST_LISTED), conflicts };
   }
 
   #recordDenial(pair: Pair, denial: DeniedError): Promise<Outcome> {

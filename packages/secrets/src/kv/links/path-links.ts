@@ -55,13 +55,23 @@ const pathLink: PathDefinition = definePath({
 const pathSync: PathDefinition = definePath({
   pattern: "links/:name/sync",
   effect: { class: "session", also: "links/:name" },
-  fields: { name: LINK_FIELDS.name },
+  fields: {
+    name: LINK_FIELDS.name,
+    overwrite_changed: {
+      type: "bool",
+      description: "After a restore, let a push replace the values that have changed in the vault since. Needs sudo.",
+      default: false,
+    },
+  },
   operations: {
     update: {
       summary: "Begin a sync that compares every secret.",
       handler(context, _request, given) {
         const name = nameOf(given);
-        requestSync(context, name, STATES.require(context.storage, name));
+        const overwrites = given.get("overwrite_changed");
+        if (overwrites) requireSudo(context, name);
+        const state = STATES.require(context.storage, name);
+        requestSync(context, name, overwrites ? { ...state, trustedMs: Math.floor(context.nowMs) } : state);
         return read(context, name);
       },
     },
@@ -95,7 +105,7 @@ async function write(context: RequestContext, given: Given): Promise<LogicalResp
   }
   if (before === undefined) addFolder(context, name, link);
   LINKS.write(storage, name, link);
-  requestSync(context, name, STATES.read(storage, name) ?? NEW_STATE);
+  requestSync(context, name, STATES.read(storage, name) ?? { ...NEW_STATE, trustedMs: Math.floor(context.nowMs) });
   const warnings = [
     ...(isKept ? [`This token now owns the link, which continues to ${flowOf(link)}.`] : []),
     ...(/^http:/i.test(link.access.endpoint) ? [UNENCRYPTED] : []),

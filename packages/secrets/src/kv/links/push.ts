@@ -3,7 +3,7 @@
 import { refused } from "@strongroom/logical";
 import { equalBytes } from "@strongroom/runtime";
 import { KvRows } from "../kv-rows.ts";
-import { digestOf, type Outcome } from "./link-rows.ts";
+import { digestOf, type Outcome, predates, STATES } from "./link-rows.ts";
 import {
   type Direction,
   isInStep,
@@ -11,12 +11,16 @@ import {
   type Listing,
   localVersion,
   type Pair,
+  SecretConflict,
   SecretProblem,
   type Seen,
 } from "./link-run.ts";
 import { toRemote } from "./link-values.ts";
 import { type Described, MAX_SECRETS } from "./vaults/cloud-vault.ts";
 import { NAME_RULES } from "./vaults/vault-access.ts";
+
+const CHANGED_TARGET =
+  "it has changed in the vault since the restored moment: write that value here, or replace it by a sync with overwrite_changed";
 
 export class Push implements Direction {
   readonly #run: LinkRun;
@@ -53,7 +57,9 @@ export class Push implements Direction {
       seen.require("read");
       if (local === undefined && written !== undefined) return { action: "remove", written } as const;
       seen.requireListed();
-      return isHolder && isInStep(run, seen, listing) ? undefined : ({ action: "send" } as const);
+      return isHolder && isInStep(run, seen, listing) && !this.#mayBeOlder(seen)
+        ? undefined
+        : ({ action: "send" } as const);
     });
     if (step === undefined) return "unchanged";
     return run.audited(pair, "read", step.action, () =>
@@ -73,23 +79,42 @@ export class Push implements Direction {
       if (metadata === undefined || local === undefined) return undefined;
       requireSendable(seen);
       this.#claim(pair, seen);
-      return { local, bytes: toRemote(KvRows.of(seen).data(key, metadata.currentVersion), link.values) };
+      const bytes = toRemote(KvRows.of(seen).data(key, metadata.currentVersion), link.values);
+      return { local, bytes, mayBeOlder: this.#mayBeOlder(seen), known: seen.linked?.sent ?? seen.linked?.written };
     });
     if (source === undefined) return "unchanged";
-    const { local, bytes } = source;
+    const { local, bytes, mayBeOlder, known } = source;
     if (bytes.length > maxValueBytes) throw new SecretProblem(`the vault takes at most ${maxValueBytes} bytes`);
     const session = run.session(() => run.withSecret("readAs", pair, requireSendable));
     const existing = await vault.describe(remoteName, session);
     const isOwn = this.#admit(existing);
     const current = existing && (await vault.read(remoteName, session));
     const isEqual = current !== undefined && equalBytes(current.bytes, bytes);
+    if (mayBeOlder && !isEqual && current?.version !== known) throw new SecretConflict(CHANGED_TARGET);
     const version = isEqual
       ? current.version
       : await vault.write(remoteName, { bytes, owner: this.#owner, existing }, session);
     await run.withSecret("writeAs", pair, (seen) =>
-      seen.remember({ local, stamp: isEqual ? stamp : undefined, written: isOwn ? version : undefined }),
+      seen.remember({
+        local,
+        stamp: isEqual ? stamp : undefined,
+        written: isOwn ? version : undefined,
+        sent: version,
+        releasedMs: run.work.releasedMs,
+      }),
     );
     return isEqual ? "unchanged" : "written";
+  }
+
+  /**
+   * True if the secret and the link come from before a restore, and the target was not compared since. The old cluster may
+   * have pushed a newer value after the restored moment.
+   */
+  #mayBeOlder({ storage, metadata, linked }: Seen): boolean {
+    const { work, name } = this.#run;
+    const { releasedMs } = work;
+    if (releasedMs === undefined || metadata === undefined || linked?.releasedMs === releasedMs) return false;
+    return metadata.createdMs <= releasedMs && predates(STATES.require(storage, name), releasedMs);
   }
 
   /** Of several secrets with one name in the vault, the first keeps it while it exists. */
