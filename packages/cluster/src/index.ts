@@ -48,6 +48,7 @@ export {
   readNodeCertificate,
   storedHttpsCa,
 } from "./identity/node-certificates.ts";
+export { signSuccessionNotice } from "./identity/succession-notice.ts";
 export { AddressKeeper } from "./membership/address-keeper.ts";
 export { JoinFailedError, joinCluster } from "./membership/join-client.ts";
 export { type JoinAuthority, type JoinedMember, JoinRefusedError, JoinService } from "./membership/join-service.ts";
@@ -104,7 +105,7 @@ export {
   DEFAULT_TIMINGS,
   timingsFor,
 } from "./replica/options.ts";
-export { QuarantineError, quarantine, refuseQuarantined } from "./replica/quarantine.ts";
+export { QuarantineError, quarantine, refuseQuarantined, SucceededError } from "./replica/quarantine.ts";
 export {
   BOOTSTRAP_INDEX,
   bootstrapRows,
@@ -154,7 +155,7 @@ export { AddressError, formatHostPort, type HostPort, isWildcardHost, parseHostP
 export { decodeMessage, encodeMessage } from "./transport/codec.ts";
 export { MEMBER_TOO_OLD } from "./transport/member-conditions.ts";
 export type { PeerMessage } from "./transport/message.ts";
-export { TlsPeerTransport } from "./transport/tls-peer-transport.ts";
+export { type Succession, TlsPeerTransport } from "./transport/tls-peer-transport.ts";
 export type { Caller, CallOptions, Peer, PeerTransport } from "./transport/transport.ts";
 export { JOIN_METHOD, PeerCallError } from "./transport/transport.ts";
 export { HostedWal, type WalExecutorEvents, WalFailedError, type WalHostOptions } from "./wal/hosted-wal.ts";

@@ -39,6 +39,8 @@ import {
   refuseQuarantined,
   refuseUnfinishedRestore,
   SUPPORTED_VERSION,
+  SucceededError,
+  type Succession,
   TlsPeerTransport,
   timingsFor,
   type WalContents,
@@ -121,9 +123,18 @@ export class ReplicaHost {
     const diskSpace = new NodeDiskSpace(directory, () => describeDisk(settings));
     await giveUpReserveIfFull(diskSpace, settings.disk);
     const onOlderMembers = olderMemberReport(parts, () => knownMembers());
+    let opened: ReplicaShell | undefined;
+    const succession: Succession = {
+      notices: () => opened?.successionNotices(),
+      onSucceeded(successor) {
+        const error = new SucceededError(successor);
+        quarantine(directory, error.message);
+        parts.onFatal(error);
+      },
+    };
     const transport = new TlsPeerTransport(
       { listen: settings.clusterListen },
-      { clock, timers, random, logger, onOlderMembers },
+      { clock, timers, random, logger, onOlderMembers, succession },
     );
     const walDirectory = join(directory, "wal");
     const begin = { ...parts, identity, transport, generations, walDirectory };
@@ -182,6 +193,7 @@ export class ReplicaHost {
       throw new AwaitsMemberError("the damaged table cannot be opened; waiting for a member with the state", { cause });
     });
     knownMembers = () => [self, ...shell.status().members.filter(({ name }) => name !== ""), ...members];
+    opened = shell;
     const host = new ReplicaHost(shell, transport, parts);
     if (identity.membership === undefined) await untilInitIsApplied(shell, wal, parts);
     else await transport.start(identity);

@@ -3,10 +3,19 @@
  * cluster is valid, and the row with the address of its only node. The CA names its cluster, which shows whether this
  * was done; it is repeated until it has taken effect.
  */
-import type { Barrier } from "@strongroom/barrier";
-import { createClusterCa, encodeNodeRecord, type NodeRecord, nodeKey, type WorkerStore } from "@strongroom/cluster";
+import { type Barrier, decodeClusterRecord } from "@strongroom/barrier";
+import {
+  clusterOfCa,
+  createClusterCa,
+  encodeNodeRecord,
+  type NodeRecord,
+  nodeKey,
+  signSuccessionNotice,
+  type WorkerStore,
+} from "@strongroom/cluster";
+import { keepSuccessionNotice } from "@strongroom/core";
 import { type Clock, type Entropy, present, toUuid } from "@strongroom/runtime";
-import { EPOCH_KEY, KEYRING_KEY, runTransaction } from "@strongroom/storage";
+import { EPOCH_KEY, KEYRING_KEY, RECOVERED_KEY, runTransaction, type Transaction } from "@strongroom/storage";
 import { isOwnCa } from "../wiring/cluster-ca.ts";
 
 export interface RestoredClusterParts {
@@ -31,6 +40,7 @@ export async function foundRestoredCluster(parts: RestoredClusterParts): Promise
         const { value: keyringRecord } = present(tx.get(KEYRING_KEY), "a cluster that is open has a keyring");
         // After a crash, the barrier may have been opened before the log was applied again.
         if (isOwnCa(barrier, barrier.clusterCaCertificateOf(keyringRecord))) return;
+        noteSuccession(tx, barrier);
         tx.put(KEYRING_KEY, 0, barrier.renewClusterCa({ keyringRecord, clusterCa }));
         tx.put(nodeKey(store.nodeId), 0, encodeNodeRecord(self));
         tx.put(EPOCH_KEY, 0, new Uint8Array(0));
@@ -40,4 +50,16 @@ export async function foundRestoredCluster(parts: RestoredClusterParts): Promise
   } finally {
     clusterCa.privateKeyPkcs8.fill(0);
   }
+}
+
+/** This is the last moment at which a recovered cluster has the key of the old CA. */
+function noteSuccession(tx: Transaction, barrier: Barrier): void {
+  const recovered = tx.get(RECOVERED_KEY);
+  if (recovered === undefined) return;
+  const { certificateDer, privateKeyPkcs8 } = barrier.clusterCa();
+  using key = privateKeyPkcs8;
+  // A survivor that was restored and never unsealed has the CA of its original, which may still serve.
+  if (clusterOfCa(certificateDer) !== toUuid(decodeClusterRecord(recovered.value).clusterId)) return;
+  const notice = signSuccessionNotice({ certificateDer, privateKeyPkcs8: key.expose() }, toUuid(barrier.clusterId));
+  keepSuccessionNotice(tx, barrier, notice);
 }

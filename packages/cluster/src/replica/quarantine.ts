@@ -21,6 +21,18 @@ export class QuarantineError extends StrongroomError {
   }
 }
 
+/** Ends a node whose cluster was recovered without it. With other old voters it would serve outdated secrets. */
+export class SucceededError extends StrongroomError {
+  readonly code = "quarantined";
+
+  constructor({ clusterId, address }: { readonly clusterId: string; readonly address: string }) {
+    super(
+      `This node no longer serves requests: its cluster was recovered from survivors, and the cluster ${clusterId} at ${address} has taken its place. ` +
+        "Move the data directory away, and add the node to that cluster. To save the old data as a snapshot, first remove the file `quarantined` there.",
+    );
+  }
+}
+
 /**
  * A node that lost entries may have lost a vote too, and another leader would accept it. Keeps other errors as they
  * are.

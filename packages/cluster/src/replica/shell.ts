@@ -7,7 +7,7 @@
 import type { Readable } from "node:stream";
 import type { NodeId, Term } from "@strongroom/raft";
 import { Alarm, asError, assert, sleep } from "@strongroom/runtime";
-import { type Table, TableReadError } from "@strongroom/storage";
+import { decodeRow, SUCCESSION_KEY, type Table, TableReadError } from "@strongroom/storage";
 import { DISK_LOW } from "../disk/disk-conditions.ts";
 import { withDiskAdvice } from "../disk/disk-failure.ts";
 import { DiskKeeper } from "../disk/disk-keeper.ts";
@@ -158,6 +158,16 @@ export class ReplicaShell {
 
   status(): ClusterStatus {
     return this.#replica.status();
+  }
+
+  /** Returns the notices for the nodes of earlier clusters. A row that cannot be read now is asked for again. */
+  successionNotices(): Uint8Array | undefined {
+    try {
+      const row = this.#ended ? undefined : this.#table.getSync(SUCCESSION_KEY);
+      return row && decodeRow(row).value;
+    } catch {
+      return undefined;
+    }
   }
 
   /** Gives the gauges the present state. Without a call, they lag by a few ticks. */

@@ -1,7 +1,7 @@
 /**
  * Port 8201: one TLS 1.3 listener for all communication between nodes. The handshake shows the client's certificate
  * and, by ALPN, the purpose of the connection; this file decides whether it is allowed, and passes it on. Clients
- * without a certificate can only call Join, in small numbers and for a short time.
+ * without a certificate can only call Join or ask for succession notices, in small numbers and for a short time.
  */
 
 import { once } from "node:events";
@@ -42,11 +42,16 @@ export const DEFAULT_LISTENER_LIMITS: ListenerLimits = {
 /**
  * Connections of one node per purpose. The oldest is closed for a newer one: a restarted node's old ones may linger.
  */
-const PER_NODE: Readonly<Record<Protocol, number>> = { [ALPN.peer]: 1, [ALPN.snapshot]: 2, [ALPN.control]: 8 };
+const PER_NODE: Readonly<Record<Protocol, number>> = {
+  [ALPN.peer]: 1,
+  [ALPN.snapshot]: 2,
+  [ALPN.succession]: 1,
+  [ALPN.control]: 8,
+};
 
 export interface Accepted {
   readonly socket: TLSSocket;
-  /** Undefined without a client certificate; the protocol is then always `h2`. */
+  /** Undefined without a client certificate; the protocol is then `h2`, or that of succession notices. */
   readonly nodeId: NodeId | undefined;
   readonly protocol: Protocol;
 }
@@ -198,7 +203,7 @@ export class ClusterListener {
 
   #admitStranger(socket: TLSSocket, protocol: Protocol, refuse: (reason: string) => void): void {
     const { limits, timers, onConnection } = this.#context;
-    if (protocol !== ALPN.control) {
+    if (protocol !== ALPN.control && protocol !== ALPN.succession) {
       refuse("it has no node certificate; without one it can only join");
       return;
     }

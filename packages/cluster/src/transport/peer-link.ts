@@ -13,6 +13,7 @@ import type { PeerMessage } from "./message.ts";
 import { Outbox, type OutboxLimits } from "./outbox.ts";
 import type { PeerLookup } from "./peer-lookup.ts";
 import { RoundTrips, stampOf } from "./round-trips.ts";
+import { askForSuccessor } from "./succession-query.ts";
 import { ALPN, clientTlsOptions, peerNodeId, type TlsIdentity } from "./tls-identity.ts";
 import type { Peer } from "./transport.ts";
 
@@ -38,6 +39,8 @@ export interface PeerLinkContext extends RuntimeParts {
   readonly onDown: (id: NodeId) => void;
   /** The peer rejects this node because the cluster has removed it. */
   readonly onRemoved: () => void;
+  /** The node at the peer's address has proven that its cluster has taken the place of this node's. */
+  readonly onSucceeded: (successorId: string) => void;
 }
 
 export class PeerLink {
@@ -51,6 +54,8 @@ export class PeerLink {
   #unansweredPings = 0;
   #isUp = false;
   #closed = false;
+  /** Set while a node of another cluster is asked whether it is the successor. */
+  #query: AbortController | undefined;
   #lastFailure = "";
 
   constructor(peer: Peer, context: PeerLinkContext) {
@@ -79,6 +84,7 @@ export class PeerLink {
     this.#closed = true;
     this.#isUp = false;
     this.#cancelTimer();
+    this.#query?.abort();
     this.#outbox?.close();
     this.#socket?.destroy();
     if (wasUp) this.#context.onDown(this.peer.id);
@@ -95,8 +101,19 @@ export class PeerLink {
     );
     socket.setNoDelay(true);
     socket.once("secureConnect", () => this.#opened(socket));
-    socket.on("error", (error) => this.#failed(asError(error)));
+    socket.on("error", (error) => {
+      this.#failed(asError(error));
+      if (socket.authorizationError) void this.#askStranger(endpoint);
+    });
     socket.once("close", () => this.#ended(socket));
+  }
+
+  async #askStranger(endpoint: HostPort): Promise<void> {
+    if (this.#query !== undefined || this.#closed) return;
+    this.#query = new AbortController();
+    const successorId = await askForSuccessor(endpoint, this.#context, this.#query.signal);
+    this.#query = undefined;
+    if (successorId !== undefined && !this.#closed) this.#context.onSucceeded(successorId);
   }
 
   /** Undefined, with a log line, if the address is invalid: a later `setPeers` may bring a valid one. */

@@ -11,7 +11,12 @@ import { CertificateError, certificatePem, parseCertificate, verifyNodeCertifica
 import type { NodeIdentity } from "../identity/identity.ts";
 
 /** The purposes of a connection, selected by ALPN (RFC 7301). */
-export const ALPN = { peer: "strongroom-peer/1", snapshot: "strongroom-snapshot/1", control: "h2" } as const;
+export const ALPN = {
+  peer: "strongroom-peer/1",
+  snapshot: "strongroom-snapshot/1",
+  succession: "strongroom-succession/1",
+  control: "h2",
+} as const;
 export type Protocol = (typeof ALPN)[keyof typeof ALPN];
 
 /** Large enough for several frames at once; a full socket then reports it while heartbeats still fit. */

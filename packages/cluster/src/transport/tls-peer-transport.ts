@@ -39,6 +39,15 @@ export interface TlsPeerTransportOptions {
 
 export interface TlsPeerTransportDependencies extends RuntimeParts, Pick<OlderMembersParts, "onOlderMembers"> {
   readonly random: Random;
+  readonly succession?: Succession;
+}
+
+/** The notices of a recovery from survivors, in both directions. */
+export interface Succession {
+  /** Returns the notices that this node gives to any caller, if it has some. Never throws. */
+  notices(): Uint8Array | undefined;
+  /** A node at the address of a peer has proven that its cluster succeeds this node's. Can be called repeatedly. */
+  onSucceeded(successor: { readonly clusterId: string; readonly address: string }): void;
 }
 
 const TIMING: PeerLinkTiming = {
@@ -217,11 +226,17 @@ export class TlsPeerTransport implements PeerTransport {
         if (!this.#closed) this.#events?.onPeerDown(id);
       },
       onRemoved: () => this.#events?.onRemoved(),
+      onSucceeded: (clusterId) => this.#dependencies.succession?.onSucceeded({ clusterId, address: peer.address }),
     });
   }
 
   #accepted(identity: TlsIdentity, { socket, nodeId, protocol }: Accepted): void {
-    const { timers } = this.#dependencies;
+    const { timers, succession } = this.#dependencies;
+    if (protocol === ALPN.succession) {
+      socket.resume();
+      socket.end(succession?.notices() ?? new Uint8Array(0));
+      return;
+    }
     if (nodeId === undefined || protocol === ALPN.control) {
       const remoteAddress = remoteAddressOf(socket);
       this.#controlServer.attach(socket, nodeId === undefined ? { remoteAddress } : { nodeId, remoteAddress });
