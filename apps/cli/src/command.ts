@@ -1,6 +1,7 @@
 /** The contract of a command: its definition and its input. */
 import type { Context } from "./input/context.ts";
 import type { FlagDeclarations, FlagValues } from "./input/flags.ts";
+import { argumentsOf, type PathUse } from "./input/path-arguments.ts";
 import type { Format } from "./output/format.ts";
 
 export interface Invocation<Flags extends FlagDeclarations> {
@@ -20,6 +21,11 @@ export interface Command<Flags extends FlagDeclarations = FlagDeclarations> {
   readonly flags: Flags;
   /** Number of positional arguments. Default: one for each name in `usage`, so `PATH…` needs its own. */
   readonly positional: { readonly min: number; readonly max: number };
+  /**
+   * What a path takes, by its word in `usage` or by its flag with a dash, if that is not the default of `withPaths`. By
+   * default a pattern is refused.
+   */
+  readonly paths?: Readonly<Record<string, PathUse>>;
   /** All that follows the first positional argument is for another program. */
   readonly firstEndsOptions?: true;
   /** The command starts a program that uses the terminal, so no waiting line may appear there. */
@@ -47,7 +53,6 @@ export function defineCommand<const Flags extends FlagDeclarations>(command: Def
 
 /** Counts the positional arguments of a usage: `-version=N [options] PATH [KEY | -]` has one or two. */
 function argumentsIn(usage: string): Command["positional"] {
-  const words = usage.replaceAll(" | ", "|").split(" ");
-  const names = words.filter((word) => /^[[(]?\w/.test(word) && word !== "[options]");
+  const names = argumentsOf(usage);
   return { min: names.filter((name) => !name.startsWith("[")).length, max: names.length };
 }

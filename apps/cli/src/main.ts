@@ -8,6 +8,7 @@ import { commandHelp, connectionHelp, introduction, overview } from "./help.ts";
 import { RequestPreview } from "./http/request-preview.ts";
 import type { Context } from "./input/context.ts";
 import { parseFlags } from "./input/flags.ts";
+import { withPaths } from "./input/path-arguments.ts";
 import { processTerminal, withoutPrompts } from "./input/terminal.ts";
 import { FORMAT_FLAG, formatFrom } from "./output/format.ts";
 import { RequestWatch } from "./output/request-watch.ts";
@@ -85,7 +86,7 @@ async function runCommand(
   const hasFormat = command.flags["format"] === FORMAT_FLAG.format;
   const format = hasFormat ? formatFrom(context, flags["format"]?.toString()) : "table";
   const run = async (given: Context): Promise<number> => {
-    const invocation = { flags, format, positional, afterDashes };
+    const invocation = withPaths(command, { flags, format, positional, afterDashes });
     if (!given.terminal.interactive || command.startsProgram) return await command.run(given, invocation);
     const watch = new RequestWatch(given.terminal);
     try {

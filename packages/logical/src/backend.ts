@@ -313,6 +313,8 @@ export interface Backend {
   currentVersion?(storage: RowReader, name: string, nowMs: number): SecretVersion | undefined;
   /** Describes a secret, so that a held write of it can keep the state that it saw. Returns undefined if there is none. */
   secretState?(storage: RowReader, name: string): SecretState | undefined;
+  /** Set by a `watchable` engine with folders. True if a secret lies below `folder`, which ends in a slash. */
+  hasFolder?(storage: Pick<LogicalStorage, "list">, folder: string): Promise<boolean>;
   /** Set by an engine that keeps versions. Returns the reason why nothing may go back to one, such as "is deleted". */
   whyRetired?(scope: StandingScope, name: string, version: SecretVersion): Promise<string | undefined>;
   /** Set by an engine whose secrets stay the same from one read to the next. */

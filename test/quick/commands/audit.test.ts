@@ -45,8 +45,8 @@ describe("audit search", () => {
       2030-01-01T00:02:00.000Z | token-ann | <id> | <id> | - | - | 127.0.0.1 | read | secret/other | denied
       2030-01-01T00:03:00.000Z | root | <id> | - | - | - | 127.0.0.1 | update | secret/app | ok
       $ audit search -client=token-ann -errors -format=csv
-      "time","client","entity_id","address","operation","path","via","version","result","error","request_id","node","token","parent","role","person","person_id","created","recorded_path"
-      "2030-01-01T00:02:00.000Z","token-ann","","127.0.0.1","read","secret/data/other","","","denied","permission denied","<id>","","<id>","<id>","","root","","",""
+      "time","client","entity_id","address","operation","path","via","version","result","error","request_id","node","token","parent","role","person","person_id","created","recorded_path","maker"
+      "2030-01-01T00:02:00.000Z","token-ann","","127.0.0.1","read","secret/data/other","","","denied","permission denied","<id>","","<id>","<id>","","root","","","",""
       $ audit search -path=secret/ -operation=create,update -source=127.0.0.0/8 -since=2030-01-01T00:01Z
       Time | Client | Token | Parent | Role | Person | Address | Operation | Path | Result
       2030-01-01T00:03:00.000Z | root | <id> | - | - | - | 127.0.0.1 | update | secret/app | ok
@@ -55,9 +55,9 @@ describe("audit search", () => {
       Time | Client | Token | Parent | Role | Person | Address | Operation | Path | Result
       2030-01-01T00:00:00.000Z | root | <id> | - | - | - | 127.0.0.1 | create | secret/app | ok
       $ audit search -path=secret/app -source=10.0.0.1
-      ! No request matches.
+      ! No request matches. Searched: secret/app and all below it.
       $ audit search -path=secret/data/none -format=json
-      ! No request matches.
+      ! No request matches. Searched: secret/data/none and all below it.
       {"requests":[],"more":false,"complete":true,"gaps":[],"verdict":{"answer":"yes"}}"
     `);
   });
@@ -122,7 +122,7 @@ describe("audit search", () => {
       ! The client "nobody" is unknown: no record has this name. Only a server knows the names of entities and the HMACs of accessors.
       exit 1
       $ audit search -client=token-ann -operation=delete ~/audit
-      ! No request matches.
+      ! No request matches. Searched: all paths, operation delete, client token-ann.
       $ audit search ~/missing
       ! Cannot search the files: ENOENT: no such file or directory, stat '~/missing'.
       exit 1

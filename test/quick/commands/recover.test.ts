@@ -188,12 +188,17 @@ describe("recover", () => {
     expect(await site.get("mine")).toBeUndefined();
   });
 
+  it("takes a folder without its slash, unless it would replace values", async () => {
+    const { site, recover } = await damaged();
+    expect((await site.run(`${recover} secret/app`)).out).toContain("Recovered: secret/app/sub/lost");
+  });
+
   it("refuses a missing snapshot, secret or folder", async () => {
     const { site, id, recover } = await damaged();
     const shown = await site.session(
       "recover secret/app/",
-      `${recover} -from=secret/app/ secret/one`,
-      `${recover} secret/app`,
+      `${recover} -yes -from=secret/app/ secret/one`,
+      `${recover} -yes secret/app`,
       `${recover} secret/none/`,
       "operator raft snapshot load",
       "operator raft snapshot load -auto-snapshot-name=daily backup.snap",
@@ -205,10 +210,10 @@ describe("recover", () => {
       "$ recover secret/app/
       ! Name the snapshot with -snapshot-id. See: strongroom list sys/storage/raft/snapshot-load
       exit 1
-      $ recover -snapshot-id=<id> -from=secret/app/ secret/one
-      ! A folder can only be recovered as a folder.
+      $ recover -snapshot-id=<id> -yes -from=secret/app/ secret/one
+      ! Nothing was changed. To replace the values of a whole folder, give secret/one/.
       exit 1
-      $ recover -snapshot-id=<id> secret/app
+      $ recover -snapshot-id=<id> -yes secret/app
       ! The snapshot holds no secret at secret/app. To recover a folder, end the path with a slash.
       exit 2
       $ recover -snapshot-id=<id> secret/none/

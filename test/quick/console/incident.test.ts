@@ -1,5 +1,6 @@
 import { serve } from "@strongroom/network/testing";
 import { encodeRemoval, removedNodeKey, runTransaction } from "@strongroom/storage";
+import { authOf } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 import {
   actions,
@@ -48,7 +49,7 @@ describe("the audit trail", () => {
     ]);
     await fill({ "Errors only": true, Path: PATH });
     await submit("Path");
-    await sees("No request matches The search covers the time since 1h.");
+    await sees("No request matches The search covers secret/data/shop/db and all below it, since 1h.");
     await fill({ Client: "nobody" });
     await submit("Client");
     await sees("No entity, login, role, token or searched record has the name nobody.");
@@ -96,6 +97,23 @@ describe("an incident", () => {
       "have the secret edited",
     );
     expect([title(), actions()]).toEqual(["Incident: secret/shop/db", []]);
+  });
+
+  it("lists an application under its own name, and offers to offboard only its token", async () => {
+    await site.write("secret/data/billing", { data: { key: "1" } });
+    await site.policy("billing", { "secret/data/billing": "read", "auth/token/create-orphan": "update sudo" });
+    const max = await site.person("max", ["billing"]);
+    const made = await site.call("update", "auth/token/create-orphan", {
+      token: max.token,
+      body: { display_name: "billing", policies: ["billing"] },
+    });
+    await site.read("secret/data/billing", { token: authOf(made).token });
+    await site.open("incident/secret/data/billing");
+    await shows(withoutIds("Readers"), [
+      "token-billing made by max · token ID | TIME version 1 | 127.0.0.1 | Requests Offboard",
+    ]);
+    await press("Offboard token-billing");
+    expect(address()).toMatch(/offboard=[0-9a-f]{12}$/);
   });
 
   it("leads from a secret to its reader, offboards that person, and replaces the value", async () => {

@@ -32,6 +32,7 @@ The token needs read on sys/ha-status, sys/host-info, sys/in-flight-req, sys/met
     target: { kind: "list", value: "NAME", values: TARGETS, help: `Collect only this: ${TARGETS.join(", ")}.` },
     "log-format": { ...LOG_FORMAT, help: "Format of the logs: standard or json." },
   },
+  paths: { "-output": "other" },
   async run(context, { flags, readConnection }) {
     const connection = await oneNode(readConnection(), context.terminal);
     const range = { minMs: SECOND_MS, maxMs: DAY_MS };

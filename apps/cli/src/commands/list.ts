@@ -20,6 +20,7 @@ export const list: Command = defineApiCommand({
       help: "Show the details that the server returns for each name; with json or yaml, the whole response.",
     },
   },
+  paths: { PATH: "folder" },
   async run(context, { connect, flags, format, positional }) {
     const path = apiPath(positional[0] ?? "");
     const { after, limit } = flags;

@@ -17,7 +17,7 @@ export const recover: Command = defineApiCommand({
   usage: "[options] -snapshot-id=ID PATH",
   description: `Writes a secret of a loaded snapshot back to the cluster, on a mount with versions as a new version. The token needs the recover capability on the secret's path. Load the snapshot with: strongroom operator raft snapshot load
 
-A PATH that ends in a slash recovers a folder, and also needs list.
+PATH may be a folder, which also needs list. With -yes, a folder must end in a slash.
 
 It writes only what is missing. A secret that has a newer value is listed and kept, and the exit code is 3. At a terminal the command offers to replace such values, and -yes does so at once. History, shares, protections, rotations, references and marks do not come back.
 
@@ -43,19 +43,30 @@ A mount that has moved since has its secrets at the new path. For a mount or a n
     ...MOUNT_FLAG,
     ...FORMAT_FLAG,
   },
+  paths: { PATH: "folder", "-from": "folder" },
   async run(context, { connect, flags, format, positional }) {
     const [typed = ""] = positional;
     const { "snapshot-id": id, from = typed, plan, "missing-only": missingOnly } = flags;
     if (!id)
       throw new LocalError("Name the snapshot with -snapshot-id. See: strongroom list sys/storage/raft/snapshot-load");
-    if (typed.endsWith("/") !== from.endsWith("/")) throw new LocalError("A folder can only be recovered as a folder.");
+    const isFolder = typed.endsWith("/") || from.endsWith("/");
     const api = connect({ keepAlive: true });
-    const target = await locate(api, typed, flags.mount);
-    const source = from === typed ? target : await locate(api, from, flags.mount);
-    const recovery = { api, id, target, source, plan, replaces: flags.yes && !missingOnly };
-    const found = typed.endsWith("/") ? await recoverFolder(recovery) : [await recoverSecret(recovery, "")];
-    if (found.every(({ result }) => result === "absent")) {
-      const advice = typed.endsWith("/") ? "" : " To recover a folder, end the path with a slash.";
+    const replaces = flags.yes && !missingOnly;
+    const attempt = async (asFolder: boolean) => {
+      const spelled = (path: string): string => (asFolder ? path.replace(/\/?$/, "/") : path);
+      const target = await locate(api, spelled(typed), flags.mount);
+      const source = from === typed ? target : await locate(api, spelled(from), flags.mount);
+      const recovery = { api, id, target, source, plan, replaces };
+      const found = asFolder ? await recoverFolder(recovery) : [await recoverSecret(recovery, "")];
+      return { recovery, found, isEmpty: found.every(({ result }) => result === "absent") };
+    };
+    if (isFolder && replaces && !typed.endsWith("/"))
+      throw new LocalError(`Nothing was changed. To replace the values of a whole folder, give ${typed}/.`);
+    const first = await attempt(isFolder);
+    const second = first.isEmpty && !isFolder && !replaces ? await attempt(true) : undefined;
+    const { recovery, found, isEmpty } = second?.found.some(({ result }) => result !== "denied") ? second : first;
+    if (isEmpty) {
+      const advice = isFolder || !replaces ? "" : " To recover a folder, end the path with a slash.";
       throw new RemoteError(`The snapshot holds no secret at ${from}.${advice}`, 404);
     }
     const isDecided = plan || missingOnly;

@@ -67,6 +67,7 @@ Only the following mode has -stop-timeout, -splay, -group and the options of a g
   strongroom run -files secret/tls -- sh -c 'nginx-start "$cert_FILE"'`,
   flags: { ...CONNECTION_FLAGS, ...RUN_FLAGS, ...FOLLOWING_FLAGS },
   positional: { min: 1, max: 65_536 },
+  paths: { PATH: "other" },
   async run(context, { flags, positional, afterDashes }) {
     const [program, ...args] = afterDashes ?? [];
     if (program === undefined) {

@@ -12,6 +12,7 @@ export const scanPath: Command = defineApiCommand({
 
   strongroom scan secret/metadata/`,
   flags: { ...FORMAT_FLAG, ...RANGE_FLAGS },
+  paths: { PATH: "folder" },
   async run(context, { connect, flags, format, positional }) {
     const path = apiPath(positional[0] ?? "");
     const found = await scan(connect(), path, flags);

@@ -2,7 +2,7 @@
 
 import type { NamedValues } from "@strongroom/variables";
 import { RemoteError } from "../errors.ts";
-import { endpoint, type KvPath, kvPath, nameOf } from "./kv-path.ts";
+import { endpoint, holdsSecrets, type KvPath, kvPath, nameOf } from "./kv-path.ts";
 import type { ServerApi } from "./server-api.ts";
 
 export interface KvSecret {
@@ -25,8 +25,9 @@ export async function readSecret(
   const { json, status } = await api.call({ method: "GET", path, query, preflight: true }, [404]);
   const data = (found.versioned ? json?.data?.["data"] : json?.data) as KvSecret["data"] | null | undefined;
   if (status === 404 || data == null) {
+    const isFolder = !found.isCounted && (await holdsSecrets(api, found));
     throw new RemoteError(
-      `No data found at ${nameOf(found)}${version === undefined ? "" : `, version ${version}`}`,
+      `No data found at ${nameOf(found)}${version === undefined ? "" : `, version ${version}`}${isFolder ? ". It is a folder." : ""}`,
       404,
     );
   }

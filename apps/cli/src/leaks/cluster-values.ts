@@ -5,6 +5,7 @@ import { StoredValues } from "@strongroom/leaks";
 import { RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
 import { endpoint, type KvPath, kvPath } from "../http/kv-path.ts";
+import { kvSelection } from "../http/kv-selection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import type { Terminal } from "../input/terminal.ts";
 import { ProgressBar } from "../output/progress-bar.ts";
@@ -36,7 +37,8 @@ export async function clusterValues(
   });
   const collector = new Collector(new SecretReader(api));
   for (const path of paths) {
-    const root = await kvPath(api, path, undefined);
+    const selection = kvSelection(path);
+    const root = await kvPath(api, selection.root, undefined);
     const [before, valuesBefore] = [collector.secrets, collector.values.added];
     const folder = root.name === "" || root.name.endsWith("/") ? root.name : `${root.name}/`;
     // The path may also be that of one secret, which needs no right to list.
@@ -46,7 +48,8 @@ export async function clusterValues(
     if (collector.denied.at(-1) === root.mount + root.name) collector.denied.pop();
     const listed = await scan(api, endpoint({ ...root, name: folder }, "metadata"), { skipDenied: true });
     for (const name of listed.denied) if (name !== "" || !isSecret) collector.denied.push(root.mount + folder + name);
-    const names = (listed.body.data?.["keys"] ?? []) as readonly string[];
+    const all = (listed.body.data?.["keys"] ?? []) as readonly string[];
+    const names = all.filter((name) => selection.selects(root.mount + folder + name));
     const bar = new ProgressBar(terminal, "Reading secrets", names.length);
     const pending = batchesOf(names.map((name) => ({ ...root, name: folder + name })));
     const work = async (): Promise<void> => {

@@ -1,6 +1,7 @@
 /** Errors for paths without data. */
 
 import { EXIT, RemoteError } from "../errors.ts";
+import { holdsSecrets, type KvPath, nameOf } from "../http/kv-path.ts";
 import { type ApiBody, type ApiResponse, type ServerApi, withWarnings } from "../http/server-api.ts";
 import type { Context } from "../input/context.ts";
 import type { Format } from "./format.ts";
@@ -12,6 +13,17 @@ import type { Format } from "./format.ts";
 export function notFound(path: string, response: ApiResponse): RemoteError {
   const text = [`No value found at ${path}`, ...adviceIn(response)].join("\n\n");
   return new RemoteError(withWarnings(text, response.json), 404);
+}
+
+/** Works like `notFound` for a KV secret, and says so if a folder has its name. */
+export async function secretNotFound(api: ServerApi, target: KvPath, response: ApiResponse): Promise<RemoteError> {
+  const error = notFound(nameOf(target), response);
+  if (target.isCounted || !(await holdsSecrets(api, target))) return error;
+  const folder = nameOf(target).replace(/\/?$/, "/");
+  return new RemoteError(
+    `${error.message}\nIt is a folder. See its secrets with: strongroom kv list ${folder}\nOr their values with: strongroom kv get -format=env ${folder}`,
+    404,
+  );
 }
 
 /** Reads `path`. Throws `notFound` for `name` if nothing is there. */

@@ -14,6 +14,7 @@ import {
 } from "@strongroom/variables";
 import { isTemporary, LocalError, RemoteError } from "../errors.ts";
 import { fullPath } from "../http/kv-path.ts";
+import { pathArgument } from "../input/path-arguments.ts";
 import { TOO_LONG } from "./run-program.ts";
 
 export type Variables = ReadonlyMap<string, string>;
@@ -51,7 +52,7 @@ export function isFolder({ path, single }: Source): boolean {
 export function sourceOf(text: string): Source {
   const [, name, path = text, key = ""] = SINGLE_KEY.exec(text) ?? [];
   const single = name === undefined ? undefined : { name: checkVariableName(name), key };
-  return { text, path: fullPath(path, undefined), single };
+  return { text, path: fullPath(pathArgument(path, single === undefined ? "folder" : "name"), undefined), single };
 }
 
 /**

@@ -5,6 +5,7 @@ export { COMMANDS } from "../commands.ts";
 export { flagNames } from "../help.ts";
 export { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 export type { FlagDeclaration } from "../input/flags.ts";
+export { flagUse, positionalUses } from "../input/path-arguments.ts";
 export { VARIABLES } from "../input/variable-descriptions.ts";
 export { loginFrom } from "../run/run-login.ts";
 export { SecretFeed } from "../run/secret-feed.ts";

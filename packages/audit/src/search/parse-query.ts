@@ -1,6 +1,8 @@
 /** Reads the parameters of a search, for the endpoint and for a search of files. */
+
 import { invalid } from "@strongroom/logical";
 import { Networks, parseTimeMs, TIME_FORMS } from "@strongroom/runtime";
+import { readPath } from "@strongroom/runtime/typed-path";
 import type { SearchQuery } from "./types.ts";
 
 export const AUDITED_OPERATIONS: readonly string[] = [
@@ -42,7 +44,7 @@ export function parseSearchQuery(given: SearchQuery, nowMs: number): SearchQuery
   if (!given.operations.every((name) => AUDITED_OPERATIONS.includes(name)))
     throw invalid(`"operations" takes only ${AUDITED_OPERATIONS.join(", ")}`);
   if (given.after !== "" && !POSITION.test(given.after)) throw invalid('"after" must be the "next" of an earlier page');
-  return { ...given, path: given.path.replace(/^\/(?:v1\/)?/, ""), since, until };
+  return { ...given, path: readPath(given.path).text.replace(/^\/(?:v1\/)?/, ""), since, until };
 }
 
 function timeOf(name: string, text: string, nowMs: number): string {

@@ -2,7 +2,9 @@
  * Applies the conditions of a query in three steps, each dearer than the one before: a search for bytes across many
  * lines, a look at the text of one line, and a test of the parsed record. Only the last step is exact.
  */
+
 import { Networks, present } from "@strongroom/runtime";
+import { isExactPath, pathMatcher } from "@strongroom/runtime/typed-path";
 import { logTimeOf } from "../record/log-time.ts";
 import { quote } from "../record/quote.ts";
 import { type ClientNames, isNamed, literalNames } from "./client-names.ts";
@@ -159,25 +161,8 @@ export class Selection {
   }
 }
 
-/** Returns the test for the `path` of a query. */
-export function pathMatcher(asked: string): (path: string) => boolean {
-  const pieces = (asked === "" || asked.endsWith("/") ? `${asked}*` : asked).split("*");
-  const [first = "", last = "", inner] = [pieces[0], pieces.at(-1), pieces.slice(1, -1)];
-  if (pieces.length === 1) return (path) => path === first;
-  return (path) => {
-    if (!path.startsWith(first)) return false;
-    let at = first.length;
-    for (const piece of inner) {
-      at = path.indexOf(piece, at);
-      if (at < 0) return false;
-      at += piece.length;
-    }
-    return at <= path.length - last.length && path.endsWith(last);
-  };
-}
-
 function matcherOfAll(asked: readonly string[]): (path: string) => boolean {
-  const [exact, patterns] = [new Set(asked), asked.filter((each) => /^$|\*|\/$/.test(each)).map(pathMatcher)];
+  const [exact, patterns] = [new Set(asked), asked.filter((each) => !isExactPath(each)).map(pathMatcher)];
   return (path) => exact.has(path) || patterns.some((matches) => matches(path));
 }
 
@@ -195,7 +180,7 @@ function needlesOfAll(paths: readonly string[]): readonly string[] | undefined {
 
 /** A namespace may end after any segment of the path, so only a single segment is sure to appear as it is. */
 function needlesOf(path: string): readonly string[] | undefined {
-  const segment = path.split(/[/*]/).findLast((text) => text !== "");
+  const segment = path.split(/[/*]/).findLast((text) => text !== "" && text !== "+");
   if (segment === undefined) return undefined;
   const text = quote(segment).slice(1, path.endsWith(segment) ? undefined : -1);
   // The search stops at each occurrence of a needle's first byte, and records have far fewer slashes than letters.

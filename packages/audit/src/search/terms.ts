@@ -47,7 +47,7 @@ function pathCondition({ path, alsoAt = [], alsoRead = [], otherNames = [], tena
     pattern
       .split("/")
       .slice(first)
-      .filter((segment) => segment !== "" && !segment.includes("*"))
+      .filter((segment) => segment !== "" && segment !== "+" && !segment.includes("*"))
       .map(pathTerm),
   );
 }

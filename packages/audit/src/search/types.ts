@@ -75,6 +75,9 @@ export interface FoundRequest {
   /** The name and the entity of the login that the token descends from. */
   readonly person: string;
   readonly person_id: string;
+  /** In place of these two for an application: the login that has made its token. Only `underOwnName` sets them. */
+  readonly maker?: string;
+  readonly maker_id?: string;
   /** The token that the request created at `auth/token/create` and its variants. */
   readonly created: string;
   /** Set if `token` is a batch token, and if `created` is one. */

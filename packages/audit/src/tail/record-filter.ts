@@ -1,11 +1,13 @@
 /** Selects audit records by their clear text. */
+
 import { fromUtf8, orUndefined } from "@strongroom/runtime";
+import { pathMatcher } from "@strongroom/runtime/typed-path";
 
 /** A record must meet all conditions. Empty ones select everything. */
 export interface RecordFilter {
-  /** The beginning of the request's path. */
+  /** The request's path, as `pathMatcher` takes it. */
   readonly path: string;
-  /** Other beginnings that pass too. */
+  /** Other paths that pass too. */
   readonly alsoAt?: readonly string[];
   readonly types: readonly string[];
   readonly operations: readonly string[];
@@ -42,7 +44,7 @@ export function selects(filter: RecordFilter, { type, error = "", auth, request 
   const { path, alsoAt = [], types, operations, client, errors, namespaceIds } = filter;
   return (
     (namespaceIds?.includes(request?.namespace?.id ?? "") ?? true) &&
-    [path, ...alsoAt].some((each) => (request?.path ?? "").startsWith(each)) &&
+    [path, ...alsoAt].some((each) => pathMatcher(each)(request?.path ?? "")) &&
     (types.length === 0 || types.includes(type)) &&
     (operations.length === 0 || operations.includes(request?.operation ?? "")) &&
     (client === "" || client === auth?.entity_id || client === auth?.display_name) &&

@@ -438,7 +438,7 @@ type TailAuditRequest struct {
 	Last uint32 `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
 	// Waits for new records instead of ending after the existing ones.
 	Follow bool `protobuf:"varint,3,opt,name=follow,proto3" json:"follow,omitempty"`
-	// Only requests whose path begins with this text.
+	// Only requests at or below this path, in which "+" is one segment and "*" the rest.
 	Path string `protobuf:"bytes,4,opt,name=path,proto3" json:"path,omitempty"`
 	// Only records of these types, such as "response".
 	Types []string `protobuf:"bytes,5,rep,name=types,proto3" json:"types,omitempty"`

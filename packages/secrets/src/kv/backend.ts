@@ -9,7 +9,7 @@ import { agedSecrets } from "./aged-secrets.ts";
 import { WATCH_PLAIN, WATCH_VERSIONED } from "./changes.ts";
 import { currentPlain, currentVersioned, secretState } from "./current-version.ts";
 import { EXPOSED_PLAIN, EXPOSED_VERSIONED } from "./exposed-values.ts";
-import { UPGRADED } from "./kv-rows.ts";
+import { hasFolder, UPGRADED } from "./kv-rows.ts";
 import { forgetClients, LINK_JOBS } from "./links/link-jobs.ts";
 import { LINK_PATHS } from "./links/path-links.ts";
 import { pathConfig } from "./path-config.ts";
@@ -79,6 +79,7 @@ const versioned: Backend = defineBackend({
   jobs: [ROTATION_JOB, ...LINK_JOBS, exposureJob(EXPOSED_VERSIONED), REPORTS_JOB, ...REFERENCE_JOBS],
   currentVersion: currentVersioned,
   secretState,
+  hasFolder,
   whyRetired,
   standing: KV_STANDING,
   release: forgetClients,
@@ -93,6 +94,7 @@ const plain: Backend = defineBackend({
   jobs: [exposureJob(EXPOSED_PLAIN), REPORTS_JOB],
   currentVersion: currentPlain,
   secretState,
+  hasFolder,
 });
 
 function versionOf(options: ReadonlyMap<string, string>): "1" | "2" {

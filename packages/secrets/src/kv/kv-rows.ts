@@ -28,6 +28,12 @@ export const UPGRADED = "upgraded";
 const CONFIG = "config";
 const VERSION_FORMAT = 1;
 
+/** True if a secret with or without versions lies below a folder. */
+export async function hasFolder(storage: Pick<LogicalStorage, "list">, folder: string): Promise<boolean> {
+  const versioned = await storage.list(`metadata/${folder}`, { limit: 1 });
+  return versioned.length > 0 || (await listPlain(storage, folder, { limit: 1 })).length > 0;
+}
+
 export class KvRows {
   readonly #storage: LogicalStorage;
   /** True if the mount once had no versions: what was written then is version 1 of each such secret. */

@@ -2,7 +2,7 @@
  * The rows of a mount without versions (Vault's kv version 1): `plain/<key>` with format u8 (1), written u48 in
  * milliseconds of log time, and the client's own JSON. They keep their place when the mount is upgraded.
  */
-import type { LogicalStorage } from "@strongroom/logical";
+import type { ListOptions, LogicalStorage } from "@strongroom/logical";
 import { assert, ByteReader, ByteWriter } from "@strongroom/runtime";
 import { checkSize } from "./size.ts";
 
@@ -36,8 +36,12 @@ export function deletePlain(storage: LogicalStorage, key: string): void {
 }
 
 /** The children of `prefix`, which is empty or ends in a slash. */
-export function listPlain(storage: Pick<LogicalStorage, "list">, prefix: string): Promise<string[]> {
-  return storage.list(`plain/${prefix}`);
+export function listPlain(
+  storage: Pick<LogicalStorage, "list">,
+  prefix: string,
+  options?: ListOptions,
+): Promise<string[]> {
+  return storage.list(`plain/${prefix}`, options);
 }
 
 function pathOf(key: string): string {

@@ -25,6 +25,7 @@ import {
 } from "@strongroom/logical";
 import { type AclOperation, CAPABILITIES, type Capability, type CompiledAcl, NEEDED } from "@strongroom/policy";
 import { utf8 } from "@strongroom/runtime";
+import { readPath } from "@strongroom/runtime/typed-path";
 import type { Transaction } from "@strongroom/storage";
 import { namespaceOfNamed } from "../common/named-token.ts";
 
@@ -194,7 +195,7 @@ export function locatePath(
 
 /** Returns the path of a request in question. Throws `LogicalError` if it is empty or too long. */
 export function pathOf(raw: string): string {
-  const path = raw.replace(/^\/+/, "");
+  const { path } = readPath(raw);
   if (path === "" || path.length > MAX_PATH_LENGTH) {
     throw invalid(`a path of 1 to ${MAX_PATH_LENGTH} characters must be supplied`);
   }

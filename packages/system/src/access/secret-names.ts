@@ -5,7 +5,7 @@ import { valuesRoute } from "@strongroom/core/shares";
 import type { PathDefinition } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 
-interface Scope {
+export interface Scope {
   readonly services: Pick<CoreServices, "mounts" | "namespaces">;
   readonly tx: Transaction;
 }
@@ -26,6 +26,8 @@ interface NamedSecret {
   readonly path: string;
   /** The name also matches an endpoint of the engine, as `secret/config` and `secret/de*` do. */
   readonly isEndpoint: boolean;
+  /** False if the name only seems to match recorded paths, because its first segment is a `+` that `data` would fill. */
+  readonly isRecordedAsGiven: boolean;
 }
 
 const prefixOf = (pattern: string): string => pattern.split(/[*:]/)[0] ?? "";
@@ -56,7 +58,7 @@ export function namedSecret(
   const { below } = target;
   const isListed = operation === "list" || operation === "scan";
   const section = prefixOf((isListed && values.object?.list) || values.pattern);
-  const start = below.split(/\*|^\+(?:\/|$)/)[0] ?? "";
+  const start = below.split("*")[0] ?? "";
   // The whole mount, and a pattern that covers the section, already include the secrets.
   if (section === "" || (start === below ? below === "" && !isListed : section.startsWith(start))) return undefined;
   if (sections.some((each) => below.startsWith(each))) return undefined;
@@ -65,6 +67,7 @@ export function namedSecret(
     mount,
     path: mount + section + below,
     isEndpoint: coversSection || prefixOf(target.match?.route.pattern ?? "") !== "",
+    isRecordedAsGiven: !/^\+(?:\/|$)/.test(below) || target.mount.options.get("upgraded") === "true",
   };
 }
 
@@ -79,7 +82,8 @@ export function otherPathsOf(scope: Scope, within: Namespace, path: string): rea
   const secret = secretAt(scope, within, path);
   if (!secret?.hasValues) return [];
   const { mount, name, section, sections } = secret;
-  const former = namedSecret(scope, within, mount + name)?.isEndpoint === false ? [""] : [];
+  const named = namedSecret(scope, within, mount + name);
+  const former = named?.isEndpoint === false && named.isRecordedAsGiven ? [""] : [];
   return [...sections.filter((each) => each !== section), ...former].map((each) => mount + each + name);
 }
 

@@ -86,16 +86,23 @@ describe("sys/audit-search", () => {
     const { requests } = await search({ path: DB, operations: "read" });
     const tokens = requests.map(({ token }) => token);
     expect(new Set(tokens).size).toBe(6);
-    expect(requests.map(({ role, person, parent }) => [role, person, tokens.indexOf(parent)])).toEqual([
+    expect(
+      requests.map(({ role, person, maker, parent }) => [
+        role,
+        maker === undefined ? person : { maker },
+        tokens.indexOf(parent),
+      ]),
+    ).toEqual([
       ["auth/approle/role/web", "auth/approle/role/web", -1],
       ["auth/approle/role/shop", "auth/approle/role/shop", -1],
       ["auth/userpass/users/mia", "userpass-mia", -1],
-      ["auth/userpass/users/mia", "userpass-mia", 2],
-      ["auth/token/roles/ci", "userpass-mia", 3],
-      ["auth/token/roles/ci", "userpass-mia", 4],
+      ["", { maker: "userpass-mia" }, 2],
+      ["auth/token/roles/ci", { maker: "userpass-mia" }, 3],
+      ["auth/token/roles/ci", { maker: "userpass-mia" }, 4],
     ]);
-    for (const { client, token, role, person, person_id } of requests)
-      for (const name of [client, token, role, person, person_id]) expect(await readers(name), name).toContain(client);
+    for (const { client, token, role, person, person_id, maker = "" } of requests)
+      for (const name of [client, token, role, person, person_id, maker].filter(Boolean))
+        expect(await readers(name), name).toContain(client);
   });
 
   it("finds all that a client has created, also after its revocation", async () => {
@@ -138,7 +145,7 @@ describe("sys/audit-search", () => {
     const { node, search, readers, mia } = await world("team");
     for (const name of ["team/mia", "team/auth/userpass/users/mia", mia.entityId, mia.accessor])
       expect(await readers(name, ""), name).toEqual(OF_MIA);
-    expect((await search({ client: mia.accessor }, "")).requests.at(-1)).toMatchObject({ person: "team/userpass-mia" });
+    expect((await search({ client: mia.accessor }, "")).requests.at(-1)).toMatchObject({ maker: "team/userpass-mia" });
     await node.call("update", "sys/namespaces/other", { body: {} });
     for (const client of ["mia", mia.entityId, mia.accessor])
       expect(await search({ client }, "other")).toMatchObject({ client_kind: "unknown", requests: [] });

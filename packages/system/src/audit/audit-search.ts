@@ -1,4 +1,5 @@
 /** `sys/audit-search`: the requests that all members have recorded, in order of time. */
+
 import {
   AUDITED_OPERATIONS,
   describeGap,
@@ -11,11 +12,13 @@ import {
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { invalid, withWarnings } from "@strongroom/logical";
 import { verdictOf } from "@strongroom/runtime";
+import { readPath } from "@strongroom/runtime/typed-path";
 import { readSnapshot } from "@strongroom/storage";
 import { resolveClient } from "../access/resolve-client.ts";
 import { type Review, type ReviewServices, reviewOf } from "../access/review.ts";
 import { forClient, searchMembers, tenantOf } from "../access/search-members.ts";
-import { namedSecret, otherPathsOf, trashPathsOf } from "../access/secret-names.ts";
+import { trashPathsOf } from "../access/secret-names.ts";
+import { recordedPaths, requireKnownWildcards } from "../access/typed-paths.ts";
 import { requireAuditAccess, searchablePaths } from "./audit-access.ts";
 import { followerReads } from "./follower-reads.ts";
 import { KnownPaths } from "./known-paths.ts";
@@ -38,7 +41,7 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
     fields: {
       path: {
         type: "string",
-        description: "The name of a secret, an exact path, a folder that ends in /, or a pattern with *.",
+        description: "A secret, a folder or a path of the API, with all below it. + is one segment, and * the rest.",
         default: "",
       },
       client: { type: "string", description: "Any name of an entity, a login, a role or a token.", default: "" },
@@ -95,6 +98,7 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
       "It needs no rule of its own, but read and sudo on sys/audit-tail. In a namespace it finds only the requests to that " +
       'namespace and those below it. The read of a follower is listed under its source, with "via". ' +
       'A request for an earlier path of a secret, or a read of a copy, is listed under the present path, with "recorded_path". ' +
+      'Without a match, "searched" has the paths of the API that "path" stands for. An application has "maker" in place of "person". ' +
       '"related" names the moves and copies of a single secret. "verdict" answers whether the ' +
       'list is complete, and "gaps" names the members that did not answer or have left, and the periods that have expired.',
   });
@@ -109,17 +113,19 @@ async function search(
   const { namespace } = context;
   const nowMs = services.dependencies.clock.wallMs();
   const parsed = parseSearchQuery(given, nowMs);
-  const asked = await reviewed(services, context, async (review) => atAllPaths(review, namespace, parsed));
+  const { asked, values } = await reviewed(services, context, async (review) =>
+    atAllPaths(review, namespace, parsed, maySearch),
+  );
   const client =
     asked.client === ""
       ? undefined
       : await reviewed(services, context, (review) => resolveClient(review, namespace, asked.client));
   const { query, gaps: untraced } = client ? await forClient(services, asked, client) : { query: asked, gaps: [] };
   const { otherNames, gaps: unmoved } = await reviewed(services, context, (review) =>
-    movedPaths(review, namespace, query),
+    movedPaths(review, namespace, query, values),
   );
   const followed = { ...query, otherNames };
-  const followers = await reviewed(services, context, (review) => followerReads(review, namespace, followed));
+  const followers = await reviewed(services, context, (review) => followerReads(review, namespace, followed, values));
   const pages = await searchMembers(services, { ...followed, alsoRead: followers.alsoRead });
   const { requests, more, ...page } = mergePages(pages, query.limit);
   // The last reads are known only once the whole period is read, so no later page could continue them.
@@ -146,6 +152,7 @@ async function search(
   });
   return {
     requests: named.map((found) => ({ ...found })),
+    ...(named.length === 0 && query.path !== "" && { searched: values }),
     ...(related.length > 0 && { related }),
     ...(kind && { client_kind: kind }),
     next: last === undefined ? "" : positionOf(last),
@@ -156,13 +163,20 @@ async function search(
   };
 }
 
-/** A search for reads asks who has got the values, so it leaves out a secret's other routes. */
-function atAllPaths(review: Review, namespace: Context["namespace"], query: SearchQuery): SearchQuery {
-  const path = namedSecret(review, namespace, query.path)?.path ?? query.path;
+/** A rule that limits the token to one path does not open the folder of that name. */
+function atAllPaths(
+  review: Review,
+  namespace: Context["namespace"],
+  query: SearchQuery,
+  maySearch: (path: string) => boolean,
+): { readonly asked: SearchQuery; readonly values: readonly string[] } {
+  if (query.path.split("/").includes("+")) requireKnownWildcards(review.tx, "+");
+  const covers = readPath(query.path).covers.filter((each, index) => index === 0 || maySearch(each));
   const isOfReads = query.operations.join() === "read";
-  const others = isOfReads ? [] : [...otherPathsOf(review, namespace, path), ...trashPathsOf(review, namespace, path)];
-  const alsoAt = path === query.path ? others : [query.path, ...others];
-  return { ...query, path, ...(alsoAt.length > 0 && { alsoAt }) };
+  const { values, others } = recordedPaths(review, namespace, covers, { isOneRoute: isOfReads });
+  const inTrash = isOfReads ? [] : values.flatMap((each) => trashPathsOf(review, namespace, each));
+  const [path = "", ...alsoAt] = [...values, ...others, ...inTrash];
+  return { asked: { ...query, path, ...(alsoAt.length > 0 && { alsoAt }) }, values };
 }
 
 /** True if any record has the client's name, whatever the other conditions of the query. */

@@ -1,7 +1,9 @@
 /** A read of a secret that follows another one counts as a read of that source. */
-import { type FoundRequest, OtherNameIndex, pathMatcher, type SearchGap, type SearchQuery } from "@strongroom/audit";
+
+import { type FoundRequest, OtherNameIndex, type SearchGap, type SearchQuery } from "@strongroom/audit";
 import { isBehindSeal, type Namespace } from "@strongroom/core/common";
 import { SecretHistory } from "@strongroom/core/history";
+import { isExactPath, pathMatcher } from "@strongroom/runtime/typed-path";
 import { Flows } from "../access/flows.ts";
 import type { Review } from "../access/review.ts";
 import { type SearchedNamespace, searchedNamespaces } from "./searched-namespaces.ts";
@@ -16,15 +18,24 @@ export interface FollowerReads {
   asReadOfSource(found: FoundRequest): FoundRequest;
 }
 
-/** `query` has the other names of its secrets, which may have followers too. Sealed namespaces are left out. */
-export async function followerReads(review: Review, within: Namespace, query: SearchQuery): Promise<FollowerReads> {
-  const isAsked = pathMatcher(query.path);
+/**
+ * `query` has the other names of its secrets, which may have followers too. `values` are as for `movedPaths`. Sealed
+ * namespaces are left out.
+ */
+export async function followerReads(
+  review: Review,
+  within: Namespace,
+  query: SearchQuery,
+  values: readonly string[],
+): Promise<FollowerReads> {
+  const matchers = values.map(pathMatcher);
+  const isAsked = (path: string): boolean => matchers.some((matches) => matches(path));
   const otherNames = new OtherNameIndex(query.otherNames);
   const askedAs = (path: string): string | undefined =>
     [path, ...otherNames.presentPaths(path).map((each) => each.path)].find(isAsked);
   const sources = new Map<string, string>();
   const isOfReads = query.operations.length === 0 || query.operations.includes("read");
-  for await (const searched of isOfReads ? searchedNamespaces(review, within, query.path) : []) {
+  for await (const searched of isOfReads ? searchedNamespaces(review, within, values) : []) {
     const { namespace, prefix } = searched;
     if (isBehindSeal(namespace) || (query.otherNames === undefined && !mayHaveSource(review, searched))) continue;
     const flows = await Flows.of(review, namespace);
@@ -37,7 +48,7 @@ export async function followerReads(review: Review, within: Namespace, query: Se
   }
   const message = `only ${FOLLOWERS_MAX} of ${sources.size} followers were searched`;
   const paths = [...sources.keys()].slice(0, FOLLOWERS_MAX);
-  const patterns = paths.filter((path) => path.includes("*")).map((path) => ({ path, matches: pathMatcher(path) }));
+  const patterns = paths.filter((path) => !isExactPath(path)).map((path) => ({ path, matches: pathMatcher(path) }));
   return {
     alsoRead: paths.length === 0 ? undefined : paths,
     gaps: sources.size > FOLLOWERS_MAX ? [{ node: "", kind: "untraced", message }] : [],

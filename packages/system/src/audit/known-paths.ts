@@ -1,7 +1,9 @@
 /** Leaves out of a result the paths that its token may not search: earlier ones, and those of copies and followers. */
-import { type FoundRequest, pathMatcher, type SearchQuery } from "@strongroom/audit";
+
+import type { FoundRequest, SearchQuery } from "@strongroom/audit";
 import type { Namespace } from "@strongroom/core/common";
 import { flatMapPaced } from "@strongroom/logical";
+import { pathMatcher } from "@strongroom/runtime/typed-path";
 import type { Review } from "../access/review.ts";
 import { nameOfPath, secretAt } from "../access/secret-names.ts";
 import type { FollowerReads } from "./follower-reads.ts";

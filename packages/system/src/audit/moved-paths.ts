@@ -1,7 +1,9 @@
 /** Extends a search to the paths that its secrets have had, and to their copies. */
-import { type OtherNames, pathMatcher, type SearchGap, type SearchQuery } from "@strongroom/audit";
+
+import type { OtherNames, SearchGap, SearchQuery } from "@strongroom/audit";
 import { isBehindSeal, type Namespace } from "@strongroom/core/common";
 import { SecretHistory, type Stay } from "@strongroom/core/history";
+import { fixedStart, isExactPath, pathMatcher } from "@strongroom/runtime/typed-path";
 import { secretAt } from "../access/secret-names.ts";
 import { type SearchScope, searchedNamespaces } from "./searched-namespaces.ts";
 
@@ -28,19 +30,25 @@ interface Routes {
 
 const PERIODS_MAX = 20_000;
 
-export async function movedPaths(scope: SearchScope, within: Namespace, query: SearchQuery): Promise<MovedPaths> {
+/** `values` are the patterns of the query whose secrets are followed. */
+export async function movedPaths(
+  scope: SearchScope,
+  within: Namespace,
+  query: SearchQuery,
+  values: readonly string[] = [query.path],
+): Promise<MovedPaths> {
   const names = new NameGroups();
   const gaps: SearchGap[] = [];
   const addGap = (message: string): unknown => gaps.push({ node: "", kind: "untraced", message });
   const asked = [query.path, ...(query.alsoAt ?? [])].map(pathMatcher);
-  for await (const { namespace, prefix } of searchedNamespaces(scope, within, query.path)) {
+  for await (const { namespace, prefix, patterns } of searchedNamespaces(scope, within, values)) {
     if (isBehindSeal(namespace)) {
       if (query.operations.length === 0 || query.operations.includes("read"))
         addGap(`the namespace ${prefix} is sealed, so the moves and the followers of its secrets are unknown`);
       continue;
     }
     const history = new SecretHistory(scope.services, scope.tx, namespace);
-    for await (const path of candidatesOf(history, query.path, prefix)) {
+    for await (const path of candidatesOf(history, patterns, prefix)) {
       if (!path.endsWith("/") && !asked.some((matches) => matches(prefix + path))) continue;
       const routes = routesOf(scope, within, prefix + path);
       const [, ...earlier] = await history.pathsOf(path);
@@ -60,7 +68,7 @@ export async function relatedPaths(
   asked: string,
 ): Promise<readonly RelatedPath[]> {
   const { namespace, path } = scope.services.namespaces.tree(scope.tx, "read").resolve(within, asked);
-  if (/^$|\*|\/$/.test(path) || namespace.closing || isBehindSeal(namespace)) return [];
+  if (!isExactPath(path) || namespace.closing || isBehindSeal(namespace)) return [];
   const history = new SecretHistory(scope.services, scope.tx, namespace);
   const [, ...earlier] = await history.pathsOf(path);
   const [left, copies] = [await history.pathsAfter(path), await history.copiesOf(path)];
@@ -79,10 +87,19 @@ export async function relatedPaths(
 }
 
 /** Yields the paths of a namespace that a query may select, and that may have a history. */
-async function* candidatesOf(history: SecretHistory, asked: string, prefix: string): AsyncGenerator<string> {
-  const [start = ""] = asked.slice(asked.startsWith(prefix) ? prefix.length : asked.length).split("*");
-  if (/\*|\/$/.test(asked)) yield* history.movedBelow(start.slice(0, start.lastIndexOf("/") + 1));
-  else yield start;
+async function* candidatesOf(
+  history: SecretHistory,
+  patterns: readonly string[],
+  prefix: string,
+): AsyncGenerator<string> {
+  const folders = new Set<string>();
+  for (const pattern of patterns) {
+    const fixed = fixedStart(pattern);
+    const start = fixed.startsWith(prefix) ? fixed.slice(prefix.length) : "";
+    if (isExactPath(pattern)) yield start;
+    else folders.add(start.slice(0, start.lastIndexOf("/") + 1));
+  }
+  for (const folder of folders) yield* history.movedBelow(folder);
 }
 
 function routesOf(scope: SearchScope, within: Namespace, path: string): Routes {

@@ -1,6 +1,6 @@
 /** Names the person and the secret of each found request as the cluster knows them now. */
 
-import type { FoundRequest } from "@strongroom/audit";
+import { type FoundRequest, underOwnName } from "@strongroom/audit";
 import { inNamespace, isBehindSeal, isWithin, type Namespace } from "@strongroom/core/common";
 import { authMountsOf, personOf } from "../access/login-names.ts";
 import type { Review } from "../access/review.ts";
@@ -19,7 +19,13 @@ export async function withNames(
     const { person_id: id, path } = found;
     if (id !== "" && !people.has(id)) people.set(id, nameOf(review, within, found));
     const name = nameOfPath(review, within, path);
-    named.push({ ...found, person: people.get(id) ?? recordedName(found), ...(name !== path && { name }) });
+    const person = people.get(id) ?? recordedName(found);
+    const own = underOwnName(found);
+    named.push({
+      ...own,
+      ...(own.maker === undefined ? { person } : { maker: person }),
+      ...(name !== path && { name }),
+    });
   }
   return named;
 }

@@ -1,5 +1,12 @@
 /** Finds the last reads of a secret in the audit trail. */
-import { EVERY_REQUEST, type FoundRequest, logTimeOf, parseSearchQuery, type SearchGap } from "@strongroom/audit";
+import {
+  EVERY_REQUEST,
+  type FoundRequest,
+  logTimeOf,
+  parseSearchQuery,
+  type SearchGap,
+  underOwnName,
+} from "@strongroom/audit";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { searchMembers, tenantOf } from "../access/search-members.ts";
 import { type MovedPaths, movedPaths } from "../audit/moved-paths.ts";
@@ -47,7 +54,9 @@ export async function searchReads(
   });
   return {
     since: query.since,
-    reads: pages.flatMap(({ requests }) => requests).sort((a, b) => logTimeOf(b) - logTimeOf(a) || b.seq - a.seq),
+    reads: pages
+      .flatMap(({ requests }) => requests.map(underOwnName))
+      .sort((a, b) => logTimeOf(b) - logTimeOf(a) || b.seq - a.seq),
     gaps: [
       ...earlier.gaps,
       ...pages.flatMap(({ gaps }) => gaps),

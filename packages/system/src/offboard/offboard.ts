@@ -4,6 +4,7 @@ import { EVERY_REQUEST, parseSearchQuery } from "@strongroom/audit";
 import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
 import { dismissTimedChanges } from "@strongroom/core/expiring";
 import { invalidField, refused } from "@strongroom/logical";
+import { readPath } from "@strongroom/runtime/typed-path";
 import { namedSecret } from "../access/secret-names.ts";
 import { dismissIrrevocable } from "./irrevocable.ts";
 import type { CredentialWish } from "./issued-credentials.ts";
@@ -106,7 +107,7 @@ function dismissPath(services: Services): SystemPath {
       update: {
         summary: "Accept that an offboarded client knows a secret, or what a temporary member has set up.",
         async handler({ transaction: tx, namespace, nowMs }, fields) {
-          const path = fields.get("path");
+          const { text: path } = readPath(fields.get("path"));
           const secret = namedSecret({ services, tx }, namespace, path)?.path ?? path;
           for (const place of placesOf(services, tx, namespace, secret)) {
             const isDismissed = await atPlace(services, { tx, nowMs }, place, (hooks, context) =>

@@ -1,6 +1,6 @@
 /** `sys/policies/who-can`: lists everything that has an operation on a path, or on any path of a pattern. */
 
-import { inNamespace, isBehindSeal } from "@strongroom/core/common";
+import { inNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
 import {
   defineSystemPath,
   type SystemBackend,
@@ -24,6 +24,7 @@ import { Candidates } from "../access/candidates.ts";
 import { addFollowerReaders, followerPaths } from "../access/follower-readers.ts";
 import { HolderAccess, sourceOf } from "../access/holder-access.ts";
 import { CLIENT_FIELD, HolderList } from "../access/holder-list.ts";
+import type { Holder } from "../access/holders.ts";
 import { PathQuestion } from "../access/path-question.ts";
 import { PatternQuestion } from "../access/pattern-question.ts";
 import { ASKED_OPERATIONS, locatePath, sentAs } from "../access/policy-body.ts";
@@ -31,6 +32,26 @@ import { queuedReview, type ReviewServices } from "../access/review.ts";
 import { namedSecret } from "../access/secret-names.ts";
 import { hasWildcards, reachedParts } from "../access/standing-holders.ts";
 import { type ReviewParts, TwinGates } from "../access/twin-gates.ts";
+import { inEachMount, storedAt } from "../access/typed-paths.ts";
+
+/** What one holder may do, as the response has it. */
+interface Answer {
+  readonly rules: readonly object[];
+  readonly conditions: readonly string[];
+  readonly partly_gated?: boolean;
+  readonly reaches?: readonly string[];
+  readonly except?: readonly string[];
+}
+
+/** One question in one namespace. */
+interface Inquiry {
+  readonly asked: Asked;
+  readonly question: PathQuestion | PatternQuestion;
+  readonly followers: readonly string[];
+  readonly ofHolder: (holder: Holder) => Promise<Answer | undefined>;
+  readonly ofStanding: (standing: Standing) => Answer | undefined;
+  readonly reachesMount: (mount: string) => boolean;
+}
 
 export function policiesWhoCanPath(services: ReviewServices, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
@@ -41,7 +62,7 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
     fields: {
       path: {
         type: "string",
-        description: "The name of a secret, a path of the API, a folder that ends in /, or a pattern with + and *.",
+        description: "The name of a secret, a path of the API, a folder, or a pattern with + and *.",
         default: "",
       },
       operation: { type: "string", description: `One of ${ASKED_OPERATIONS.join(", ")}.`, default: "read" },
@@ -63,11 +84,12 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
             const even = fields.get("with_disabled") ? "disabled" : undefined;
             const list = await HolderList.open(review, context, fields.get("client"), even);
             const parts = { review, systems: systems(), list };
-            const asked = asPathOfApi(parts, context, first);
-            await whoCan(parts, context, asked);
+            const questions = await questionsOf(parts, context, first);
+            const [asked = first] = questions;
+            await whoCan(parts, context, questions);
             for (const [index, each] of further.entries()) {
               list.question = index + 1;
-              await whoCan(parts, context, asPathOfApi(parts, context, each));
+              await whoCan(parts, context, await questionsOf(parts, context, each));
             }
             const count = further.length > 0 && { questions: 1 + further.length };
             return list.response({ path: asked.path, operation: asked.operation, ...count, verdict: list.verdict() });
@@ -84,6 +106,22 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
   });
 }
 
+/** Returns the paths of the API that a typed path stands for. If there are several, all are patterns. */
+async function questionsOf(parts: ReviewParts, context: SystemContext, given: Asked): Promise<readonly Asked[]> {
+  const { review, list } = parts;
+  const questions: Asked[] = [];
+  for (const path of inEachMount(review, context.namespace, given.path)) {
+    const asked = asPathOfApi(parts, context, { ...given, path });
+    const stored = await storedAt(review, context.namespace, { path: asked.path, nowMs: review.nowMs });
+    const folder = { ...asked, path: `${asked.path}/*`, isPattern: true };
+    if (stored === "both" && !asked.isPattern)
+      list.warn(`this is about the secret, and a folder has the same name: for that, ask about ${path}/`);
+    if (stored !== "folder") questions.push(asked);
+    if (stored === "folder" || (stored === "both" && asked.isPattern)) questions.push(folder);
+  }
+  return questions;
+}
+
 /** Turns the name of a secret into the path that serves the operation. */
 function asPathOfApi({ review, list }: ReviewParts, { namespace }: SystemContext, asked: Asked): Asked {
   const secret = namedSecret(review, namespace, asked.path, asked.operation);
@@ -92,30 +130,76 @@ function asPathOfApi({ review, list }: ReviewParts, { namespace }: SystemContext
   return secret?.isEndpoint === false ? { ...asked, path: secret.path } : asked;
 }
 
-async function whoCan(parts: ReviewParts, context: SystemContext, asked: Asked): Promise<void> {
+async function whoCan(parts: ReviewParts, context: SystemContext, questions: readonly Asked[]): Promise<void> {
   const { review, systems, list } = parts;
   const { services, tx } = review;
-  const { target } = locatePath(services, systems, tx, asked.path);
-  if (target !== undefined || !asked.isPattern) warnAbout(list, target, asked);
-  for (const home of homesOf(services.namespaces.tree(tx, "read"), context.namespace, asked)) {
-    if (isBehindSeal(home.namespace))
-      list.warn(`the namespace ${list.placeOf(home.namespace)} is sealed, so its holders are not listed`, "doubts");
-    else {
-      const followers = await followerPaths(review, home, asked);
-      await addHome(parts, home, asked, followers);
-      await addFollowerReaders({ review, list, within: context.namespace, asked }, home.namespace, followers);
+  for (const asked of questions) {
+    const { target } = locatePath(services, systems, tx, asked.path);
+    if (target !== undefined || !asked.isPattern) warnAbout(list, target, asked);
+  }
+  const tree = services.namespaces.tree(tx, "read");
+  const homes = questions.flatMap((asked) => homesOf(tree, context.namespace, asked).map((home) => ({ home, asked })));
+  for (const [namespace, own] of Map.groupBy(homes, ({ home }) => home.namespace)) {
+    if (isBehindSeal(namespace)) {
+      list.warn(`the namespace ${list.placeOf(namespace)} is sealed, so its holders are not listed`, "doubts");
+      continue;
     }
+    const inquiries: Inquiry[] = [];
+    for (const { home, asked } of own)
+      inquiries.push(inquiryOf(parts, home, asked, await followerPaths(review, home, asked)));
+    await addHome(parts, namespace, inquiries);
+    for (const { asked, followers } of inquiries)
+      await addFollowerReaders({ review, list, within: context.namespace, asked }, namespace, followers);
   }
   if (context.namespace.parent !== undefined)
     list.warn("tokens of the enclosing namespaces may have this access too, and are not listed");
 }
 
+/** A holder that answers several of the questions is listed once. */
 async function addHome(
+  { review, list }: ReviewParts,
+  namespace: Namespace,
+  inquiries: readonly Inquiry[],
+): Promise<void> {
+  const scopes = inquiries.map(({ question }) => question.scopes);
+  const known = scopes.every((each) => each !== undefined) ? scopes.flat() : undefined;
+  await list.addHolders(namespace, await Candidates.reaching(review, namespace, known), async (holder) => {
+    const answers: (Answer | undefined)[] = [];
+    for (const { ofHolder } of inquiries) answers.push(await ofHolder(holder));
+    return merged(answers);
+  });
+  await list.addStanding(
+    namespace,
+    (standing) => merged(inquiries.map(({ ofStanding }) => ofStanding(standing))),
+    (mount) => inquiries.some(({ reachesMount }) => reachesMount(mount)),
+  );
+  for (const { question, asked } of inquiries) {
+    if (question instanceof PathQuestion && question.hasRulesBelow && !asked.path.endsWith("/"))
+      list.warn(`some rules name paths below this one: to ask about all of them, use the folder ${asked.path}/`);
+  }
+}
+
+function merged(answers: readonly (Answer | undefined)[]): Answer | undefined {
+  const found = answers.filter((each) => each !== undefined);
+  if (found.length < 2) return found[0];
+  const rules = new Map(found.flatMap((each) => each.rules).map((rule) => [JSON.stringify(rule), rule]));
+  const isGated = found.map(({ conditions }) => conditions.includes("approval"));
+  const isPartlyGated = found.some((each) => each.partly_gated) || new Set(isGated).size > 1;
+  return {
+    rules: [...rules.values()],
+    conditions: [...new Set(found.flatMap(({ conditions }) => conditions))],
+    ...(isPartlyGated && { partly_gated: true }),
+    reaches: [...new Set(found.flatMap(({ reaches = [] }) => reaches))],
+    except: [...new Set(found.flatMap(({ except = [] }) => except))],
+  };
+}
+
+function inquiryOf(
   { review, systems, list }: ReviewParts,
   { namespace, path }: Home,
   asked: Asked,
   followers: readonly string[],
-): Promise<void> {
+): Inquiry {
   const { services, tx } = review;
   const { operation } = asked;
   const resolve = (below: string) =>
@@ -129,7 +213,7 @@ async function addHome(
   const access = new HolderAccess(review, namespace, question);
   const place = list.placeOf(namespace);
   const twins = question instanceof PatternQuestion && new TwinGates({ review, systems, list }, namespace, question);
-  await list.addHolders(namespace, await Candidates.reaching(review, namespace, question.scopes), async (holder) => {
+  const ofHolder = async (holder: Holder): Promise<Answer | undefined> => {
     const plain = await access.of(holder);
     if (plain === undefined) return undefined;
     const found = twins ? await twins.added(holder, plain) : plain;
@@ -147,9 +231,9 @@ async function addHome(
       reaches: reaches.map((each) => place + each),
       except: except.map((each) => place + each),
     };
-  });
+  };
   const pattern = parsePattern(path);
-  const standingAccess = (standing: Standing): object | undefined => {
+  const ofStanding = (standing: Standing): Answer | undefined => {
     const parts = operation === "recover" ? [] : reachedParts(standing, path, sentAs(operation));
     if (parts.length === 0) return undefined;
     const access = {
@@ -158,15 +242,10 @@ async function addHome(
     };
     return asked.isPattern ? { ...access, reaches: parts.map((each) => place + each), except: [] } : access;
   };
-  await list.addStanding(
-    namespace,
-    standingAccess,
-    // A reference lies in the mount of its follower.
-    (mount) =>
-      commonPath(pattern, parsePattern(`${mount}*`)) !== undefined || followers.some((each) => each.startsWith(mount)),
-  );
-  if (question instanceof PathQuestion && question.hasRulesBelow && !path.endsWith("/"))
-    list.warn(`some rules name paths below this one: to ask about all of them, use the folder ${asked.path}/`);
+  // A reference lies in the mount of its follower.
+  const reachesMount = (mount: string): boolean =>
+    commonPath(pattern, parsePattern(`${mount}*`)) !== undefined || followers.some((each) => each.startsWith(mount));
+  return { asked, question, followers, ofHolder, ofStanding, reachesMount };
 }
 
 function warnAbout(list: HolderList, target: Target | undefined, { operation }: Asked): void {

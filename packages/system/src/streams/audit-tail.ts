@@ -1,4 +1,5 @@
 /** `sys/audit-tail`: the newest audit records of this node or of all members, and those that follow. */
+
 import {
   AUDITED_OPERATIONS,
   AuditSalt,
@@ -15,7 +16,9 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { requireRequest, type StreamBudget } from "@strongroom/core/streams";
 import { invalid, RawJson } from "@strongroom/logical";
 import { asError, Slots, utf8 } from "@strongroom/runtime";
-import { namedSecret, otherPathsOf } from "../access/secret-names.ts";
+import { fixedStart, readPath } from "@strongroom/runtime/typed-path";
+import { namedSecret } from "../access/secret-names.ts";
+import { recordedPaths, requireKnownWildcards } from "../access/typed-paths.ts";
 import { visibleNamespaces } from "../access/visible-namespaces.ts";
 
 const LAST_MAX = 1000;
@@ -44,13 +47,19 @@ export function auditTailPath(
       },
     }));
   /** A secret's name stands for all its routes. As in a search, reads mean those of the values. */
-  const prefixesOf = ({ namespace }: Pick<SystemContext, "namespace">, given: string, isOfReads: boolean) => {
-    return readLocally(store, (tx) => {
-      const secret = namedSecret({ services, tx }, namespace, given);
-      if (secret?.isEndpoint !== false || secret.path.startsWith(given)) return { path: given };
-      return { path: secret.path, alsoAt: isOfReads ? [] : otherPathsOf({ services, tx }, namespace, secret.path) };
+  const pathsOf = (
+    { namespace }: Pick<SystemContext, "namespace">,
+    given: string,
+    options: { readonly isOfReads: boolean; readonly isOfCluster: boolean },
+  ) =>
+    readLocally(store, (tx) => {
+      const typed = readPath(given);
+      if (options.isOfCluster && fixedStart(typed.path) !== typed.path) requireKnownWildcards(tx, "a wildcard");
+      const isOneRoute = options.isOfReads || namedSecret({ services, tx }, namespace, typed.path) === undefined;
+      const { values, others } = recordedPaths({ services, tx }, namespace, typed.covers, { isOneRoute });
+      const [path = "", ...alsoAt] = [...values, ...others];
+      return { path, alsoAt };
     });
-  };
   return defineSystemPath({
     pattern: "audit-tail",
     access: "sudo",
@@ -71,7 +80,8 @@ export function auditTailPath(
       follow: { type: "bool", description: "Wait for new records.", default: false },
       path: {
         type: "string",
-        description: "Show only requests whose path, or secret's name, begins with this text.",
+        description:
+          "Show only this secret, folder or path of the API, with all below it. + is one segment, and * the rest.",
         default: "",
       },
       types: { type: "comma-string-slice", description: `Show only records of these types: ${TYPES.join(", ")}.` },
@@ -88,7 +98,10 @@ export function auditTailPath(
         handler: async (context, fields) => {
           const visible = visibleNamespaces(namespaces, context.namespace);
           const filter = {
-            ...prefixesOf(context, fields.get("path"), fields.get("operations")?.join() === "read"),
+            ...pathsOf(context, fields.get("path"), {
+              isOfReads: fields.get("operations")?.join() === "read",
+              isOfCluster: fields.get("cluster"),
+            }),
             types: chosen("types", fields.get("types") ?? [], TYPES),
             operations: chosen("operations", fields.get("operations") ?? [], AUDITED_OPERATIONS),
             client: fields.get("client"),

@@ -19,6 +19,8 @@ interface Request {
   readonly entity_id: string;
   readonly person: string;
   readonly person_id: string;
+  /** The maker of an application has held its token, and so may have made the request. */
+  readonly maker_id?: string;
   readonly role: string;
   readonly path: string;
   /** The secrets of the folder that have the value now, if it was moved or copied. */
@@ -43,11 +45,11 @@ export async function readsBy(api: Api, folder: Folder, recipient: Recipient): P
       : undefined;
   const people = new Set([...(members?.people ?? []), ...(entity?.merged_entity_ids ?? [])]);
   // The further roles of an application have a number after its name.
-  const isTheirs = ({ client, entity_id, person_id, role }: Request): boolean =>
+  const isTheirs = ({ client, entity_id, person_id, maker_id = "", role }: Request): boolean =>
     recipient.kind === "application"
       ? client === tokenName(recipient.name) ||
         [role, role.replace(/\.\d+$/, "")].some((each) => each.endsWith(`/role/${recipient.name}`))
-      : people.has(entity_id) || people.has(person_id);
+      : people.has(entity_id) || people.has(person_id) || people.has(maker_id);
   const path = valuesPath(folder);
   const readers = await searchTrail(api, { path, readers: "true" }, gaps);
   const last = readers.filter(isTheirs);

@@ -45,6 +45,7 @@ const CSV_COLUMNS = [
   "person_id",
   "created",
   "recorded_path",
+  "maker",
 ] as const;
 const TABLE_HEADER = ["Time", "Client", "Token", "Parent", "Role", "Person", "Address", "Operation", "Path", "Result"];
 const RELATIONS = {
@@ -99,6 +100,7 @@ function tableRow(found: FoundRequest): string[] {
     version > 0 && `version ${version}`,
     found.recorded_path && `at ${found.recorded_path}`,
     via && `via ${via}`,
+    found.maker && `token made by ${found.maker}`,
     found.created && `created ${found.created}`,
   ];
   const cells = [

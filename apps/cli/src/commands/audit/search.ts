@@ -8,9 +8,11 @@ import {
   type SearchPage,
   type SearchQuery,
   searchFiles,
+  underOwnName,
 } from "@strongroom/audit";
 import { asError, utf8, verdictOf } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
+import { readPath } from "@strongroom/runtime/typed-path";
 import { LocalError, RemoteError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import { SECTIONS, SecretNames } from "../../http/secret-names.ts";
@@ -59,7 +61,7 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
     path: {
       kind: "string",
       value: "PATH",
-      help: "A secret, a path of the API, a folder that ends in /, or a pattern with *.",
+      help: "A secret, a folder or a path of the API, with all below it. + is one segment, and * the rest.",
     },
     client: {
       kind: "string",
@@ -79,6 +81,7 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
     limit: { kind: "integer", value: "N", help: "Stop after the oldest N requests (default: list all)." },
   },
   positional: { min: 0, max: 10_000 },
+  paths: { "-path": "pattern" },
   async run(context, { flags, positional, readConnection }) {
     const format = flags.format?.toLowerCase() === "csv" ? "csv" : formatFrom(context, flags.format);
     const printer = SEARCH_PRINTERS.get(format);
@@ -113,13 +116,23 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
     for (const gap of gaps) context.terminal.error(gapWarning(gap));
     if (isUnknown) throw unknownClient(client, positional.length > 0);
     if (isEmpty) {
-      context.terminal.error(
-        `No request matches${verdict.answer === "yes" ? "" : " among those that were searched"}.\n`,
-      );
+      const among = verdict.answer === "yes" ? "" : " among those that were searched";
+      context.terminal.error(`No request matches${among}. ${withoutControls(searchedText(query))}\n`);
     }
     return exitCodeOf(verdict);
   },
 });
+
+function searchedText({ path, client, operations, since, until }: SearchQuery): string {
+  const conditions = [
+    readPath(path).description,
+    operations.length > 0 && `operation ${operations.join(" or ")}`,
+    client && `client ${client}`,
+    since && `since ${since}`,
+    until && `until ${until}`,
+  ];
+  return `Searched: ${conditions.filter(Boolean).join(", ")}.`;
+}
 
 function unknownClient(name: string, inFiles: boolean): Error {
   const unknown = `The client ${withoutControls(JSON.stringify(name))} is unknown`;
@@ -205,7 +218,10 @@ function fileSource(terminal: Terminal, paths: readonly string[], given: SearchQ
   const search: Source = async (after, wanted) => {
     try {
       const query = parseSearchQuery({ ...given, after, limit: Math.min(wanted, FILES_PAGE) }, nowMs);
-      const page = await searchFiles(paths, { ...query, alsoAt: readingsOf(query) });
+      const { covers } = readPath(query.path);
+      const alsoAt = [...covers.slice(1), ...covers.flatMap((path) => readingsOf({ ...query, path }))];
+      const found = await searchFiles(paths, { ...query, alsoAt });
+      const page = { ...found, requests: found.requests.map(underOwnName) };
       const gaps = given.path !== "" && page.requests.some(isReadByReference) ? [...page.gaps, FOLLOWED] : page.gaps;
       if (given.client === "" || page.requests.length > 0) return { ...page, gaps, isUnknown: false };
       const { requests } = await searchFiles(paths, { ...EVERY_REQUEST, client: given.client });

@@ -1,11 +1,12 @@
 import { formatTailCursor, parseTailCursor, type SearchGap } from "@strongroom/audit";
 import type { AuditRecord as StoredRecord } from "@strongroom/audit/auditor";
 import { trimAround } from "@strongroom/runtime";
+import { readPath } from "@strongroom/runtime/typed-path";
 import { EXIT } from "../../errors.ts";
 import { parseMessage, reconnectingLines, streamLines } from "../../http/live-stream.ts";
 import { SecretNames } from "../../http/secret-names.ts";
 import { type ApiRequest, ServerApi } from "../../http/server-api.ts";
-import { printsJson, STREAM_FORMAT_FLAG, StreamOutput } from "../../output/stream-output.ts";
+import { printsJson, STREAM_FORMAT_FLAG, StreamOutput, withoutControls } from "../../output/stream-output.ts";
 import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { gapWarning, queryOf } from "./records.ts";
@@ -45,21 +46,22 @@ export const auditTail: Command = defineApiCommand({
     after: { kind: "list", value: "STREAM:SEQ", help: "Continue after this record. Repeat it for each stream." },
     path: {
       kind: "string",
-      value: "PREFIX",
-      help: "Show only requests whose path, or secret's name, begins with this text.",
+      value: "PATH",
+      help: "A secret, a folder or a path of the API, with all below it. + is one segment, and * the rest.",
     },
     type: { kind: "list", value: "TYPE", help: "Show only records of this type, such as response. Can be repeated." },
     operation: { kind: "list", value: "OPERATION", help: "Show only this operation, such as read. Can be repeated." },
     client: { kind: "string", value: "NAME", help: "Show only requests of this entity id or display name." },
     errors: { kind: "switch", help: "Show only records with an error." },
   },
+  paths: { "-path": "pattern" },
   async run(context, { flags, readConnection }) {
     const json = printsJson(context, flags.format);
     const connection = readConnection();
     const output = new StreamOutput(context.terminal);
     const { follow, cluster, client, errors } = flags;
     const names = new SecretNames(connection);
-    // For scripts, a path of the API is only a prefix.
+    // For scripts, a path of the API stands only for itself.
     const path = json ? flags.path : await secretNameOf(names, flags.path);
     const position = new Position(cluster === true);
     const request = (): ApiRequest => {
@@ -81,12 +83,13 @@ export const auditTail: Command = defineApiCommand({
       const isHere = trimAround(namespace?.path ?? "", "/") === trimAround(connection.namespace ?? "", "/");
       return [node, recordLine(record, isHere ? await names.of(recorded) : recorded)].filter(Boolean).join("  ");
     };
-    let isComplete = true;
+    let [isComplete, isEmpty] = [true, true];
     for await (const line of lines) {
       const message = parseMessage<Message>(line);
       if (message.type === "bookmark") position.bookmark(message.cursor);
       else if (message.type === "record") {
         if (!position.pass(message.record)) continue;
+        isEmpty = false;
         await output.line(
           json
             ? line.slice(line.indexOf(BEFORE_RECORD) + BEFORE_RECORD.length, -1)
@@ -97,6 +100,8 @@ export const auditTail: Command = defineApiCommand({
         isComplete = false;
       }
     }
+    if (isEmpty && flags.path)
+      context.terminal.error(`No record matches. Searched: ${withoutControls(readPath(flags.path).description)}.\n`);
     return isComplete || !cluster ? EXIT.ok : EXIT_INCOMPLETE;
   },
 });

@@ -63,6 +63,7 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
     },
     "forget-silent": { kind: "switch", help: "Mark all consumers that have not reported for 30 minutes as stopped." },
   },
+  paths: { PATH: "folder" },
   async run(context, { connect, flags, format, positional: [given = ""] }) {
     const { timeout = "10m", since = "24h", all } = flags;
     const limitMs = parseDurationMs(timeout);
@@ -86,6 +87,7 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
     const body = await (flags.wait ? waitForAll(context, ask, { timeoutMs, acceptsReaders }) : ask({ searches: true }));
     const listing = body.data as unknown as Listing;
     const { verdict } = listing;
+    if (format === "table" && !Object.values(listing.counts).some(Boolean)) await warnOfFolder(api, path);
     const unreported = since === "0" ? undefined : await readersOf(api, listing, { path, since });
     const countedSince = acceptsReaders ? undefined : listing.readers?.since;
     const text = (): string => {
@@ -131,6 +133,14 @@ async function consumedPath(api: ServerApi, given: string): Promise<string> {
   // The mount may have a folder with that name.
   const { data } = await list(api, full, { limit: "0" });
   return Object.values((data as unknown as Listing).counts).some(Boolean) ? full : mount + name.slice("data/".length);
+}
+
+/** A name that is both a secret and a folder stands for the secret, so an empty answer would hide the folder's consumers. */
+async function warnOfFolder(api: ServerApi, path: string): Promise<void> {
+  if (path.endsWith("/")) return;
+  const request = { method: "GET", path: `sys/consumers/${path}/`, query: { limit: "0" }, preflight: true } as const;
+  const counts = (await api.call(request, [400, 403, 404])).json?.data?.["counts"] ?? {};
+  if (Object.values(counts).some(Boolean)) api.warn(`The folder ${path}/ has consumers. This is about the secret.`);
 }
 
 async function list(api: ServerApi, path: string, query: Readonly<Record<string, string>>) {

@@ -44,6 +44,7 @@ It exits with 2 if an object would stop working or a Secret's data would change,
   },
   positional: { min: 0, max: 10_000 },
   errorExit: EXIT.local,
+  paths: { FOLDER: "other" },
   async run(context, { flags, format, positional }) {
     if (format === "raw") throw new LocalError("Use the format table, json or yaml.");
     const scope = scopeOptions(flags);

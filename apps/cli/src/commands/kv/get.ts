@@ -1,11 +1,11 @@
 import { envLines, folderVariables, loadsCodeInShell, shellLines, variablesOf } from "@strongroom/variables";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
-import { endpoint, holdsSecrets, type KvPath, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
+import { endpoint, holdsSecrets, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { readSecrets } from "../../http/kv-secret.ts";
-import { type ApiResponse, ServerApi } from "../../http/server-api.ts";
+import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
-import { notFound } from "../../output/not-found.ts";
+import { secretNotFound } from "../../output/not-found.ts";
 import { display, keyValueTable, print } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
@@ -68,7 +68,7 @@ export const kvGet: Command = defineApiCommand({
       if (flags.version !== undefined)
         throw new LocalError(`The secrets of ${target.mount} are not versioned, so -version does not apply.`);
       const plain = await api.call({ method: "GET", path }, [404]);
-      if (plain.status === 404) throw await missing(api, target, plain);
+      if (plain.status === 404) throw await secretNotFound(api, target, plain);
       const body = plain.json ?? {};
       if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
       if (lines !== undefined) return printLines(context, lines, variablesOf(body.data ?? {}, flags), flags);
@@ -81,7 +81,7 @@ export const kvGet: Command = defineApiCommand({
     if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
     const data = body.data?.["data"] as Record<string, unknown> | null | undefined;
     const metadata = body.data?.["metadata"] as Record<string, unknown> | undefined;
-    if (response.status === 404 && metadata === undefined) throw await missing(api, target, response);
+    if (response.status === 404 && metadata === undefined) throw await secretNotFound(api, target, response);
     if (data == null && (flags.field !== undefined || lines !== undefined))
       throw new RemoteError(`No data found at ${nameOf(target)}`, 404);
     if (lines !== undefined) return printLines(context, lines, variablesOf(data ?? {}, flags), flags);
@@ -91,16 +91,6 @@ export const kvGet: Command = defineApiCommand({
     return print(context, format, { body, fields: data ?? {}, table }, flags.field);
   },
 });
-
-async function missing(api: ServerApi, target: KvPath, response: ApiResponse): Promise<RemoteError> {
-  const error = notFound(nameOf(target), response);
-  if (target.isCounted || !(await holdsSecrets(api, target))) return error;
-  const folder = nameOf(target).replace(/\/?$/, "/");
-  return new RemoteError(
-    `${error.message}\nIt is a folder. See its secrets with: strongroom kv list ${folder}\nOr their values with: strongroom kv get -format=env ${folder}`,
-    404,
-  );
-}
 
 /** Shows stored values unchanged, even if a key looks like the name of a duration. */
 function dataText(data: Readonly<Record<string, unknown>>): string {

@@ -22,6 +22,7 @@ export const kvList: Command = defineApiCommand({
     tree: { kind: "switch", help: "Show the secrets of all subfolders as a tree." },
   },
   positional: { min: 0, max: 1 },
+  paths: { PATH: "folder" },
   async run(context, { connect, flags, format, positional }) {
     const api = connect();
     const folder = await kvPath(api, positional[0] ?? "", flags.mount);

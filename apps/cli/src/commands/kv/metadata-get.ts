@@ -1,6 +1,6 @@
 import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
-import { readExisting } from "../../output/not-found.ts";
+import { secretNotFound } from "../../output/not-found.ts";
 import { keyValueTable, print } from "../../output/output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 
@@ -13,7 +13,9 @@ export const kvMetadataGet: Command = defineApiCommand({
     const api = connect();
     const target = await kvPath(api, positional[0] ?? "", flags.mount, "versions");
     const path = nameOf(target);
-    const body = await readExisting(api, endpoint(target, "metadata"), path);
+    const response = await api.call({ method: "GET", path: endpoint(target, "metadata") }, [404]);
+    if (response.status === 404) throw await secretNotFound(api, target, response);
+    const body = response.json ?? {};
     const { versions, ...settings } = (body.data ?? {}) as {
       readonly versions?: Record<string, Record<string, unknown>>;
     };

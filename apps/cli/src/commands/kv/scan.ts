@@ -13,6 +13,7 @@ export const kvScan: Command = defineApiCommand({
   strongroom kv scan -mount=secret team/`,
   flags: { ...FORMAT_FLAG, ...MOUNT_FLAG },
   positional: { min: 0, max: 1 },
+  paths: { PATH: "folder" },
   async run(context, { connect, flags, format, positional }) {
     const api = connect();
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount), "metadata");

@@ -1,5 +1,6 @@
 import { EXIT, LocalError } from "../../errors.ts";
 import { endpoint, fullPath, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
+import { kvSelection } from "../../http/kv-selection.ts";
 import { policyFor, RequestPreview } from "../../http/request-preview.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { type ChangeMessage, watchSecrets } from "../../http/watch.ts";
@@ -8,7 +9,7 @@ import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 export const kvWatch: Command = defineApiCommand({
   usage: "[options] PATH",
-  description: `Prints each change of a secret, or of the secrets below a path, once and in order. It reconnects after a restart or a failover and continues where it stopped. If changes are no longer kept, it prints a line with "resync".
+  description: `Prints each change of a secret, or of the secrets below a path, once and in order. In PATH, + is one segment and * the rest. It reconnects after a restart or a failover and continues where it stopped. If changes are no longer kept, it prints a line with "resync".
 
   strongroom kv watch secret/app
   strongroom kv watch -values -format=json secret/app/db
@@ -22,6 +23,7 @@ export const kvWatch: Command = defineApiCommand({
     "fallback-address": { kind: "list", value: "URL", help: "Another node to connect to. Can be repeated." },
   },
   positional: { min: 0, max: 1 },
+  paths: { PATH: "pattern" },
   async run(context, { flags, positional, readConnection }) {
     const json = printsJson(context, flags.format);
     let left = flags.count ?? Number.POSITIVE_INFINITY;
@@ -29,15 +31,16 @@ export const kvWatch: Command = defineApiCommand({
     if (positional.length === 0 && flags.mount === undefined)
       throw new LocalError("Give the path to watch, such as secret/app.");
     const path = fullPath(positional[0] ?? "", flags.mount);
+    const { root, selects } = kvSelection(path);
     const connection = readConnection();
-    if (connection.preview?.as === "policy") throw await policyPreview(new ServerApi(connection), path);
+    if (connection.preview?.as === "policy") throw await policyPreview(new ServerApi(connection), root);
     // This warns of a path of the API. The watch itself reports errors, and outlasts an outage.
     if (path.includes("data/"))
       await kvPath(new ServerApi(connection), positional[0] ?? "", flags.mount).catch(() => undefined);
     const output = new StreamOutput(context.terminal);
     const { after, values } = flags;
     const messages = watchSecrets(connection, {
-      path,
+      path: root,
       after,
       values,
       ...output.progress,
@@ -46,7 +49,8 @@ export const kvWatch: Command = defineApiCommand({
     for await (const message of messages) {
       if (isFirst) context.terminal.error(`Watching ${path} after revision ${message.revision}.\n`);
       isFirst = false;
-      if (message.type === "bookmark") continue;
+      if (message.type === "bookmark" || (message.type === "change" && !selects(message.mount + message.path)))
+        continue;
       if (json) await output.line(JSON.stringify(message));
       else
         await output.line(

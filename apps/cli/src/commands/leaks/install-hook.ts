@@ -30,6 +30,7 @@ export const leaksInstallHook: Command = defineCommand({
     exclude: { kind: "list", value: "PATTERN", help: "Pass over the paths that match, as in .gitignore." },
     baseline: { kind: "string", value: "FILE", help: "A baseline, by its path from the top of the checkout." },
   },
+  paths: { PATH: "other", "-match": "pattern" },
   async run({ terminal }, { flags, positional: [folder = "."] }) {
     const repository = new Repository(folder);
     const [name, mode] = flags["pre-push"] ? ["pre-push", '-pre-push="$1"'] : ["pre-commit", "-staged"];

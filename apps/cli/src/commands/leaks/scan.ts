@@ -68,6 +68,7 @@ Exit codes: 0 if what was read is clean, 1 with findings, 2 without findings if 
   },
   positional: { min: 0, max: Number.POSITIVE_INFINITY },
   errorExit: EXIT_OF.unknown,
+  paths: { PATH: "other", "-match": "pattern" },
   async run(context, { flags, positional, readConnection }) {
     const { terminal } = context;
     const {

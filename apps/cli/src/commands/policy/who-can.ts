@@ -27,7 +27,7 @@ const LAST_LINE = {
 
 export const policyWhoCan: Command = defineApiCommand({
   usage: "[options] OPERATION PATH",
-  description: `Lists the entities, groups, tokens, login roles, links and webhooks that may perform OPERATION at PATH, each with the rule that grants it. OPERATION is read, list, scan, create, update, patch, delete or recover. PATH is the name of a secret, or a path of the API. For a folder that ends in /, or a pattern with + and *, it lists everything that reaches a path of it, and which part. The token needs update and sudo on sys/policies/who-can.
+  description: `Lists the entities, groups, tokens, login roles, links and webhooks that may perform OPERATION at PATH, each with the rule that grants it. OPERATION is read, list, scan, create, update, patch, delete or recover. PATH is the name of a secret, or a path of the API. For a folder, or a pattern in which + is one segment and * the rest, it lists everything that reaches a path of it, and which part. The token needs update and sudo on sys/policies/who-can.
 
 Exit codes: 0 if the list is complete, 3 if it is not or may not be, 1 and 2 for errors.
 
@@ -35,6 +35,7 @@ Exit codes: 0 if the list is complete, 3 if it is not or may not be, 1 and 2 for
   strongroom policy who-can -client=userpass-mia read secret/shop/
   strongroom policy who-can update sys/policies/acl/admin`,
   flags: { ...FORMAT_FLAG, ...CLIENT_FLAG },
+  paths: { PATH: "pattern" },
   async run(context, { flags, format, positional, readConnection }) {
     const [operation = "", path = ""] = positional;
     const connection = { ...readConnection(), wrapTtl: undefined };
@@ -43,7 +44,10 @@ Exit codes: 0 if the list is complete, 3 if it is not or may not be, 1 and 2 for
     const holders = (body.data?.["holders"] ?? []) as readonly Holder[];
     const verdict = body.data?.["verdict"] as Verdict;
     const named = format === "table" ? await withNames(holders, new SecretNames(connection)) : [];
-    await print(context, format, { body, table: () => text(named, verdict) });
+    await print(context, format, {
+      body,
+      table: () => text(named, verdict, `${operation} on ${String(body.data?.["path"])}`),
+    });
     return exitCodeOf(verdict);
   },
 });
@@ -61,10 +65,13 @@ function withNames(holders: readonly Holder[], names: SecretNames): Promise<Hold
 }
 
 /** The reasons of a verdict are among the warnings. */
-function text(holders: readonly Holder[], { answer }: Verdict): string {
+function text(holders: readonly Holder[], { answer }: Verdict, asked: string): string {
   if (answer === "yes" && holders.length === 0)
-    return "No entity, group, token, login role, link or webhook has this access.\n";
-  return (holders.length === 0 ? "No holder was found.\n" : holderTable(holders)) + LAST_LINE[answer];
+    return `No entity, group, token, login role, link or webhook has ${withoutControls(asked)}.\n`;
+  return (
+    (holders.length === 0 ? `No holder of ${withoutControls(asked)} was found.\n` : holderTable(holders)) +
+    LAST_LINE[answer]
+  );
 }
 
 function holderTable(holders: readonly Holder[]): string {

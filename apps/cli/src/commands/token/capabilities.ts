@@ -13,6 +13,7 @@ export const tokenCapabilities: Command = defineApiCommand({
     ...FORMAT_FLAG,
     accessor: { kind: "switch", help: "The argument is an accessor, not a token." },
   },
+  paths: { PATH: "pattern" },
   async run(context, { connect, flags, format, positional }) {
     const path = positional.at(-1) ?? "";
     const given = positional.length === 2 ? positional[0] : undefined;

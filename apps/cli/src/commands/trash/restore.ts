@@ -53,6 +53,7 @@ Exit codes: 0 if all is undone, 2 if a restore has failed, and 3 if other writes
     plan: { kind: "switch", help: "Show what would be restored, and change nothing." },
     yes: { kind: "switch", help: "For a folder or a client: do not ask." },
   },
+  paths: { PATH: "folder" },
   async run(context, { readConnection, flags, format, positional: [typed] }) {
     const { id, to, since, by } = flags;
     const connection = readConnection();

@@ -1,3 +1,4 @@
+import { readPath } from "@strongroom/runtime/typed-path";
 import { type ReactNode, useState } from "react";
 import { SubmitButton } from "../../components/button.tsx";
 import { Form, optionsOf, SelectField, TextField } from "../../components/form.tsx";
@@ -20,7 +21,7 @@ export function QuestionForm({ verb, onSubmit, children }: QuestionFormProps): R
   const [operation, setOperation] = useState("read");
   const [path, setPath] = useState("");
   return (
-    <Form className="card padded row bottom" onSubmit={() => onSubmit({ operation, path })}>
+    <Form className="card padded row bottom" onSubmit={() => onSubmit({ operation, path: readPath(path).path })}>
       <SelectField label="Operation" value={operation} options={OPERATIONS} onChange={setOperation} />
       <TextField
         grow

@@ -8,13 +8,13 @@ import type { AuditedRequest } from "./trail.ts";
 
 const TONES: Readonly<Record<string, Tone>> = { ok: "good", wrapped: "info", denied: "bad", error: "warn" };
 
-function Client({ client, token, parent, role, person, person_id: id }: AuditedRequest): ReactNode {
+function Client({ client, token, parent, role, person, person_id: id, maker }: AuditedRequest): ReactNode {
   if (!client && !token) return <span className="muted">no token</span>;
   const details = [
     id ? client !== person && client : person !== client && person !== role && person,
     role,
     token && `token ${token}`,
-    parent && `created by ${parent}`,
+    parent && `created by ${maker ?? parent}`,
   ];
   return (
     <>

@@ -1,3 +1,4 @@
+import { readPath } from "@strongroom/runtime/typed-path";
 import { useInfiniteQuery } from "@tanstack/react-query";
 import { SearchX } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
@@ -61,7 +62,8 @@ export function SearchResults({ filter }: { readonly filter: Filter }): ReactNod
               </Empty>
             ) : requests.length === 0 ? (
               <Empty icon={SearchX} title="No request matches">
-                {filter.since && `The search covers the time since ${filter.since}.`}
+                The search covers {readPath(filter.path ?? "").description}
+                {filter.since && `, since ${filter.since}`}.
               </Empty>
             ) : (
               <Requests requests={requests} onSearch={setText} />

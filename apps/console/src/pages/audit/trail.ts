@@ -19,6 +19,8 @@ export interface AuditedRequest {
   readonly role?: string;
   readonly person?: string;
   readonly person_id?: string;
+  /** In place of the person, for an application: who has made its token. */
+  readonly maker?: string;
   readonly name?: string;
   readonly via?: string;
   /** Set if the request was made at an earlier path of the secret, or at a copy. */

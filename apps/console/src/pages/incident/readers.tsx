@@ -101,7 +101,8 @@ async function load(path: string, since: string, signal: AbortSignal) {
   const pages = [];
   for await (const page of newestFirst(search, { since })) pages.push(page);
   return {
-    readers: readersOf(pages.flatMap(({ requests }) => requests)),
+    // The search also covers a folder with the name of the secret.
+    readers: readersOf(pages.flatMap(({ requests }) => requests).filter((read) => !read.path.startsWith(`${path}/`))),
     related: pages[0]?.related,
     gaps: pages.flatMap(({ gaps }) => gaps),
   };
@@ -120,6 +121,7 @@ function Client(reader: Reader): ReactNode {
   const name = nameOf(reader);
   const details = [
     some([...names].filter((each) => each !== name)),
+    last.maker && `made by ${last.maker}`,
     tokens.size > 1 ? `${tokens.size} tokens` : last.token && `token ${last.token}`,
   ];
   return (

@@ -1,5 +1,6 @@
 /** Folders side by side. The compared paths are the parameters `with` of the address, so a comparison can be shared. */
 
+import { readPath } from "@strongroom/runtime/typed-path";
 import { byStage } from "@strongroom/workflows/promote";
 import { Columns3, Plus, RefreshCw, X } from "lucide-react";
 import { type ReactNode, useId, useState } from "react";
@@ -49,7 +50,13 @@ export function Compare({ folder }: { readonly folder: Entry }): ReactNode {
   };
   const others = new Set([...siblings, ...stores.map(({ path }) => path), ...children, ...firstNames]);
   const [error, setError] = useState<Error>();
-  const add = (typed: string): void => {
+  const add = (text: string): void => {
+    const { path: given, kind } = readPath(text);
+    if (kind === "pattern") {
+      setError(new Error(`Give one folder or secret: ${given} is a pattern.`));
+      return;
+    }
+    const typed = given.replace(/\*$/, "");
     // A folder may be typed without its last slash.
     const wantsFolder = columns.length === 0 ? others.has(`${typed}/`) : columns[0]?.path.endsWith("/");
     const path = wantsFolder && !typed.endsWith("/") ? `${typed}/` : typed;

@@ -1,3 +1,4 @@
+import { readPath } from "@strongroom/runtime/typed-path";
 import { type ReactNode, useState } from "react";
 import { goTo } from "../../api/location.ts";
 import { Button } from "../../components/button.tsx";
@@ -8,7 +9,7 @@ import { hrefOf } from "./store.ts";
 export function OpenPath({ below }: { readonly below: string }): ReactNode {
   const [path, setPath] = useState("");
   return (
-    <Form className="row bottom" onSubmit={() => goTo(hrefOf(below + path.replace(/^\//, "")))}>
+    <Form className="row bottom" onSubmit={() => goTo(hrefOf(below + readPath(path).path))}>
       <TextField
         grow
         required

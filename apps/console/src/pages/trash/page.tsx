@@ -1,4 +1,5 @@
 /** What was deleted in this namespace, as far as the token could restore it. */
+import { readPath } from "@strongroom/runtime/typed-path";
 import { listTrash, purge, restore, type TrashEntry } from "@strongroom/workflows/trash";
 import { Trash2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
@@ -26,7 +27,9 @@ export default function TrashPage(): ReactNode {
   const [filter, setFilter] = useState("");
   const [result, setResult] = useState<readonly string[]>([]);
   const wanted = filter.trim().toLowerCase();
+  const asPath = readPath(filter);
   const matches = ({ path, kind, deleted_by }: TrashEntry): boolean =>
+    [path, path.replace("/metadata/", "/")].some(asPath.matches) ||
     [path, kind, deleted_by].some((text) => text.toLowerCase().includes(wanted));
   return (
     <Page title="Trash" lead="Deleted objects that your token may create can be restored until their purge.">

@@ -28,6 +28,7 @@ ${RESTORE_SOURCE_HELP}
     ...FORMAT_FLAG,
   },
   positional: { min: 1, max: 256 },
+  paths: { FOLDER: "other" },
   async run(context, { flags, format, positional }) {
     requireLinux("A drill, which starts a node,");
     const [file = "", ...shares] = positional;

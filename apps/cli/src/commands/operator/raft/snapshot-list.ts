@@ -21,6 +21,7 @@ export const operatorRaftSnapshotList: Command = defineApiCommand({
     ...BUCKET_FLAGS,
     ...FORMAT_FLAG,
   },
+  paths: { FOLDER: "other" },
   async run(context, { connect, flags, format, positional: [folder] }) {
     const schedule = flags["auto-snapshot-name"];
     if ((folder === undefined) === (schedule === undefined))

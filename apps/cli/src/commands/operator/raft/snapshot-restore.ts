@@ -51,6 +51,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
       "a snapshot is restored into a new data directory, not into a running cluster. See -help.",
     ),
   },
+  paths: { SOURCE: "other" },
   async run(context, { flags, format, positional }) {
     const [file = ""] = positional;
     const { "data-dir": dataDirectory, "accept-unsigned": acceptUnsigned } = flags;

@@ -210,7 +210,7 @@ export type TailAuditRequest = Message<"strongroom.v1.TailAuditRequest"> & {
   follow: boolean;
 
   /**
-   * Only requests whose path begins with this text.
+   * Only requests at or below this path, in which "+" is one segment and "*" the rest.
    *
    * @generated from field: string path = 4;
    */
