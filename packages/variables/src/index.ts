@@ -11,6 +11,7 @@ export {
   VariableError,
   type VariableNames,
   valueVariables,
+  variableNamesIn,
   variablesOf,
   variableText,
 } from "./variables.ts";

@@ -36,7 +36,7 @@ export function variablesOf(
   const keys = new Map<string, string>();
   const variables = new Map<string, string>();
   for (const [key, value] of Object.entries(data)) {
-    const safe = `${prefix}${key}`.replace(/[^A-Za-z0-9_]/g, "_").replace(/^(?=\d|$)/, "_");
+    const safe = safeName(prefix + key);
     const name = upper ? safe.toUpperCase() : safe;
     const other = keys.get(keyOf(name));
     if (other !== undefined) {
@@ -91,6 +91,15 @@ export function keyVariables(
   return variables;
 }
 
+/**
+ * Returns the variable that `keyVariables` makes of each key of the secret at `path`, without a prefix. It leaves out the key
+ * `value` beside others, which any number of secrets may have.
+ */
+export function variableNamesIn(path: string, keys: readonly string[]): Map<string, string> {
+  if (keys.join() === "value") return new Map([["value", safeName(path.slice(path.lastIndexOf("/") + 1))]]);
+  return new Map(keys.filter((key) => key !== "value").map((key) => [key, safeName(key)]));
+}
+
 /** Returns a valid variable name unchanged. Throws `VariableError` for a name that shells do not accept. */
 export function checkVariableName(name: string): string {
   if (NAME.test(name)) return name;
@@ -102,6 +111,10 @@ export function variableText(name: string, value: unknown): string {
   const text = value === null ? "" : typeof value === "string" ? value : JSON.stringify(value);
   if (!text.includes("\0")) return text;
   throw new VariableError(`The value for ${name} contains a NUL character, which a variable cannot contain.`);
+}
+
+function safeName(text: string): string {
+  return text.replace(/[^A-Za-z0-9_]/g, "_").replace(/^(?=\d|$)/, "_");
 }
 
 function namedValue({ path, data }: NamedValues): NamedValues["data"] {

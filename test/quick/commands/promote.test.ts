@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Site } from "./site.ts";
+import { Site, typing } from "./site.ts";
 
 const FOLDERS = "secret/staging/ secret/prod/";
 
@@ -21,45 +21,41 @@ async function openProtected() {
 }
 
 describe("kv promote", () => {
-  it("adds only the missing keys unless told otherwise, and shows no value", async () => {
+  it("chooses no key itself, and shows no value", async () => {
     const site = await open();
     const shown = await site.session(
       `kv promote -plan ${FOLDERS}`,
-      `kv promote ${FOLDERS}`,
-      `kv promote -yes ${FOLDERS}`,
-      `kv promote -yes ${FOLDERS}`,
+      `kv promote -yes -format=json ${FOLDERS}`,
+      `kv promote -missing -format=json ${FOLDERS}`,
+      "kv promote -yes -missing secret/staging secret/prod",
+      `kv promote -yes -missing ${FOLDERS}`,
     );
     expect(shown).toMatchInlineSnapshot(`
       "$ kv promote -plan secret/staging/ secret/prod/
-      # | Secret | Key | State | Action
-      - | ------ | --- | ----- | ------
-      1 | secret/prod/db | PASSWORD | differs | skip
-      2 | secret/prod/db | POOL | missing | add
-      3 | secret/prod/jobs/mail (new) | HOST | missing | add
-      $ kv promote secret/staging/ secret/prod/
-      ! Nothing was changed. Without a terminal, confirm with -yes.
-      # | Secret | Key | State | Action
-      - | ------ | --- | ----- | ------
-      1 | secret/prod/db | PASSWORD | differs | skip
-      2 | secret/prod/db | POOL | missing | add
-      3 | secret/prod/jobs/mail (new) | HOST | missing | add
+      Secret | Key | State
+      secret/prod/db | PASSWORD | differs
+      secret/prod/db | POOL | missing
+      secret/prod/jobs/mail (new) | HOST | missing
+      $ kv promote -yes -format=json secret/staging/ secret/prod/
+      ! Nothing was changed. Name each key with -key, or give -missing for all missing ones.
       exit 1
-      $ kv promote -yes secret/staging/ secret/prod/
-      # | Secret | Key | State | Action
-      - | ------ | --- | ----- | ------
-      1 | secret/prod/db | PASSWORD | differs | skip
-      2 | secret/prod/db | POOL | missing | add
-      3 | secret/prod/jobs/mail (new) | HOST | missing | add
+      $ kv promote -missing -format=json secret/staging/ secret/prod/
+      ! Nothing was changed. Without a terminal, confirm with -yes.
+      exit 1
+      $ kv promote -yes -missing secret/staging secret/prod
+      Secret | Key | State | Action
+      secret/prod/db | PASSWORD | differs | skip
+      secret/prod/db | POOL | missing | add
+      secret/prod/jobs/mail (new) | HOST | missing | add
 
       Success! Promoted 2 keys.
 
       Secret | Version
       secret/prod/db | 2
       secret/prod/jobs/mail | 1
-      $ kv promote -yes secret/staging/ secret/prod/
-      # | Secret | Key | State | Action
-      - | ------ | --- | ----- | ------
-      1 | secret/prod/db | PASSWORD | differs | skip
+      $ kv promote -yes -missing secret/staging/ secret/prod/
+      Secret | Key | State | Action
+      secret/prod/db | PASSWORD | differs | skip
 
       Nothing was changed."
     `);
@@ -75,33 +71,141 @@ describe("kv promote", () => {
     const result = await site.json<{ keys: object[] }>(`kv promote -yes -format=json ${words}`);
     expect(result).toMatchObject({ state: "applied", secrets: [{ name: "secret/prod/db", version: 2 }] });
     expect(result.keys.slice(0, 2)).toEqual([
-      { secret: "secret/prod/db", key: "PASSWORD", kind: "changed", chosen: true },
-      { secret: "secret/prod/db", key: "POOL", kind: "added", chosen: false },
+      { secret: "secret/prod/db", key: "PASSWORD", kind: "changed", state: "differs", chosen: true },
+      { secret: "secret/prod/db", key: "POOL", kind: "added", state: "missing", chosen: false },
     ]);
     expect(await site.get("prod/db")).toEqual({ PASSWORD: "hunter2", PORT: "5432", OWN: "1" });
   });
 
   it.each([
-    ["", 0, { POOL: "20" }],
-    ["2, 2", 0, { POOL: "20" }],
-    ["3", 0, {}],
-    ["none", 0, {}],
-    ["4", 1, {}],
-    // A replacement needs a second answer, which is not "yes" here.
-    ["all", 1, {}],
-  ])("takes the answer %j at a terminal", async (answer, code, added) => {
+    [["", "", ""], {}],
+    [["n", "y", "no"], { POOL: "20" }],
+    [["yes", "", ""], { PASSWORD: "hunter2" }],
+  ])("asks for each key at a terminal, and takes the answers %j", async (answers, changed) => {
     const site = await open();
-    expect(await site.run({ line: `kv promote ${FOLDERS}`, answer })).toMatchObject({ code });
-    expect(await site.get("prod/db")).toEqual({ PASSWORD: "live", PORT: "5432", OWN: "1", ...added });
+    const { code, err } = await site.run({ line: `kv promote ${FOLDERS}`, answer: typing(...answers) });
+    expect([code, err.split(" [y/N]: ")]).toEqual([
+      0,
+      [
+        'Replace "PASSWORD" in secret/prod/db?',
+        'Add "POOL" in secret/prod/db?',
+        'Add "HOST" in secret/prod/jobs/mail?',
+        "",
+      ],
+    ]);
+    expect(await site.get("prod/db")).toEqual({ PASSWORD: "live", PORT: "5432", OWN: "1", ...changed });
   });
 
-  it("keeps the types and numbers of values, from an engine without versions and onto a deleted secret", async () => {
+  it("stops if a chosen value changes at the source while it asks", async () => {
+    const site = await open();
+    const answer = async (): Promise<string> => {
+      await site.put("staging/db", { PASSWORD: "corrected", POOL: "20" });
+      return "y";
+    };
+    expect(await site.run({ line: `kv promote ${FOLDERS}`, answer })).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('"PASSWORD" has changed in secret/staging/db'),
+    });
+    expect(await site.get("prod/db")).not.toHaveProperty("POOL");
+  });
+
+  it("does not call a variable missing that the destination sets with another key", async () => {
+    const { site, ann: token } = await openProtected();
+    await site.put("staging/env", { SMTP_PASSWORD: "test", "api-key": "test", TOKEN: "test", HOST: "h" });
+    await site.put("qa/mail", { SMTP_PASSWORD: "live" });
+    await site.put("qa/env", { api_key: "live" });
+    await site.put("qa/TOKEN", { value: "live" });
+    await site.put("qa/jobs/mail", { HOST: "smtp" });
+    const shown = await site.session(
+      { line: "kv promote -yes -missing secret/staging/env secret/qa/env", token },
+      { line: "kv promote -yes -key=SMTP_PASSWORD secret/staging/ secret/qa/", token },
+      { line: "kv promote -yes -missing -format=json secret/staging/ secret/qa/", token },
+      "kv get -format=env secret/qa/",
+    );
+    expect(shown.replace(/^\{[^$]*/m, "")).toMatchInlineSnapshot(`
+      "$ kv promote -yes -missing secret/staging/env secret/qa/env
+      Secret | Key | State | Action | Note
+      secret/qa/env | HOST | missing | add
+      secret/qa/env | SMTP_PASSWORD | elsewhere | skip | mail#SMTP_PASSWORD sets SMTP_PASSWORD
+      secret/qa/env | TOKEN | elsewhere | skip | TOKEN#value sets TOKEN
+      secret/qa/env | api-key | elsewhere | skip | env#api_key sets api_key
+
+      Success! Promoted 1 key.
+
+      Secret | Version
+      secret/qa/env | 2
+      $ kv promote -yes -key=SMTP_PASSWORD secret/staging/ secret/qa/
+      ! Nothing was changed. Beside secret/qa/env, mail#SMTP_PASSWORD sets SMTP_PASSWORD already, and run refuses a folder that sets a variable twice. Change that key, or add -force.
+      exit 1
+      $ kv promote -yes -missing -format=json secret/staging/ secret/qa/
+      $ kv get -format=env secret/qa/
+      TOKEN=live
+      PASSWORD=hunter2
+      POOL=20
+      PORT=5432
+      api_key=live
+      HOST=h
+      SMTP_PASSWORD=live"
+    `);
+    await site.run("kv promote -yes -force -key=SMTP_PASSWORD secret/staging/ secret/qa/");
+    expect(await site.get("qa/env")).toHaveProperty("SMTP_PASSWORD", "test");
+  });
+
+  it.each(["kv delete", "kv destroy -versions=1", "kv metadata delete"])(
+    "does not fill a secret again after %s",
+    async (deletion) => {
+      const { site, ann: token } = await openProtected();
+      await site.run(`${deletion} secret/prod/db`);
+      const run = (words: string) => site.run({ line: `kv promote -yes -approval-reason=r ${words}`, token });
+      const { keys } = JSON.parse((await run(`-plan -missing -format=json ${FOLDERS}`)).out);
+      expect(keys.filter(({ state }: { state: string }) => state === "deleted")).toHaveLength(3);
+      expect(keys.filter(({ chosen }: { chosen: boolean }) => chosen)).toMatchObject([{ key: "HOST" }]);
+      expect(await run("-missing secret/staging/db secret/prod/db")).toMatchObject({
+        code: 0,
+        out: expect.stringContaining("Nothing was changed."),
+      });
+      expect(await run(`-key=POOL ${FOLDERS}`)).toMatchObject({ code: 1, err: expect.stringContaining("is deleted") });
+    },
+  );
+
+  it("refuses -missing if the token cannot see all of the destination's folder", async () => {
+    const site = await open();
+    await site.put("prod/hidden", { POOL: "5" });
+    const token = await site.token("narrow", {
+      "secret/metadata/*": "list",
+      "secret/data/staging/*": "read",
+      "secret/data/prod/db": "read update",
+      "secret/data/prod/jobs/*": "read create",
+    });
+    expect(await site.run({ line: `kv promote -yes -missing ${FOLDERS}`, token })).toMatchObject({
+      code: 1,
+      err: expect.stringContaining("cannot see the keys of secret/prod/hidden"),
+    });
+  });
+
+  it("says which keys follow a reference", async () => {
+    const { site, ann: token } = await openProtected();
+    await site.put("shared", { password: "live", pool: "20" });
+    await site.run("kv reference set secret/prod/db PASSWORD=secret/shared#password");
+    await site.run("kv reference set secret/staging/db POOL=secret/shared#pool");
+    expect(await site.session({ line: `kv promote -plan ${FOLDERS}`, token })).toMatchInlineSnapshot(`
+      "$ kv promote -plan secret/staging/ secret/prod/
+      Secret | Key | State | Note
+      secret/prod/db | PASSWORD | differs | follows secret/shared#password, which will replace the promoted value
+      secret/prod/db | POOL | missing | the source follows secret/shared#pool; only its value is promoted
+      secret/prod/jobs/mail (new) | HOST | missing"
+    `);
+  });
+
+  it("keeps the types and numbers of values, from an engine without versions and by force onto a deleted secret", async () => {
     const site = await open();
     const input = '{"big":12345678901234567890,"none":null,"__proto__":{"a":1.10}}';
     await site.write("sys/mounts/old", { type: "kv" });
     await site.run({ line: "kv put old/app -", input });
     await site.run("kv delete secret/prod/db");
-    expect(await site.run("kv promote -yes old/app secret/prod/db")).toMatchObject({ code: 0 });
+    expect(
+      await site.run("kv promote -yes -force -key=big -key=none -key=__proto__ old/app secret/prod/db"),
+    ).toMatchObject({ code: 0 });
     const { out } = await site.run("kv get -format=json -field=data secret/prod/db");
     expect(out.replaceAll(/\s/g, "")).toBe('{"__proto__":{"a":1.10},"big":12345678901234567890,"none":null}');
   });
@@ -111,8 +215,7 @@ describe("kv promote", () => {
     await site.write("sys/mounts/old", { type: "kv" });
     const token = await site.token("narrow", { "secret/data/staging/db": "read", "secret/data/prod/db": "update" });
     const shown = await site.session(
-      "kv promote secret/staging/ secret/prod",
-      "kv promote secret/staging secret/prod",
+      "kv promote secret/+/db secret/prod/db",
       "kv promote secret/staging/db secret/prod",
       "kv promote secret/staging/ secret/staging/next/",
       "kv promote secret/stagng/ secret/prod/",
@@ -121,14 +224,11 @@ describe("kv promote", () => {
       { line: "kv promote -yes secret/staging/db secret/prod/db", token },
     );
     expect(shown).toMatchInlineSnapshot(`
-      "$ kv promote secret/staging/ secret/prod
-      ! Give two secrets, or two folders that both end in "/".
-      exit 1
-      $ kv promote secret/staging secret/prod
-      ! secret/staging is a folder. Name a secret in it, or end both paths with "/".
+      "$ kv promote secret/+/db secret/prod/db
+      ! This command takes one secret or folder, and "secret/+/db" is a pattern. For a name with * or +, write \\* or \\+.
       exit 1
       $ kv promote secret/staging/db secret/prod
-      ! secret/prod is a folder. Name a secret in it, or end both paths with "/".
+      ! secret/staging/db is a secret, and secret/prod a folder. Give two secrets, or two folders.
       exit 1
       $ kv promote secret/staging/ secret/staging/next/
       ! TO is inside the folder FROM.
@@ -159,28 +259,44 @@ describe("kv promote", () => {
     },
   );
 
-  it("warns of a destination without secrets, but not of one with other secrets", async () => {
+  it.each([
+    ["secret/staging/jobs/ secret/prdo/", "prdo/mail"],
+    ["secret/staging/jobs/mail secret/prod/mial", "prod/mial"],
+  ])("creates the destination of %s only if it is asked to", async (paths, created) => {
     const site = await open();
-    const warningOf = async (to: string) => (await site.run(`kv promote -plan secret/staging/jobs/ ${to}`)).err;
-    expect(await warningOf("secret/prd/")).toContain("The folder secret/prd/ has no secrets yet.");
-    expect(await warningOf("secret/prod/")).toBe("");
+    expect(await site.run(`kv promote -yes -missing ${paths}`)).toMatchObject({
+      code: 1,
+      err: expect.stringContaining("does not exist. If the name is right, add -create."),
+    });
+    expect(await site.run({ line: `kv promote ${paths}`, answer: typing("", "y") })).toMatchObject({ code: 1 });
+    expect(await site.run(`kv get secret/${created}`)).toMatchObject({ code: 2 });
+    await site.run(`kv promote -yes -missing -create ${paths}`);
+    expect(await site.get(created)).toEqual({ HOST: "smtp" });
+  });
+
+  it("takes a folder with other secrets as one that exists", async () => {
+    const site = await open();
+    expect(await site.run("kv promote -yes -missing secret/staging/jobs secret/prod")).toMatchObject({
+      code: 0,
+      err: "",
+    });
   });
 
   it("names the write that a policy refuses", async () => {
     const { site } = await openProtected();
-    const line = "kv promote -yes secret/staging/db secret/prod/db";
+    const line = "kv promote -yes -missing secret/staging/db secret/prod/db";
     const { err } = await site.run({ line, token: await site.token("reader", { "secret/data/*": "read" }) });
     expect(err).toContain("permission denied (write 1: secret/data/prod/db)");
   });
 
   it("exits with 3 while the change waits, and the last approval applies it", async () => {
     const { site, ann, bob } = await openProtected();
-    expect(await site.run({ line: `kv promote -yes ${FOLDERS}`, token: ann })).toMatchObject({
+    expect(await site.run({ line: `kv promote -yes -missing ${FOLDERS}`, token: ann })).toMatchObject({
       code: 2,
       err: expect.stringContaining("-approval-reason"),
     });
     const { code, out } = await site.run({
-      line: `kv promote -yes -format=json -approval-reason=r ${FOLDERS}`,
+      line: `kv promote -yes -missing -format=json -approval-reason=r ${FOLDERS}`,
       token: ann,
     });
     const held = JSON.parse(out);
@@ -192,14 +308,15 @@ describe("kv promote", () => {
 
   it("asks for a reason at a terminal", async () => {
     const { site, ann } = await openProtected();
-    expect(await site.session({ line: `kv promote ${FOLDERS}`, token: ann, answer: "2" })).toMatchInlineSnapshot(`
+    expect(
+      await site.session({ line: `kv promote ${FOLDERS}`, token: ann, answer: typing("n", "y", "n", "Release") }),
+    ).toMatchInlineSnapshot(`
       "$ kv promote secret/staging/ secret/prod/
-      ! Keys to promote (numbers, "all" or "none") [2 3]: This change needs approval. Reason for the approvers:
-      # | Secret | Key | State | Action
-      - | ------ | --- | ----- | ------
-      1 | secret/prod/db | PASSWORD | differs | skip
-      2 | secret/prod/db | POOL | missing | add
-      3 | secret/prod/jobs/mail (new) | HOST | missing | add
+      ! Replace "PASSWORD" in secret/prod/db? [y/N]: Add "POOL" in secret/prod/db? [y/N]: Add "HOST" in secret/prod/jobs/mail? [y/N]: This change needs approval. Reason for the approvers:
+      Secret | Key | State
+      secret/prod/db | PASSWORD | differs
+      secret/prod/db | POOL | missing
+      secret/prod/jobs/mail (new) | HOST | missing
 
       The request has not run. It needs 1 approval from "bob". It waits for "bob".
       Approvers use: strongroom approvals approve <accessor>
@@ -220,12 +337,49 @@ describe("kv promote", () => {
         .then(() => site.run({ line: `approvals approve ${/approve (\S+)/.exec(line)?.[1]}`, token: bob }));
     };
     const result = await site.run({
-      line: `kv promote -yes -approval-reason=r -approval-wait ${FOLDERS}`,
+      line: `kv promote -yes -missing -approval-reason=r -approval-wait ${FOLDERS}`,
       token: ann,
       onError,
     });
     await approval;
     expect(result).toMatchObject({ code, [code === 0 ? "out" : "err"]: expect.stringContaining(text) });
     expect(await site.get("prod/db")).toMatchObject({ [key]: "theirs", POOL: pool });
+  });
+});
+
+describe("kv diff", () => {
+  it("compares two folders, and shows values only if it is asked to", async () => {
+    const site = await open();
+    const shown = await site.session(
+      "kv diff secret/staging secret/prod",
+      `kv diff -show-values ${FOLDERS}`,
+      "kv diff secret/staging/ secret/prdo/",
+      "kv diff secret/staging",
+    );
+    expect(shown).toMatchInlineSnapshot(`
+      "$ kv diff secret/staging secret/prod
+      Secret | Key | Change | secret/staging/ | secret/prod/
+      db | OWN | added | ********
+      db | PASSWORD | changed | ******** | ********
+      db | POOL | removed | ********
+      jobs/mail | HOST | removed | ********
+      $ kv diff -show-values secret/staging/ secret/prod/
+      Secret | Key | Change | secret/staging/ | secret/prod/
+      db | OWN | added | 1
+      db | PASSWORD | changed | hunter2 | live
+      db | POOL | removed | 20
+      jobs/mail | HOST | removed | smtp
+      $ kv diff secret/staging/ secret/prdo/
+      ! No secret found at secret/prdo/
+      exit 2
+      $ kv diff secret/staging
+      ! No data found at secret/staging. It is a folder.
+      exit 2"
+    `);
+    expect(await site.json(`kv diff -format=json ${FOLDERS}`)).toEqual({
+      added: ["db#OWN"],
+      changed: ["db#PASSWORD"],
+      removed: ["db#POOL", "jobs/mail#HOST"],
+    });
   });
 });

@@ -115,8 +115,10 @@ describe("a comparison", () => {
     await site.put("shop/web/dev/mail", { HOST: "smtp" });
     await site.put("shop/web/test/env", { OWN: "1", PASSWORD: "test", URL: "old" });
     await open("secrets/secret/shop/web/?view=compare");
+    await expect.poll(rows("Comparison")).toContain("GAP | value A | missing");
+    await fill({ "Promote from": "dev/", To: "test/" });
     await press("Choose 3 missing keys");
-    await sees("3 keys for test/");
+    await sees("3 keys from dev/ for test/");
     await fill({ "Add SKIPPED in env": false, "Replace URL in env": true });
     await site.put("shop/web/test/env", { GAP: "theirs", OWN: "1", PASSWORD: "test", URL: "old" });
     await press("Review changes");
@@ -130,9 +132,44 @@ describe("a comparison", () => {
     expect(await site.get("shop/web/test/env")).toEqual({ GAP: "1", OWN: "1", PASSWORD: "test", URL: "new" });
     expect(await site.get("shop/web/test/mail")).toEqual({ HOST: "smtp" });
 
-    await fill({ "Promote from": "test/" });
+    await fill({ "Promote from": "test/", To: "dev/" });
     await fill({ "Add OWN in env": true });
-    await sees("1 key for dev/");
+    await sees("1 key from test/ for dev/");
+  });
+
+  it("chooses only missing keys that are shown, and stops if the source has changed", async () => {
+    await site.put("shop/api/stg/env", { GAP: "1", HIDDEN: "1", SMTP: "test", URL: "new" });
+    await site.put("shop/api/stg/old", { A: "1" });
+    await site.put("shop/api/prd/mail", { SMTP: "live", LINK: "url" });
+    await site.put("shop/api/prd/old", { A: "2" });
+    await site.write("secret/references/shop/api/prd/env", { keys: { URL: "secret/shop/api/prd/mail#LINK" } });
+    await site.write("secret/delete/shop/api/prd/old", { versions: [1] });
+    await open("secrets/secret/shop/api/?view=compare");
+    await fill({ "Promote from": "stg/", To: "prd/" });
+    await sees(
+      "Choose 2 missing keys",
+      "mail#SMTP sets SMTP",
+      "the secret is deleted",
+      "follows secret/shop/api/prd/mail#LINK",
+    );
+    await fill({ "Filter by secret or key": "GAP" });
+    await press("Choose 1 missing key");
+    await sees("1 key from stg/ for prd/");
+    await site.put("shop/api/stg/env", { GAP: "corrected" });
+    for (const name of ["Review changes", "Save"]) await press(name);
+    await sees("Nothing was saved, because GAP has changed in secret/shop/api/stg/env.");
+    expect(await site.get("shop/api/prd/env")).toEqual({ URL: "url" });
+  });
+
+  it("creates a destination only if the user asks for it", async () => {
+    await site.put("shop/cron/dev/env", { GAP: "1" });
+    await open("secrets/secret/shop/cron/?view=compare&with=secret/shop/cron/dev/&with=secret/shop/cron/qa/");
+    await fill({ "Promote from": "dev/", To: "qa/" });
+    await press("Choose 1 missing key");
+    await fill({ "Create secret/shop/cron/qa/": true });
+    await press("Review changes");
+    await confirm("Save");
+    expect(await site.get("shop/cron/qa/env")).toEqual({ GAP: "1" });
   });
 
   it("offers nothing in a folder that the token may not write", async () => {
@@ -140,6 +177,7 @@ describe("a comparison", () => {
     await site.put("view/b/env", { OWN: "1" });
     const token = await site.tokenWith({ "secret/data/view/*": "read", "secret/metadata/view/*": "list" });
     await site.open("secrets/secret/view/?view=compare", token);
+    await fill({ "Promote from": "a/", To: "b/" });
     await shows(rows("Comparison"), [expect.anything(), "GAP | value A | missing", "OWN | missing | value A"]);
   });
 });

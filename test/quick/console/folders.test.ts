@@ -76,6 +76,7 @@ describe("a folder", () => {
 describe("a comparison", () => {
   it("tells equal, different, missing and deleted values apart", async () => {
     await site.open("secrets/secret/shop/?view=compare");
+    await fill({ "Promote from": "dev/", To: "prod/" });
     const db = "db | exists secret/shop/dev/db | exists secret/shop/prod/db";
     await shows(rows("Comparison"), [
       db,
@@ -83,7 +84,7 @@ describe("a comparison", () => {
       "password | value A | value B Replace",
       "user | equal | equal",
       "mail | exists secret/shop/dev/mail | deleted",
-      "key | value A | deleted Add",
+      "key | value A | deleted the secret is deleted: restore it first",
       "new | exists secret/shop/dev/new | missing",
       "key | value A | missing Add",
     ]);

@@ -190,7 +190,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "offboard",
     "migrations",
   ],
-  "packages/workflows": ["api.ts", "responses.ts", "promote", "shares", "offboard", "trash", "settings"],
+  "packages/workflows": ["api.ts", "responses.ts", "shares", "offboard", "trash", "promote", "settings"],
   "packages/api": [
     "body-memory.ts",
     "ceremony-views.ts",

@@ -85,6 +85,8 @@ describe("a promotion into a protected folder", () => {
 
     await tile(hers, app).click();
     await press(link(hers, "Compare"));
+    await (await step(hers.getByLabel("Promote from"))).selectOption({ label: "staging/" });
+    await hers.getByLabel("To", { exact: true }).selectOption({ label: "prod/" });
     await press(hers.getByLabel("Add DB_POOL in db"));
     await hers.getByLabel("Replace MAIL_HOST in mail").check();
     if (width === "desktop") await inspect(hers, "compare-chosen");

@@ -28,7 +28,7 @@ export interface RunOptions {
   /** Input at a hidden prompt. */
   readonly typed?: string | ((question: string) => string | Promise<string>);
   /** Input at a visible prompt. Without it, standard input is no terminal. */
-  readonly answer?: string;
+  readonly answer?: string | (() => string | Promise<string>);
   readonly interactive?: boolean;
   /** Gets each text for standard error while the command runs. */
   readonly onError?: (text: string) => void;
@@ -98,7 +98,7 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
     ...(options.answer !== undefined && {
       ask: async (question) => {
         printed.err += question;
-        return options.answer ?? "";
+        return typeof options.answer === "function" ? await options.answer() : (options.answer ?? "");
       },
     }),
     inputIsTerminal: options.inputIsTerminal ?? false,

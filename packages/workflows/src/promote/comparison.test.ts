@@ -1,6 +1,6 @@
 import { parseExactly } from "@strongroom/json/exact";
 import { describe, expect, it } from "vitest";
-import { byStage, type Held, offeredChanges, rowsOf } from "./comparison.ts";
+import { byStage, type Held, rowsOf } from "./comparison.ts";
 
 const present = (json: string): Held => ({ state: "present", data: parseExactly(json) as Record<string, unknown> });
 const verdicts = (...held: Held[]) => rowsOf("app", held).map(({ key = "", verdict }) => `${key} ${verdict}`.trim());
@@ -32,12 +32,4 @@ describe("a comparison", () => {
   it("puts development first and production last", () => {
     expect(["production/", "staging/", "dev/"].sort(byStage)).toEqual(["dev/", "staging/", "production/"]);
   });
-});
-
-it("offers the keys that the destination lacks or has with another value, and removes none", () => {
-  expect(offeredChanges({ same: 1, new: null, other: 2, constructor: 3 }, { same: 1, other: 1, own: 1 })).toEqual([
-    { key: "constructor", before: undefined, after: 3 },
-    { key: "new", before: undefined, after: null },
-    { key: "other", before: 1, after: 2 },
-  ]);
 });

@@ -1,6 +1,5 @@
 /** Compares the secrets of several folders. The result tells which values are equal, and holds none of them. */
 import { canonicalJson } from "@strongroom/json/exact";
-import type { KeyChange } from "./secret-change.ts";
 
 type Data = Readonly<Record<string, unknown>>;
 
@@ -21,12 +20,6 @@ export interface Row {
   readonly cells: readonly Cell[];
   /** `unknown` if no difference was seen, but a value could not be read. */
   readonly verdict: "missing" | "differs" | "unknown" | "equal";
-}
-
-/** The columns between which keys are promoted. */
-export interface Direction {
-  readonly from: number;
-  readonly to: number;
 }
 
 const STAGES = ["local", "dev", "test", "qa", "stag", "preprod", "prod"];
@@ -50,32 +43,11 @@ export function rowsOf(name: string, held: readonly Held[]): Row[] {
   return [{ name, cells, verdict: verdictOf(cells, false) }, ...rows];
 }
 
-export function rowId({ name, key }: Row): string {
+export function rowId({ name, key }: Pick<Row, "name" | "key">): string {
   return JSON.stringify([name, key]);
 }
 
-/** Says what a promotion of the row's key would do. Undefined if it would do nothing, or a value is unknown. */
-export function offerOf({ cells }: Row, { from, to }: Direction): "Add" | "Replace" | undefined {
-  const [source, target] = [cells[from], cells[to]];
-  if (source?.state !== "value" || target === undefined) return undefined;
-  if (target.state === "missing" || target.state === "deleted") return "Add";
-  return target.state === "value" && target.letter !== source.letter ? "Replace" : undefined;
-}
-
-/** Returns the keys that a promotion offers from one secret to another, in order. A missing secret has no keys. */
-export function offeredChanges(source: Data, target: Data): KeyChange[] {
-  const rows = rowsOf("", [
-    { state: "present", data: source },
-    { state: "present", data: target },
-  ]);
-  return rows.flatMap((row) => {
-    const offer = offerOf(row, { from: 0, to: 1 });
-    if (offer === undefined || row.key === undefined) return [];
-    return { key: row.key, before: offer === "Add" ? undefined : target[row.key], after: source[row.key] };
-  });
-}
-
-/** Sorts names such as `dev/`, `staging/` and `production/` in the order in which a change passes them. */
+/** Sorts columns such as `dev/`, `staging/` and `production/` for display. It is a guess, so no direction may follow from it. */
 export function byStage(first: string, second: string): number {
   const stageOf = (name: string): number => STAGES.findLastIndex((stage) => name.toLowerCase().includes(stage));
   return stageOf(first) - stageOf(second) || first.localeCompare(second);

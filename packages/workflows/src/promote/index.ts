@@ -1,15 +1,6 @@
 /** Compares secrets by key, and turns the differences into a change. */
-export {
-  byStage,
-  type Cell,
-  type Direction,
-  type Held,
-  offeredChanges,
-  offerOf,
-  type Row,
-  rowId,
-  rowsOf,
-} from "./comparison.ts";
+export { byStage, type Cell, type Held, type Row, rowId, rowsOf } from "./comparison.ts";
+export { noteOf, type Offer, type Offers, offersBetween, staleKeys } from "./offers.ts";
 export {
   CHANGE_SECRETS_MAX,
   type ChangedSecret,
@@ -18,3 +9,4 @@ export {
   type KeyChange,
   kindOf,
 } from "./secret-change.ts";
+export type { Column } from "./surroundings.ts";

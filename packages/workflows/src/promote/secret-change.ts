@@ -17,6 +17,8 @@ export interface ChangedSecret {
   /** The metadata of the version that the author has read. Undefined if the secret was missing or deleted. */
   readonly seen: { readonly version: number; readonly created_time: string } | undefined;
   readonly changes: readonly KeyChange[];
+  /** For a promotion: the API path that has the values, and the version that was read, or 0 without versions. */
+  readonly source?: { readonly path: string; readonly version: number } | undefined;
 }
 
 /** Returns the keys whose values differ. The order of an object's members does not count. */

@@ -1,17 +1,17 @@
 /** The command `kv promote`. */
-import { CHANGE_SECRETS_MAX, changeBody, kindOf } from "@strongroom/workflows/promote";
+import { CHANGE_SECRETS_MAX, type ChangedSecret, changeBody, noteOf, type Offer } from "@strongroom/workflows/promote";
 import type { AppliedSecret } from "@strongroom/workflows/responses";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import { HeldError } from "../../http/held-request.ts";
-import { MOUNT_FLAG } from "../../http/kv-path.ts";
+import { MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { answerOf, confirm } from "../../input/question.ts";
 import type { Terminal } from "../../input/terminal.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { escapedTable, print } from "../../output/output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
-import { keysNamed, type Plan, type PlannedKey, readPlan } from "./promotion-plan.ts";
+import { chosenByFlags, decide, unseenText } from "./promotion-choice.ts";
+import { changeOf, type Plan, readPlan, requireSameSources } from "./promotion-plan.ts";
 
 /** The exit code of a change that waits for approval. */
 const HELD = 3;
@@ -23,7 +23,9 @@ type Outcome =
 
 export const kvPromote: Command = defineApiCommand({
   usage: "[options] FROM TO",
-  description: `Brings keys from one secret to another, or between two folders if both paths end in "/". It lists the keys that TO lacks or has with another value, shows no value, and lets you choose. By default it only adds the missing keys. It never removes one.
+  description: `Brings the keys that you name from one secret to another, or from one folder to another. It lists the keys that TO lacks or has with another value, shows no value, and removes no key. At a terminal it asks for each key. A script gives -yes, with -key or -missing.
+
+A key is not missing if its secret in TO is deleted, or if another secret of that folder sets the same variable for \`run\`.
 
 The chosen keys are saved as one change, all or none. If someone has changed one of them in TO meanwhile, nothing is saved. In a protected folder the change waits, and the last approval applies it. The token must be allowed to read both sides, and TO needs versions.
 
@@ -39,42 +41,45 @@ The exit code is 0 if the change was applied or nothing was to do, and 3 if it w
     key: {
       kind: "list",
       value: "[SECRET#]KEY",
-      help: "Promote only this key, also if that replaces a value. SECRET is a name below the folders. Can be repeated.",
+      help: "Promote this key, also if that replaces a value. SECRET is a name below the folders. Can be repeated.",
+    },
+    missing: { kind: "switch", help: "Promote all keys that TO is missing." },
+    create: { kind: "switch", help: "Create TO if it does not exist." },
+    force: {
+      kind: "switch",
+      help: "Promote a named key although its secret is deleted, or another secret sets its variable.",
     },
     plan: { kind: "switch", help: "Show what would be promoted, and change nothing." },
-    yes: { kind: "switch", help: "Do not ask. Required without a terminal." },
+    yes: { kind: "switch", help: "Do not ask. It chooses no key. Required without a terminal." },
   },
-  positional: { min: 2, max: 2 },
   async run(context, { readConnection, flags, format, positional: [from = "", to = ""] }) {
     const { terminal } = context;
     const connection = readConnection();
     // Only the change may wait for an approval.
-    const reader = new ServerApi({ ...connection, approval: undefined });
+    const reader = new ServerApi({ ...connection, approval: undefined, keepAlive: true });
     const plan = await readPlan(reader, { from, to, mount: flags.mount });
-    if (plan.isNewFolder) reader.warn(`The folder ${plan.to} has no secrets yet.`);
-    let chosen = flags.key.length > 0 ? keysNamed(plan, flags.key) : plan.keys.filter(isMissing);
-    const asks = !flags.yes && !flags.plan && (flags.key.length > 0 ? chosen : plan.keys).length > 0;
-    if (format === "table") terminal.out(planText(plan, chosen));
-    else if (asks) terminal.error(planText(plan, chosen));
-    if (asks) chosen = await choose(terminal, plan, chosen);
+    let chosen = chosenByFlags(plan, flags);
+    for (const warning of warningsOf(plan, flags)) reader.warn(warning);
+    const asks = !flags.yes && !flags.plan && terminal.ask !== undefined;
+    const text = planText(plan, flags.key.length > 0 || flags.missing ? chosen : undefined);
+    if (format === "table") terminal.out(text);
+    else if (asks) terminal.error(text);
+    if (!flags.plan) chosen = await decide(terminal, plan, { wishes: flags, chosen });
 
-    const report = async (outcome: Outcome, text: string): Promise<number> => {
-      const picked = new Set(chosen);
-      const keys = plan.keys.map((each) => {
-        return { secret: each.secret.name, key: each.key, kind: kindOf(each), chosen: picked.has(each) };
-      });
-      await print(context, format, { body: { from: plan.from, to: plan.to, keys, ...outcome }, table: () => text });
+    const report = async (outcome: Outcome, summary: string): Promise<number> => {
+      await print(context, format, { body: { ...planBody(plan, chosen), ...outcome }, table: () => summary });
       return outcome.state === "held" ? HELD : EXIT.ok;
     };
     if (flags.plan) return report({ state: "planned" }, "");
     if (chosen.length === 0)
-      return report({ state: "unchanged" }, plan.keys.length > 0 ? "Nothing was changed.\n" : "");
+      return report({ state: "unchanged" }, plan.offers.length > 0 ? "Nothing was changed.\n" : "");
+    if (asks) await requireSameSources(reader, plan, chosen);
     try {
-      const secrets = await send(connection, chosen, asks ? terminal : undefined);
-      for (const { name, warnings = [] } of secrets) for (const text of warnings) reader.warn(`${name}: ${text}`);
+      const secrets = await send(connection, changeOf(plan, chosen), asks ? terminal : undefined);
+      for (const { name, warnings = [] } of secrets) for (const each of warnings) reader.warn(`${name}: ${each}`);
       const versions = secrets.map(({ name, version }) => [name, String(version)]);
-      const text = `Success! Promoted ${chosen.length} ${chosen.length === 1 ? "key" : "keys"}.`;
-      return await report({ state: "applied", secrets }, `${text}\n\n${escapedTable(["Secret", "Version"], versions)}`);
+      const done = `Success! Promoted ${chosen.length} ${chosen.length === 1 ? "key" : "keys"}.`;
+      return await report({ state: "applied", secrets }, `${done}\n\n${escapedTable(["Secret", "Version"], versions)}`);
     } catch (error) {
       if (!(error instanceof HeldError)) throw explained(error);
       const { id, needs } = error.held;
@@ -83,53 +88,52 @@ The exit code is 0 if the change was applied or nothing was to do, and 3 if it w
   },
 });
 
-function isMissing({ before }: PlannedKey): boolean {
-  return before === undefined;
+function warningsOf(plan: Plan, { create }: { readonly create: boolean }): readonly string[] {
+  const to = nameOf(plan.to);
+  return [
+    plan.isNew && !create && `${to} does not exist yet.`,
+    plan.areFolders && plan.unseen.length > 0 && unseenText(plan),
+    !plan.knowsReferences && `Your token may not read the references of ${to}, so a key there may follow one.`,
+  ].filter((text) => text !== false);
 }
 
-function planText({ from, to, keys }: Plan, chosen: readonly PlannedKey[]): string {
-  if (keys.length === 0) return `${to} has all keys of ${from}, with the same values.\n`;
+/** `chosen` is undefined while the keys are yet to be chosen. */
+function planText({ from, to, offers, targets }: Plan, chosen: readonly Offer[] | undefined): string {
+  if (offers.length === 0) return `${nameOf(to)} has all keys of ${nameOf(from)}, with the same values.\n`;
   const picked = new Set(chosen);
-  const rows = keys.map((each, i) => [
-    String(i + 1),
-    each.secret.name + (each.secret.seen === undefined ? " (new)" : ""),
-    each.key,
-    isMissing(each) ? "missing" : "differs",
-    picked.has(each) ? (isMissing(each) ? "add" : "replace") : "skip",
-  ]);
-  return `${escapedTable(["#", "Secret", "Key", "State", "Action"], rows)}\n`;
-}
-
-/** Returns the keys that the user chooses. Throws `LocalError` without a terminal, or if the user declines. */
-async function choose(terminal: Terminal, plan: Plan, offered: readonly PlannedKey[]): Promise<readonly PlannedKey[]> {
-  if (terminal.ask === undefined) throw new LocalError("Nothing was changed. Without a terminal, confirm with -yes.");
-  const picked = new Set(offered);
-  const fallback = plan.keys.flatMap((each, i) => (picked.has(each) ? i + 1 : [])).join(" ");
-  const question = 'Keys to promote (numbers, "all" or "none")';
-  const answer = await answerOf(terminal, { given: undefined, question, fallback, asks: true });
-  if (answer === "" || answer === "none") return [];
-  const chosen = answer === "all" ? plan.keys : keysNumbered(plan, answer);
-  const replaced = chosen.filter((each) => !isMissing(each)).map(({ key }) => JSON.stringify(key));
-  if (replaced.length > 0) await confirm(terminal, { question: `Replace ${replaced.join(", ")} in ${plan.to}?` });
-  return chosen;
-}
-
-function keysNumbered({ keys }: Plan, answer: string): readonly PlannedKey[] {
-  const chosen = (answer.match(/[^\s,]+/g) ?? []).map((word) => {
-    const key = /^\d+$/.test(word) ? keys[Number(word) - 1] : undefined;
-    if (key === undefined) throw new LocalError(`Nothing was changed. Give numbers from 1 to ${keys.length}.`);
-    return key;
+  const hasNotes = offers.some((offer) => noteOf(offer) !== "");
+  const rows = offers.map((offer) => {
+    const { name, key, state } = offer;
+    const isNew = state !== "deleted" && targets.get(name)?.state === "missing";
+    const action = picked.has(offer) ? (state === "differs" ? "replace" : "add") : "skip";
+    const secret = nameOf(to) + name + (isNew ? " (new)" : "");
+    return [secret, key, state, ...(chosen ? [action] : []), ...(hasNotes ? [noteOf(offer)] : [])];
   });
-  return [...new Set(chosen)];
+  const header = ["Secret", "Key", "State", ...(chosen ? ["Action"] : []), ...(hasNotes ? ["Note"] : [])];
+  return `${escapedTable(header, rows)}\n`;
+}
+
+function planBody({ from, to, offers }: Plan, chosen: readonly Offer[]): object {
+  const picked = new Set(chosen);
+  const keys = offers.map((offer) => ({
+    secret: nameOf(to) + offer.name,
+    key: offer.key,
+    kind: offer.state === "differs" ? "changed" : "added",
+    state: offer.state,
+    chosen: picked.has(offer),
+    ...(offer.state === "elsewhere" && { set_by: offer.holder }),
+    ...(offer.follows.to !== undefined && { follows: offer.follows.to }),
+    ...(offer.follows.from !== undefined && { source_follows: offer.follows.from }),
+  }));
+  return { from: nameOf(from), to: nameOf(to), keys };
 }
 
 /** Sends the change. If it needs approval and has no reason, it asks `terminal` for one. Throws `HeldError` if it waits. */
 async function send(
   connection: Connection,
-  chosen: readonly PlannedKey[],
+  secrets: readonly ChangedSecret[],
   terminal: Terminal | undefined,
 ): Promise<readonly AppliedSecret[]> {
-  const secrets = [...Map.groupBy(chosen, ({ secret }) => secret)].map(([secret, changes]) => ({ ...secret, changes }));
   if (secrets.length > CHANGE_SECRETS_MAX) {
     throw new LocalError(`One change takes at most ${CHANGE_SECRETS_MAX} secrets. Promote the subfolders one by one.`);
   }
@@ -141,7 +145,7 @@ async function send(
     if (!isGated || terminal?.ask === undefined) throw error;
     const reason = (await terminal.ask("This change needs approval. Reason for the approvers: "))?.trim();
     if (!reason) throw new LocalError("Nothing was changed, because a request for approval needs a reason.");
-    return send({ ...connection, approval: { reason, waits: false, say: () => {} } }, chosen, undefined);
+    return send({ ...connection, approval: { reason, waits: false, say: () => {} } }, secrets, undefined);
   }
 }
 

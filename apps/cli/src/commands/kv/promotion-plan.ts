@@ -1,123 +1,80 @@
-/** Reads two secrets or two folders, and finds the keys that a promotion could add or change. */
-import { BATCH_READS, SecretReader, scan } from "@strongroom/client/commands";
-import { type ChangedSecret, type KeyChange, offeredChanges } from "@strongroom/workflows/promote";
+/** Reads two secrets or two folders, and turns the keys that a person chooses into a change. */
+import { variableNamesIn } from "@strongroom/variables";
+import {
+  type ChangedSecret,
+  type Column,
+  type Offer,
+  type Offers,
+  offersBetween,
+  staleKeys,
+} from "@strongroom/workflows/promote";
 import { LocalError, RemoteError } from "../../errors.ts";
-import { endpoint, holdsSecrets, type KvPath, kvPath, nameOf } from "../../http/kv-path.ts";
+import { endpoint, type KvPath, nameOf } from "../../http/kv-path.ts";
 import type { ServerApi } from "../../http/server-api.ts";
-import { contentsAt } from "../common/shared-folder.ts";
+import { folderAt } from "../common/shared-folder.ts";
+import { type ComparedPlaces, dataOf, findPlaces, namesBelow, type ReadSecret, readBelow } from "./compared-places.ts";
 
-/** A secret of the destination, with the keys in which the source differs from it. */
-interface PlannedSecret extends ChangedSecret {
-  /** The name below the folders. Empty if two secrets are compared. */
-  readonly relativeName: string;
-  /** The full name at the destination. */
-  readonly name: string;
-  /** All keys of the source, also the equal ones. */
-  readonly sourceKeys: readonly string[];
-}
-
-export interface PlannedKey extends KeyChange {
-  readonly secret: PlannedSecret;
-}
-
-export interface Plan {
-  readonly from: string;
-  readonly to: string;
-  /** True if the destination is a folder without secrets, as after a typing error. */
-  readonly isNewFolder: boolean;
-  readonly secrets: readonly PlannedSecret[];
-  readonly keys: readonly PlannedKey[];
-}
-
-interface Read {
-  readonly data: Readonly<Record<string, unknown>>;
-  readonly metadata?: ChangedSecret["seen"];
+export interface Plan extends Offers, ComparedPlaces {
+  /** The secrets of both sides, by their names below the folders. Two single secrets have the empty name. */
+  readonly sources: ReadonlyMap<string, ReadSecret>;
+  readonly targets: ReadonlyMap<string, ReadSecret>;
 }
 
 /** Throws `LocalError` for unusable paths, and `RemoteError` if a secret cannot be read. */
-export async function readPlan(
-  api: ServerApi,
-  given: { readonly from: string; readonly to: string; readonly mount: string | undefined },
-): Promise<Plan> {
-  const from = await placeOf(api, given.from, given.mount);
-  const to = await placeOf(api, given.to, given.mount, "versions");
-  checkPlaces(nameOf(from), nameOf(to));
-  const isFolder = nameOf(from).endsWith("/");
-  const listed = isFolder ? (await scan(api, endpoint(from, "metadata"))).body.data?.["keys"] : [""];
-  const names = listed as readonly string[];
+export async function readPlan(api: ServerApi, given: Parameters<typeof findPlaces>[1]): Promise<Plan> {
+  const places = await findPlaces(api, given, "versions");
+  const { from, to, areFolders } = places;
+  if (nameOf(from) === nameOf(to)) throw new LocalError("FROM and TO are the same.");
+  if (areFolders && nameOf(to).startsWith(nameOf(from))) throw new LocalError("TO is inside the folder FROM.");
+  const names = areFolders ? await namesBelow(api, from) : [""];
   const [sources, targets] = await Promise.all([readBelow(api, from, names), readBelow(api, to, names)]);
-  if (!sources.some(Boolean)) await refuseOtherKind(api, from);
-  const isNewFolder = !targets.some(Boolean) && (await refuseOtherKind(api, to)).isEmptyFolder;
-  const secrets = names.flatMap((relativeName, i): PlannedSecret[] => {
-    const [source, target] = [sources[i], targets[i]];
-    if (source === undefined) return [];
-    const place = { ...to, name: to.name + relativeName };
-    const changes = offeredChanges(source.data, target?.data ?? {});
-    const sourceKeys = Object.keys(source.data);
-    return [
-      { relativeName, name: nameOf(place), path: endpoint(place, "data"), seen: target?.metadata, changes, sourceKeys },
-    ];
-  });
-  if (secrets.length === 0) throw new RemoteError(`No secret found at ${nameOf(from)}`, 404);
-  const keys = secrets.flatMap((secret) => secret.changes.map((change) => ({ ...change, secret })));
-  return { from: nameOf(from), to: nameOf(to), isNewFolder, secrets, keys };
+  if (![...sources.values()].some(({ state }) => state === "present"))
+    throw new RemoteError(`No secret found at ${nameOf(from)}`, 404);
+  const [source, target] = await Promise.all([columnOf(api, from, sources), columnOf(api, to, targets)]);
+  return { ...places, sources, targets, ...(await offersBetween(source, target, variableNamesIn)) };
 }
 
-/** Returns the keys that the values of `-key` name. Throws `LocalError` for one that the source lacks. */
-export function keysNamed({ from, secrets, keys }: Plan, names: readonly string[]): readonly PlannedKey[] {
-  const spellings = ({ relativeName }: PlannedSecret, key: string): string[] => [key, `${relativeName}#${key}`];
-  const known = new Set(secrets.flatMap((secret) => secret.sourceKeys.flatMap((key) => spellings(secret, key))));
+/** Returns the offers that the values of `-key` name. Throws `LocalError` for a key that the source lacks. */
+export function offersNamed({ from, sources, offers }: Plan, names: readonly string[]): readonly Offer[] {
+  const spellings = (secret: string, key: string): string[] => [key, `${secret}#${key}`];
+  const known = new Set(
+    [...sources].flatMap(([name, secret]) => Object.keys(dataOf(secret)).flatMap((key) => spellings(name, key))),
+  );
   const unknown = names.find((name) => !known.has(name));
   if (unknown !== undefined)
-    throw new LocalError(`${from} has no key ${JSON.stringify(unknown)}. Nothing was changed.`);
-  return keys.filter(({ secret, key }) => spellings(secret, key).some((name) => names.includes(name)));
+    throw new LocalError(`${nameOf(from)} has no key ${JSON.stringify(unknown)}. Nothing was changed.`);
+  const wanted = new Set(names);
+  return offers.filter(({ name, key }) => spellings(name, key).some((each) => wanted.has(each)));
 }
 
-/** The name of a folder keeps its last slash, which `-mount` would drop. */
-async function placeOf(api: ServerApi, path: string, mount: string | undefined, needs?: "versions"): Promise<KvPath> {
-  const found = await kvPath(api, path, mount, needs);
-  return path.endsWith("/") && found.name !== "" ? { ...found, name: found.name.replace(/\/?$/, "/") } : found;
+export function changeOf({ from, to, sources, targets }: Plan, chosen: readonly Offer[]): readonly ChangedSecret[] {
+  return [...Map.groupBy(chosen, ({ name }) => name)].map(([name, offers]) => {
+    const [source, target] = [sources.get(name), targets.get(name)];
+    const changes = offers.map(({ key, state }) => ({
+      key,
+      before: state === "differs" ? dataOf(target)[key] : undefined,
+      after: dataOf(source)[key],
+    }));
+    const read = { path: endpoint(from, "data") + name, version: source?.metadata?.version ?? 0 };
+    return { path: endpoint(to, "data") + name, seen: target?.metadata, changes, source: read };
+  });
 }
 
-function checkPlaces(from: string, to: string): void {
-  if (from.endsWith("/") !== to.endsWith("/")) {
-    throw new LocalError('Give two secrets, or two folders that both end in "/".');
-  }
-  if (from.endsWith("/") ? to.startsWith(from) : to === from) {
-    throw new LocalError(from === to ? "FROM and TO are the same." : "TO is inside the folder FROM.");
+/** Throws `RemoteError` if a chosen value has changed at the source, as it may while a person answers questions. */
+export async function requireSameSources(api: ServerApi, plan: Plan, chosen: readonly Offer[]): Promise<void> {
+  const bySecret = Map.groupBy(chosen, ({ name }) => name);
+  const now = await readBelow(api, plan.from, [...bySecret.keys()]);
+  for (const [name, offers] of bySecret) {
+    const values = Object.fromEntries(offers.map(({ key }) => [key, dataOf(plan.sources.get(name))[key]]));
+    const [stale] = staleKeys(values, dataOf(now.get(name)));
+    if (stale === undefined) continue;
+    const changed = `${JSON.stringify(stale)} has changed in ${nameOf(plan.from)}${name}`;
+    throw new RemoteError(`Nothing was changed, because ${changed}. Repeat the command to compare again.`, 400);
   }
 }
 
-/**
- * Throws `LocalError` if a folder is given as a secret, or a secret as a folder. The keys would land beside the intended
- * place, where no program reads them and no approver may protect them.
- */
-async function refuseOtherKind(api: ServerApi, place: KvPath): Promise<{ readonly isEmptyFolder: boolean }> {
-  const name = nameOf(place);
-  if (!name.endsWith("/")) {
-    if (!(await holdsSecrets(api, place))) return { isEmptyFolder: false };
-    throw new LocalError(`${name} is a folder. Name a secret in it, or end both paths with "/".`);
-  }
-  const { isEmpty, isSecret } = await contentsAt(api, place);
-  if (isSecret && isEmpty !== false)
-    throw new LocalError(`${name.slice(0, -1)} is a secret. Name its folder, or give two secrets without a last "/".`);
-  return { isEmptyFolder: isEmpty === true };
-}
-
-/** Returns undefined for a secret that is missing or deleted. */
-async function readBelow(api: ServerApi, place: KvPath, names: readonly string[]): Promise<(Read | undefined)[]> {
-  const reader = new SecretReader(api);
-  const found: (Read | undefined)[] = [];
-  for (let start = 0; start < names.length; start += BATCH_READS) {
-    const secrets = names.slice(start, start + BATCH_READS).map((name) => ({ ...place, name: place.name + name }));
-    const results = await reader.read(secrets.map((secret) => ({ path: endpoint(secret, "data"), version: 0 })));
-    for (const [i, result] of results.entries()) {
-      if (result === "denied") {
-        throw new RemoteError(`Your token may not read ${nameOf(secrets[i] ?? place)}, so it cannot be compared.`, 403);
-      }
-      const read = place.versioned ? result : { data: result };
-      found.push(read?.["data"] == null ? undefined : (read as unknown as Read));
-    }
-  }
-  return found;
+async function columnOf(api: ServerApi, place: KvPath, secrets: Plan["sources"]): Promise<Column> {
+  const start = place.name.lastIndexOf("/") + 1;
+  const found = await folderAt(api, { ...place, name: place.name.slice(0, start) });
+  return { api: found.api, folder: found.folder, secret: place.name.slice(start), secrets };
 }

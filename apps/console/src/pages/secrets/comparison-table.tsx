@@ -1,7 +1,8 @@
-import { type Cell, type Direction, offerOf, type Row, rowId } from "@strongroom/workflows/promote";
+import { type Cell, noteOf, type Offer, type Row, rowId } from "@strongroom/workflows/promote";
 import { FileKey } from "lucide-react";
 import { type ReactNode, useDeferredValue, useState } from "react";
 import { matcher } from "../../api/pages.ts";
+import { Button } from "../../components/button.tsx";
 import { FilterInput } from "../../components/filter-input.tsx";
 import { Segments } from "../../components/form.tsx";
 import { KeyName, Visible } from "../../components/invisible.tsx";
@@ -9,8 +10,10 @@ import { Badge, Card } from "../../components/layout.tsx";
 import { MayLink } from "../../components/may-link.tsx";
 import { Empty } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
+import { counted } from "./retention.ts";
 import { apiPath, type Entry, entryAt, folderOf, hrefOf } from "./store.ts";
 
+const VERBS = { missing: "Add", differs: "Replace", elsewhere: "Add a second" };
 const FILTERS = { all: "All", missing: "Missing", differs: "Different", equal: "Equal" };
 /** A key can be missing in one folder and differ between two others. */
 const TESTS: Readonly<Record<keyof typeof FILTERS, (row: Row) => boolean>> = {
@@ -28,10 +31,14 @@ interface ComparisonTableProps {
 
 /** The rows whose keys can be promoted get a checkbox in the column of the destination. */
 interface Choosing {
-  readonly direction: Direction;
-  readonly offered: ReadonlySet<Row>;
-  readonly chosen: ReadonlySet<Row>;
-  readonly onChoose: (rows: readonly Row[], isChosen: boolean) => void;
+  /** The column of the destination. Undefined until the user has chosen it. */
+  readonly to: number | undefined;
+  /** By `rowId`. */
+  readonly offers: ReadonlyMap<string, Offer>;
+  readonly chosen: ReadonlySet<Offer>;
+  /** False if a key that seems to be missing may be in a part of the destination that the token cannot see. */
+  readonly knowsMissing: boolean;
+  readonly onChoose: (offers: readonly Offer[], isChosen: boolean) => void;
 }
 
 export function ComparisonTable({ columns, rows, choosing }: ComparisonTableProps): ReactNode {
@@ -45,13 +52,15 @@ export function ComparisonTable({ columns, rows, choosing }: ComparisonTableProp
   const count = (test: keyof typeof FILTERS): number => keys.filter(TESTS[test]).length;
   const unknown = keys.filter(({ verdict }) => verdict === "unknown").length;
 
+  const missing = shown.flatMap((row) => choosing.offers.get(rowId(row)) ?? []).filter(isMissing);
+
   const headings = headingsOf(columns);
   const cells = columns.map((column, index): [string, (row: Row) => ReactNode] => [
     headings[index] ?? "",
     (row) => (
       <div className="cell">
         {cellOf(row, row.cells[index], entryAt(column.mount, column.name + row.name))}
-        {index === choosing.direction.to && choosing.offered.has(row) && <Choice row={row} choosing={choosing} />}
+        {index === choosing.to && <Choice row={row} choosing={choosing} />}
       </div>
     ),
   ]);
@@ -60,6 +69,11 @@ export function ComparisonTable({ columns, rows, choosing }: ComparisonTableProp
       <search className="row padded">
         <FilterInput label="Filter by secret or key" value={filter} onChange={setFilter} />
         <Segments label="Show" value={wanted} options={FILTERS} onChange={setWanted} />
+        {missing.length > 0 && choosing.knowsMissing && (
+          <Button onClick={() => choosing.onChoose(missing, true)}>
+            Choose {counted(missing.length, "missing key")}
+          </Button>
+        )}
       </search>
       <p className="tally muted small" role="status">
         Keys: {count("missing")} missing somewhere, {count("differs")} different, {count("equal")} equal
@@ -89,18 +103,29 @@ export function headingsOf(columns: readonly Entry[]): string[] {
 }
 
 function Choice({ row, choosing }: { readonly row: Row; readonly choosing: Choosing }): ReactNode {
-  const verb = offerOf(row, choosing.direction);
+  const offer = choosing.offers.get(rowId(row));
+  if (offer === undefined) return null;
+  const note = noteOf(offer);
   return (
-    <label className="check">
-      <input
-        type="checkbox"
-        aria-label={`${verb} ${row.key}${row.name && ` in ${row.name}`}`}
-        checked={choosing.chosen.has(row)}
-        onChange={({ target }) => choosing.onChoose([row], target.checked)}
-      />
-      {verb}
-    </label>
+    <>
+      {offer.state !== "deleted" && (
+        <label className="check">
+          <input
+            type="checkbox"
+            aria-label={`${VERBS[offer.state]} ${row.key}${row.name && ` in ${row.name}`}`}
+            checked={choosing.chosen.has(offer)}
+            onChange={({ target }) => choosing.onChoose([offer], target.checked)}
+          />
+          {VERBS[offer.state]}
+        </label>
+      )}
+      {note !== "" && <span className="muted small">{note}</span>}
+    </>
   );
+}
+
+function isMissing({ state }: Offer): boolean {
+  return state === "missing";
 }
 
 function headingOf({ name, key }: Row): ReactNode {

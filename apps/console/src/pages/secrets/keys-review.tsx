@@ -12,7 +12,7 @@ import { Failure, Loaded, Notice, Warnings } from "../../components/states.tsx";
 import { type Found, type PlannedWrite, readPaths, readSecrets } from "./batch.ts";
 import { ChangesBySecret } from "./changes.tsx";
 import { counted, durationText, erasedByWrite, lifetimeSeconds, versionsKept, versionsText } from "./retention.ts";
-import { save } from "./save.ts";
+import { type Edit, save } from "./save.ts";
 import { apiPath, dataIn, type Entry, folderOf } from "./store.ts";
 import { readConfig, type Stored } from "./write-effects.tsx";
 
@@ -20,6 +20,7 @@ import { readConfig, type Stored } from "./write-effects.tsx";
 interface Wanted {
   readonly entry: Entry;
   readonly set: JsonObject;
+  readonly source?: Edit["source"];
 }
 
 interface KeysReviewProps {
@@ -29,6 +30,10 @@ interface KeysReviewProps {
   /** The secrets as the user saw them when choosing, in the same order. By default they are read. */
   readonly seen?: readonly Found[];
   readonly command?: readonly string[];
+  /** Warnings beside those about what the write erases. */
+  readonly notes?: readonly string[];
+  /** Runs before each attempt to save, and throws if the keys may no longer be saved. */
+  readonly check?: () => Promise<void>;
   readonly onSaved: (text: string, warnings: readonly string[]) => void;
   readonly onClose: () => void;
 }
@@ -39,7 +44,16 @@ interface Plan {
   readonly losses: readonly string[];
 }
 
-export function KeysReview({ place, wanted, seen, command, onSaved, onClose }: KeysReviewProps): ReactNode {
+export function KeysReview({
+  place,
+  wanted,
+  seen,
+  command,
+  notes = [],
+  check,
+  onSaved,
+  onClose,
+}: KeysReviewProps): ReactNode {
   const rules = useRules();
   const [conflicts, setConflicts] = useState(0);
   const folder = place.path.endsWith("/") ? place : folderOf(place);
@@ -48,7 +62,10 @@ export function KeysReview({ place, wanted, seen, command, onSaved, onClose }: K
     planOf(folder, { wanted, seen: conflicts === 0 ? seen : undefined }, rules),
   );
   const saving = useAction(
-    (writes: Plan["writes"]) => save(writes, rules),
+    async (writes: Plan["writes"]) => {
+      await check?.();
+      return save(writes, rules);
+    },
     (warnings, writes) => {
       if (warnings === undefined) return setConflicts(conflicts + 1);
       return onSaved(`Saved ${counted(writes.length, "secret")}.`, warnings);
@@ -76,7 +93,7 @@ export function KeysReview({ place, wanted, seen, command, onSaved, onClose }: K
               {unchanged > 0 && ` It leaves out ${counted(unchanged, "secret")} with the same value.`}
             </p>
             <ChangesBySecret secrets={secrets} />
-            <Warnings warnings={losses} />
+            <Warnings warnings={[...notes, ...losses]} />
             {command && <FoldedCommand words={command} />}
           </>
         )}
@@ -108,7 +125,11 @@ async function planOf(
   if (wanted.length > CHANGE_SECRETS_MAX) throw new Error(`One change writes at most ${CHANGE_SECRETS_MAX} secrets.`);
   const entries = wanted.map(({ entry }) => entry);
   const writes = (seen ?? (await readSecrets(entries, rules)))
-    .map((found, index) => ({ ...found, data: { ...dataIn(found.snapshot), ...wanted[index]?.set } }))
+    .map((found, index) => ({
+      ...found,
+      data: { ...dataIn(found.snapshot), ...wanted[index]?.set },
+      source: wanted[index]?.source,
+    }))
     .filter(({ snapshot, data }) => changesOf(dataIn(snapshot), data).length > 0);
   const config = await readConfig(folder, rules);
   const paths = folder.hasVersions ? writes.map(({ entry }) => apiPath(entry, "metadata")) : [];

@@ -15,6 +15,8 @@ export interface Comparison {
   readonly rows: readonly Row[];
   /** What each column has under a name. A promotion sends these values and versions. */
   readonly secrets: ReadonlyMap<string, readonly Found[]>;
+  /** The same, as the rules of a promotion take it. */
+  readonly held: ReadonlyMap<string, readonly Held[]>;
   /** The folders that may have secrets which no row shows. */
   readonly unlisted: readonly string[];
   readonly time: string;
@@ -64,9 +66,11 @@ export async function readComparison(columns: readonly Entry[], rules: Rules): P
     if (state === "outline" || state === "unreadable") return { entry, snapshot: { state: "unreadable" } };
     return { entry, snapshot: { state, ...(entry.hasVersions && { version: versionIn(bodies.get(path)) }) } };
   };
+  const held = new Map(grid.map((cells, index) => [names[index] ?? "", cells.map(heldAt)]));
   return {
+    held,
     secrets: new Map(grid.map((cells, index) => [names[index] ?? "", cells.map(foundAt)])),
-    rows: grid.flatMap((cells, index) => rowsOf(names[index] ?? "", cells.map(heldAt))),
+    rows: [...held].flatMap(([name, cells]) => rowsOf(name, cells)),
     unlisted: columns.filter((_each, index) => areFolders[index] && !lists[index]?.isListed).map(({ path }) => path),
     time: new Date().toISOString(),
   };

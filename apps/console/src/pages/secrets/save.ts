@@ -9,6 +9,7 @@ import { apiPath, bodyFor, dataIn, isConflict, isSame, readSecret } from "./stor
 export interface Edit extends PlannedWrite {
   /** True if `data` is a patch for a secret that the token may not read. */
   readonly isPatch?: boolean;
+  readonly source?: ChangedSecret["source"];
 }
 
 interface Applied {
@@ -37,10 +38,11 @@ export function needsPatch({ entry, snapshot, isPatch = false }: Edit, { may }: 
 }
 
 /** A change needs a secret with versions, an author who has read it, and a key that differs. */
-function changedSecret({ entry, snapshot, data }: Edit): ChangedSecret | undefined {
+function changedSecret({ entry, snapshot, data, source }: Edit): ChangedSecret | undefined {
   const changes = changesOf(dataIn(snapshot), data);
   if (!entry.hasVersions || snapshot.state === "unreadable" || changes.length === 0) return undefined;
-  return { path: apiPath(entry, "data"), seen: snapshot.state === "present" ? snapshot.times : undefined, changes };
+  const seen = snapshot.state === "present" ? snapshot.times : undefined;
+  return { path: apiPath(entry, "data"), seen, changes, source };
 }
 
 async function sendChange(secrets: readonly ChangedSecret[]): Promise<readonly string[]> {
