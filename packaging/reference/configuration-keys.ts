@@ -9,6 +9,7 @@ storage "raft" {
   retry_join { leader_api_addr = "https://node-0:8200" }
   restore { storage_type = "aws-s3", aws_s3_bucket = "backups" }
 }
+backups { aws_s3_bucket = "backups" }
 listener "tcp" { telemetry {} }
 seal "shamir" {}
 limits {}

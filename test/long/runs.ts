@@ -81,9 +81,9 @@ export const RUNS: Readonly<Record<string, Run>> = {
     command: program("long/upgrade/way-back"),
   },
   pods: {
-    summary: "a release on a kubelet; or life, from-git, parts, full-stop, failover",
+    summary: "a release on a kubelet; or life, from-git, parts, full-stop, failover, lost-namespace",
     needs: "root",
-    takes: "90 min",
+    takes: "100 min",
     command: `${vitest("pods", "code")} --maxWorkers=1 --bail=1 --testTimeout=1200000 --hookTimeout=1200000 --reporter=verbose`,
   },
   drills: {

@@ -4,6 +4,7 @@ import type { Endpoints } from "@strongroom/core/endpoint";
 import { GATEKEEPER } from "./approvals/gatekeeper.ts";
 import { noticeJobs, WEBHOOK_STANDING } from "./approvals/notices.ts";
 import { REQUEST_JOBS } from "./approvals/request-rows.ts";
+import { configuredSchedule } from "./backup/configured-schedule.ts";
 import { ROLLOUT_JOBS } from "./consumers/groups.ts";
 import { stoppedRolloutSource } from "./consumers/stopped-source.ts";
 import { verdictForJob } from "./consumers/verdict.ts";
@@ -24,7 +25,7 @@ export const ENDPOINTS: Endpoints = {
     policyEndJobs(services),
     purgeJobs(services, systems),
   ],
-  background: (services) => [new MigrationRunner(services, MIGRATIONS)],
+  background: (services) => [new MigrationRunner(services, MIGRATIONS), ...configuredSchedule(services)],
   requireAliasSpellings,
   gatekeeper: GATEKEEPER,
   standing: WEBHOOK_STANDING,

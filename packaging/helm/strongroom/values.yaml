@@ -59,8 +59,38 @@ server:
     # of the headless service.
     clusterAddr: ""
 
+  backups:
+    # The folder for the backups, the archived log and the audit records, as `s3://BUCKET/FOLDER`. It sets the schedule
+    # main, also in a release that runs. While it has backups, pod 0 starts no new cluster. A change replaces the pods.
+    bucket: ""
+    # A secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. The pods follow its changes. Default: the
+    # identity of the pods' service account.
+    secretName: ""
+    # The bucket's region. Default: the region that the store names.
+    region: ""
+    # The address of the store, if it is not AWS.
+    endpoint: ""
+    # Names the bucket in the path, not in the host name.
+    forcePathStyle: false
+    # The store's CA in PEM. Default: the authorities of the system.
+    caCertificate: ""
+    # Asks the store to encrypt each file with AES256.
+    serverSideEncryption: false
+    # Asks the store to encrypt each file with this KMS key.
+    kmsKey: ""
+    # The time between two backups.
+    interval: 1h
+    # The number of backups to keep.
+    retain: 48
+    # How far back a restore can stop at any moment. 0 archives no log.
+    logWindow: 24h
+    # Lets pod 0 start an empty cluster beside earlier backups. It is the time of the newest one, which the refusal
+    # names, so it does not cover those of the new cluster.
+    beginAnew: ""
+
   # The backup from which pod 0 starts if its volume is empty and no other pod is initialized, with the keys of the
-  # restore block. Give a bucket's credentials through extraSecretEnvironmentVars or the service account.
+  # restore block. `{ from_backups: true }` takes the bucket of server.backups. Give the credentials of another bucket
+  # through extraSecretEnvironmentVars or the service account.
   restore: {}
   # restore: { storage_type: aws-s3, aws_s3_bucket: backups, aws_s3_region: eu-west-1, path_prefix: strongroom }
   # restore: { storage_type: local, path_prefix: /var/backups/strongroom, until: "2026-01-02T14:02:30Z" }
@@ -132,7 +162,7 @@ server:
     annotations: {}
   backupStorage:
     # An existing claim that all pods mount at /var/backups/strongroom, for scheduled backups and for restore. The
-    # leader writes the backups, so it must be ReadWriteMany.
+    # claim must be ReadWriteMany, and is lost with the namespace.
     claimName: ""
 
   # Whether two pods may share a machine: required (never), preferred or none.

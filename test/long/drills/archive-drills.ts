@@ -1,6 +1,9 @@
 /** The drill of an archived log that is behind. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import type { Drill } from "./drill.ts";
 import { ONE_NODE, THREE_NODES } from "./plans.ts";
@@ -50,7 +53,6 @@ const notCopied: Drill = {
     renameSync(folder, away);
     writeFileSync(folder, "");
     await site.start(2);
-    await cluster.openNode(2);
     const remedy = await onCall.paged("backup_copy_failing");
     remedy.says("Repair the folder");
     rmSync(folder);
@@ -60,4 +62,33 @@ const notCopied: Drill = {
   },
 };
 
-export const ARCHIVE_DRILLS: readonly Drill[] = [behind, notCopied];
+const inNamespace: Drill = {
+  name: "a pod keeps its backups on a volume",
+  kinds: ["backup_in_namespace"],
+  // The node stays a pod, so no other drill shares the site.
+  plan: { ...ONE_NODE },
+  async run(site, onCall) {
+    const pod = { STRONGROOM_POD_NAMESPACE: "secrets" };
+    await site.restartWith(0, pod);
+    const folder = join(site.directory, "volume");
+    await site.write(`${AUTO}/config/main`, { interval: "1h", storage_type: "local", path_prefix: folder });
+    const remedy = await onCall.paged("backup_in_namespace");
+    remedy.says("server.backups.bucket");
+    // The chart renders this block. Other conditions say whether its store works.
+    const store = createServer((_request, response) => response.writeHead(503).end()).listen(0, "127.0.0.1");
+    site.onClose(() => void store.close());
+    await once(store, "listening");
+    const backups = {
+      aws_s3_bucket: "backups",
+      aws_s3_endpoint: `http://127.0.0.1:${(store.address() as AddressInfo).port}`,
+      aws_s3_force_path_style: true,
+      aws_access_key_id: "drill",
+      aws_secret_access_key: "drill",
+    };
+    site.configure(0, {}, { backups });
+    await site.restartWith(0, pod);
+    await remedy.cleared();
+  },
+};
+
+export const ARCHIVE_DRILLS: readonly Drill[] = [behind, notCopied, inNamespace];

@@ -13,6 +13,7 @@ const SERVER = `@
 storage "raft" { path = "/data" @storage
   restore { storage_type = "aws-s3", aws_s3_bucket = "backups" @storage.restore }
 }
+backups { aws_s3_bucket = "backups" @backups }
 listener "tcp" { @listener telemetry { @listener.telemetry } }
 seal "static" { current_key = "env://KEY", current_key_id = "one" @seal }
 limits { @limits }

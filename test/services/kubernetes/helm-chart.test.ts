@@ -83,7 +83,7 @@ const KMS = "{ global: { externalVaultAddr: https://vault.example.com }, kms: { 
 const RESTORE = `
 server:
   workers: 3
-  restore: { storage_type: aws-s3, aws_s3_bucket: backups, path_prefix: 'a "b" <c>', hold: false }
+  restore: { storage_type: aws-s3, aws_s3_bucket: backups, path_prefix: 'a "b" <c>', accept_unsigned: true }
 `;
 const SECOND_SITE = `${SEAL}
   ha: { nonVoter: true, retryJoin: [{ leader_api_addr: "https://main.example.com:8200" }] }

@@ -21,6 +21,7 @@ export const VARIABLES: Readonly<Record<string, Variables>> = {
     VAULT_RAFT_PATH: "Replaces `path` of the storage.",
     VAULT_RAFT_NODE_ID: "Replaces `node_id` of the storage.",
     VAULT_RAFT_RETRY_JOIN_AS_NON_VOTER: "Turns on `retry_join_as_non_voter`, unless it is empty, `false` or `0`.",
+    STRONGROOM_POD_NAMESPACE: "The Kubernetes namespace of the node. The chart sets it, for `backup_in_namespace`.",
     VAULT_SEAL_TYPE: "Type of a seal whose settings all come from variables, so that no `seal` block is needed.",
     NODE_OPTIONS: "With `--inspect` the server refuses to start, because a debugger can read all keys.",
   },

@@ -24,7 +24,7 @@ describe("the deletion of a claim", () => {
   it("is planned with what only that claim has", async () => {
     const { cluster } = await holding("s-2", ["backups/a.snap", "data/audit/1", "data.old-1/wal", "data/wal"]);
     for (const { notice } of [await planReplacement(cluster, "s-2"), await planScale(cluster, 1)])
-      expect(notice).toMatch(/^Only the claim of s-2 has: its backups \(1\); the node's audit records; .*data.old-1/);
+      expect(notice).toMatch(/^Only the claim of s-2 has: the node's audit records; .*data.old-1/);
   });
 
   it.each(["data", "data.old-1", "data/before-recovery-1"])(

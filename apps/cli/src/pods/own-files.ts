@@ -12,6 +12,8 @@ export async function lossOf(
 ): Promise<Required<Pick<Plan, "notice" | "needsConsent">>> {
   const lines: string[] = [];
   let needsConsent = false;
+  // Each member has a copy of the backups.
+  const losesAll = (await release.claims()).keys().every((pod) => pods.includes(pod));
   for (const pod of pods) {
     const files = await ownFilesOf(release, pod).catch(asError);
     if (files instanceof Error) {
@@ -28,7 +30,7 @@ export async function lossOf(
         `The claim of ${pod} has the only recovery key. Collect it first: ${release.command("recovery-key")}`,
       );
     const own = [
-      files.backups.length > 0 && `its backups (${files.backups.length})`,
+      losesAll && files.backups.length > 0 && `its backups (${files.backups.length})`,
       files.audit.length > 0 && "the node's audit records",
       files.earlierNodes.length > 0 && `the state before a recovery (${files.earlierNodes.join(", ")})`,
     ].filter(Boolean);

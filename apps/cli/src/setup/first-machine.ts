@@ -117,7 +117,7 @@ async function discardCluster(machine: Machine): Promise<void> {
 function foldersOf({ auditFile, backups }: SetupPlan): readonly string[] {
   return [
     ...(isAbsolute(auditFile) ? [dirname(auditFile)] : []),
-    ...(backups["storage_type"] === "local" ? [String(backups["path_prefix"])] : []),
+    ...(backups !== "configured" && backups["storage_type"] === "local" ? [String(backups["path_prefix"])] : []),
   ];
 }
 

@@ -21,14 +21,16 @@ export interface SharePlan {
   readonly pgpKeys: readonly PgpKey[];
 }
 
+export type ScheduleFields = Readonly<Record<string, string | number | boolean>>;
+
 export interface SetupPlan extends SharePlan {
   /** The shares count as handed over once they are printed. */
   readonly isConfirmed: boolean;
   readonly memberUnseal: boolean;
   /** A path on the nodes, or `stdout`. */
   readonly auditFile: string;
-  /** The fields of the backup schedule. */
-  readonly backups: Readonly<Record<string, string | number | boolean>>;
+  /** The fields of the backup schedule, unless the nodes' configuration has them. */
+  readonly backups: ScheduleFields | "configured";
   readonly administrator: Administrator;
 }
 

@@ -2,11 +2,12 @@
 import { RemoteError } from "../errors.ts";
 import type { ServerApi } from "../http/server-api.ts";
 import { patiently, read, write } from "./cluster-calls.ts";
-import type { SetupPlan } from "./plan.ts";
+import type { ScheduleFields } from "./plan.ts";
 
 const SCHEDULES = "sys/storage/raft/snapshot-auto/config";
 export const SCHEDULE: string = `${SCHEDULES}/main`;
 const STATUS = "sys/storage/raft/snapshot-auto/status/main";
+const TAKE = "sys/storage/raft/snapshot-auto/take/main";
 const EARLIER_TIMEOUT_MS = 30_000;
 
 /** Returns false if the cluster has a device already, such as one from its configuration. */
@@ -35,7 +36,7 @@ export async function awaitsFirstBackup(api: ServerApi): Promise<boolean | undef
 }
 
 /** Keeps a schedule that has saved a backup. */
-export async function scheduleBackups(api: ServerApi, fields: SetupPlan["backups"]): Promise<FirstBackup> {
+export async function scheduleBackups(api: ServerApi, fields: ScheduleFields): Promise<FirstBackup> {
   const ended = async (): Promise<Readonly<Record<string, unknown>> | undefined> => {
     const status = await read(api, STATUS);
     return status?.["last_snapshot_end"] ? status : undefined;
@@ -52,4 +53,19 @@ export async function scheduleBackups(api: ServerApi, fields: SetupPlan["backups
   if (written.status === 400) return { isNew: true, failure: written.json?.errors?.join("; ") ?? "it was refused" };
   const status = await patiently("the first backup", ended);
   return { isNew: true, failure: status["last_success_start"] ? undefined : String(status["last_snapshot_error"]) };
+}
+
+/** The leader has begun the schedule of its configuration by itself, so its first backup may lack the administrator. */
+export async function takeConfiguredBackup(api: ServerApi): Promise<FirstBackup> {
+  const runAfter = (earlierStart: unknown) =>
+    patiently("the first backup", async () => {
+      const status = await read(api, STATUS);
+      return status?.["last_snapshot_end"] && status["last_snapshot_start"] !== earlierStart ? status : undefined;
+    });
+  let status = await runAfter("");
+  if (!status["last_snapshot_error"]) {
+    await write(api, TAKE, {});
+    status = await runAfter(status["last_snapshot_start"]);
+  }
+  return { isNew: true, failure: String(status["last_snapshot_error"]) || undefined };
 }

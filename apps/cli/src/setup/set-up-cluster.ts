@@ -25,7 +25,7 @@ import {
 } from "./cluster-calls.ts";
 import { checkHandOver, handOver, warnOfFile } from "./hand-over.ts";
 import type { SetupHost, SetupPlan } from "./plan.ts";
-import { enableAudit, SCHEDULE, scheduleBackups } from "./safeguards.ts";
+import { enableAudit, SCHEDULE, scheduleBackups, takeConfiguredBackup } from "./safeguards.ts";
 
 const CONDITION_ATTEMPTS = 20;
 const FIRST_CHECK_ATTEMPTS = 5;
@@ -159,20 +159,13 @@ async function finish({ terminal, steps, host, plan }: Run, connection: Connecti
   // The first backup has the administrator, so that its restore needs no ceremony.
   const { failure } = await steps.run(
     "Schedule backups",
-    () => scheduleBackups(api, plan.backups),
+    () => (plan.backups === "configured" ? takeConfiguredBackup(api) : scheduleBackups(api, plan.backups)),
     (first) =>
       first.isNew
         ? `Schedule backups: the first ${first.failure === undefined ? "is saved and verified" : "has FAILED"}`
         : "Schedule backups: the schedule of the interrupted run stays",
   );
-  if (failure !== undefined) {
-    const fields = Object.entries(plan.backups).map(([name, value]) => shellQuoted(`${name}=${value}`));
-    const remedy =
-      plan.backups["storage_type"] === "local"
-        ? `Repair the folder, log in as the administrator, and run: strongroom write ${SCHEDULE} ${fields.join(" ")}\n`
-        : "To correct the bucket's options, log in as the administrator and run this command again.\n";
-    terminal.error(`The first backup has failed: ${failure}\n${remedy}`);
-  }
+  if (failure !== undefined) terminal.error(`The first backup has failed: ${failure}\n${backupRemedy(plan)}\n`);
   const members = await host.addMembers(api);
   const report = await finalConditions(connection);
   await steps.run("Revoke the root token", () => revokeRootTokens(connection));
@@ -182,6 +175,15 @@ async function finish({ terminal, steps, host, plan }: Run, connection: Connecti
   await host.writePhase("finished");
   const code = reportConditions(terminal, report);
   return failure === undefined ? code : EXIT_INCOMPLETE;
+}
+
+function backupRemedy({ backups }: SetupPlan): string {
+  if (backups === "configured")
+    return "Repair the bucket, or correct the value server.backups. The leader tries again.";
+  if (backups["storage_type"] !== "local")
+    return "To correct the bucket's options, log in as the administrator and run this command again.";
+  const fields = Object.entries(backups).map(([name, value]) => shellQuoted(`${name}=${value}`));
+  return `Repair the folder, log in as the administrator, and run: strongroom write ${SCHEDULE} ${fields.join(" ")}`;
 }
 
 /** False if the node does not say so. An operator may have used the shares that an interrupted run has printed. */

@@ -2,6 +2,7 @@
 
 export type { LockoutDefaults } from "@strongroom/core";
 export { readConfigFiles } from "@strongroom/hcl/config";
+export type { BackupsConfig } from "./backups-config.ts";
 export type { InitialObject, InitialRequest, InitialValue } from "./initialize-config.ts";
 export type { ListenerConfig, TlsFilesConfig } from "./listener-config.ts";
 export type { RestoreConfig } from "./restore-config.ts";

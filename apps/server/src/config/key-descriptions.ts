@@ -3,6 +3,20 @@ import type { BlockDescription } from "@strongroom/hcl/config";
 
 const TEMPLATES = 'Accepts `{{ GetPrivateIP }}`, `{{ GetPublicIP }}` and `{{ GetInterfaceIP "eth0" }}`.';
 
+const BUCKET_KEYS: BlockDescription["keys"] = {
+  aws_s3_bucket: "The bucket, which is required for S3.",
+  aws_s3_region: ["The bucket's region.", "the region that the store names"],
+  aws_s3_endpoint: "The address of another store with the API of S3.",
+  aws_s3_disable_tls: ["Uses plain HTTP.", "`false`"],
+  aws_s3_force_path_style: ["Puts the bucket into the path of URLs, not into the host.", "`false`"],
+  aws_s3_ca_certificate: ["The store's CA in PEM.", "the system's authorities"],
+  aws_access_key_id: ["The id of an access key.", "the environment's, or the machine's role"],
+  aws_secret_access_key: "The secret of that key.",
+  aws_session_token: "The session token of a temporary key.",
+  credentials_directory:
+    "A folder with the files `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`, in place of those three keys.",
+};
+
 export const SERVER_BLOCKS: readonly BlockDescription[] = [
   {
     path: "",
@@ -20,6 +34,8 @@ export const SERVER_BLOCKS: readonly BlockDescription[] = [
       join: "A join token. It is used only if the data directory is empty, and the server ends if it is refused.",
       join_file:
         "A file with the join token. A new node waits until the cluster accepts the token; a member does not need the file.",
+      begin_anew:
+        "Lets `init` create a cluster although a store that the configuration schedules has backups. It is the time of the newest one, which the refusal names.",
       workers: [
         "The number of threads that serve requests, up to 256. It is 1 where threads cannot share a port.",
         "one for each core, within the memory limit",
@@ -85,10 +101,11 @@ export const SERVER_BLOCKS: readonly BlockDescription[] = [
     path: "storage.restore",
     title: "`restore`",
     about:
-      "This block of the storage names the backup that an empty first node restores at its start. It needs either `file` or `storage_type`.",
+      "This block of the storage names the backup that an empty first node restores at its start. It needs one of `file`, `storage_type` and `from_backups`.",
     keys: {
       file: "The path of one snapshot. It excludes the keys for a folder or a bucket.",
       storage_type: "`local` or `aws-s3`.",
+      from_backups: ["Takes the bucket and its credentials from the `backups` block.", "`false`"],
       path_prefix: "The folder, on the disk or in the bucket.",
       backup: ["The name of a file in the folder, which is restored without the archived log.", "the newest moment"],
       until: ["Leaves out the writes after this time, such as `2026-01-02T14:02:30Z`.", "the newest moment"],
@@ -96,18 +113,7 @@ export const SERVER_BLOCKS: readonly BlockDescription[] = [
         "Limits the search for the newest backup to names with this beginning. Set it if several clusters share the folder.",
       hold: ["Has no effect: every restored cluster starts on hold.", "`true`"],
       accept_unsigned: ["Accepts a snapshot of a stopped node, which has no signature.", "`false`"],
-      aws_s3_bucket: "The bucket. Required for `aws-s3`.",
-      aws_s3_region: ["The bucket's region.", "the region that the store names"],
-      aws_s3_endpoint: "The address of another store with the API of S3.",
-      aws_s3_disable_tls: ["Uses plain HTTP.", "`false`"],
-      aws_s3_force_path_style: ["Puts the bucket into the path of URLs, not into the host.", "`false`"],
-      aws_s3_ca_certificate: ["The store's CA in PEM.", "the system's authorities"],
-      aws_access_key_id: [
-        "The id of an access key that may list and read.",
-        "the environment's, or the machine's role",
-      ],
-      aws_secret_access_key: "The secret of that key.",
-      aws_session_token: "The session token of a temporary key.",
+      ...BUCKET_KEYS,
     },
   },
   {
@@ -259,6 +265,21 @@ export const SERVER_BLOCKS: readonly BlockDescription[] = [
       description: "A text for `audit list`.",
       local: ["Stored and returned, without an effect.", "`false`"],
       options: "A block with the device's options, as for `audit enable`.",
+    },
+  },
+  {
+    path: "backups",
+    title: "`backups`",
+    about:
+      "This block sets the backup schedule `main`, which the API then does not change. The leader applies it once the cluster is in use, and again when its credentials change. While the folder has backups, the node creates no new cluster.",
+    keys: {
+      path_prefix: ["The folder in the bucket.", "the top"],
+      interval: ["The time between two backups.", "`1h`"],
+      retain: ["The number of backups to keep.", "48"],
+      log_window: ["How far back a restore can stop at any moment. 0 archives no log.", "`24h`"],
+      ...BUCKET_KEYS,
+      aws_s3_server_side_encryption: ["Asks the store to encrypt each file with AES256.", "`false`"],
+      aws_s3_kms_key: "Asks the store to encrypt each file with this KMS key.",
     },
   },
   {

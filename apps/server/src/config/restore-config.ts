@@ -1,12 +1,12 @@
 /** The `restore` block of the storage: the backup from which an empty first node starts a new cluster. */
-import type { BucketLocation } from "@strongroom/backup";
 import type { HclObject } from "@strongroom/hcl";
 import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
 import { parseTimeMs } from "@strongroom/runtime";
+import { type BucketConfig, readBucket } from "./bucket-config.ts";
 
 export interface RestoreConfig {
   /** One file, a folder of backups, or a folder in a bucket. */
-  readonly source: { readonly file: string } | { readonly folder: string } | { readonly bucket: BucketLocation };
+  readonly source: { readonly file: string } | { readonly folder: string } | BucketConfig;
   /** The name of a file in the folder. Undefined: the newest scheduled backup whose name starts with `filePrefix`. */
   readonly backup: string | undefined;
   readonly filePrefix: string;
@@ -16,7 +16,11 @@ export interface RestoreConfig {
 }
 
 /** Reads the `restore` block. Its keys for a folder or bucket are those of a schedule. Throws `ConfigError`. */
-export function readRestore([section, second]: readonly HclObject[], warnings: string[]): RestoreConfig | undefined {
+export function readRestore(
+  [section, second]: readonly HclObject[],
+  backups: BucketConfig | undefined,
+  warnings: string[],
+): RestoreConfig | undefined {
   if (section === undefined) return undefined;
   if (second !== undefined) throw new ConfigError("there can be only one restore", second.at);
   const reader = new ObjectReader(section, "restore", warnings);
@@ -25,17 +29,19 @@ export function readRestore([section, second]: readonly HclObject[], warnings: s
   };
   const file = reader.string("file") || undefined;
   const type = reader.choice("storage_type", ["local", "aws-s3"]);
-  if ((file === undefined) === (type === undefined)) fail("needs either file or storage_type");
+  const fromBackups = reader.boolean("from_backups") === true;
+  if ([file, type, fromBackups].filter(Boolean).length !== 1) fail("needs one of file, storage_type and from_backups");
   const inFolder = (key: string): string | undefined => (file === undefined && reader.string(key)) || undefined;
-  const pathPrefix = inFolder("path_prefix");
+  const readSource = (): RestoreConfig["source"] => {
+    if (file !== undefined) return { file };
+    if (fromBackups) return backups ?? fail("has from_backups, and there is no backups block");
+    const pathPrefix = inFolder("path_prefix");
+    if (type === "local") return { folder: pathPrefix ?? fail("needs the folder as path_prefix") };
+    return readBucket(reader, pathPrefix ?? "", fail);
+  };
   const until = reader.string("until") || undefined;
   const config: RestoreConfig = {
-    source:
-      file !== undefined
-        ? { file }
-        : type === "local"
-          ? { folder: pathPrefix ?? fail("needs the folder as path_prefix") }
-          : { bucket: readBucket(reader, pathPrefix ?? "", fail) },
+    source: readSource(),
     backup: inFolder("backup"),
     filePrefix: inFolder("file_prefix") ?? "",
     untilMs:
@@ -51,19 +57,4 @@ export function readRestore([section, second]: readonly HclObject[], warnings: s
     fail("takes until only for a folder or a bucket, without file or backup");
   if (config.backup?.includes("/")) fail("needs a file name as backup, and its folder as path_prefix");
   return config;
-}
-
-function readBucket(reader: ObjectReader, pathPrefix: string, fail: (message: string) => never): BucketLocation {
-  return {
-    bucket: reader.string("aws_s3_bucket") || fail("needs aws_s3_bucket"),
-    pathPrefix,
-    region: reader.string("aws_s3_region"),
-    endpoint: reader.string("aws_s3_endpoint"),
-    disableTls: reader.boolean("aws_s3_disable_tls"),
-    forcePathStyle: reader.boolean("aws_s3_force_path_style"),
-    caCertificate: reader.string("aws_s3_ca_certificate"),
-    accessKey: reader.string("aws_access_key_id"),
-    secretKey: reader.string("aws_secret_access_key"),
-    sessionToken: reader.string("aws_session_token"),
-  };
 }

@@ -10,6 +10,7 @@ import type { HclObject, Position } from "@strongroom/hcl";
 import { ConfigError, interpretSources, ObjectReader, parseConfigSource } from "@strongroom/hcl/config";
 import { HOUR_MS, LOG_LEVEL_NAMES, type LogLevel, logLevelOf, MIB } from "@strongroom/runtime";
 import { readAuditDevices } from "./audit-devices.ts";
+import { type BackupsConfig, readBackups, readBeginAnew } from "./backups-config.ts";
 import { type InitialRequest, readInitialRequests } from "./initialize-config.ts";
 import { readLimits } from "./limits-config.ts";
 import { type ListenerConfig, readAddress, readListeners } from "./listener-config.ts";
@@ -82,6 +83,9 @@ export interface ServerConfig {
   readonly auditDevices: readonly ConfiguredAuditDevice[];
   /** The requests with which a new cluster sets itself up. */
   readonly initialRequests: readonly InitialRequest[];
+  readonly backups: BackupsConfig | undefined;
+  /** The time of the newest backup beside which a new cluster may be created. */
+  readonly beginAnewMs: number | undefined;
   /** Sentences for the operator, with positions in the file. */
   readonly warnings: readonly string[];
 }
@@ -140,8 +144,9 @@ function serverConfigOf(trees: readonly HclObject[], overrides: ConfigOverrides)
   };
   const reader = new ObjectReader(object, "the configuration", warnings);
   const maxRequestDurationMs = reader.durationMs("default_max_request_duration") || DEFAULT_REQUEST_DURATION_MS;
+  const backups = readBackups(reader, warnings);
   const config: ServerConfig = {
-    storage: readStorage(reader, overrides, warnings),
+    storage: readStorage(reader, { overrides, backups }, warnings),
     audit: readAudit(reader, warnings),
     listeners: readListeners(reader, "listener", { port: 8200, maxRequestDurationMs }, warnings),
     grpcListeners: readListeners(reader, "grpc_listener", { port: 8202, maxRequestDurationMs }, warnings),
@@ -162,6 +167,8 @@ function serverConfigOf(trees: readonly HclObject[], overrides: ConfigOverrides)
     userLockout: readUserLockout(reader, warnings),
     auditDevices: readAuditDevices(reader, warnings),
     initialRequests: readInitialRequests(reader, warnings),
+    backups,
+    beginAnewMs: readBeginAnew(reader),
     warnings,
   };
   readTelemetry(reader);
@@ -173,7 +180,11 @@ function serverConfigOf(trees: readonly HclObject[], overrides: ConfigOverrides)
   return config;
 }
 
-function readStorage(reader: ObjectReader, overrides: ConfigOverrides, warnings: string[]): RaftStorageConfig {
+function readStorage(
+  reader: ObjectReader,
+  { overrides, backups }: { readonly overrides: ConfigOverrides; readonly backups: BackupsConfig | undefined },
+  warnings: string[],
+): RaftStorageConfig {
   // Older files of Vault call it backend, and its tools still do.
   const [block, second] = (["storage", "backend"] as const).flatMap((key) =>
     reader.blocks(key).map((found) => ({ ...found, key })),
@@ -200,7 +211,7 @@ function readStorage(reader: ObjectReader, overrides: ConfigOverrides, warnings:
     minFreeBytes: storage.integer("min_free_bytes", 0, MIN_FREE_BYTES_MAX) ?? DEFAULT_DISK.lowBytes,
     retryJoin: readRetryJoin(storage.sections("retry_join"), warnings),
     nonVoter: storage.boolean("retry_join_as_non_voter") || overrides.nonVoter,
-    restore: readRestore(storage.sections("restore"), warnings),
+    restore: readRestore(storage.sections("restore"), backups, warnings),
   };
   requirePace(config, block.at);
   finishBlock(storage, "storage");

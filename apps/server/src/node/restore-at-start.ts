@@ -8,6 +8,7 @@ import { type BackupStore, BucketStore, FolderStore } from "@strongroom/backup";
 import { abandonRestore, beginRestore, holdsData, REPLAY_WORK } from "@strongroom/cluster";
 import { asError, StrongroomError } from "@strongroom/runtime";
 import { decodeSealRecord } from "@strongroom/seal";
+import { locationOf } from "../config/bucket-config.ts";
 import type { RestoreConfig } from "../config/index.ts";
 import { buildDataDirectory, requireSignature } from "../offline/restore.ts";
 import { describeSeries, newestOfOneHistory, surveyBackups } from "../offline/stored-backups.ts";
@@ -82,7 +83,8 @@ async function locate(
   { logger, clock }: RetryJoinParts,
 ): Promise<Located> {
   if ("file" in source) return fileAt(source.file, () => readLazily(source.file));
-  const store: BackupStore = "folder" in source ? new FolderStore(source.folder) : new BucketStore(source.bucket);
+  const store: BackupStore =
+    "folder" in source ? new FolderStore(source.folder) : new BucketStore(await locationOf(source));
   if (backup !== undefined) return fileAt(store.url(backup), () => store.read(backup, NEVER));
   const url = store.url(filePrefix);
   const explain = (cause: unknown): never => {

@@ -25,6 +25,8 @@ import { NodeSealGate } from "../seal/node-seal-gate.ts";
 import type { ListenerCertificates } from "../settings/certificate-reloader.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { openAudit, type WorkerAudit } from "../wiring/audit.ts";
+import { configuredBackups } from "../wiring/configured-backups.ts";
+import { refuseEarlierBackups } from "../wiring/earlier-backups.ts";
 import { hostInfo } from "../wiring/host-info.ts";
 import { NodeAuditMembers } from "../wiring/node-audit-members.ts";
 import { NodeBackupHost } from "../wiring/node-backup-host.ts";
@@ -95,6 +97,7 @@ export class WorkerHost {
       clusterName: settings.clusterName,
       joins: settings.joinToken !== undefined,
       signOfCluster: () => signOfCluster(settings, parts.allMetrics),
+      refuseEarlierBackups: () => refuseEarlierBackups(settings, process.env),
       isMember: () => identity.membership !== undefined,
     });
     const passwords = new PasswordThread(DEFAULT_PASSWORD_THREAD, timers);
@@ -137,6 +140,8 @@ export class WorkerHost {
       leaseTtls: settings.leaseTtls,
       userLockout: settings.userLockout,
       configuredAuditDevices: settings.configuredAuditDevices,
+      configuredBackups: configuredBackups(settings.backups),
+      kubernetesNamespace: settings.kubernetesNamespace,
       version: VERSION,
       buildDate: readBuild().date,
       commit: readBuild().commit,

@@ -57,6 +57,8 @@ export interface NodeSealGateParts
   readonly joins: boolean;
   /** Returns the sign that the cluster of this node exists already, if there is one. */
   readonly signOfCluster?: () => Promise<string | undefined>;
+  /** Throws `InitRefusedError` if the new cluster would write beside the backups of another. */
+  readonly refuseEarlierBackups?: () => Promise<void>;
   /** True if a cluster has certified this node. */
   readonly isMember: () => boolean;
   /**
@@ -141,6 +143,7 @@ export class NodeSealGate implements SealGate {
     using snapshot = store.localSnapshot();
     const tx = new Transaction(snapshot);
     if (tx.get(SEAL_RECORD_KEY) !== undefined) throw new AlreadyInitializedError();
+    await this.#parts.refuseEarlierBackups?.();
     const clusterId = entropy.bytes(CLUSTER_ID_BYTES);
     const clusterCa = createClusterCa({ clusterId: toUuid(clusterId), entropy });
     const made = Barrier.initialize({ entropy, clock, clusterCa, clusterName, clusterId });

@@ -6,6 +6,7 @@ import type { BudgetLimits, ConfiguredAuditDevice } from "@strongroom/core";
 import type { Clock, Entropy, LogLevel } from "@strongroom/runtime";
 import type { Environment } from "@strongroom/seal";
 import type {
+  BackupsConfig,
   InitialRequest,
   ListenerConfig,
   LockoutDefaults,
@@ -66,6 +67,12 @@ export interface NodeSettings {
   readonly configuredAuditDevices: readonly ConfiguredAuditDevice[];
   /** The requests with which this node sets up a new cluster; empty if it does not. */
   readonly initialRequests?: readonly InitialRequest[];
+  /** The bucket of the schedule `main`, if the configuration names it. */
+  readonly backups?: BackupsConfig | undefined;
+  /** The time of the newest backup beside which this node may create a cluster. */
+  readonly beginAnewMs?: number | undefined;
+  /** The namespace of this node's pod, if the Helm chart runs it. */
+  readonly kubernetesNamespace?: string | undefined;
   /** The names that the generated certificate covers; undefined if all listeners have certificate files. */
   readonly certificateHosts?: readonly string[] | undefined;
 }
@@ -144,6 +151,9 @@ export function resolveSettings(
     configuredAuditDevices: config.auditDevices,
     initialRequests:
       foundsCluster(config, apiAddress) && config.storage.restore === undefined ? config.initialRequests : [],
+    backups: config.backups,
+    beginAnewMs: config.beginAnewMs,
+    kubernetesNamespace: overrides.environment?.["STRONGROOM_POD_NAMESPACE"] || undefined,
     certificateHosts: generatedHosts(config),
   };
 }

@@ -15,9 +15,10 @@ export const BACKUP_SHARES_DISK: ConditionKind = defineCondition({
   name: "backup_shares_disk",
   severity: "warning",
   scope: "cluster",
-  summary: "Backups would not survive a machine: they lie on a member's data disk, or only some members can read them.",
+  summary:
+    "Backups would be lost with the data: they lie on the members' data disks, or only some members can read them.",
   remedy:
-    "Choose a bucket, or a folder on another disk that all machines share and in which the server's user has the same number: " +
+    "Choose a bucket, or a folder on another disk. In one that the machines share, the server's user needs the same number: " +
     "`strongroom write sys/storage/raft/snapshot-auto/config/SUBJECT path_prefix=FOLDER`. Under systemd, the unit's " +
     "ReadWritePaths must name the folder.",
 });

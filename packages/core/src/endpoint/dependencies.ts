@@ -6,6 +6,7 @@ import type { BackendFactory, PasswordHasher } from "@strongroom/logical";
 import type { Entropy, Metrics, MetricsSnapshot, RuntimeParts } from "@strongroom/runtime";
 import type { ReplicatedStore } from "@strongroom/storage";
 import type { ConfiguredAuditDevice } from "../audit/configured-devices.ts";
+import type { ScheduleSettings } from "../backup/schedules.ts";
 import type { Budgets } from "../budgets/budgets.ts";
 import type { LockoutDefaults, SystemTtls } from "../mounts/mounts.ts";
 import type { AuditMembers } from "../node/audit-members.ts";
@@ -55,6 +56,10 @@ export interface CoreDependencies extends RuntimeParts {
   readonly userLockout?: LockoutDefaults;
   /** Audit devices that the leader enables once the cluster is unsealed. */
   readonly configuredAuditDevices?: readonly ConfiguredAuditDevice[];
+  /** Returns the settings of the schedule `main`, if the configuration has them. Rejects if it cannot read the credentials. */
+  readonly configuredBackups?: (() => Promise<Omit<ScheduleSettings, "filePrefix">>) | undefined;
+  /** The namespace of this node's pod, if the Helm chart runs it. */
+  readonly kubernetesNamespace?: string | undefined;
   readonly version: string;
   /** An ISO date, for `sys/seal-status`. */
   readonly buildDate: string;

@@ -8,10 +8,11 @@ import { inNamespace, isBehindSeal, ROOT_NAMESPACE } from "@strongroom/core/comm
 import type { ConditionSource, ConditionSurvey, CoreServices } from "@strongroom/core/endpoint";
 import { isAuthMount } from "@strongroom/core/mounts";
 import { readPlan } from "@strongroom/core/node";
-import { type ConditionKind, defineCondition } from "@strongroom/runtime";
+import { type ConditionKind, type ConditionSubject, defineCondition } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { lastSavedMs } from "../raft/saved-snapshot.ts";
 import { type MemberFindings, surveyBackups } from "./member-findings.ts";
+import { BACKUP_IN_NAMESPACE, whyInNamespace } from "./namespace-conditions.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "schedules">;
 
@@ -59,10 +60,18 @@ export const BACKUP_UNSCHEDULED: ConditionKind = defineCondition({
 
 export function backupConditions(services: Services): ConditionSource {
   const { schedules, dependencies } = services;
-  const { barrier, cluster } = dependencies;
+  const { barrier, cluster, kubernetesNamespace } = dependencies;
   const askMembers = surveyBackups(dependencies);
   return {
-    kinds: [BACKUP_UNREADABLE, BACKUP_FAILING, BACKUP_OLD, BACKUP_OUTDATED, BACKUP_UNSCHEDULED, BACKUP_SHARES_DISK],
+    kinds: [
+      BACKUP_UNREADABLE,
+      BACKUP_FAILING,
+      BACKUP_OLD,
+      BACKUP_OUTDATED,
+      BACKUP_UNSCHEDULED,
+      BACKUP_SHARES_DISK,
+      BACKUP_IN_NAMESPACE,
+    ],
     // A token that may read a schedule's status sees its conditions too.
     namespaced: true,
     async search(survey) {
@@ -76,13 +85,16 @@ export function backupConditions(services: Services): ConditionSource {
       }
       const visible = names.filter((name) => viewer.may("read", `${STATUS}/${name}`));
       if (visible.length === 0) return;
+      addNamespace(survey, services, visible);
       const { members } = await cluster.status();
       const reports = await askMembers(members);
       for (const name of visible) {
         const schedule = schedules.get(tx, name);
         if (schedule === undefined) continue;
         addRuns(survey, name, schedule);
-        addFindings(survey, { name, schedule, mustBeShared }, reports);
+        addUnreadable(survey, { name, schedule }, reports);
+        // On Kubernetes another disk is no remedy.
+        if (kubernetesNamespace === undefined) addSharedDisk(survey, { name, schedule, mustBeShared }, reports);
         const detail = schedules.whyOutdated(tx, name, members);
         if (detail !== undefined) add(BACKUP_OUTDATED, { name, detail });
       }
@@ -116,6 +128,20 @@ async function hasSecrets({ mounts, namespaces }: Services, tx: Transaction): Pr
   return false;
 }
 
+/** One schedule outside the namespace is enough. */
+function addNamespace({ tx, add }: ConditionSurvey, services: Services, visible: readonly string[]): void {
+  const { schedules, dependencies } = services;
+  if (dependencies.kubernetesNamespace === undefined) return;
+  const inside: ConditionSubject[] = [];
+  for (const name of schedules.names(tx)) {
+    const destination = schedules.get(tx, name)?.destination;
+    const detail = destination && whyInNamespace(destination, dependencies.kubernetesNamespace);
+    if (detail === undefined) return;
+    if (visible.includes(name)) inside.push({ name, detail });
+  }
+  for (const subject of inside) add(BACKUP_IN_NAMESPACE, subject);
+}
+
 function addRuns({ nowMs, add }: ConditionSurvey, name: string, schedule: Schedule): void {
   const { errors, last, verified, createdMs, intervalSeconds } = schedule;
   const goodMs = verified?.startMs ?? createdMs;
@@ -127,26 +153,28 @@ function addRuns({ nowMs, add }: ConditionSurvey, name: string, schedule: Schedu
   if (age > limit) add(BACKUP_OLD, { name, detail: `no backup for ${age} s`, sinceMs: goodMs + limit * 1000 });
 }
 
-function addFindings(
+function addUnreadable(
   { add, doubt }: ConditionSurvey,
+  { name, schedule: { verified } }: { name: string; schedule: Schedule },
+  reports: readonly MemberFindings[],
+): void {
+  if (verified === undefined) return;
+  const looks = looksAt(name, reports);
+  // A member that has last looked at an earlier backup says nothing against this one, which its writer has just verified.
+  if (!looks.every(({ fault }) => fault?.sinceMs === verified.startMs)) return;
+  const silent = reports.filter(({ findings }) => findings === undefined).map(({ member }) => member);
+  if (silent.length === 0 && looks.length > 0) add(BACKUP_UNREADABLE, { name, detail: looks[0]?.fault?.detail });
+  else doubt(BACKUP_UNREADABLE, `no result yet from ${silent.join(", ") || "any member"}`);
+}
+
+function addSharedDisk(
+  { add }: ConditionSurvey,
   { name, schedule: { verified }, mustBeShared }: { name: string; schedule: Schedule; mustBeShared: boolean },
   reports: readonly MemberFindings[],
 ): void {
   if (verified === undefined) return;
-  const looks = reports.flatMap(({ member, findings }) => {
-    if (findings === undefined) return [];
-    const fault = findings.unreadable.find((subject) => subject.name === name);
-    return { member, fault, isOnDataDisk: findings.onDataDisk.some((subject) => subject.name === name) };
-  });
+  const looks = looksAt(name, reports);
   const namesOf = (some: typeof looks): string => some.map(({ member }) => member).join(", ");
-
-  // A member that has last looked at an earlier backup says nothing against this one, which its writer has just verified.
-  if (looks.every(({ fault }) => fault?.sinceMs === verified.startMs)) {
-    const silent = reports.filter(({ findings }) => findings === undefined).map(({ member }) => member);
-    if (silent.length === 0 && looks.length > 0) add(BACKUP_UNREADABLE, { name, detail: looks[0]?.fault?.detail });
-    else doubt(BACKUP_UNREADABLE, `no result yet from ${silent.join(", ") || "any member"}`);
-  }
-
   const holders = looks.filter(({ isOnDataDisk }) => isOnDataDisk);
   const without = looks.filter(({ fault }) => fault !== undefined);
   const reasons: string[] = [];
@@ -155,4 +183,13 @@ function addFindings(
   if (mustBeShared && without.length > 0 && without.length < looks.length)
     reasons.push(`not readable for ${namesOf(without)}: ${without[0]?.fault?.detail}`);
   if (reasons.length > 0) add(BACKUP_SHARES_DISK, { name, detail: reasons.join("; ") });
+}
+
+/** What the members that have looked say about one schedule. */
+function looksAt(name: string, reports: readonly MemberFindings[]) {
+  return reports.flatMap(({ member, findings }) => {
+    if (findings === undefined) return [];
+    const fault = findings.unreadable.find((subject) => subject.name === name);
+    return { member, fault, isOnDataDisk: findings.onDataDisk.some((subject) => subject.name === name) };
+  });
 }

@@ -95,6 +95,7 @@ export const SCHEDULE_FORM: FormHints = {
 type ScheduleFields = Fields<typeof SCHEDULE_FIELDS>;
 type Bucket = Extract<Destination, { readonly type: "aws-s3" }>;
 
+export const DEFAULT_FILE_PREFIX = "vault-snapshot";
 const MAX_INTERVAL_SECONDS = 366 * 86_400;
 
 const STORE_CA = new CaRule<Destination>((destination) => {
@@ -117,7 +118,7 @@ export const UNUSED_STORE_CA: OpenSetting = unusedCa([
 export function changedSettings(before: ScheduleSettings | undefined, fields: ScheduleFields): ScheduleSettings {
   const intervalSeconds = fields.get("interval") ?? before?.intervalSeconds ?? 0;
   const retain = fields.get("retain") ?? before?.retain ?? 1;
-  const filePrefix = (fields.get("file_prefix") ?? before?.filePrefix) || "vault-snapshot";
+  const filePrefix = (fields.get("file_prefix") ?? before?.filePrefix) || DEFAULT_FILE_PREFIX;
   if (intervalSeconds < 1 || intervalSeconds > MAX_INTERVAL_SECONDS) {
     throw invalid("interval is required, and must be between one second and one year");
   }

@@ -19,6 +19,7 @@ import { StrongroomError } from "@strongroom/runtime";
 import { nameListPath } from "../common/name-list.ts";
 import { namedTrash } from "../common/named-trash.ts";
 import { backupConditions } from "./backup-conditions.ts";
+import { refuseConfigured } from "./configured-schedule.ts";
 import { checkedUrls, saveSchedule } from "./save-schedule.ts";
 import { changedSettings, SCHEDULE_FIELDS, SCHEDULE_FORM, settingsBody, UNUSED_STORE_CA } from "./schedule-fields.ts";
 import { takeBackupPath } from "./take-backup.ts";
@@ -86,6 +87,7 @@ function schedulePath(services: Services): SystemPath {
         summary: "Create or change a backup schedule.",
         longestMs: TRIAL_MS,
         async prepare({ transaction }, fields) {
+          refuseConfigured(services.dependencies, fields.get("name"));
           const before = schedules.get(transaction, checkedName(fields.get("name")));
           const { destination } = changedSettings(before, fields);
           checkedUrls(destination, backups);
@@ -103,6 +105,7 @@ function schedulePath(services: Services): SystemPath {
       delete: {
         summary: "Delete a backup schedule. Its files stay.",
         handler: (context, fields) => {
+          refuseConfigured(services.dependencies, fields.get("name"));
           trash.keep(context, fields.get("name"));
           schedules.delete(context.transaction, fields.get("name"));
           return { kind: "empty" };

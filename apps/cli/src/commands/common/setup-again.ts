@@ -3,9 +3,7 @@ import type { Connection } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import { awaitsFirstBackup, SCHEDULE, scheduleBackups } from "../../setup/safeguards.ts";
-import { askBackups, BUCKET, SETUP_FLAGS, type SetupFlags } from "./setup-flags.ts";
-
-const isOfBackups = (name: string): boolean => /^(?:backup|s3-)/.test(name);
+import { askBackups, BUCKET, givenFlags, isOfBackups, type SetupFlags } from "./setup-flags.ts";
 
 /**
  * Gives the options of a bucket to a cluster that has no backup yet, and names the options that have no effect. The same
@@ -13,9 +11,7 @@ const isOfBackups = (name: string): boolean => /^(?:backup|s3-)/.test(name);
  */
 export async function amendSetup(context: Context, flags: SetupFlags, connection: Connection): Promise<boolean> {
   const { terminal } = context;
-  const given = (Object.keys(SETUP_FLAGS) as (keyof SetupFlags)[]).filter(
-    (name) => name !== "yes" && flags[name] !== undefined && flags[name] !== false,
-  );
+  const given = givenFlags(flags);
   const api = new ServerApi(connection);
   const isAwaited = flags.backups?.startsWith(BUCKET) ? await awaitsFirstBackup(api) : false;
   const ignored = given.filter((name) => !(isAwaited && isOfBackups(name)));

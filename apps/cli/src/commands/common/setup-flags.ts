@@ -6,7 +6,7 @@ import type { Context } from "../../input/context.ts";
 import type { FlagDeclaration, FlagValues } from "../../input/flags.ts";
 import { answerOf } from "../../input/question.ts";
 import { readPem, readText } from "../../input/text-input.ts";
-import type { Administrator, SetupPlan, SharePlan } from "../../setup/plan.ts";
+import type { Administrator, ScheduleFields, SetupPlan, SharePlan } from "../../setup/plan.ts";
 import { folderStore } from "../operator/raft/snapshot-source.ts";
 import { readPgpKeys } from "./read-share.ts";
 import { CUSTODIAN_FLAGS, DEFAULT_SHARES, DEFAULT_THRESHOLD, SHARE_FLAGS } from "./share-flags.ts";
@@ -71,6 +71,8 @@ export interface SetupDefaults {
   readonly auditFile: string;
   /** Without one, the operator must name a place. */
   readonly backups: string | undefined;
+  /** The nodes' configuration schedules the backups. */
+  readonly hasConfiguredBackups?: boolean;
   /** The custodians have their shares, so the questions about them are left out. */
   readonly hasShares: boolean;
 }
@@ -92,7 +94,7 @@ export async function askSetupPlan(context: Context, flags: SetupFlags, defaults
     isConfirmed: flags.yes,
     memberUnseal: flags["member-unseal"],
     auditFile,
-    backups: await askBackups(context, flags, defaults.backups),
+    backups: defaults.hasConfiguredBackups ? "configured" : await askBackups(context, flags, defaults.backups),
     administrator: await askAdministrator(context, flags),
   };
 }
@@ -100,15 +102,33 @@ export async function askSetupPlan(context: Context, flags: SetupFlags, defaults
 /** Returns the lines of a plan for the operator, as pairs of a name and a value. They have no secret. */
 export function setupPlanRows(plan: SetupPlan, { hasShares }: SetupDefaults): readonly (readonly [string, string])[] {
   const { shares, threshold, pgpKeys, backups, administrator } = plan;
-  const bucket = backups["aws_s3_bucket"] === undefined ? "" : `${BUCKET}${backups["aws_s3_bucket"]}/`;
   const split = `${threshold} of ${shares}${pgpKeys.length > 0 ? ", each encrypted to its custodian" : ""}`;
   return [
     ...(hasShares ? [] : [["Shares", split] as const]),
     ["Audit records", plan.auditFile],
-    ["Backups", `${bucket}${backups["path_prefix"]}, every ${backups["interval"]}, the last ${backups["retain"]}`],
-    ["Archived log", backups["log_window"] === undefined ? "none" : `the last ${backups["log_window"]}`],
+    ...backupRows(backups),
     ["Administrator", administrator.name],
   ];
+}
+
+function backupRows(backups: SetupPlan["backups"]): readonly (readonly [string, string])[] {
+  if (backups === "configured") return [["Backups", "as in the value server.backups"]];
+  const bucket = backups["aws_s3_bucket"] === undefined ? "" : `${BUCKET}${backups["aws_s3_bucket"]}/`;
+  return [
+    ["Backups", `${bucket}${backups["path_prefix"]}, every ${backups["interval"]}, the last ${backups["retain"]}`],
+    ["Archived log", backups["log_window"] === undefined ? "none" : `the last ${backups["log_window"]}`],
+  ];
+}
+
+/** Returns the names of the flags that were given, without `yes`. */
+export function givenFlags(flags: SetupFlags): string[] {
+  return (Object.keys(SETUP_FLAGS) as (keyof SetupFlags)[]).filter(
+    (name) => name !== "yes" && flags[name] !== undefined && flags[name] !== false,
+  );
+}
+
+export function isOfBackups(flag: string): boolean {
+  return /^(?:backup|s3-)/.test(flag);
 }
 
 /** Reads a secret from a file, or else from a hidden prompt or the next line of a pipe. Throws `LocalError` if it is empty. */
@@ -150,7 +170,7 @@ export async function askBackups(
   context: Context,
   flags: SetupFlags,
   fallback: string | undefined,
-): Promise<SetupPlan["backups"]> {
+): Promise<ScheduleFields> {
   const question = "Place for backups: a folder on another disk, or s3://BUCKET/FOLDER";
   const place = await answerOf(context.terminal, {
     given: flags.backups,
@@ -194,7 +214,7 @@ export async function askBackups(
   };
 }
 
-function logWindowOf(flags: SetupFlags): SetupPlan["backups"] {
+function logWindowOf(flags: SetupFlags): ScheduleFields {
   const window = flags["backup-log-window"] ?? OWN_FLAGS["backup-log-window"].default;
   const seconds = parseDuration(window) ?? -1;
   if (seconds < 0 || seconds > 366 * 86_400)

@@ -8,7 +8,7 @@ import { earlierClusterText, releaseHost, setupPhaseOf } from "../../pods/releas
 import type { SetupPlan } from "../../setup/plan.ts";
 import { setUpCluster } from "../../setup/set-up-cluster.ts";
 import { amendSetup } from "../common/setup-again.ts";
-import { askSetupPlan, SETUP_FLAGS, setupPlanRows } from "../common/setup-flags.ts";
+import { askSetupPlan, givenFlags, isOfBackups, SETUP_FLAGS, setupPlanRows } from "../common/setup-flags.ts";
 import { POD_FLAGS, withPods } from "./release-flags.ts";
 
 // As in kubectl, -n is the namespace here.
@@ -21,9 +21,9 @@ export const kubernetesInit: Command = defineCommand({
   strongroom kubernetes init -n secrets
   strongroom kubernetes init -n secrets -pgp-keys=ana.asc,bo.asc,cy.asc
 
-Audit records go to the volume of server.auditStorage, or else to the pods' logs. Backups go to the claim of server.backupStorage, or else to the leader's own volume.
+Audit records go to the volume of server.auditStorage, or else to the pods' logs. Backups go to the bucket of server.backups, to the claim of server.backupStorage, or else to the pods' own volumes.
 
-A second run resumes. It never begins anew on a release that has had a cluster. The exit code is 3 if a critical condition is open at the end.`,
+A second run resumes. It never begins anew on a release that has had a cluster, or whose bucket has backups. The exit code is 3 if a critical condition is open at the end.`,
   flags: {
     ...POD_FLAGS,
     ...FLAGS,
@@ -39,16 +39,21 @@ A second run resumes. It never begins anew on a release that has had a cluster. 
     const publicAddress = URL.parse(flags["public-address"] ?? FORWARDED);
     if (publicAddress === null || !/^https?:$/.test(publicAddress.protocol))
       throw new LocalError("-public-address needs a URL such as https://strongroom.example.com.");
-    return withPods(context, flags, (cluster) => {
+    return withPods(context, flags, async (cluster) => {
       const { release } = cluster;
       const options = { publicAddress, token: tokenInUse(context.environment), memberUnseal: flags["member-unseal"] };
       const setupFlags = { ...flags, n: undefined, t: undefined };
+      const hasConfiguredBackups = /^backups \{/m.test((await release.podConfig()) ?? "");
+      const [stray] = hasConfiguredBackups ? givenFlags(setupFlags).filter(isOfBackups) : [];
+      if (stray !== undefined)
+        throw new LocalError(`The value server.backups schedules this release's backups. Leave -${stray} out.`);
       const askPlan = async (): Promise<SetupPlan> => {
         await requirePermissions(release);
         const audit = release.folderOf("audit");
         const defaults = {
           auditFile: audit === undefined ? "stdout" : `${audit}/audit.log`,
           backups: release.folderOf("backups") ?? "/var/lib/strongroom/backups",
+          hasConfiguredBackups,
           hasShares: (await setupPhaseOf(release)) === "handed-over",
         };
         const plan = await askSetupPlan(context, setupFlags, defaults);

@@ -27,6 +27,10 @@ grpc_listener "tcp" {
   {{- . | nindent 2 }}
   {{- end }}
 }
+{{- with include "strongroom.backupsConfig" . }}
+
+{{ . }}
+{{- end }}
 {{- with .Values.server.seal }}
 
 {{ tpl . $ | trim }}
@@ -37,6 +41,28 @@ grpc_listener "tcp" {
 {{- end }}
 {{- end -}}
 
+{{/* An upgrade with --reuse-values lacks the chart's defaults, and those of the server are the same. */}}
+{{- define "strongroom.backupsConfig" -}}
+{{- $values := .Values.server.backups | default dict }}
+{{- with $values.bucket }}
+{{- $parts := trimPrefix "s3://" . | splitList "/" }}
+{{- $keys := dict "aws_s3_bucket" (first $parts) "path_prefix" (rest $parts | join "/") }}
+{{- $names := dict "region" "aws_s3_region" "endpoint" "aws_s3_endpoint" "forcePathStyle" "aws_s3_force_path_style" "caCertificate" "aws_s3_ca_certificate" "serverSideEncryption" "aws_s3_server_side_encryption" "kmsKey" "aws_s3_kms_key" "interval" "interval" }}
+{{- range $name, $key := $names }}{{ with get $values $name }}{{ $_ := set $keys $key . }}{{ end }}{{ end }}
+{{- with $values.retain }}{{ $_ := set $keys "retain" (int .) }}{{ end }}
+{{- if hasKey $values "logWindow" }}{{ $_ := set $keys "log_window" (toString $values.logWindow) }}{{ end }}
+{{- if $values.secretName }}{{ $_ := set $keys "credentials_directory" "/etc/strongroom-backups" }}{{ end -}}
+backups {
+  {{- include "strongroom.hclKeys" $keys | trim | nindent 2 }}
+}
+{{- end }}
+{{- end -}}
+
+{{/* The secret with the bucket's access key, if the release has one. */}}
+{{- define "strongroom.backupsSecret" -}}
+{{- with .Values.server.backups }}{{ if .bucket }}{{ .secretName | default "" }}{{ end }}{{ end -}}
+{{- end -}}
+
 {{/* How "pod" finds its cluster while its volume is empty. A member does not depend on it, so a change replaces no pod. */}}
 {{- define "strongroom.podConfig" -}}
 {{- $root := .root }}
@@ -44,6 +70,10 @@ grpc_listener "tcp" {
 {{- $fullname := include "strongroom.fullname" $root }}
 {{- $isFirst := eq .pod (print $fullname "-0") }}
 {{- $founds := include "strongroom.founds" $root }}
+{{- with and $isFirst ($server.backups | default dict).beginAnew -}}
+begin_anew = {{ toRawJson . }}
+
+{{ end -}}
 {{- if not $server.seal -}}
 join_file = "/etc/strongroom-join/{{ .pod }}"
 

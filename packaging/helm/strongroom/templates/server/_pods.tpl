@@ -65,6 +65,8 @@ spec:
       env:
         - name: POD_NAME
           valueFrom: { fieldRef: { fieldPath: metadata.name } }
+        - name: STRONGROOM_POD_NAMESPACE
+          valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
         - name: VAULT_RAFT_NODE_ID
           value: $(POD_NAME)
         - name: VAULT_API_ADDR
@@ -132,6 +134,9 @@ spec:
         {{- if $server.backupStorage.claimName }}
         - { name: backups, mountPath: /var/backups/strongroom }
         {{- end }}
+        {{- if include "strongroom.backupsSecret" . }}
+        - { name: backups-key, mountPath: /etc/strongroom-backups, readOnly: true }
+        {{- end }}
         {{- if include "strongroom.setsItselfUp" . }}
         - { name: set-up, mountPath: /etc/strongroom-set-up, readOnly: true }
         {{- end }}
@@ -154,6 +159,11 @@ spec:
     {{- with $server.backupStorage.claimName }}
     - name: backups
       persistentVolumeClaim: { claimName: {{ quote . }} }
+    {{- end }}
+    {{- with include "strongroom.backupsSecret" . }}
+    {{- /* Optional, because a missing Secret must stop the backups and not the pods. */}}
+    - name: backups-key
+      secret: { secretName: {{ quote . }}, optional: true, defaultMode: 0440 }
     {{- end }}
     {{- if include "strongroom.setsItselfUp" . }}
     - name: set-up

@@ -3,6 +3,9 @@
 {{- if and $server.restore (not (include "strongroom.founds" .)) }}
 {{- fail "server.restore starts a new cluster: it needs server.ha.bootstrap, and excludes nonVoter and retryJoin" }}
 {{- end }}
+{{- if and ($server.restore | default dict).from_backups (not (include "strongroom.backupsConfig" .)) }}
+{{- fail "server.restore.from_backups needs server.backups.bucket" }}
+{{- end }}
 {{- if and $server.ha.nonVoter $server.seal (not $server.ha.retryJoin) }}
 {{- fail "server.ha.nonVoter with a seal needs the members of the main site in server.ha.retryJoin" }}
 {{- end }}
