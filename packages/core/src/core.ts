@@ -260,6 +260,7 @@ export class Core {
   async #end(graceMs: number): Promise<void> {
     await this.background.close();
     if (this.#underWay > 0) await this.#idle(graceMs);
+    this.background.closeTasks();
     this.#unsubscribe();
     this.#demand.close();
     this.#stopReleasing();

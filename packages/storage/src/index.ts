@@ -105,5 +105,6 @@ export type { Table, TableEntry, TableImage, TableIterator, TableOp, TableSnapsh
 export { PAGE_BYTES } from "./table.ts";
 export { DATA_DAMAGED } from "./table-conditions.ts";
 export { type ClusterTimings, limitMs, type TimeLimit } from "./time-limit.ts";
+export { decodeTimeline, encodeTimeline, type RestoredEnd, TIMELINE_KEY, type TimelineRow } from "./timeline-row.ts";
 export { KEPT_ROW_BYTES, Transaction } from "./transaction.ts";
 export { onNextChange } from "./watch-path.ts";

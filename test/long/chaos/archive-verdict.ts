@@ -4,6 +4,7 @@ import {
   type BackupStore,
   encodeSegment,
   listBackups,
+  MomentRefusedError,
   readSegments,
   type Segment,
   segmentFileName,
@@ -12,7 +13,7 @@ import {
 import { collect, MemoryStore } from "@strongroom/backup/testing";
 import { peekSnapshot, ReplayError } from "@strongroom/cluster";
 import { present, type Random, toHex } from "@strongroom/runtime";
-import { findRestorePoint, openRestorePoint } from "@strongroom/server/backups";
+import { OFFLINE_READER, openRestorePoint, readArchive, resolveMoment } from "@strongroom/server/backups";
 import type { Gap, Moment } from "./archive-faults.ts";
 
 interface Place {
@@ -20,7 +21,7 @@ interface Place {
   readonly workDirectory: string;
 }
 
-type Outcome = Omit<Moment, "after"> | ReplayError;
+type Outcome = Omit<Moment, "after"> | ReplayError | MomentRefusedError;
 
 const NEVER = new AbortController().signal;
 
@@ -63,7 +64,7 @@ export async function checkDamage(place: Place, random: Random): Promise<string[
   for (const [name, copy] of Object.entries(damaged)) {
     violations.push(...failsAt(`a ${name} segment`, await replay(copy, "first"), victim.before.logTimeMs));
     const named = await replay(copy, "first", victim.before.logTimeMs);
-    if (named instanceof ReplayError || named.index !== victim.before.index)
+    if (named instanceof Error || named.index !== victim.before.index)
       violations.push(`the last good time before a ${name} segment does not restore`);
   }
 
@@ -73,7 +74,7 @@ export async function checkDamage(place: Place, random: Random): Promise<string[
     await replay(withVictimAs(file(victim)), "first"),
     await replay(withVictimAs(file(victim), file(both)), "first"),
   ];
-  if (whole instanceof ReplayError) return [...violations, whole.message];
+  if (whole instanceof Error) return [...violations, whole.message];
   return [...violations, ...differences({ ...whole, after: "a repeated segment" }, repeated)];
 }
 
@@ -87,30 +88,27 @@ export async function checkGap(place: Place, { inside, afterwards, status }: Gap
 }
 
 async function replay({ store, workDirectory }: Place, from: "first" | "newest", untilMs?: number): Promise<Outcome> {
-  const all = await listBackups(store, "", NEVER);
-  const point = await findRestorePoint(
-    store,
-    [{ clusterId: "", backups: from === "first" ? all.slice(-1) : all }],
-    untilMs,
-  );
+  const first = from === "first" ? (await listBackups(store, "", NEVER)).at(-1)?.name : undefined;
   try {
-    await using state = await openRestorePoint(point, () => workDirectory);
+    const archive = await readArchive(store, OFFLINE_READER, NEVER);
+    const moment = await resolveMoment(archive, { untilMs, nowMs: Date.now(), from: first }, NEVER);
+    await using state = await openRestorePoint(moment, () => workDirectory);
     const { header } = await peekSnapshot(state.open());
     return { index: header.metadata.index, logTimeMs: header.logTimeMs, digest: toHex(header.digest) };
   } catch (error) {
-    if (error instanceof ReplayError) return error;
+    if (error instanceof ReplayError || error instanceof MomentRefusedError) return error;
     throw error;
   }
 }
 
 function differences(expected: Moment, found: Outcome): string[] {
-  if (found instanceof ReplayError) return [`after "${expected.after}": ${found.message}`];
+  if (found instanceof Error) return [`after "${expected.after}": ${found.message}`];
   if (found.index === expected.index && found.digest === expected.digest) return [];
   return [`the cluster had ${JSON.stringify(expected)}, and the restore has ${JSON.stringify(found)}`];
 }
 
 function failsAt(what: string, found: Outcome, lastGoodMs: number): string[] {
-  if (!(found instanceof ReplayError)) return [`a restore passed ${what}`];
+  if (!(found instanceof Error)) return [`a restore passed ${what}`];
   return found.lastGoodMs === lastGoodMs
     ? []
     : [`${what} after ${new Date(lastGoodMs).toISOString()}: ${found.message}`];

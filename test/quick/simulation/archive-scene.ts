@@ -2,17 +2,30 @@
  * Whole replicas on virtual time, whose leader archives its log with the product's shipper. Leaders die during uploads,
  * and the store hangs or fills. The scene records the digest of every index, as the replicas have computed it.
  */
-import { BackupStoreError, backupFileName, type LogPosition, LogShipper, segmentFolder } from "@strongroom/backup";
+import {
+  BackupStoreError,
+  backupFileName,
+  type LogPosition,
+  LogShipper,
+  type TimelineRecord,
+} from "@strongroom/backup";
 import { MemoryStore, type StoreCall } from "@strongroom/backup/testing";
 import { positionAfter, SnapshotSource, StateMachine, sealedAuthenticator } from "@strongroom/cluster";
 import { TestCluster, type TestNode, type TestNodeOptions } from "@strongroom/cluster/testing";
 import type { Entry } from "@strongroom/raft";
-import { sleep, toHex, utf8 } from "@strongroom/runtime";
+import { sleep, toHex, toUuid, utf8 } from "@strongroom/runtime";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { KEY_KIND, KEYRING_KEY, makeKey, SEAL_RECORD_KEY } from "@strongroom/storage";
 
 export const OWNER = "00000000000000aa";
 export const CLUSTER_ID: Uint8Array = new Uint8Array(16).fill(7);
+export const RECORD: TimelineRecord = {
+  id: toUuid(CLUSTER_ID),
+  clusterId: toUuid(CLUSTER_ID),
+  barrierId: "ab".repeat(16),
+  role: "original",
+  sinceMs: 0,
+};
 
 const SHIPPING = { intervalMs: 60, segmentBytes: 2048 } as const;
 const SMALL_TAIL = { maxBytes: 8 * 1024, maxEntries: 24 } as const;
@@ -184,15 +197,26 @@ export class ArchiveScene {
       positionAfter: (position: LogPosition, entries: readonly object[]) =>
         positionAfter(position, entries as readonly Entry[]),
       sign: (message: Uint8Array) => this.#cluster.keys.sign(message),
+      verify: () => true,
+    };
+    const clock = () => {
+      const [logMs, wallMs] = [node.store.logTimeMs(), node.store.presentMs()];
+      return { logMs, wallMs, monotonicMs: this.#time.monotonicMs() };
+    };
+    const confirm = async (): Promise<void> => {
+      (await node.store.linearizableSnapshot(this.#cluster.within(1_000))).release();
+      if (!node.store.isLeaderNode()) throw new Error("another node leads");
     };
     const shipper = new LogShipper(
-      { ...SHIPPING, clusterId: CLUSTER_ID, start },
-      { folder: segmentFolder(this.store, OWNER), log, timers: this.#time, nowMs: () => this.#time.wallMs() },
+      { ...SHIPPING, record: RECORD, owner: OWNER, start, embedsMarks: true },
+      { store: this.store, log, timers: this.#time, clock, confirm },
     );
     const stop = new AbortController();
     this.#shipping.set(node, { shipper, stop });
     const unsubscribe = node.store.onInvalidation(() => shipper.notify());
-    if ((await shipper.run(stop.signal)) === "lost") {
+    const end = await shipper.run(stop.signal);
+    if (end.kind === "diverged") throw new Error("a leader has taken its own archive for another history");
+    if (end.kind === "lost") {
       this.gaps++;
       await this.#backUp({ restartsArchive: true });
     }

@@ -1,25 +1,44 @@
 /** Restores from the archives of simulated clusters, as they were written and after damage. */
 import {
+  type ArchiveReader,
   encodeSegment,
   listBackups,
+  MomentRefusedError,
+  readArchive,
   readSegments,
+  resolveMoment,
   type Segment,
   segmentFileName,
   segmentFolder,
 } from "@strongroom/backup";
 import { collect, MemoryStore } from "@strongroom/backup/testing";
-import { inspectSnapshot, positionAfter, type Replay, ReplayError, replayedSnapshot } from "@strongroom/cluster";
+import {
+  inspectSnapshot,
+  peekSnapshot,
+  positionAfter,
+  type Replay,
+  ReplayError,
+  replayedSnapshot,
+} from "@strongroom/cluster";
 import type { Entry } from "@strongroom/raft";
-import { toHex, toUuid } from "@strongroom/runtime";
-import { findRestorePoint, replayInto } from "@strongroom/server/testing";
+import { toHex } from "@strongroom/runtime";
+import { replayInto } from "@strongroom/server/testing";
 import { MemoryTable } from "@strongroom/storage/testing";
 import { beforeAll, describe, expect, it } from "vitest";
-import { ArchiveScene, CLUSTER_ID, OWNER } from "./archive-scene.ts";
+import { ArchiveScene, CLUSTER_ID, OWNER, RECORD } from "./archive-scene.ts";
 
 const NEVER = new AbortController().signal;
 const ONLY_SEED = process.env["STRONGROOM_SEED"];
 const SEEDS = ONLY_SEED === undefined ? [1, 2, 3, 6] : ONLY_SEED.split(",").map(Number);
 const FOLDER = `log-${OWNER}/`;
+
+/** The scene's seal record is only a text. */
+const READER: ArchiveReader = {
+  async peek(backup) {
+    const { metadata, chain, logTimeMs } = (await peekSnapshot(backup)).header;
+    return { ...RECORD, position: { index: metadata.index, chain, logTimeMs }, timeline: undefined };
+  },
+};
 
 type Files = Map<string, Uint8Array>;
 type Damage = (files: Files, segment: Segment) => void;
@@ -47,10 +66,10 @@ describe.each(SEEDS)("the archive of the simulated cluster %i", (seed) => {
 
   /** Checks the digest of every result, over the rows themselves. */
   async function restore(files: Files, untilMs?: number): Promise<Replay> {
-    const folder = new MemoryStore({ files });
-    const history = [{ clusterId: toUuid(CLUSTER_ID), backups: await listBackups(folder, "", NEVER) }];
+    const archive = await readArchive(new MemoryStore({ files }), READER, NEVER);
+    const moment = await resolveMoment(archive, { untilMs, nowMs: Number.POSITIVE_INFINITY }, NEVER);
     const table = new MemoryTable();
-    const replay = await replayInto(table, await findRestorePoint(folder, history, untilMs));
+    const replay = await replayInto(table, moment);
     const { header } = await inspectSnapshot(replayedSnapshot(table, replay));
     expect(toHex(header.digest)).toBe(scene.digests.get(header.metadata.index));
     expect(header.logTimeMs).toBeLessThanOrEqual(untilMs ?? Number.POSITIVE_INFINITY);
@@ -60,13 +79,13 @@ describe.each(SEEDS)("the archive of the simulated cluster %i", (seed) => {
   /** Returns undefined after a failure whose last good time can be restored. */
   async function restoreOrFail(files: Files, untilMs?: number): Promise<Replay | undefined> {
     const result = await restore(files, untilMs).catch((error: unknown) => {
-      if (error instanceof ReplayError) return error;
+      if (error instanceof ReplayError || error instanceof MomentRefusedError) return error;
       throw error;
     });
-    if (!(result instanceof ReplayError)) return result;
-    expect(result.message).toContain(new Date(result.lastGoodMs).toISOString());
-    const { header, reachedEnd } = await restore(files, result.lastGoodMs);
-    expect([header.logTimeMs, reachedEnd]).toEqual([result.lastGoodMs, false]);
+    if (!(result instanceof Error)) return result;
+    const { lastGoodMs = Number.NaN } = result;
+    expect(result.message).toContain(new Date(lastGoodMs).toISOString());
+    expect((await restore(files, lastGoodMs)).header.logTimeMs).toBe(lastGoodMs);
     return undefined;
   }
 
@@ -86,8 +105,8 @@ describe.each(SEEDS)("the archive of the simulated cluster %i", (seed) => {
   }
 
   it("restores every acknowledged write, although leaders died during uploads and the store failed", async () => {
-    const { header, reachedEnd } = await restore(scene.store.state.files);
-    expect([scene.killedUploads, reachedEnd]).toEqual([2, true]);
+    const { header } = await restore(scene.store.state.files);
+    expect(scene.killedUploads).toBe(2);
     expect(header.metadata.index).toBeGreaterThanOrEqual(lastAcknowledged());
   });
 

@@ -18,7 +18,7 @@ import { restoreMachine } from "../setup/restored-machine.ts";
 import { amendSetup } from "./common/setup-again.ts";
 import { readBackup } from "./common/setup-backup.ts";
 import { askSetupPlan, SETUP_FLAGS, setupPlanRows } from "./common/setup-flags.ts";
-import { UNTIL_FLAG } from "./operator/raft/restore-source.ts";
+import { MOMENT_FLAGS } from "./operator/raft/restore-source.ts";
 import { BUCKET_FLAGS } from "./operator/raft/snapshot-source.ts";
 
 const NODES_MAX = 9;
@@ -41,8 +41,12 @@ const RESTORE_FLAGS = {
     help: "Make the cluster from a backup: a file, a folder for its newest moment, or either as s3://BUCKET/…. The default of -nodes is then that of its plan.",
   },
   until: {
-    ...UNTIL_FLAG.until,
+    ...MOMENT_FLAGS.until,
     help: "With -restore of a folder: leave out the writes after this time, such as 2026-01-02T14:02:30Z.",
+  },
+  timeline: {
+    ...MOMENT_FLAGS.timeline,
+    help: "With -restore of a folder: use this timeline, as `operator raft snapshot list` shows it.",
   },
   "accept-unsigned": {
     kind: "switch",
@@ -124,7 +128,7 @@ At a terminal it asks for the settings that you did not give as options. Without
       };
       return alone(layout, () => restoreMachine(machine, restoring));
     }
-    refuseFlags(flags, ["accept-unsigned", "until"], "needs -restore");
+    refuseFlags(flags, ["accept-unsigned", "until", "timeline"], "needs -restore");
     const joinFiles = (flags["join-files"] ?? fromEnvironment(environment, "JOIN_FILES"))?.split(",") ?? [];
     const founding: Founding = {
       nodes: joinFiles.length > 0 ? joinFiles.length + 1 : nodes,

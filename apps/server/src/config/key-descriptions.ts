@@ -108,6 +108,7 @@ export const SERVER_BLOCKS: readonly BlockDescription[] = [
       from_backups: ["Takes the bucket and its credentials from the `backups` block.", "`false`"],
       path_prefix: "The folder, on the disk or in the bucket.",
       backup: ["The name of a file in the folder, which is restored without the archived log.", "the newest moment"],
+      timeline: ["The timeline to restore, as `snapshot list` shows it.", "the one that has replaced all others"],
       until: ["Leaves out the writes after this time, such as `2026-01-02T14:02:30Z`.", "the newest moment"],
       file_prefix:
         "Limits the search for the newest backup to names with this beginning. Set it if several clusters share the folder.",

@@ -10,7 +10,9 @@ export interface RestoreConfig {
   /** The name of a file in the folder. Undefined: the newest scheduled backup whose name starts with `filePrefix`. */
   readonly backup: string | undefined;
   readonly filePrefix: string;
-  /** The log time after which writes are left out. Undefined: the newest moment of the folder. */
+  /** Undefined: the timeline that has replaced all others. */
+  readonly timeline: string | undefined;
+  /** The time after which writes are left out. Undefined: the newest moment of the timeline. */
   readonly untilMs: number | undefined;
   readonly acceptUnsigned: boolean;
 }
@@ -40,10 +42,12 @@ export function readRestore(
     return readBucket(reader, pathPrefix ?? "", fail);
   };
   const until = reader.string("until") || undefined;
+  const timeline = reader.string("timeline") || undefined;
   const config: RestoreConfig = {
     source: readSource(),
     backup: inFolder("backup"),
     filePrefix: inFolder("file_prefix") ?? "",
+    timeline,
     untilMs:
       until === undefined
         ? undefined
@@ -53,8 +57,8 @@ export function readRestore(
   if (reader.boolean("hold") === false)
     warnings.push(`line ${section.at.line}: restore ignores hold = false: every restored cluster starts on hold`);
   reader.finish();
-  if (until !== undefined && (file ?? config.backup) !== undefined)
-    fail("takes until only for a folder or a bucket, without file or backup");
+  if ((until ?? timeline) !== undefined && (file ?? config.backup) !== undefined)
+    fail("takes until and timeline only for a folder or a bucket, without file or backup");
   if (config.backup?.includes("/")) fail("needs a file name as backup, and its folder as path_prefix");
   return config;
 }

@@ -3,16 +3,17 @@
  * nodes then join it. Loaded only if a restore is configured.
  */
 import { createReadStream } from "node:fs";
-import { join } from "node:path";
-import { type BackupStore, BucketStore, FolderStore } from "@strongroom/backup";
+import { basename, dirname, join } from "node:path";
+import { type BackupStore, BucketStore, FolderStore, readArchive, resolveMoment } from "@strongroom/backup";
 import { abandonRestore, beginRestore, holdsData, REPLAY_WORK } from "@strongroom/cluster";
 import { asError, StrongroomError } from "@strongroom/runtime";
 import { decodeSealRecord } from "@strongroom/seal";
 import { locationOf } from "../config/bucket-config.ts";
 import type { RestoreConfig } from "../config/index.ts";
 import { buildDataDirectory, requireSignature } from "../offline/restore.ts";
-import { describeSeries, newestOfOneHistory, surveyBackups } from "../offline/stored-backups.ts";
-import { findRestorePoint, openRestorePoint, type RestorableState } from "../replay/restore-point.ts";
+import { OFFLINE_READER } from "../replay/archive-reader.ts";
+import { unaccountedText, unusedAfterFile, unusedAfterMoment, unusedText } from "../replay/restore-notes.ts";
+import { openRestorePoint, type RestorableState } from "../replay/restore-point.ts";
 import { openKeyServices } from "../seal/configured-key-services.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { initialisedPeer } from "./initialised-peer.ts";
@@ -57,6 +58,7 @@ export async function restoreAtStart(
     await using state = await prepare();
     const { header, clusterId } = await buildDataDirectory(dataDirectory, state.open(), {
       replay: state.replay,
+      moment: state.moment,
       approve: async ({ trailer, sealRecord }) => {
         if (!config.acceptUnsigned) requireSignature(trailer, "accept_unsigned = true");
         await requireKey(sealRecord, settings, parts);
@@ -68,9 +70,13 @@ export async function restoreAtStart(
     });
     logger.warn("restored a backup as a new cluster", {
       taken: new Date(header.logTimeMs).toISOString(),
-      archiveEnd: state.replay?.reachedEnd ?? false,
+      archiveEnd: state.replay !== undefined && state.moment?.isNewest === true,
       clusterId,
     });
+    const { moment } = state;
+    const unused = moment && (await unusedAfterMoment(moment, state));
+    if (unused !== undefined) logger.warn(unusedText(unused));
+    if (moment !== undefined) logger.warn(unaccountedText(moment, parts.clock.wallMs()));
   } catch (cause) {
     abandonRestore(dataDirectory);
     throw new RestoreError(`Cannot restore ${url}: ${asError(cause).message}`, { cause });
@@ -78,32 +84,43 @@ export async function restoreAtStart(
 }
 
 async function locate(
-  { source, backup, filePrefix, untilMs }: RestoreConfig,
+  { source, backup, filePrefix, timeline, untilMs }: RestoreConfig,
   workDirectory: string,
   { logger, clock }: RetryJoinParts,
 ): Promise<Located> {
-  if ("file" in source) return fileAt(source.file, () => readLazily(source.file));
+  const warnOfLog = async (store: BackupStore, name: string): Promise<void> => {
+    const unused = await unusedAfterFile(store, name);
+    if (unused !== undefined) logger.warn(unusedText(unused));
+  };
+  if ("file" in source) {
+    await warnOfLog(new FolderStore(dirname(source.file)), basename(source.file));
+    return fileAt(source.file, () => readLazily(source.file));
+  }
   const store: BackupStore =
     "folder" in source ? new FolderStore(source.folder) : new BucketStore(await locationOf(source));
-  if (backup !== undefined) return fileAt(store.url(backup), () => store.read(backup, NEVER));
+  if (backup !== undefined) {
+    await warnOfLog(store, backup);
+    return fileAt(store.url(backup), () => store.read(backup, NEVER));
+  }
   const url = store.url(filePrefix);
   const explain = (cause: unknown): never => {
     throw new RestoreError(`Cannot restore from ${url}: ${asError(cause).message}`, { cause });
   };
-  const all = await surveyBackups(store, filePrefix).catch(explain);
-  if (all.length === 0) throw new RestoreError(`There is no scheduled backup at ${url}. Check the restore block.`);
-  for (const series of all) logger.info("found backups", { series: describeSeries(series) });
-  newestOfOneHistory(all, url, "Name one of them as backup in the restore block.");
-  const point = await findRestorePoint(store, all, untilMs).catch(explain);
+  const archive = await readArchive(store, OFFLINE_READER, NEVER, filePrefix).catch(explain);
+  if (archive.timelines.length + archive.unreadable.length === 0)
+    throw new RestoreError(`There is no scheduled backup at ${url}. Check the restore block.`);
+  const moment = await resolveMoment(archive, { timeline, untilMs, nowMs: clock.wallMs() }, NEVER).catch(explain);
+  logger.info("chose a timeline", { timeline: moment.timeline.id, role: moment.timeline.role });
+  for (const other of moment.passedOver) logger.warn("passed over files in the store", { files: other });
   let [segments, loggedMs] = [0, clock.monotonicMs()];
   const onSegment = (logTimeMs: number): void => {
     segments++;
     if (clock.monotonicMs() - loggedMs < PROGRESS_EVERY_MS) return;
     loggedMs = clock.monotonicMs();
     const reached = new Date(logTimeMs).toISOString();
-    logger.info("replaying the archived log", { reached, segments, of: point.log?.segments ?? 0 });
+    logger.info("replaying the archived log", { reached, segments, of: moment.log?.segments ?? 0 });
   };
-  return { url: store.url(point.name), prepare: () => openRestorePoint(point, () => workDirectory, { onSegment }) };
+  return { url: store.url(moment.backup), prepare: () => openRestorePoint(moment, () => workDirectory, { onSegment }) };
 }
 
 function fileAt(url: string, open: RestorableState["open"]): Located {

@@ -45,7 +45,7 @@ export async function drillSnapshot(given: DrillArguments): Promise<DrilledSnaps
     barrier.open({ rootKey: rootKey.expose(), barrierId: record.barrierId, clusterId, keyringRecord });
     const drill = new Drill(barrier);
     const inspected = await inspectSnapshot(given.open(), (rows) => drill.add(rows));
-    const wrong = findWrongSignature(keys, given.replay ?? inspected);
+    const wrong = findWrongSignature(keys, given.replay ?? inspected, given.moment);
     if (wrong !== undefined) {
       throw new SnapshotRefusedError(`The ${wrong}'s signature is wrong: it was changed after it was saved.`);
     }

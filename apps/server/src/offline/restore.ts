@@ -55,6 +55,7 @@ export async function restoreDataDirectory({
   dataDirectory,
   open,
   replay,
+  moment,
   acceptUnsigned,
   replacesEmptyNode = false,
   isRecovery,
@@ -67,7 +68,7 @@ export async function restoreDataDirectory({
   const owner = ownerOf(directory);
   beginRestore(directory, { replacesEmptyNode });
   try {
-    return await buildDataDirectory(directory, open(), { replay, isRecovery });
+    return await buildDataDirectory(directory, open(), { replay, moment, isRecovery });
   } finally {
     // The server's user could not open the files of root.
     if (process.getuid?.() === 0) giveTo(owner, directory);
@@ -125,7 +126,7 @@ export function requireSignature({ mac }: SnapshotTrailer, option: string): void
 export async function buildDataDirectory(
   directory: string,
   snapshot: AsyncIterable<Uint8Array>,
-  { approve, replay, isRecovery }: Pick<RestoreOptions, "approve" | "replay" | "isRecovery">,
+  { approve, replay, moment, isRecovery }: Pick<RestoreOptions, "approve" | "replay" | "moment" | "isRecovery">,
 ): Promise<RestoredDirectory> {
   const clusterId = nodeEntropy.bytes(CLUSTER_ID_BYTES);
   const nodeId = toNodeId(drawNodeId(nodeEntropy));
@@ -136,12 +137,14 @@ export async function buildDataDirectory(
     {
       approve,
       replay,
+      moment,
       isRecovery,
       restoredMs,
       nodeId,
       // The first unsealing records the node's addresses.
       node: { name: "", clusterAddress: "", apiAddress: "", grpcAddress: "", identityPublicKey: publicKeySpki },
       renewCluster: (record) => encodeClusterRecord({ ...decodeClusterRecord(record), clusterId }),
+      clusterIdOf: (record) => toUuid(decodeClusterRecord(record).clusterId),
     },
     { generations: await Generations.open(directory), walDisk: new NodeWalDisk(join(directory, "wal")) },
   );

@@ -5,25 +5,24 @@ import type { ArchivedMoment, VerifiedSnapshot } from "@strongroom/core";
 import { invalid } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
 import type { Table } from "@strongroom/storage";
-import { findRestorePoint, NoBackupError, replayInto } from "./restore-point.ts";
+import { replayInto } from "./restore-point.ts";
 import { findWrongSignature } from "./signatures.ts";
 
-const UNUSABLE = [ReplayError, NoBackupError, SnapshotDamagedError, SnapshotRefusedError];
+const UNUSABLE = [ReplayError, SnapshotDamagedError, SnapshotRefusedError];
 
 /** Fills the empty `table`. Throws `LogicalError` unless the archive leads to the moment and the keyring has signed it. */
 export async function replayMoment(
   table: Pick<Table, "getSync" | "write">,
-  { store, backups, untilMs, signal }: ArchivedMoment,
+  { moment, signal }: ArchivedMoment,
   keys: SharedKeys,
-): Promise<VerifiedSnapshot & { readonly url: string }> {
+): Promise<VerifiedSnapshot> {
   try {
-    const point = await findRestorePoint(store, [{ clusterId: "", backups }], untilMs);
-    const replay = await replayInto(table, point, { signal });
-    const wrong = replay.trailer.mac.length === 0 ? "snapshot" : findWrongSignature(keys, replay);
+    const replay = await replayInto(table, moment, { signal });
+    const wrong = replay.trailer.mac.length === 0 ? "snapshot" : findWrongSignature(keys, replay, moment);
     if (wrong !== undefined)
       throw invalid(`the ${wrong}'s signature is wrong: it was changed, or is of another cluster`);
     const { clusterId, metadata, logTimeMs } = replay.header;
-    return { clusterId: toUuid(clusterId), index: metadata.index, logTimeMs, url: store.url(point.name) };
+    return { clusterId: toUuid(clusterId), index: metadata.index, logTimeMs };
   } catch (error) {
     throw error instanceof Error && UNUSABLE.some((type) => error instanceof type) ? invalid(error.message) : error;
   }

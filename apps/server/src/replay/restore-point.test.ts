@@ -2,7 +2,7 @@
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { encodeSegment, FolderStore, listSegments, readSegments } from "@strongroom/backup";
+import { encodeSegment, FolderStore, listSegments, readArchive, readSegments, resolveMoment } from "@strongroom/backup";
 import { collect } from "@strongroom/backup/testing";
 import { fromHex, present } from "@strongroom/runtime";
 import { until } from "@strongroom/runtime/testing";
@@ -10,10 +10,10 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parseServerConfig } from "../config/server-config.ts";
 import { restoreAtStart } from "../node/restore-at-start.ts";
 import { drillSnapshot } from "../offline/drill.ts";
-import { surveyBackups } from "../offline/stored-backups.ts";
 import { InlineNode } from "../testing/inline-node.ts";
 import { configText, loggingTo, NODE_WORLD, settingsOf } from "../testing/node-config.ts";
-import { findRestorePoint, openRestorePoint } from "./restore-point.ts";
+import { OFFLINE_READER } from "./archive-reader.ts";
+import { openRestorePoint } from "./restore-point.ts";
 
 const AUTO = "sys/storage/raft/snapshot-auto";
 const NEVER = new AbortController().signal;
@@ -63,8 +63,8 @@ async function restored(name: string, folder: string, more = ""): Promise<Inline
 }
 
 async function drill(folder: string, share: string) {
-  const store = new FolderStore(folder);
-  const point = await findRestorePoint(store, await surveyBackups(store, ""), undefined);
+  const archive = await readArchive(new FolderStore(folder), OFFLINE_READER, NEVER);
+  const point = await resolveMoment(archive, { nowMs: Date.now() }, NEVER);
   await using state = await openRestorePoint(point, () => join(root, "drill"));
   return await drillSnapshot({ ...state, configFiles: [], overrides: {}, readShares: async () => [share] });
 }
@@ -128,8 +128,10 @@ describe("a restore from a folder", () => {
     const lost = present((await segmentsIn(broken)).at(-2), "there are several segments");
     rmSync(join(logIn(broken), lost.name));
     const lastGood = new Date(lost.fromMs).toISOString();
-    await expect(restored("gap", broken)).rejects.toThrow(`cannot be replayed beyond ${lastGood}: no segment`);
-    expect(readdirSync(join(root, "gap"))).toEqual([]);
+    await expect(restored("gap", broken)).rejects.toThrow(
+      `has a gap, so the writes after it cannot be replayed. The last good time is ${lastGood}`,
+    );
+    expect(existsSync(join(root, "gap"))).toBe(false);
     await restored("gap", broken, `until = "${lastGood}"`);
   });
 
@@ -190,6 +192,7 @@ describe("a snapshot that is loaded until a time", () => {
     await expect(load({ until: "14:03" })).rejects.toThrow("400 until takes a duration");
     await expect(load({ until: "1h", url: "x" })).rejects.toThrow("400 give either url or until");
     await expect(load({ until: "48h" })).rejects.toThrow(/^400 .* has no backup from before/);
+    await writeAndArchive("fifth");
     const path = join(logIn(backups), present((await segmentsIn(backups)).at(-1), "there is a segment").name);
     writeFileSync(path, readFileSync(path).subarray(0, -1));
     await expect(load({ until: "0s" })).rejects.toThrow(/^400 The archived log cannot be replayed beyond .* cut/);

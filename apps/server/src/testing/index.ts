@@ -4,7 +4,7 @@ export { OTHER_KEYS } from "../config/other-keys.ts";
 export { parseServerConfig } from "../config/server-config.ts";
 export { WorkerHost } from "../node/worker-host.ts";
 export { hashPassword, verifyPassword } from "../passwords/password-hash.ts";
-export { findRestorePoint, replayInto } from "../replay/restore-point.ts";
+export { replayInto } from "../replay/restore-point.ts";
 export { WorkerTurnover } from "../seal/worker-turnover.ts";
 export { type NodeSettings, resolveSettings } from "../settings/settings.ts";
 export { SharedLog } from "../shared-log.ts";

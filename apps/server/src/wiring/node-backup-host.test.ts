@@ -96,7 +96,10 @@ describe("a snapshot", () => {
 });
 
 describe("a schedule that keeps one backup", () => {
-  const files = () => readdirSync(folder).sort();
+  const files = () =>
+    readdirSync(folder)
+      .filter((name) => name.endsWith(".snap"))
+      .sort();
 
   it("removes no stranger's file, none of another schedule, and in a restored copy none of the original", async () => {
     const STRANGER = "vault-snapshot-1.snap";

@@ -30,6 +30,7 @@ import {
   spareBytes,
   type Table,
 } from "@strongroom/storage";
+import { OFFLINE_READER } from "../replay/archive-reader.ts";
 import { replayMoment } from "../replay/loaded-moment.ts";
 import { findWrongSignature } from "../replay/signatures.ts";
 import type { NodeSettings } from "../settings/settings.ts";
@@ -54,6 +55,7 @@ export interface NodeBackupHostParts extends NodeFoldersParts {
 export class NodeBackupHost implements BackupHost {
   readonly log: BackupHost["log"];
   readonly folders: NodeFolders;
+  readonly reader: BackupHost["reader"];
   readonly #parts: NodeBackupHostParts;
   readonly #directory: string;
   /** The open tables of worker 0, by snapshot id. */
@@ -63,6 +65,7 @@ export class NodeBackupHost implements BackupHost {
     this.#parts = parts;
     this.log = committedLog(parts.cluster, parts.keys);
     this.folders = new NodeFolders(this, parts);
+    this.reader = { ...OFFLINE_READER, verify: (signature) => this.log.verify(signature) };
     this.#directory = join(parts.settings.dataDirectory, "loaded");
     if (parts.index !== 0) return;
     parts.cluster.serve(ROWS_METHOD, (payload) => this.#serveRows(new ByteReader(payload)));

@@ -3,7 +3,8 @@
  * after an index in the order of the log, and without those before it.
  */
 import { compactTime, parseCompactTime } from "../store/backup-name.ts";
-import type { BackupStore } from "../store/backup-store.ts";
+import { type BackupStore, BackupStoreError } from "../store/backup-store.ts";
+import { indexDigits } from "./log-position.ts";
 import type { SegmentHeader } from "./segment.ts";
 
 /** What a listing says about a segment. */
@@ -26,7 +27,7 @@ export function segmentFolder(backups: BackupStore, owner: string): BackupStore 
 
 export function segmentFileName({ before, after }: Pick<SegmentHeader, "before" | "after">): string {
   const times = `${compactTime(before.logTimeMs)}-${compactTime(after.logTimeMs)}`;
-  return `${digits(after.index)}-${digits(before.index + 1)}-${times}.seg`;
+  return `${indexDigits(after.index)}-${indexDigits(before.index + 1)}-${times}.seg`;
 }
 
 /** Returns undefined for a name that no segment has. */
@@ -37,18 +38,17 @@ export function parseSegmentName(name: string): ListedSegment | undefined {
   return { name, firstIndex: Number(first), lastIndex: Number(last), fromMs, toMs };
 }
 
-/** Lists the segments that have an entry after `index`, by their last index, in bounded memory. */
+/** Lists the segments that have an entry after `index`, by their last index, in bounded memory. Throws `BackupStoreError`. */
 export async function* listSegments(
   folder: BackupStore,
   index: number,
   signal: AbortSignal,
 ): AsyncGenerator<ListedSegment> {
-  for await (const name of folder.namesAfter(digits(index + 1), signal)) {
+  let previous = indexDigits(index + 1);
+  for await (const name of folder.namesAfter(previous, signal)) {
+    if (name <= previous) throw new BackupStoreError(`${folder.url("")} does not list its files in order`);
+    previous = name;
     const segment = parseSegmentName(name);
     if (segment !== undefined) yield segment;
   }
-}
-
-function digits(index: number): string {
-  return String(index).padStart(16, "0");
 }

@@ -3,8 +3,9 @@ import { describe, expect, it } from "vitest";
 import { MemoryStore } from "../testing/memory-store.ts";
 import { CLUSTER_ID, ModelLog } from "../testing/model-log.ts";
 import { NEVER } from "../testing/store-suite.ts";
-import { listRuns, restoreWindows } from "./restore-window.ts";
-import { decodeSegment, SegmentDamagedError } from "./segment.ts";
+import { FileDamagedError } from "../timelines/signed-file.ts";
+import { listRuns } from "./restore-window.ts";
+import { decodeSegment } from "./segment.ts";
 import { ArchiveBrokenError, readSegments } from "./segment-reader.ts";
 
 const LAST = 30;
@@ -28,8 +29,8 @@ describe("decodeSegment", () => {
       entries: log.entries.slice(1, 4),
     });
     for (const at of file.keys()) {
-      expect(() => decodeSegment(file.subarray(0, at))).toThrow(SegmentDamagedError);
-      expect(() => decodeSegment(file.with(at, (file[at] ?? 0) ^ (1 << (at % 8))))).toThrow(SegmentDamagedError);
+      expect(() => decodeSegment(file.subarray(0, at))).toThrow(FileDamagedError);
+      expect(() => decodeSegment(file.with(at, (file[at] ?? 0) ^ (1 << (at % 8))))).toThrow(FileDamagedError);
     }
   });
 });
@@ -97,13 +98,5 @@ describe("the windows of a listing", () => {
       }),
       { seed: 1 },
     );
-  });
-
-  it("begin with the first backup in each run", () => {
-    const runs = [0, 100, 200].map((fromMs) => ({ firstIndex: 0, lastIndex: 0, fromMs, toMs: fromMs + 50 }));
-    expect(restoreWindows(runs, [220, 10, 30, 70])).toEqual([
-      { fromMs: 10, toMs: 50 },
-      { fromMs: 220, toMs: 250 },
-    ]);
   });
 });

@@ -1,7 +1,9 @@
 /** Reads the archived log from an index on, in bounded memory. The caller verifies chain and MACs. */
 import { equalBytes, StrongroomError } from "@strongroom/runtime";
 import type { BackupStore } from "../store/backup-store.ts";
-import { decodeSegment, MAX_SEGMENT_BYTES, type Segment, SegmentDamagedError } from "./segment.ts";
+import { FileDamagedError } from "../timelines/signed-file.ts";
+import { readWhole } from "../timelines/small-files.ts";
+import { decodeSegment, MAX_SEGMENT_BYTES, type Segment } from "./segment.ts";
 import { type ListedSegment, listSegments, segmentFileName } from "./segment-name.ts";
 
 /** The archive has later entries, but no usable segment has the one after `lastGoodIndex`. */
@@ -43,7 +45,7 @@ export async function* readSegments(
     const both = AbortSignal.any([signal, ended.signal]);
     const read = (listed: ListedSegment) =>
       readSegment(folder, { name: listed.name, clusterId: from.clusterId }, both).catch((error: unknown) => {
-        if (!(error instanceof SegmentDamagedError)) throw error;
+        if (!(error instanceof FileDamagedError)) throw error;
         faults.set(listed.name, error.message);
       });
     try {
@@ -60,28 +62,15 @@ export async function* readSegments(
   }
 }
 
-/** Throws `SegmentDamagedError` unless the file is whole, of the cluster, and what its name says. */
+/** Throws `FileDamagedError` unless the file is whole, of the cluster, and what its name says. */
 export async function readSegment(
   folder: BackupStore,
-  { name, clusterId }: { readonly name: string; readonly clusterId: Uint8Array },
+  { name, clusterId }: { readonly name: string; readonly clusterId?: Uint8Array | undefined },
   signal: AbortSignal,
 ): Promise<NamedSegment> {
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of folder.read(name, signal)) {
-    bytes += chunk.length;
-    if (bytes > MAX_SEGMENT_BYTES) throw new SegmentDamagedError("it is larger than any segment");
-    chunks.push(chunk);
-  }
-  const file = new Uint8Array(bytes);
-  let at = 0;
-  for (const chunk of chunks) {
-    file.set(chunk, at);
-    at += chunk.length;
-  }
-  const segment = decodeSegment(file);
-  if (!equalBytes(segment.clusterId, clusterId)) throw new SegmentDamagedError("it is from another cluster");
-  if (segmentFileName(segment) !== name) throw new SegmentDamagedError("it has other entries than its name says");
+  const segment = decodeSegment(await readWhole(folder, { name, maxBytes: MAX_SEGMENT_BYTES }, signal));
+  if (clusterId && !equalBytes(segment.clusterId, clusterId)) throw new FileDamagedError("it is from another cluster");
+  if (segmentFileName(segment) !== name) throw new FileDamagedError("it has other entries than its name says");
   return { ...segment, name };
 }
 

@@ -1,6 +1,9 @@
 /** A segment of the archived log: a run of committed entries in one file. `docs/formats/segments.md` has every byte. */
 import { crc32 } from "node:zlib";
-import { ByteReader, ByteWriter, equalBytes, ShortInputError, StrongroomError, utf8 } from "@strongroom/runtime";
+import { type ByteReader, ByteWriter, equalBytes, ShortInputError, utf8 } from "@strongroom/runtime";
+import { decodeMark, type OwnedMark } from "../timelines/mark.ts";
+import { decodeChecked, FileDamagedError, type Signature, type Signed } from "../timelines/signed-file.ts";
+import { isSamePosition, type LogPosition, readPosition, writePosition } from "./log-position.ts";
 
 const ENTRY_TYPES = ["EntryNormal", "EntryConfChange", "EntryConfChangeV2"] as const;
 
@@ -10,14 +13,6 @@ export interface LogEntry {
   readonly term: number;
   readonly type: (typeof ENTRY_TYPES)[number];
   readonly data: Uint8Array;
-}
-
-/** The log after the entry at `index`. */
-export interface LogPosition {
-  readonly index: number;
-  /** The link of the entry chain. */
-  readonly chain: Uint8Array;
-  readonly logTimeMs: number;
 }
 
 export interface SegmentHeader {
@@ -36,64 +31,57 @@ export interface Segment extends SegmentHeader {
   readonly mac: Uint8Array;
   /** At least one, without a gap. */
   readonly entries: readonly LogEntry[];
-}
-
-export class SegmentDamagedError extends StrongroomError {
-  readonly code = "snapshot_damaged";
+  /** A mark at `after`. A segment of version 1 has none. */
+  readonly mark?: Signed<OwnedMark> | undefined;
 }
 
 /** The largest entry has 16 MiB, and is alone in its segment. */
 export const MAX_SEGMENT_BYTES: number = 17 * 1024 * 1024;
 
-const MAGIC = Uint8Array.of(...utf8("SRSEGM"), 0, 1);
+const MAGIC = Uint8Array.of(...utf8("SRSEGM"), 0);
+const VERSION = { plain: 1, marked: 2 } as const;
 const MAC_CONTEXT = utf8("strongroom segment 1\0");
 const ID_BYTES = 16;
-const CHAIN_BYTES = 32;
-const CRC_BYTES = 4;
-const HEADER_ROOM = 256;
+const HEADER_ROOM = 2048;
 const ENTRY_HEADER_BYTES = 13;
 
 export function segmentMacInput(header: SegmentHeader): Uint8Array {
   return writeHeader(new ByteWriter().raw(MAC_CONTEXT), header).finish();
 }
 
-export function encodeSegment(segment: Segment): Uint8Array {
+export function segmentSignature(segment: Segment): Signature {
+  return { keyId: segment.keyId, mac: segment.mac, message: segmentMacInput(segment) };
+}
+
+/** Without `markFile`, the segment has version 1. */
+export function encodeSegment(segment: Omit<Segment, "mark">, markFile?: Uint8Array): Uint8Array {
   const room = segment.entries.reduce((sum, { data }) => sum + ENTRY_HEADER_BYTES + data.length, HEADER_ROOM);
-  const writer = writeHeader(new ByteWriter(room).raw(MAGIC), segment).u32(segment.keyId).bytes(segment.mac);
+  const writer = new ByteWriter(room).raw(MAGIC).u8(markFile === undefined ? VERSION.plain : VERSION.marked);
+  writeHeader(writer, segment).u32(segment.keyId).bytes(segment.mac);
+  if (markFile !== undefined) writer.bytes(markFile);
   for (const { term, type, data } of segment.entries) writer.u64(term).u8(ENTRY_TYPES.indexOf(type)).bytes(data);
   return writer.u32(crc32(writer.view())).view();
 }
 
-/** Checks the form and the checksum, but neither chain nor MAC. The result has views into `file`. Throws `SegmentDamagedError`. */
+/** Checks the form and the checksum, but neither chain nor MAC. The result has views into `file`. Throws `FileDamagedError`. */
 export function decodeSegment(file: Uint8Array): Segment {
-  if (file.length < MAGIC.length + CRC_BYTES || !equalBytes(file.subarray(0, MAGIC.length), MAGIC)) {
-    throw new SegmentDamagedError("it is not a segment of a format that this software reads");
-  }
-  const content = file.subarray(0, -CRC_BYTES);
-  if (new ByteReader(file, content.length).u32() !== crc32(content)) {
-    throw new SegmentDamagedError("it is cut or damaged");
-  }
-  try {
-    return readContent(new ByteReader(content, MAGIC.length));
-  } catch (cause) {
-    throw cause instanceof ShortInputError ? new SegmentDamagedError("it is malformed", { cause }) : cause;
-  }
+  return decodeChecked(file, readContent);
 }
 
 function writeHeader(writer: ByteWriter, { clusterId, before, after }: SegmentHeader): ByteWriter {
-  writer.raw(clusterId);
-  for (const { index, chain, logTimeMs } of [before, after]) writer.u64(index).raw(chain).u48(logTimeMs);
-  return writer;
+  return writePosition(writePosition(writer.raw(clusterId), before), after);
 }
 
 function readContent(reader: ByteReader): Segment {
-  const position = (): LogPosition => ({
-    index: reader.u64(),
-    chain: reader.raw(CHAIN_BYTES),
-    logTimeMs: reader.u48(),
-  });
-  const header = { clusterId: reader.raw(ID_BYTES), before: position(), after: position() };
+  const [magic, version] = [reader.raw(MAGIC.length), reader.u8()];
+  if (!equalBytes(magic, MAGIC) || (version !== VERSION.plain && version !== VERSION.marked)) {
+    throw new FileDamagedError("it is not a segment of a format that this software reads");
+  }
+  const header = { clusterId: reader.raw(ID_BYTES), before: readPosition(reader), after: readPosition(reader) };
   const [keyId, mac] = [reader.u32(), reader.bytes()];
+  // The copy lets a mark outlive the segment's memory.
+  const mark = version === VERSION.marked ? decodeMark(reader.bytes().slice()) : undefined;
+  if (mark && !isSamePosition(mark.position, header.after)) throw new ShortInputError("its mark is another's");
   const entries: LogEntry[] = [];
   for (let index = header.before.index + 1; index <= header.after.index; index++) {
     const [term, type] = [reader.u64(), ENTRY_TYPES[reader.u8()]];
@@ -101,5 +89,5 @@ function readContent(reader: ByteReader): Segment {
     entries.push({ index, term, type, data: reader.bytes() });
   }
   if (entries.length === 0 || reader.remaining > 0) throw new ShortInputError("its entries do not fill it");
-  return { ...header, keyId, mac, entries };
+  return { ...header, keyId, mac, entries, ...(mark && { mark }) };
 }

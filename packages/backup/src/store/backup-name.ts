@@ -1,6 +1,6 @@
 /**
  * The names of scheduled backups: `PREFIX-20270131T120000.000Z-OWNER.snap`. The owner stands for one schedule of one
- * cluster. A restored copy is another cluster, so it never writes or removes a file of the original.
+ * timeline. A restored copy has another timeline, so it never writes or removes a file of the original.
  */
 import type { BackupStore, StoredFile } from "./backup-store.ts";
 
@@ -31,7 +31,12 @@ export function parseBackupName(name: string): BackupName | undefined {
 
 /** Lists the scheduled backups of all owners whose names start with `prefix`, the newest first. */
 export async function listBackups(store: BackupStore, prefix: string, signal: AbortSignal): Promise<StoredBackup[]> {
-  const backups = (await store.list(prefix, signal)).flatMap((file) => {
+  return backupsAmong(await store.list(prefix, signal));
+}
+
+/** Returns the scheduled backups of a listing, the newest first. */
+export function backupsAmong(files: readonly StoredFile[]): StoredBackup[] {
+  const backups = files.flatMap((file) => {
     const named = parseBackupName(file.name);
     return named === undefined ? [] : [{ ...file, ...named }];
   });

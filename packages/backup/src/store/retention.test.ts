@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { listWindows } from "../log/restore-window.ts";
+import { listRuns } from "../log/restore-window.ts";
 import { MemoryStore } from "../testing/memory-store.ts";
 import { ModelLog } from "../testing/model-log.ts";
 import { NEVER } from "../testing/store-suite.ts";
@@ -65,9 +65,11 @@ describe("removeOldBackups with a window", () => {
     expect(await removeOldBackups(store, { owner: OURS, retain, verifiedMs: 40_000, windowFromMs }, NEVER)).toBe("");
     expect([...files.keys()].filter((path) => path.includes(THEIRS))).toHaveLength(13);
     const backups = await listBackups(store, "", NEVER);
+    const timesMs = backups.filter(({ owner }) => owner === OURS).map(({ timeMs }) => timeMs);
+    const runs = await listRuns(store.folder(`log-${OURS}`), NEVER);
     return {
-      backups: backups.filter(({ owner }) => owner === OURS).map(({ timeMs }) => timeMs / 1000),
-      windows: await listWindows(store, { owner: OURS, backups }, NEVER),
+      backups: timesMs.map((timeMs) => timeMs / 1000),
+      windows: runs.map(({ fromMs, toMs }) => ({ fromMs: timesMs.findLast((timeMs) => timeMs >= fromMs), toMs })),
     };
   }
 

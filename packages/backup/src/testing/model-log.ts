@@ -1,12 +1,23 @@
 /** A committed log in memory, with a chain of its own. */
 import { createHash } from "node:crypto";
-import type { CommittedEntries, CommittedLog } from "../log/log-shipper.ts";
-import { encodeSegment, type LogEntry, type LogPosition } from "../log/segment.ts";
+import { equalBytes, toUuid } from "@strongroom/runtime";
+import type { CommittedEntries, CommittedLog } from "../log/committed-log.ts";
+import type { LogPosition } from "../log/log-position.ts";
+import { encodeSegment, type LogEntry } from "../log/segment.ts";
 import { segmentFileName } from "../log/segment-name.ts";
+import type { TimelineRecord } from "../timelines/timeline-record.ts";
 
 type Signature = ReturnType<CommittedLog["sign"]>;
 
 export const CLUSTER_ID: Uint8Array = new Uint8Array(16).fill(7);
+export const OWNER = "00000000000000aa";
+export const RECORD: TimelineRecord = {
+  id: toUuid(CLUSTER_ID),
+  clusterId: toUuid(CLUSTER_ID),
+  barrierId: "ab".repeat(16),
+  role: "original",
+  sinceMs: 0,
+};
 const SIGNATURE: Signature = { keyId: 1, mac: new Uint8Array(32) };
 
 export class ModelLog implements CommittedLog {
@@ -60,5 +71,9 @@ export class ModelLog implements CommittedLog {
 
   sign(): Signature {
     return SIGNATURE;
+  }
+
+  verify({ mac }: Signature): boolean {
+    return equalBytes(mac, SIGNATURE.mac);
   }
 }

@@ -1,6 +1,6 @@
 /** Reads a snapshot's description and verifies everything that needs no keys. Writes nothing. */
 import { equalBytes } from "@strongroom/runtime";
-import { decodeRow, SEAL_RECORD_KEY } from "@strongroom/storage";
+import { compareKeys, decodeRow, SEAL_RECORD_KEY, TIMELINE_KEY } from "@strongroom/storage";
 import { SnapshotParser, type SnapshotRow } from "../snapshot/parser.ts";
 import type { SnapshotHeader } from "../snapshot/types.ts";
 import { stateOf } from "../snapshot/unarchive.ts";
@@ -45,11 +45,15 @@ export async function inspectSnapshot(
  */
 export async function peekSnapshot(
   stream: AsyncIterable<Uint8Array>,
-): Promise<Pick<InspectedSnapshot, "header" | "sealRecord">> {
+): Promise<Pick<InspectedSnapshot, "header" | "sealRecord"> & { readonly timelineRow?: Uint8Array }> {
   const parser = new SnapshotParser();
+  const found: { sealRecord?: Uint8Array; timelineRow?: Uint8Array } = {};
   for await (const bytes of stateOf(stream)) {
-    const seal = parser.push(bytes).find(({ key }) => equalBytes(key, SEAL_RECORD_KEY));
-    if (seal && parser.header) return { header: parser.header, sealRecord: decodeRow(seal.value).value };
+    for (const { key, value } of parser.push(bytes)) {
+      if (equalBytes(key, SEAL_RECORD_KEY)) found.sealRecord = decodeRow(value).value;
+      if (equalBytes(key, TIMELINE_KEY)) found.timelineRow = decodeRow(value).value;
+      if (parser.header && compareKeys(key, TIMELINE_KEY) >= 0) return { header: parser.header, ...found };
+    }
   }
-  return parser.finish();
+  return { ...parser.finish(), ...found };
 }

@@ -34,8 +34,15 @@ export interface ReplayInput {
   readonly snapshot: AsyncIterable<Uint8Array>;
   /** Returns the segments after the snapshot. A `StrongroomError` of theirs means that the archive is broken there. */
   readonly segments: (snapshot: SnapshotHeader) => AsyncIterable<ReplayedSegment>;
-  /** The log time of the last entry to apply. Undefined: all entries. */
-  readonly untilMs?: number | undefined;
+  /** The log time of the last entry to apply. */
+  readonly untilMs: number;
+  /**
+   * The replay must reach this index, with this link of the chain, unless it meets an entry after `untilMs`. It never passes it.
+   * Undefined: the snapshot has the state already.
+   */
+  readonly end: { readonly lastIndex: number; readonly chain: Uint8Array | undefined } | undefined;
+  /** Converts a log time for the operator. */
+  readonly wallTimeOf: (logTimeMs: number) => number;
 }
 
 export interface Replay {
@@ -45,15 +52,13 @@ export interface Replay {
   readonly start: SnapshotHeader;
   /** The trailer of the snapshot. */
   readonly trailer: SnapshotTrailer;
-  /** That of the last segment that was used. Undefined if no entry was applied. */
+  /** That of the last segment that was used. Undefined if none was. */
   readonly signature: LogSignature | undefined;
   /** The seal record of the moment that was reached. */
   readonly sealRecord?: Uint8Array;
-  /** True if the archive has no later entry. */
-  readonly reachedEnd: boolean;
 }
 
-/** The archive cannot be replayed beyond `lastGoodMs`. A replay until that time succeeds. */
+/** The archive cannot be replayed beyond `lastGoodMs`, a time on the wall. A replay until that time succeeds. */
 export class ReplayError extends StrongroomError {
   readonly code = "snapshot_damaged";
   readonly lastGoodMs: number;
@@ -77,19 +82,16 @@ class BrokenChainError extends StrongroomError {
  * Fills the empty `table` with the state of the last moment. Throws `ReplayError`, the errors of `inspectSnapshot` and
  * those of the table, which is then of no use.
  */
-export async function replayArchive(
-  table: Pick<Table, "getSync" | "write">,
-  { snapshot, segments, untilMs }: ReplayInput,
-): Promise<Replay> {
-  const { header: start, trailer } = await inspectSnapshot(snapshot, (rows) =>
+export async function replayArchive(table: Pick<Table, "getSync" | "write">, input: ReplayInput): Promise<Replay> {
+  const { header: start, trailer } = await inspectSnapshot(input.snapshot, (rows) =>
     table.write(rows.map(({ key, value }) => ({ type: "put", key, value }))),
   );
   const state = new OfflineState(table, start.nodeId);
-  const applied = await applySegments(state, segments(start), untilMs ?? Number.POSITIVE_INFINITY);
+  const signature = await applySegments(state, input.segments(start), input);
   await state.written();
   const header = headerOf(table.getSync(REPLICA_STATE_KEY) as Uint8Array, start);
   const sealRow = table.getSync(SEAL_RECORD_KEY);
-  return { ...applied, header, start, trailer, ...(sealRow && { sealRecord: decodeRow(sealRow).value }) };
+  return { signature, header, start, trailer, ...(sealRow && { sealRecord: decodeRow(sealRow).value }) };
 }
 
 /** Streams the state of a replay as a snapshot. It has no signature of its own. */
@@ -97,28 +99,37 @@ export function replayedSnapshot(table: Table, { header }: Replay): AsyncIterabl
   return new SnapshotSource(table.snapshot(), header).stream();
 }
 
+/** Returns the signature of the last segment that the result rests on. */
 async function applySegments(
   state: OfflineState,
   segments: AsyncIterable<ReplayedSegment>,
-  untilMs: number,
-): Promise<Pick<Replay, "signature" | "reachedEnd">> {
+  { untilMs, end, wallTimeOf }: ReplayInput,
+): Promise<LogSignature | undefined> {
+  if (end === undefined) return undefined;
   const { machine } = state;
   let signature: LogSignature | undefined;
+  let fault: StrongroomError = new BrokenChainError("the store no longer lists the segments that follow");
   for await (const next of continuations(machine, segments)) {
-    const lastGoodMs = machine.logTimeMs;
     if ("fault" in next) {
-      if (untilMs > lastGoodMs) throw new ReplayError(lastGoodMs, next.fault);
-      return { signature, reachedEnd: false };
+      ({ fault } = next);
+      break;
     }
-    const { segment, entries } = next;
+    const lastGoodMs = machine.logTimeMs;
+    const { segment } = next;
+    const entries = next.entries.filter(({ index }) => index <= end.lastIndex);
     const count = segment.after.logTimeMs > untilMs ? countUntil(machine, entries, untilMs) : entries.length;
     await state.apply(entries.slice(0, count)).catch((error: unknown) => {
-      throw error instanceof ReplicaFatalError ? new ReplayError(lastGoodMs, error) : error;
+      throw error instanceof ReplicaFatalError ? new ReplayError(wallTimeOf(lastGoodMs), error) : error;
     });
-    if (count > 0) ({ signature } = segment);
-    if (count < entries.length) return { signature, reachedEnd: false };
+    ({ signature } = segment);
+    if (count < entries.length) return signature;
+    if (machine.appliedIndex < end.lastIndex) continue;
+    if (end.chain === undefined || equalBytes(end.chain, machine.chain)) return signature;
+    const mismatch = new BrokenChainError(`the segment ${segment.name} is of another history than the last mark`);
+    throw new ReplayError(wallTimeOf(lastGoodMs), mismatch);
   }
-  return { signature, reachedEnd: signature !== undefined };
+  if (untilMs > machine.logTimeMs) throw new ReplayError(wallTimeOf(machine.logTimeMs), fault);
+  return signature;
 }
 
 type Continuation =

@@ -54,6 +54,7 @@ const options: RestoreOptions = {
   node,
   restoredMs: 1_750_000_000_000,
   renewCluster: (record) => Uint8Array.of(...record, 0xff),
+  clusterIdOf: (record) => `cluster-${record.length}`,
 };
 
 const kept = makeKey(KEY_KIND.barrier, utf8("kept"));
@@ -190,7 +191,7 @@ describe("a restored state", () => {
     });
     expect(decodeNodeRecord(row(nodeKey(77)).value)).toEqual(node);
     const image = await table.image();
-    expect(await scrubPass(image, async () => {})).toMatchObject({ index: 101, rows: 11, difference: undefined });
+    expect(await scrubPass(image, async () => {})).toMatchObject({ index: 101, rows: 12, difference: undefined });
     await image.close();
   });
 

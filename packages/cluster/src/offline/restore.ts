@@ -9,8 +9,10 @@ import { assert, equalBytes, present, utf8 } from "@strongroom/runtime";
 import {
   CLUSTER_KEY,
   decodeRow,
+  decodeTimeline,
   encodeHold,
   encodeRow,
+  encodeTimeline,
   FIRST_REPLICATED_KIND,
   HOLD_KEY,
   KEY_KIND,
@@ -22,6 +24,8 @@ import {
   SEAL_RECORD_KEY,
   SUCCESSION_KEY,
   type TableOp,
+  TIMELINE_KEY,
+  type TimelineRow,
   UNKNOWN_MEMBER,
 } from "@strongroom/storage";
 import { decodeJoinTokenRow } from "../membership/join-token.ts";
@@ -41,7 +45,7 @@ import type { GenerationBuild, GenerationStore } from "../state/generation-store
 import { MEMBERSHIP_KEY, REPLICA_STATE_KEY } from "../state/keys.ts";
 import { decodeNodeRecord, encodeNodeRecord, type NodeRecord, nodeIdOfKey, nodeKey } from "../state/node-record.ts";
 import { encodeOrigin, ORIGIN_KEY, type SnapshotTrailer } from "../state/origin.ts";
-import { encodeLogSignature, REPLAYED_LOG_KEY } from "../state/replayed-log.ts";
+import { encodeLogSignatures, type LogSignature, REPLAYED_LOG_KEY } from "../state/replayed-log.ts";
 import { decodeReplicaState, encodeReplicaState } from "../state/replica-state.ts";
 import { hashRow, RowDigest } from "../state/row-digest.ts";
 import { createWal } from "../wal/recovery.ts";
@@ -54,16 +58,29 @@ export interface RestoreOptions {
   readonly node: NodeRecord;
   /** Returns the cluster's row with a new id. */
   readonly renewCluster: (clusterRecord: Uint8Array) => Uint8Array;
+  /** Reads the id in a cluster's row, as a UUID. */
+  readonly clusterIdOf: (clusterRecord: Uint8Array) => string;
   /** The time of the restore, which the new cluster records for its hold and its reconciliation. */
   readonly restoredMs: number;
   /** The stream is the state of a survivor, so the release of the new cluster stops the old one's nodes. */
   readonly isRecovery?: boolean | undefined;
   /** Set if the stream is the state after this replay, whose signatures then stand for it. */
-  readonly replay?: Pick<Replay, "trailer" | "signature" | "reachedEnd"> | undefined;
+  readonly replay?: Pick<Replay, "trailer" | "signature"> | undefined;
+  /** Set if the state is that of a moment of an archive, and not of a file that the operator has named. */
+  readonly moment?: ArchivedMoment | undefined;
   /** Called when the whole snapshot was verified, before it takes effect. An error cancels the restore. */
   readonly approve?:
     | ((found: { readonly trailer: SnapshotTrailer; readonly sealRecord: Uint8Array }) => Promise<void>)
     | undefined;
+}
+
+interface ArchivedMoment {
+  /** On the wall, and in log time. */
+  readonly atMs: number;
+  readonly logTimeMs: number;
+  readonly isNewest: boolean;
+  readonly isClosed: boolean;
+  readonly signatures: readonly LogSignature[];
 }
 
 export interface Restored {
@@ -121,6 +138,7 @@ class Restore {
   #state: Uint8Array | undefined;
   #cluster: Uint8Array | undefined;
   #sealRecord: Uint8Array | undefined;
+  #timeline: Uint8Array | undefined;
   #restores: Uint8Array = new Uint8Array(0);
   /** The names of the snapshot's members by id. A node has none until it has announced itself. */
   readonly #members = new Map<number, string | undefined>();
@@ -182,6 +200,7 @@ class Restore {
     }
     if (equalBytes(key, CLUSTER_KEY)) this.#cluster = decodeRow(value).value;
     else if (equalBytes(key, RESTORES_KEY)) this.#restores = decodeRow(value).value;
+    else if (equalBytes(key, TIMELINE_KEY)) this.#timeline = decodeRow(value).value;
     else this.#keep(key, value);
   }
 
@@ -204,9 +223,10 @@ class Restore {
       );
     }
     const { nodeId, node, renewCluster, restoredMs, replay } = this.#options;
-    const moment = { snapshotMs: logTimeMs, reachedArchiveEnd: replay?.reachedEnd };
+    const moment = { snapshotMs: logTimeMs, reachedArchiveEnd: replay && this.#options.moment?.isNewest };
     const row = (value: Uint8Array) => encodeRow({ revision: { index, position: 0 }, term: 0, value });
-    this.#keep(CLUSTER_KEY, row(renewCluster(this.#cluster)));
+    const cluster = renewCluster(this.#cluster);
+    this.#keep(CLUSTER_KEY, row(cluster));
     // As at an init: this node is the only member, and the rows below have the newest formats.
     this.#keep(CLUSTER_VERSION_KEY, row(encodeClusterVersion(SUPPORTED_VERSION)));
     this.#keep(nodeKey(nodeId), row(encodeNodeRecord(node)));
@@ -217,6 +237,8 @@ class Restore {
     if (this.#joinableUntilMs > logTimeMs) this.#members.set(UNKNOWN_MEMBER, undefined);
     this.#keep(OLD_MEMBERS_KEY, row(utf8([...this.#members.keys()].join())));
     this.#keep(OLD_NAMES_KEY, row(utf8(JSON.stringify(Object.fromEntries(this.#members)))));
+    const timeline = this.#newTimeline({ old: this.#cluster, renewed: cluster }, { index: index - 1, logTimeMs });
+    this.#keep(TIMELINE_KEY, row(encodeTimeline(timeline)));
     const { epochRevision } = decodeReplicaState(present(this.#state, "a valid snapshot has its replica's position"));
     const state = {
       appliedIndex: index,
@@ -231,7 +253,26 @@ class Restore {
     // An unsigned snapshot has the same standing as the first state of a new cluster: it is trusted without proof.
     const signed = trailer.mac.length === 0 ? undefined : trailer;
     this.#put(ORIGIN_KEY, encodeOrigin({ index, chain: CHAIN_START, trailer: signed }));
-    if (replay?.signature !== undefined) this.#put(REPLAYED_LOG_KEY, encodeLogSignature(replay.signature));
+    const signatures = [replay?.signature ?? [], this.#options.moment?.signatures ?? []].flat();
+    if (signatures.length > 0) this.#put(REPLAYED_LOG_KEY, encodeLogSignatures(signatures));
+  }
+
+  /** The new cluster's timeline leaves that of the snapshot after the restored state. */
+  #newTimeline(
+    clusters: { readonly old: Uint8Array; readonly renewed: Uint8Array },
+    state: { readonly index: number; readonly logTimeMs: number },
+  ): TimelineRow {
+    const { clusterIdOf, restoredMs, moment } = this.#options;
+    const [oldId, id] = [clusterIdOf(clusters.old), clusterIdOf(clusters.renewed)];
+    const parentId = decodeTimeline(this.#timeline, oldId)?.id ?? oldId;
+    return {
+      id,
+      clusterId: id,
+      role: "copy",
+      sinceMs: restoredMs,
+      parent: { id: parentId, index: state.index, logTimeMs: moment?.logTimeMs ?? state.logTimeMs, cause: "restore" },
+      restored: { completeMs: moment?.atMs ?? state.logTimeMs, isClosed: moment?.isClosed ?? false },
+    };
   }
 
   #put(key: Uint8Array, value: Uint8Array): void {

@@ -24,7 +24,7 @@ import { MILESTONES_KEY, REPLICA_STATE_KEY } from "../state/keys.ts";
 import { readConfChange } from "../state/membership-change.ts";
 import { decodeMilestones } from "../state/milestones.ts";
 import { decodeOrigin, ORIGIN_KEY, type Origin } from "../state/origin.ts";
-import { decodeLogSignature, REPLAYED_LOG_KEY } from "../state/replayed-log.ts";
+import { decodeLogSignatures, type LogSignature, REPLAYED_LOG_KEY } from "../state/replayed-log.ts";
 import { decodeReplicaState, type ReplicaState } from "../state/replica-state.ts";
 import type { RowReader } from "../state/types.ts";
 import { type LogFiles, readCommitted } from "../wal/log-reader.ts";
@@ -102,8 +102,9 @@ function provenOrigin({ rows, authenticator }: StateEvidence): Origin {
 function proveReplayedLog({ rows, authenticator }: StateEvidence): void {
   const row = rows.getSync(REPLAYED_LOG_KEY);
   if (row === undefined) return;
-  const { keyId, message, mac } = decodeLogSignature(row);
-  if (authenticator.verify(keyId, message, mac, "snapshot") === "ok") return;
+  const isValid = ({ keyId, message, mac }: LogSignature) =>
+    authenticator.verify(keyId, message, mac, "snapshot") === "ok";
+  if (decodeLogSignatures(row).every(isValid)) return;
   throw new Verdict("wrong", "the signature of the archived log that its restore has replayed is invalid");
 }
 

@@ -1,6 +1,7 @@
 /**
- * The signature of the last archived segment that a restore has replayed. A restore has no keys, so a private row keeps
- * it for the first unsealing. It covers the entry chain, and thereby every entry since the snapshot.
+ * The signatures of the archived files that a restore rests on: the last replayed segment, which covers the entry chain since
+ * the snapshot, and the records and marks that have led to it. A restore has no keys, so a private row keeps them for the
+ * first unsealing.
  */
 import { ByteWriter } from "@strongroom/runtime";
 import { KEY_KIND } from "@strongroom/storage";
@@ -18,15 +19,17 @@ export interface LogSignature {
 
 const FORMAT = { version: 1, subject: "The row with the signature of the replayed log" };
 
-export function encodeLogSignature({ keyId, message, mac }: LogSignature): Uint8Array {
-  return new ByteWriter(256).u8(FORMAT.version).u32(keyId).bytes(message).bytes(mac).finish();
+export function encodeLogSignatures(signatures: readonly LogSignature[]): Uint8Array {
+  const writer = new ByteWriter(256).u8(FORMAT.version);
+  for (const { keyId, message, mac } of signatures) writer.u32(keyId).bytes(message).bytes(mac);
+  return writer.finish();
 }
 
 /** Throws `ReplicaFatalError` if the row is unreadable. */
-export function decodeLogSignature(bytes: Uint8Array): LogSignature {
-  return decodePrivateRow(bytes, FORMAT, (reader) => ({
-    keyId: reader.u32(),
-    message: reader.bytes(),
-    mac: reader.bytes(),
-  }));
+export function decodeLogSignatures(bytes: Uint8Array): LogSignature[] {
+  return decodePrivateRow(bytes, FORMAT, (reader) => {
+    const signatures: LogSignature[] = [];
+    while (reader.remaining > 0) signatures.push({ keyId: reader.u32(), message: reader.bytes(), mac: reader.bytes() });
+    return signatures;
+  });
 }

@@ -25,6 +25,8 @@ export interface BackgroundTask {
   run(store: LeaderStore): Promise<void>;
   /** Called instead of `run` on a node that does not lead or is sealed. */
   standBy?(): void;
+  /** Ends what the task runs between its passes. Called when the core closes, which is after the last pass. */
+  close?(): void;
 }
 
 export interface BackgroundWorkParts {
@@ -79,6 +81,11 @@ export class BackgroundWork {
     this.#unsubscribe();
     this.#stopChecking();
     await Promise.all([...this.#duties.values()].map((duty) => duty.close()));
+  }
+
+  /** Ends what the tasks run between their passes. */
+  closeTasks(): void {
+    for (const { task } of this.#duties.values()) task.close?.();
   }
 
   /** A new leader has ignored the changes that its tasks wait for, so it does not wait for their intervals. */

@@ -12,15 +12,18 @@ import {
   listBackups,
   listRuns,
   parseBackupName,
+  recordTimeline,
   removeOldBackups,
   segmentFolder,
+  type TimelineRecord,
 } from "@strongroom/backup";
-import { asError, type RuntimeParts, sleep } from "@strongroom/runtime";
+import { asError, type Entropy, type RuntimeParts, sleep } from "@strongroom/runtime";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import type { ClusterView } from "../node/cluster-view.ts";
 import { type ArchiveState, archiveDueMs, archiveOf, startAt, withBackup } from "./archive-state.ts";
+import { requireOwnArchive } from "./divergence.ts";
 import { BACKUP_JOBS, type Run, type Schedule, type Schedules, sealIndexOf, storeAt } from "./schedules.ts";
 
 const LIMIT_MS = 12 * 3_600_000;
@@ -37,6 +40,7 @@ export interface BackupJobParts extends RuntimeParts {
   readonly schedules: Schedules;
   readonly cluster: Pick<ClusterView, "snapshot" | "status">;
   readonly backups: BackupHost;
+  readonly entropy: Entropy;
 }
 
 export function backupJobs(parts: BackupJobParts): CoreJobKind {
@@ -46,12 +50,17 @@ export function backupJobs(parts: BackupJobParts): CoreJobKind {
     // A copy writes only below its own timeline.
     isLocal: true,
     async run({ store, signal }, name) {
-      const schedule = await store.read((tx) => parts.schedules.get(tx, name));
+      const { schedules } = parts;
+      const { schedule, ...owned } = await store.read((tx) => ({
+        schedule: schedules.get(tx, name),
+        record: schedules.timeline(tx),
+        owner: schedules.ownerOf(tx, name),
+      }));
       if (schedule === undefined) return;
       const position = schedule.logWindowSeconds ? (await parts.backups.log.read(0, 0)).applied : undefined;
       const abandoned = new AbortController();
       const ended = AbortSignal.any([signal, abandoned.signal]);
-      const run = new BackupRun(parts, { store, name, schedule, position, signal: ended });
+      const run = new BackupRun(parts, { ...owned, store, name, schedule, position, signal: ended });
       const stop = parts.timers.every(LEADER_CHECK_MS, () => {
         void run.isSuperseded().then((isSuperseded) => (isSuperseded || !store.isCurrent()) && abandoned.abort());
       });
@@ -69,6 +78,8 @@ interface RunOptions {
   readonly name: string;
   /** The schedule at the start of the run. */
   readonly schedule: Schedule;
+  readonly record: TimelineRecord;
+  readonly owner: string;
   /** The end of the log before the run, if the schedule archives it. */
   readonly position: LogPosition | undefined;
   readonly signal: AbortSignal;
@@ -84,11 +95,11 @@ class BackupRun {
   #startIndex: number | undefined;
 
   constructor(parts: BackupJobParts, options: RunOptions) {
-    const { store, name, schedule, position } = options;
+    const { store, schedule, position } = options;
     this.#parts = parts;
     this.#options = options;
     this.#files = storeAt(schedule.destination, parts.backups);
-    this.#owner = parts.schedules.ownerOf(name);
+    this.#owner = options.owner;
     const earlierMs = Math.max(schedule.running?.startMs ?? 0, schedule.last?.startMs ?? 0);
     const startMs = Math.max(Math.floor(store.nowMs()), earlierMs + 1, position?.logTimeMs ?? 0);
     const file = backupFileName({ filePrefix: schedule.filePrefix, timeMs: startMs, owner: this.#owner });
@@ -138,7 +149,9 @@ class BackupRun {
 
   /** Removes the remains of earlier runs first, since they may be what fills the store. */
   async #begin(): Promise<void> {
-    const { schedule, signal, name } = this.#options;
+    const { store, schedule, signal, name, record, owner } = this.#options;
+    const { destination, logWindowSeconds } = schedule;
+    if (logWindowSeconds) await requireOwnArchive(this.#parts, store, { record, owner, destination }, signal);
     // A backup is still worth having if its key may not remove files or list uploads.
     const warn = (error: unknown): void =>
       this.#parts.logger.warn("unfinished backups could not be removed", { schedule: name, error: asError(error) });
@@ -160,6 +173,7 @@ class BackupRun {
     // The operator may have lowered `retain` to make room, and a folder has no room for the extra backup of an upgrade.
     const needsRoom = schedule.errors > 0 || (schedule.retain === 1 && schedule.destination.type === "local");
     if (needsRoom && schedule.verified !== undefined) await this.#removeOld(schedule.verified.startMs);
+    await recordTimeline(this.#files, { record, owner }, this.#parts.backups.log, signal);
   }
 
   /** The archive that this backup will be a part of. The leader ships from its start on, while the snapshot is written. */

@@ -54,6 +54,15 @@ export class BackupKeeper implements BackgroundTask {
     });
   }
 
+  /** Ships the rest of the log and a last mark. `closes`: the cluster acknowledges no further write. Never rejects. */
+  finishArchives(ending: { readonly closes: boolean }): Promise<void> {
+    return this.#archiver.finish(ending);
+  }
+
+  close(): void {
+    this.#archiver.stop();
+  }
+
   /** Returns the schedules by name. */
   #report(tx: Transaction): ReadonlyMap<string, Schedule> {
     const { store, schedules, metrics } = this.#parts;
@@ -70,7 +79,7 @@ export class BackupKeeper implements BackgroundTask {
       gauges.errors.set(schedule.errors);
       gauges.removalFails.set(schedule.removalError ? 1 : 0);
       gauges.bytes.set(schedule.verified?.bytes ?? 0);
-      const [archive, nowMs] = [archiveOf(schedule, schedules.ownerOf(name)), store.logTimeMs()];
+      const [archive, nowMs] = [archiveOf(schedule, schedules.ownerOf(tx, name)), store.logTimeMs()];
       const window = windowOf(archive, nowMs);
       gauges.window.set(window === undefined ? 0 : Math.floor((window.toMs - window.fromMs) / 1000));
       gauges.archiveLag.set(Math.ceil((nowMs - (behindSinceMs(archive) ?? nowMs)) / 1000));

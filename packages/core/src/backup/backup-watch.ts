@@ -94,7 +94,8 @@ export class BackupWatch {
     const onDataDisk: ConditionSubject[] = [];
     for (const [name, { verified, destination }] of all) {
       // A restored state names the backup before its own, which may be gone. The hold or `backup_outdated` reports the lack.
-      if (verified === undefined || parseBackupName(verified.file)?.owner !== schedules.ownerOf(name)) continue;
+      const owner = readLocally(store, (tx) => schedules.ownerOf(tx, name));
+      if (verified === undefined || parseBackupName(verified.file)?.owner !== owner) continue;
       const detail = await this.#faultOf(name, { destination, run: verified, comparesDigests });
       if (detail === undefined) {
         const room = destination.type === "local" ? await backups.roomIn(destination.pathPrefix) : undefined;

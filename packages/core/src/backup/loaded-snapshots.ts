@@ -17,8 +17,10 @@ export interface LoadedSnapshot extends SnapshotPlace, VerifiedSnapshot {
   readonly loadedBy: string;
   readonly createdMs: number;
   readonly expiresMs: number;
-  /** The schedule from whose store it was loaded, its address there, and the time until which its log was replayed. */
-  readonly origin?: { readonly schedule: string; readonly url: string; readonly untilMs?: number } | undefined;
+  /** The schedule from whose store it was loaded, its address there, and the time and the timeline of a replay. */
+  readonly origin?:
+    | { readonly schedule: string; readonly url: string; readonly untilMs?: number; readonly timeline?: string }
+    | undefined;
 }
 
 const PATH = "core/loaded-snapshot";
@@ -55,10 +57,17 @@ export class LoadedSnapshots {
   }
 
   /** Works like `load`, for a moment in the archive of `schedule`. */
-  loadMoment(schedule: string, moment: ArchivedMoment): Promise<LoadedSnapshot> {
-    return this.#load(async (id) => {
-      const { url, ...verified } = await this.#parts.backups.loadMoment(id, moment);
-      return { ...verified, origin: { schedule, url, untilMs: moment.untilMs } };
+  loadMoment(schedule: string, archived: ArchivedMoment): Promise<LoadedSnapshot> {
+    const { store, backup, atMs, timeline } = archived.moment;
+    const origin = { schedule, url: store.url(backup), untilMs: atMs, timeline: timeline.id };
+    return this.#load(async (id) => ({ ...(await this.#parts.backups.loadMoment(id, archived)), origin }));
+  }
+
+  /** Commits an entry that changes nothing, so the leader archives its log up to now. Throws like `load`. */
+  async announceLoad(): Promise<void> {
+    await this.#transact("write", (tx) => {
+      this.#requireRoom(tx);
+      this.delete(tx);
     });
   }
 

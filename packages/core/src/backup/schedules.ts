@@ -1,14 +1,23 @@
 /** The schedules of backups, each with the outcome of its runs (docs/formats/backups.md). */
 import { createHash } from "node:crypto";
-import { type BackupStore, type BucketLocation, BucketStore, FolderStore, parseBackupName } from "@strongroom/backup";
+import {
+  type BackupStore,
+  type BucketLocation,
+  BucketStore,
+  FolderStore,
+  idBytes,
+  parseBackupName,
+  type TimelineRecord,
+} from "@strongroom/backup";
 import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { type JobRule, JsonRow, NamedRows, refused } from "@strongroom/logical";
-import { SEAL_RECORD_KEY, type Transaction } from "@strongroom/storage";
+import { encodeTimeline, SEAL_RECORD_KEY, TIMELINE_KEY, type TimelineRow, type Transaction } from "@strongroom/storage";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 import type { JobPlanner } from "../jobs/job-planner.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import type { ClusterMember } from "../node/cluster-view.ts";
 import type { ArchiveState } from "./archive-state.ts";
+import { recordOf, timelineRowOf } from "./own-timeline.ts";
 
 export type Destination =
   | { readonly type: "local"; readonly pathPrefix: string; readonly maxBytes: number }
@@ -106,16 +115,38 @@ export class Schedules {
     ROWS.delete(this.view(tx), name);
   }
 
-  /** Stands for a schedule of this cluster in file names. A restore gives the cluster a new id. */
-  ownerOf(name: string): string {
-    return createHash("sha256").update(this.#parts.barrier.clusterId).update(name).digest("hex").slice(0, 16);
+  /** The timeline that this cluster writes. */
+  timeline(tx: Transaction): TimelineRecord {
+    return recordOf(this.timelineRow(tx), this.#parts.barrier);
+  }
+
+  timelineRow(tx: Transaction): TimelineRow {
+    return timelineRowOf(tx, this.#parts.barrier);
+  }
+
+  putTimeline(tx: Transaction, row: TimelineRow): void {
+    tx.put(TIMELINE_KEY, 0, encodeTimeline(row));
+  }
+
+  /** Call it before the hold is deleted. The shipper and the next backup write the new role into the stores. */
+  setRole(tx: Transaction, role: TimelineRow["role"], presentMs: number): void {
+    this.putTimeline(tx, { ...this.timelineRow(tx), role, sinceMs: Math.floor(presentMs) });
+  }
+
+  /** Stands for a schedule of this cluster's timeline in file names. */
+  ownerOf(tx: Transaction, name: string): string {
+    return createHash("sha256")
+      .update(idBytes(this.timelineRow(tx).id))
+      .update(name)
+      .digest("hex")
+      .slice(0, 16);
   }
 
   /** Says why a schedule's newest backup no longer protects this cluster. Returns undefined if it does, or if there is none. */
   whyOutdated(tx: Transaction, name: string, members: readonly ClusterMember[]): string | undefined {
     const verified = this.get(tx, name)?.verified;
     if (verified === undefined) return undefined;
-    if (parseBackupName(verified.file)?.owner !== this.ownerOf(name)) return "it is from before the restore";
+    if (parseBackupName(verified.file)?.owner !== this.ownerOf(tx, name)) return "it is from before the restore";
     if (verified.sealIndex === undefined) return undefined;
     if (verified.sealIndex !== sealIndexOf(tx)) return "it needs the earlier shares, or the earlier key of the seal";
     return members.some(({ nodeId }) => nodeId === verified.writerId) ? undefined : "its writer was removed";

@@ -1,5 +1,5 @@
 /** The parts of backups that need the snapshot format, this node's disk or other nodes. `apps/server` provides them. */
-import type { BackupStore, CommittedLog, FolderGuard, StoredBackup } from "@strongroom/backup";
+import type { ArchiveReader, BackupStore, CommittedLog, FolderGuard, Moment } from "@strongroom/backup";
 import type { KeyedRow, KeyRange } from "@strongroom/storage";
 
 export interface VerifiedSnapshot {
@@ -15,12 +15,9 @@ export interface SnapshotPlace {
   readonly nodeId: number;
 }
 
-/** An earlier moment of the cluster, and where a schedule keeps what leads to it. */
+/** An earlier moment of the cluster, with the files that lead to it. */
 export interface ArchivedMoment {
-  readonly store: BackupStore;
-  /** The backups to choose from. */
-  readonly backups: readonly StoredBackup[];
-  readonly untilMs: number;
+  readonly moment: Moment;
   readonly signal: AbortSignal;
 }
 
@@ -42,14 +39,16 @@ export interface BackupHost extends FolderGuard {
   /** Absent on a node without a control plane. */
   readonly folders?: MemberFolders;
   readonly log: KeptLog;
+  /** Ignores the records and marks that this cluster's keyring has not signed. */
+  readonly reader: ArchiveReader;
   /** Writes, lists, reads and removes a few small files. Throws a `StrongroomError` with the store's reason. */
   tryStore(store: BackupStore, signal: AbortSignal): Promise<void>;
   /** Throws a `StrongroomError` unless the snapshot is whole and signed with this cluster's keyring. */
   verify(file: AsyncIterable<Uint8Array>): Promise<VerifiedSnapshot>;
   /** Works like `verify`, and keeps the still encrypted rows of mounts on this node. A failure leaves nothing behind. */
   load(id: string, file: AsyncIterable<Uint8Array>): Promise<SnapshotPlace & VerifiedSnapshot>;
-  /** Works like `load`, with the newest backup before the moment and its archived log. `url` is that backup's. */
-  loadMoment(id: string, moment: ArchivedMoment): Promise<SnapshotPlace & VerifiedSnapshot & { readonly url: string }>;
+  /** Works like `load`, with the moment's backup and its archived log. */
+  loadMoment(id: string, moment: ArchivedMoment): Promise<SnapshotPlace & VerifiedSnapshot>;
   /** The first rows of a range, at most `count`. Only an empty result means its end. Works on any node. */
   rows(place: SnapshotPlace, range: KeyRange, count: number): Promise<readonly KeyedRow[]>;
   /** Removes the rows. Never rejects: a node that is away removes them with `sweep`. */

@@ -1,7 +1,10 @@
 /** A schedule with a log window, on a model of the log. Its segments are real files. */
 import { readdirSync } from "node:fs";
+import { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
 import { BackupStoreError } from "@strongroom/backup";
 import { ModelLog } from "@strongroom/backup/testing";
+import { toHex, toUuid, utf8 } from "@strongroom/runtime";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { type BackupScene, backupScene } from "../testing/scenes/backups.ts";
 
@@ -28,6 +31,15 @@ beforeEach(async () => {
   log = new ModelLog(() => Math.floor(store.logTimeMs())).append();
   store.onInvalidation(() => void log.append());
   Object.assign(host(), { log: Object.assign(log, { keepAfter: async () => {} }) });
+  // A backup holds only the index of the model's log.
+  const { cluster, barrier } = scene.members.world.leader.dependencies;
+  vi.spyOn(cluster, "snapshot").mockImplementation(async () => Readable.from([utf8(`${log.entries.length}`)]));
+  host().reader.peek = async (backup) => ({
+    position: log.at(Number(await text(backup)) || 0),
+    clusterId: toUuid(barrier.clusterId),
+    barrierId: toHex(barrier.barrierId),
+    timeline: undefined,
+  });
   await configure({ log_window: "1h" });
   await scene.later(windows).toHaveLength(1);
 });

@@ -22,7 +22,7 @@ export function archiveConditions({ schedules }: Pick<CoreServices, "schedules">
       if (namespace.id !== ROOT_NAMESPACE.id) return;
       for (const name of schedules.names(tx)) {
         const schedule = schedules.get(tx, name);
-        const archive = schedule && archiveOf(schedule, schedules.ownerOf(name));
+        const archive = schedule && archiveOf(schedule, schedules.ownerOf(tx, name));
         const sinceMs = behindSinceMs(archive);
         if (sinceMs === undefined || !viewer.may("read", `${STATUS}/${name}`)) continue;
         const detail =

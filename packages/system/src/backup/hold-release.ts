@@ -56,7 +56,10 @@ export function release(
     throw refused("this cluster is not on hold, so it cannot become a test copy: restore a backup to make one");
   }
   if (role === "copy") dropSchedules(services, tx);
-  else publishSuccessionNotices(tx, services.dependencies.barrier);
+  else {
+    publishSuccessionNotices(tx, services.dependencies.barrier);
+    services.schedules.setRole(tx, "successor", services.dependencies.store.presentMs());
+  }
   // The list takes over the times of the hold, for later reconciliations.
   writeRestore(services, tx, restore);
   const inheritedUntilMs = Math.max(restore.list.snapshotMs, restore.list.restoredMs);

@@ -1,10 +1,9 @@
 /** The backups in the folder or bucket of a schedule. Only the store knows them: no backup records its own success. */
-import { type BackupStore, listBackups, listWindows, parseBackupName, type StoredBackup } from "@strongroom/backup";
+import { type Archive, type BackupStore, listTimelines, newestBackup, readArchive } from "@strongroom/backup";
 import { type Schedule, storeAt } from "@strongroom/core/backup";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { JsonMembers } from "@strongroom/core/request";
-import { formatTimestamp, refused } from "@strongroom/logical";
-import { runTransaction } from "@strongroom/storage";
+import { refused } from "@strongroom/logical";
+import { runTransaction, type Transaction } from "@strongroom/storage";
 import { archiveConditions } from "./archive-conditions.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "schedules">;
@@ -13,41 +12,53 @@ const LISTING_LIMIT_MS = 60_000;
 
 export class ScheduleStore {
   readonly files: BackupStore;
-  /** Stands for this schedule of this cluster in file names. */
+  /** Stands for this schedule of this timeline in file names. */
   readonly owner: string;
+  readonly #services: Services;
   readonly #schedule: Schedule;
+  readonly #timeline: Archive["timelines"][number];
 
-  private constructor(files: BackupStore, owner: string, schedule: Schedule) {
-    this.files = files;
-    this.owner = owner;
+  private constructor(services: Services, tx: Transaction, name: string) {
+    const { schedules, dependencies } = services;
+    const schedule = schedules.get(tx, name);
+    if (schedule === undefined) throw refused(`unknown backup schedule: ${name}`);
+    const record = schedules.timeline(tx);
+    this.files = storeAt(schedule.destination, dependencies.backups);
+    this.owner = schedules.ownerOf(tx, name);
+    this.#services = services;
     this.#schedule = schedule;
+    this.#timeline = { ...record, backups: [], series: [], lastSeenMs: record.sinceMs, signatures: [] };
   }
 
   /** Throws `LogicalError` if there is no such schedule. */
-  static async open({ schedules, dependencies }: Services, name: string, deadlineMs: number): Promise<ScheduleStore> {
-    const { store, backups } = dependencies;
-    const { result } = await runTransaction(store, (tx) => schedules.get(tx, name), { mode: "read", deadlineMs });
-    if (result === undefined) throw refused(`unknown backup schedule: ${name}`);
-    return new ScheduleStore(storeAt(result.destination, backups), schedules.ownerOf(name), result);
+  static async open(services: Services, name: string, deadlineMs: number): Promise<ScheduleStore> {
+    const read = (tx: Transaction) => new ScheduleStore(services, tx, name);
+    return (await runTransaction(services.dependencies.store, read, { mode: "read", deadlineMs })).result;
   }
 
-  list(): Promise<StoredBackup[]> {
-    return listBackups(this.files, "", AbortSignal.timeout(LISTING_LIMIT_MS));
+  /** The id of this cluster's timeline. */
+  get timeline(): string {
+    return this.#timeline.id;
   }
 
-  /** Lists the schedule's backups, the newest first. After a restore, those of the original cluster count too. */
-  async own(): Promise<StoredBackup[]> {
-    const { running, verified } = this.#schedule;
-    const owners = [this.owner, ...[running, verified].map((run) => parseBackupName(run?.file ?? "")?.owner)];
-    const isUnverified = ({ name, owner }: StoredBackup): boolean => owner === this.owner && name === running?.file;
-    return (await this.list()).filter((file) => owners.includes(file.owner) && !isUnverified(file));
+  get hasLog(): boolean {
+    return Boolean(this.#schedule.logWindowSeconds);
   }
 
-  /** Returns the name of the first of `own`. */
+  /** Reads the store. The result has this cluster's timeline even before its first file, so its ancestors are found. */
+  async archive(): Promise<Archive> {
+    const { reader } = this.#services.dependencies.backups;
+    const archive = await readArchive(this.files, reader, AbortSignal.timeout(LISTING_LIMIT_MS));
+    const isStored = archive.timelines.some(({ id }) => id === this.timeline);
+    return isStored ? archive : { ...archive, timelines: [this.#timeline, ...archive.timelines] };
+  }
+
+  /** The name of this timeline's newest verified backup, or of an ancestor's. Throws `MomentRefusedError`. */
   async newest(): Promise<string> {
-    const [newest] = await this.own();
-    if (newest === undefined) throw refused(`the schedule has no backup in ${this.files.url("")}`);
-    return newest.name;
+    const { running } = this.#schedule;
+    // A restored state names the backup that it comes from as running.
+    const unverified = running?.file.includes(this.owner) ? running.file : undefined;
+    return newestBackup(await this.archive(), this.timeline, unverified);
   }
 }
 
@@ -61,35 +72,24 @@ export function storedBackupsPath(services: Services): SystemPath {
     operations: {
       read: {
         summary:
-          "List the backups in the folder or bucket of a schedule, the newest first, and the times to which they restore.",
+          "List the timelines and the backups in the folder or bucket of a schedule, the newest first, and the times to which they restore.",
         handler: async ({ request: { deadlineMs } }, fields) => {
           const place = await ScheduleStore.open(services, fields.get("name"), deadlineMs);
-          const stored = await place.list();
-          const backups = stored.map(({ name, timeMs, bytes, owner }) => ({
-            name,
-            time: formatTimestamp(timeMs),
-            bytes,
-            owner,
-            own: owner === place.owner,
-          }));
-          const windows = await windowsOf(place, stored);
-          return { kind: "data", data: { url: place.files.url(""), backups, windows } };
+          const listing = await listTimelines(await place.archive(), AbortSignal.timeout(LISTING_LIMIT_MS));
+          const withOwn = (files: typeof listing.backups) =>
+            files.map((file) => ({ ...file, own: file["owner"] === place.owner }));
+          const data = {
+            url: place.files.url(""),
+            timelines: listing.timelines.map((timeline) => ({ ...timeline, own: timeline["id"] === place.timeline })),
+            backups: withOwn(listing.backups),
+            windows: withOwn(listing.windows),
+            unreadable: listing.unreadable,
+          };
+          return { kind: "data", data };
         },
       },
     },
     synopsis: "What the store of a backup schedule holds.",
     description: "The node that answers asks the store. The list has the backups of other schedules and clusters too.",
   });
-}
-
-/** The newest first. */
-async function windowsOf(place: ScheduleStore, backups: readonly StoredBackup[]): Promise<JsonMembers[]> {
-  const signal = AbortSignal.timeout(LISTING_LIMIT_MS);
-  const windows: JsonMembers[] = [];
-  for (const owner of new Set(backups.map((backup) => backup.owner))) {
-    for (const { fromMs, toMs } of (await listWindows(place.files, { owner, backups }, signal)).reverse()) {
-      windows.push({ from: formatTimestamp(fromMs), to: formatTimestamp(toMs), owner, own: owner === place.owner });
-    }
-  }
-  return windows;
 }

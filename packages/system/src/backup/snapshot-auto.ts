@@ -133,7 +133,7 @@ function statusPath(services: Services): SystemPath {
         handler: ({ transaction, nowMs }, fields) => {
           const schedule = schedules.get(transaction, fields.get("name"));
           if (schedule === undefined) return { kind: "not-found" };
-          const archive = archiveBody(schedule, schedules.ownerOf(fields.get("name")), nowMs);
+          const archive = archiveBody(schedule, schedules.ownerOf(transaction, fields.get("name")), nowMs);
           return { kind: "data", data: { ...archive, ...statusBody(schedule, nowMs) } };
         },
       },

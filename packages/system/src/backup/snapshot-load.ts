@@ -1,10 +1,11 @@
 /** `sys/storage/raft/snapshot-load`: makes a backup available for reads and recoveries, without restoring it. */
-import { parseBackupName } from "@strongroom/backup";
+import { FileDamagedError, MomentRefusedError, parseBackupName } from "@strongroom/backup";
 import type { LoadedSnapshot } from "@strongroom/core/backup";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { formatTimestamp, invalid, type LogicalResponse, listResponse, publicAddress } from "@strongroom/logical";
 import { parseTimeMs, TIME_FORMS } from "@strongroom/runtime";
 import { runTransaction } from "@strongroom/storage";
+import { resolveLiveMoment } from "./live-moment.ts";
 import { ScheduleStore, storedBackupsPath } from "./schedule-store.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "loadedSnapshots" | "schedules">;
@@ -98,22 +99,29 @@ function loadFromStorePath(services: Services): SystemPath {
         type: "string",
         description: `Loads the state of this moment, from the backup before it and the archived log. It takes ${TIME_FORMS}.`,
       },
+      timeline: {
+        type: "string",
+        description:
+          "Loads a moment of this timeline, or its newest one without until (default: the cluster's own, with its ancestors).",
+      },
     },
     operations: {
       update: {
         summary: "Load a backup from the folder or bucket of a schedule.",
         handler: async ({ request: { deadlineMs, signal: clientGone } }, fields) => {
           const name = fields.get("name");
-          const untilMs = parseUntil(fields.get("until"), services.dependencies.store.logTimeMs());
-          if (untilMs !== undefined && fields.get("url")) throw invalid("give either url or until");
+          const untilMs = parseUntil(fields.get("until"), services.dependencies.store.presentMs());
+          const timeline = fields.get("timeline") || undefined;
+          const isMoment = untilMs !== undefined || timeline !== undefined;
+          if (isMoment && fields.get("url")) throw invalid("give either url or until and timeline");
           const place = await ScheduleStore.open(services, name, deadlineMs);
           const { files } = place;
           const signal = AbortSignal.any([AbortSignal.timeout(DOWNLOAD_LIMIT_MS), ...(clientGone ? [clientGone] : [])]);
-          if (untilMs !== undefined) {
-            const moment = { store: files, backups: await place.own(), untilMs, signal };
-            return describe(await services.loadedSnapshots.loadMoment(name, moment));
+          if (isMoment) {
+            const moment = await resolveLiveMoment(services, place, { timeline, untilMs, signal }).catch(asInvalid);
+            return describe(await services.loadedSnapshots.loadMoment(name, { moment, signal }));
           }
-          const given = fields.get("url") || (await place.newest());
+          const given = fields.get("url") || (await place.newest().catch(asInvalid));
           const file = given.slice(given.lastIndexOf("/") + 1);
           if (parseBackupName(file) === undefined || (given !== file && given !== files.url(file))) {
             throw invalid("url must name a backup in the folder of the schedule, like last_snapshot_url of its status");
@@ -128,6 +136,10 @@ function loadFromStorePath(services: Services): SystemPath {
       "It works like sys/storage/raft/snapshot-load. The node fetches the file with the schedule's settings. " +
       "With until, saved_at is the time of the last write that was replayed.",
   });
+}
+
+function asInvalid(error: unknown): never {
+  throw error instanceof MomentRefusedError || error instanceof FileDamagedError ? invalid(error.message) : error;
 }
 
 function parseUntil(text: string | undefined, nowMs: number): number | undefined {
@@ -151,6 +163,7 @@ function describe({ id, nodeId, clusterId, logTimeMs, createdMs, expiresMs, orig
       // The response to a load waits until the snapshot is verified.
       status: "ready",
       ...(origin?.untilMs !== undefined && { until: formatTimestamp(origin.untilMs) }),
+      ...(origin?.timeline !== undefined && { timeline: origin.timeline }),
     },
   };
 }

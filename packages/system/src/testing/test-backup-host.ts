@@ -12,7 +12,9 @@ export const NO_BACKUP_HOST: BackupHost = {
     keepAfter: async () => {},
     positionAfter: (position) => position,
     sign: () => ({ keyId: 0, mac: NO_BYTES }),
+    verify: () => true,
   },
+  reader: { peek: refuse },
   checkPath() {
     throw new LogicalError("invalid_request", "this node writes no files");
   },

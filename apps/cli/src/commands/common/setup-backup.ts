@@ -4,14 +4,14 @@ import { decodeSealRecord } from "@strongroom/seal";
 import { LocalError } from "../../errors.ts";
 import type { Context } from "../../input/context.ts";
 import type { Backup } from "../../setup/restored-machine.ts";
-import { readRestoreSource, restoreSource } from "../operator/raft/restore-source.ts";
+import { type MomentFlags, readRestoreSource, restoreSource } from "../operator/raft/restore-source.ts";
 import type { BucketFlags } from "../operator/raft/snapshot-source.ts";
 
-type Flags = BucketFlags & {
-  readonly "accept-unsigned": boolean;
-  readonly unseal: string | undefined;
-  readonly until: string | undefined;
-};
+type Flags = BucketFlags &
+  MomentFlags & {
+    readonly "accept-unsigned": boolean;
+    readonly unseal: string | undefined;
+  };
 
 /** Reads the whole file and replays the log of a folder, but changes nothing. Throws if it cannot be restored. */
 export async function readBackup(
@@ -25,7 +25,8 @@ export async function readBackup(
   const { requireSignature, restoreDataDirectory } = await import("@strongroom/server/offline");
   await using cleanup = new AsyncDisposableStack();
   const source = cleanup.use(await restoreSource(context, place, flags, dataDirectory));
-  const { name, open, replay } = source;
+  const { name, open, replay, moment, unaccounted } = source;
+  if (unaccounted !== undefined) context.terminal.error(`${unaccounted}\n`);
   const { header, trailer, sealRecord } = await readRestoreSource(source);
   const acceptUnsigned = flags["accept-unsigned"];
   if (!acceptUnsigned) requireSignature(trailer, "-accept-unsigned");
@@ -35,11 +36,12 @@ export async function readBackup(
   const kept = cleanup.move();
   return {
     name,
-    time: new Date(header.logTimeMs).toISOString(),
+    time: new Date(moment?.atMs ?? header.logTimeMs).toISOString(),
     sha256: toHex(replay?.header.chain ?? trailer.contentHash),
     keyService: types.find((type) => type === flags.unseal) ?? types[0],
     threshold: record.threshold,
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
-    restore: () => restoreDataDirectory({ dataDirectory, open, replay, acceptUnsigned, replacesEmptyNode: true }),
+    restore: () =>
+      restoreDataDirectory({ dataDirectory, open, replay, moment, acceptUnsigned, replacesEmptyNode: true }),
   };
 }

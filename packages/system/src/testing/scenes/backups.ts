@@ -15,7 +15,7 @@ const ROOT = "sys/storage/raft/snapshot-auto";
 export interface BackupScene {
   readonly members: TwoMembers;
   readonly folder: string;
-  /** Returns the paths of the files in the folder, the oldest first. */
+  /** Returns the paths of the files in the folder but the records of timelines, the oldest first. */
   files(): string[];
   readonly status: () => Promise<Record<string, unknown>>;
   /** Returns the path of the newest verified backup. */
@@ -39,6 +39,7 @@ export async function backupScene(settings: object = {}): Promise<BackupScene> {
     folder,
     files: () =>
       readdirSync(folder)
+        .filter((name) => !name.endsWith(".timeline"))
         .sort()
         .map((name) => join(folder, name)),
     status,
@@ -79,6 +80,7 @@ function following(store: ReplicatedStore): ReplicatedStore {
 function folderHost(): BackupHost {
   return {
     ...NO_BACKUP_HOST,
+    reader: { ...NO_BACKUP_HOST.reader },
     checkPath() {},
     tryStore: (store, signal) => tryStore(store, "test", signal),
     roomIn: async () => Number.POSITIVE_INFINITY,

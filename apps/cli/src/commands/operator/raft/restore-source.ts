@@ -3,10 +3,11 @@
 import { accessSync, constants, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { REPLAY_WORK, type Replay } from "@strongroom/cluster";
+import { REPLAY_WORK } from "@strongroom/cluster";
 import { keepNewFilesPrivate, requireLinux } from "@strongroom/os";
 import { orUndefined, parseTimeMs, TIME_FORMS } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
+import type { Archive, RestorableState, UnusedLog } from "@strongroom/server/backups";
 import { LocalError } from "../../../errors.ts";
 import type { Context } from "../../../input/context.ts";
 import { ProgressBar } from "../../../output/progress-bar.ts";
@@ -14,21 +15,32 @@ import { InterruptibleWriter } from "./interruptible-writer.ts";
 import { type Inspected, readSnapshot, type SnapshotSource } from "./snapshot-file.ts";
 import { type BucketFlags, FILE_HELP, locate } from "./snapshot-source.ts";
 
-export const UNTIL_FLAG = {
+export const MOMENT_FLAGS = {
   until: {
     kind: "string",
     value: "TIME",
     help: "Leave out the writes after this time, such as 2026-01-02T14:02:30Z, or 20m for so long ago.",
     default: "the newest moment",
   },
+  timeline: {
+    kind: "string",
+    value: "ID",
+    help: "Use this timeline of the folder, with its log, as `snapshot list` shows it. Its first eight characters are enough.",
+    default: "the one that has replaced all others",
+  },
 } as const;
 
-export const RESTORE_SOURCE_HELP: string = `A folder, also one in a bucket, stands for its newest moment: its newest backup, and the log that was archived after it. With -until it stands for an earlier one. ${FILE_HELP}`;
+export type MomentFlags = Readonly<Record<keyof typeof MOMENT_FLAGS, string | undefined>>;
 
-export interface RestoreSource extends SnapshotSource, AsyncDisposable {
-  /** Set if the archived log was replayed. */
-  readonly replay?: Replay | undefined;
+export const RESTORE_SOURCE_HELP: string = `A folder, also one in a bucket, stands for its newest moment: its newest backup, and the log that was archived after it. With -until it stands for an earlier one, and is refused if nothing proves the state of that time. A copy is used only if -timeline names it. ${FILE_HELP}`;
+
+export interface RestoreSource extends SnapshotSource, RestorableState, AsyncDisposable {
+  readonly unused?: UnusedLog | undefined;
+  /** Names the span after the archive's end, if the source is a folder. */
+  readonly unaccounted?: string;
 }
+
+const NEVER: AbortSignal = new AbortController().signal;
 
 /**
  * Replays the log of a folder, with a progress bar. The result, like the copy of a pipe, lies in or beside `dataDirectory`, or in
@@ -37,20 +49,32 @@ export interface RestoreSource extends SnapshotSource, AsyncDisposable {
 export async function restoreSource(
   context: Context,
   place: string,
-  flags: BucketFlags & { readonly until: string | undefined },
+  flags: BucketFlags & MomentFlags,
   dataDirectory?: string,
 ): Promise<RestoreSource> {
-  const { terminal } = context;
   const untilMs = flags.until === undefined ? undefined : parseUntil(flags.until);
   const copyFolders = dataDirectory === undefined ? [] : [dataDirectory, dirname(dataDirectory)];
   const found = await locate(context, place, flags, { copyFolders });
-  if (!("history" in found)) {
-    if (untilMs === undefined) return { ...found, [Symbol.asyncDispose]: async () => {} };
-    throw new LocalError("A file has one moment only. For -until, name the folder of the backups.");
-  }
-  const { findRestorePoint, openRestorePoint } = await import("@strongroom/server/backups");
-  const point = await findRestorePoint(found.store, found.history, untilMs);
-  terminal.error(`The newest backup${untilMs === undefined ? "" : " before that time"} is ${point.name}.\n`);
+  if ("timelines" in found) return replayed(context, found, { timeline: flags.timeline, untilMs, dataDirectory });
+  if (untilMs !== undefined || flags.timeline !== undefined)
+    throw new LocalError("A file has one moment only. For -until and -timeline, name the folder of the backups.");
+  const { unusedAfterFile, unusedText } = await import("@strongroom/server/backups");
+  const unused = found.within && (await unusedAfterFile(found.within.store, found.within.name));
+  if (unused !== undefined) context.terminal.error(`${unusedText(unused)}\n`);
+  return { ...found, unused, [Symbol.asyncDispose]: async () => {} };
+}
+
+async function replayed(
+  { terminal }: Context,
+  archive: Archive,
+  asked: { timeline: string | undefined; untilMs: number | undefined; dataDirectory: string | undefined },
+): Promise<RestoreSource> {
+  const { timeline, untilMs, dataDirectory } = asked;
+  const backups = await import("@strongroom/server/backups");
+  const moment = await backups.resolveMoment(archive, { timeline, untilMs, nowMs: nodeClock.wallMs() }, NEVER);
+  terminal.error(`The timeline is ${moment.timeline.id} (${moment.timeline.role}).\n`);
+  for (const other of moment.passedOver) terminal.error(`Passed over ${other}\n`);
+  terminal.error(`The newest backup${untilMs === undefined ? "" : " before that time"} is ${moment.backup}.\n`);
   await using cleanup = new AsyncDisposableStack();
   let directory: string | undefined;
   const workDirectory = (): string => {
@@ -63,19 +87,24 @@ export async function restoreSource(
   };
   requireLinux("The replay of an archived log");
   keepNewFilesPrivate();
-  const bar = new ProgressBar(terminal, "Replaying the log", Math.max(1, point.log?.segments ?? 0));
+  const bar = new ProgressBar(terminal, "Replaying the log", Math.max(1, moment.log?.segments ?? 0));
   const writer = cleanup.use(new InterruptibleWriter(removeWork));
   const opening = writer.run((signal) =>
-    openRestorePoint(point, workDirectory, { signal, onSegment: () => bar.add() }),
+    backups.openRestorePoint(moment, workDirectory, { signal, onSegment: () => bar.add() }),
   );
-  const { open, replay } = cleanup.use(await opening.finally(() => bar.end()));
+  const state = cleanup.use(await opening.finally(() => bar.end()));
+  const { open, replay } = state;
   terminal.error(
     replay === undefined
       ? "No log was archived after it.\n"
-      : `Replayed its log up to ${new Date(replay.header.logTimeMs).toISOString()}.\n`,
+      : `Replayed its log up to ${new Date(moment.atMs).toISOString()}.\n`,
   );
+  const unused = await backups.unusedAfterMoment(moment, state);
+  if (unused !== undefined) terminal.error(`${backups.unusedText(unused)}\n`);
+  const unaccounted = backups.unaccountedText(moment, nodeClock.wallMs());
   const kept = cleanup.move();
-  return { name: found.store.url(point.name), open, replay, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+  const name = archive.store.url(moment.backup);
+  return { name, open, replay, moment, unused, unaccounted, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
 /** Works like `readSnapshot`. A replay has checked its snapshot already. */
@@ -83,15 +112,25 @@ export async function readRestoreSource(source: RestoreSource): Promise<Inspecte
   return source.replay ?? (await readSnapshot(source));
 }
 
-/** What a replay adds to `snapshotFacts`. The replayed state has the signature of its snapshot. */
-export function replayFacts(replay: Replay | undefined): Readonly<Record<string, string | number | boolean>> {
-  if (replay === undefined) return {};
-  const { header, start, trailer, reachedEnd } = replay;
+/** What the archive adds to `snapshotFacts`. A replayed state has the signature of its snapshot. */
+export function replayFacts({
+  replay,
+  moment,
+  unused,
+}: RestoreSource): Readonly<Record<string, string | number | boolean>> {
   return {
-    signed: trailer.mac.length > 0,
-    backup_time: new Date(start.logTimeMs).toISOString(),
-    replayed_entries: header.metadata.index - start.metadata.index,
-    archive_end: reachedEnd,
+    ...(moment && {
+      timeline: moment.timeline.id,
+      complete_time: new Date(moment.atMs).toISOString(),
+      closed: moment.isClosed,
+    }),
+    ...(replay && {
+      signed: replay.trailer.mac.length > 0,
+      backup_time: new Date(replay.start.logTimeMs).toISOString(),
+      replayed_entries: replay.header.metadata.index - replay.start.metadata.index,
+      archive_end: moment?.isNewest === true,
+    }),
+    ...(unused && { unused_entries: unused.entries }),
   };
 }
 

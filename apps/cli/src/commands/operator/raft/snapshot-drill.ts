@@ -7,7 +7,7 @@ import { FORMAT_FLAG } from "../../../output/format.ts";
 import { keyValueTable, print, table } from "../../../output/output.ts";
 import { configOverrides } from "../../common/config-overrides.ts";
 import { readShare } from "../../common/read-share.ts";
-import { RESTORE_SOURCE_HELP, replayFacts, restoreSource, UNTIL_FLAG } from "./restore-source.ts";
+import { MOMENT_FLAGS, RESTORE_SOURCE_HELP, replayFacts, restoreSource } from "./restore-source.ts";
 import { snapshotFacts, unreadable } from "./snapshot-file.ts";
 import { BUCKET_FLAGS } from "./snapshot-source.ts";
 
@@ -23,7 +23,7 @@ ${RESTORE_SOURCE_HELP}
   strongroom operator raft snapshot drill -config=/etc/strongroom s3://backups/`,
   flags: {
     config: { kind: "list", value: "FILE", help: "A server's configuration file or directory, for its key service." },
-    ...UNTIL_FLAG,
+    ...MOMENT_FLAGS,
     ...BUCKET_FLAGS,
     ...FORMAT_FLAG,
   },
@@ -33,11 +33,12 @@ ${RESTORE_SOURCE_HELP}
     requireLinux("A drill, which starts a node,");
     const [file = "", ...shares] = positional;
     await using source = await restoreSource(context, file, flags);
-    const { name, open, replay } = source;
+    const { name, open, replay, moment } = source;
     const { drillSnapshot } = await import("@strongroom/server/drill");
     const drilled = await drillSnapshot({
       open,
       replay,
+      moment,
       configFiles: flags.config,
       overrides: configOverrides(context.environment),
       readShares: (threshold) => {
@@ -52,7 +53,7 @@ ${RESTORE_SOURCE_HELP}
     const { rows, tokens, namespaces, unopenedNamespaces, mounts } = drilled.report;
     const facts = {
       ...snapshotFacts(drilled),
-      ...replayFacts(replay),
+      ...replayFacts(source),
       rows_decrypted: rows.decrypted,
       rows_clear: rows.clear,
       rows_unopened: rows.unopened,

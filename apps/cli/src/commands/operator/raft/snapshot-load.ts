@@ -6,7 +6,7 @@ import { rereadable } from "../../../input/piped-file.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../../output/format.ts";
 import { printSecret } from "../../../output/secret-output.ts";
 import { type Command, defineApiCommand } from "../../common/api-command.ts";
-import { UNTIL_FLAG } from "./restore-source.ts";
+import { MOMENT_FLAGS } from "./restore-source.ts";
 import { fileSource, readSnapshot } from "./snapshot-file.ts";
 
 export const operatorRaftSnapshotLoad: Command = defineApiCommand({
@@ -19,7 +19,8 @@ export const operatorRaftSnapshotLoad: Command = defineApiCommand({
   flags: {
     "auto-snapshot-name": { kind: "string", value: "NAME", help: "Load from the folder or bucket of this schedule." },
     url: { kind: "string", value: "URL", help: "The schedule's backup to load.", default: "the newest" },
-    until: { ...UNTIL_FLAG.until, default: "the time of the backup" },
+    until: { ...MOMENT_FLAGS.until, default: "the time of the backup" },
+    timeline: { ...MOMENT_FLAGS.timeline, default: "the cluster's own" },
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
   },
@@ -28,6 +29,7 @@ export const operatorRaftSnapshotLoad: Command = defineApiCommand({
       schedule: flags["auto-snapshot-name"],
       url: flags.url,
       until: flags.until,
+      timeline: flags.timeline,
     });
     // The response comes when the whole snapshot is verified.
     const api = connect({ timeoutMs: 0 });
@@ -39,14 +41,17 @@ export const operatorRaftSnapshotLoad: Command = defineApiCommand({
 async function loadRequest(
   { terminal }: Context,
   file: string | undefined,
-  { schedule, url, until }: Readonly<Record<"schedule" | "url" | "until", string | undefined>>,
+  { schedule, url, until, timeline }: Readonly<Record<"schedule" | "url" | "until" | "timeline", string | undefined>>,
 ): Promise<ApiRequest> {
   if (until === "") throw new LocalError("-until needs a time.");
+  if (timeline === "") throw new LocalError("-timeline needs an id.");
   if (file === undefined && schedule !== undefined) {
     const path = `sys/storage/raft/snapshot-auto/snapshot-load/${schedule}`;
-    return { method: "POST", path, body: JSON.stringify({ url, until }) };
+    return { method: "POST", path, body: JSON.stringify({ url, until, timeline }) };
   }
   if (until !== undefined) throw new LocalError("-until needs a schedule's archive. Name it with -auto-snapshot-name.");
+  if (timeline !== undefined)
+    throw new LocalError("-timeline needs a schedule's archive. Name it with -auto-snapshot-name.");
   if (file === undefined || schedule !== undefined || url !== undefined) {
     throw new LocalError("Give either a file, or a schedule with -auto-snapshot-name.");
   }

@@ -8,15 +8,12 @@ import { keyValueTable, print } from "../../../output/output.ts";
 import { HOLD_FLAG } from "./hold-flag.ts";
 import { RECONCILE_NEXT, RELEASE_NEXT } from "./hold-tasks-text.ts";
 import { InterruptibleWriter } from "./interruptible-writer.ts";
-import { RESTORE_SOURCE_HELP, readRestoreSource, replayFacts, restoreSource, UNTIL_FLAG } from "./restore-source.ts";
+import { MOMENT_FLAGS, RESTORE_SOURCE_HELP, readRestoreSource, replayFacts, restoreSource } from "./restore-source.ts";
 import { sealFacts, snapshotFacts } from "./snapshot-file.ts";
 import { BUCKET_FLAGS } from "./snapshot-source.ts";
 
 const OFFLINE_ONLY =
   "No data directory given. A restore does not change a running cluster: it works offline and creates a new cluster. Stop all nodes, then run this command with -data-dir=DIR on the first node's machine, where DIR is missing or empty. See -help.";
-
-const RECONCILE_AT_END =
-  "Only the last seconds before the loss can be missing. Once the cluster is unsealed, run: strongroom operator raft hold reconcile";
 
 const TEMPORARY_CA =
   "If the listener has no certificate files, the node uses a temporary CA until it is unsealed: connect with -ca-fingerprint and the fingerprint that it prints at its start. Afterwards it has the old cluster's HTTPS CA again, which clients already trust.";
@@ -43,7 +40,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
       help: "Accept a snapshot without a signature, such as one from a stopped node. Use it only if you trust where the file comes from.",
     },
     ...HOLD_FLAG,
-    ...UNTIL_FLAG,
+    ...MOMENT_FLAGS,
     ...BUCKET_FLAGS,
     ...FORMAT_FLAG,
     ...unsupported(
@@ -59,7 +56,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
     // A replay can take minutes.
     requireRestorable(dataDirectory);
     await using source = await restoreSource(context, file, flags, dataDirectory);
-    const { open, replay } = source;
+    const { open, replay, moment, unaccounted } = source;
     // Report an unreadable file first.
     const { sealRecord } = await readRestoreSource(source);
     const seal = sealRecord && sealFacts(sealRecord);
@@ -71,6 +68,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
         dataDirectory,
         open: () => untilAborted(open(), signal),
         replay,
+        moment,
         acceptUnsigned,
       }),
     );
@@ -82,7 +80,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
       log_time,
       rows,
       signed,
-      ...replayFacts(replay),
+      ...replayFacts(source),
       held: true,
       ...seal,
     };
@@ -90,11 +88,12 @@ Then start the server with DIR, unseal it with the key shares or the key service
       seal?.["seal_key"] === undefined
         ? "Start the server with this directory, and unseal it with the key shares that were valid at that moment."
         : "Start the server with this directory and the seal above. It unseals itself if that key is still available.";
-    const reconcile = replay?.reachedEnd === true ? RECONCILE_AT_END : RECONCILE_NEXT;
+    const time = moment === undefined ? log_time : new Date(moment.atMs).toISOString();
+    const reconcile = [unaccounted ?? [], RECONCILE_NEXT].flat().join(" ");
     return print(context, format, {
       body: facts,
       table: () =>
-        `Restored: ${dataDirectory}\n\n${keyValueTable(facts)}\nIt has the state of ${log_time}. ${next}\n\n${TEMPORARY_CA}\n\n${reconcile}\n${RELEASE_NEXT}\n`,
+        `Restored: ${dataDirectory}\n\n${keyValueTable(facts)}\nIt has the state of ${time}. ${next}\n\n${TEMPORARY_CA}\n\n${reconcile}\n${RELEASE_NEXT}\n`,
     });
   },
 });

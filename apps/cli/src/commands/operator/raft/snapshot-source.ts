@@ -1,7 +1,8 @@
 /** The place of a snapshot on a command line: a file, a folder of scheduled backups, or either of them in a bucket. */
 import { readFileSync, statSync } from "node:fs";
+import { basename, dirname } from "node:path";
 import { decodeTextLoosely, orUndefined } from "@strongroom/runtime";
-import type { BackupSeries, BackupStore } from "@strongroom/server/backups";
+import type { Archive, BackupStore } from "@strongroom/server/backups";
 import { attempt, LocalError } from "../../../errors.ts";
 import type { Context } from "../../../input/context.ts";
 import type { FlagValues } from "../../../input/flags.ts";
@@ -25,13 +26,8 @@ export const FILE_HELP =
 
 export type BucketFlags = FlagValues<typeof BUCKET_FLAGS>;
 
-/** A folder whose backups are those of one cluster, and of the clusters that it has replaced. */
-interface BackupFolder {
-  readonly store: BackupStore;
-  readonly history: readonly BackupSeries[];
-  /** The name of the newest backup. */
-  readonly newest: string;
-}
+/** A file, with the folder that has it unless it is a pipe. */
+type LocatedFile = SnapshotSource & { readonly within?: { readonly store: BackupStore; readonly name: string } };
 
 const SCHEME = "s3://";
 const NEVER: AbortSignal = new AbortController().signal;
@@ -39,14 +35,16 @@ const NEVER: AbortSignal = new AbortController().signal;
 /** Returns a file, or the newest backup of a folder, to be opened once. Throws like `locate`. */
 export async function snapshotSource(context: Context, place: string, flags: BucketFlags): Promise<SnapshotSource> {
   const found = await locate(context, place, flags, { opensOnce: true });
-  if (!("history" in found)) return found;
-  const { store, newest } = found;
+  if (!("timelines" in found)) return found;
+  const { newestBackup } = await import("@strongroom/server/backups");
+  const { store } = found;
+  const newest = newestBackup(found, undefined);
   context.terminal.error(`The newest backup is ${newest}.\n`);
   return { name: store.url(newest), open: () => store.read(newest, NEVER) };
 }
 
 /**
- * Throws a `StrongroomError` if a folder has no backup, or those of unrelated clusters. A pipe is copied, preferably into one of
+ * Throws a `StrongroomError` if a folder cannot be listed. A pipe is copied, preferably into one of
  * `copyFolders`, unless the caller opens the source only once.
  */
 export async function locate(
@@ -57,14 +55,18 @@ export async function locate(
     opensOnce = false,
     copyFolders = [],
   }: { readonly opensOnce?: boolean; readonly copyFolders?: readonly string[] } = {},
-): Promise<SnapshotSource | BackupFolder> {
+): Promise<LocatedFile | Archive> {
   if (isPiped(place)) {
     const name = place === "-" ? "standard input" : place;
     if (opensOnce) return { name, open: () => bytesAt(context.terminal, place) };
     return { ...fileSource(await rereadable(context.terminal, place, copyFolders)), name };
   }
   const isInBucket = place.startsWith(SCHEME);
-  if (!isInBucket && !isFolder(place)) return fileSource(place);
+  if (!isInBucket && !isFolder(place)) {
+    const mayHaveLog = !opensOnce && isFolder(dirname(place));
+    const within = mayHaveLog && { store: await folderStore(context, dirname(place), flags), name: basename(place) };
+    return { ...fileSource(place), ...(within && { within }) };
+  }
   const nameAt = isInBucket && place.includes("/", SCHEME.length) ? place.lastIndexOf("/") + 1 : place.length;
   const store = await folderStore(context, place.slice(0, nameAt), flags);
   const name = place.slice(nameAt);
@@ -74,10 +76,9 @@ export async function locate(
     (await isFolderIn(store, name, await folderStore(context, place, flags)))
   )
     return await locate(context, `${place}/`, flags);
-  if (name !== "") return { name: store.url(name), open: () => store.read(name, NEVER) };
-  const { newestOfOneHistory, surveyBackups } = await import("@strongroom/server/backups");
-  const history = await surveyBackups(store, "");
-  return { store, history, newest: newestOfOneHistory(history, place, "Name one of the files.") };
+  if (name !== "") return { name: store.url(name), open: () => store.read(name, NEVER), within: { store, name } };
+  const { OFFLINE_READER, readArchive } = await import("@strongroom/server/backups");
+  return readArchive(store, OFFLINE_READER, NEVER);
 }
 
 /** Opens a folder of this machine or of a bucket. Contacts nothing. */
