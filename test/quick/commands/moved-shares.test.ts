@@ -168,7 +168,7 @@ describe("kv move", () => {
     expect(await refusal("secret/shop/db")).toContain("/v1/secret/data/shop/db");
   });
 
-  it.each(["x", "x*", "+x", "*x", "{{x}}"])("judges the secret %s by its own name", async (name) => {
+  it.each(["x", "x\\*", "+x", "*x", "{{x}}"])("judges the secret %s by its own name", async (name) => {
     const { site, tokens, move } = await open();
     for (const [top, denied] of ["in/*", "in/other"].entries()) {
       await site.run(`kv put secret/t${top}/in/${name} a=b`);

@@ -41,6 +41,7 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
     fields: {
       path: {
         type: "string",
+        meaning: "trimmed",
         description: "A secret, a folder or a path of the API, with all below it. + is one segment, and * the rest.",
         default: "",
       },

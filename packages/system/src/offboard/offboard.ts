@@ -101,7 +101,12 @@ function dismissPath(services: Services): SystemPath {
     effect: "setting",
     access: "sudo",
     fields: {
-      path: { type: "string", description: "The item as sys/expiring or an offboarding names it.", default: "" },
+      path: {
+        type: "string",
+        meaning: "trimmed",
+        description: "The item as sys/expiring or an offboarding names it.",
+        default: "",
+      },
     },
     operations: {
       update: {

@@ -47,6 +47,7 @@ export function policiesExplainPath(
     fields: {
       path: {
         type: "string",
+        meaning: "trimmed",
         description: "The path of the request, or the name of a secret, such as secret/app.",
         default: "",
       },

@@ -79,10 +79,10 @@ describe("who-can with a pattern", () => {
     const expected = ["all: kv/home/+/*", "ana: kv/home/ana/*", "bo: kv/home/* except kv/home/ana/*"];
     for (const path of ["kv/home/*", "kv/home/"]) expect(await parts(path)).toEqual(expected);
     expect(await parts("kv/+/ana/key")).toEqual([
-      "all: kv/home/ana/key",
-      "ana: kv/home/ana/key",
-      "bo: kv/+/ana/key except kv/home/ana/key",
-      "cy: kv/+/ana/key except kv/home/ana/key",
+      "all: kv/home/ana/key,kv/home/ana/key/*",
+      "ana: kv/home/ana/key,kv/home/ana/key/*",
+      "bo: kv/+/ana/key,kv/+/ana/key/* except kv/home/ana/key except kv/home/ana/key/*",
+      "cy: kv/+/ana/key,kv/+/ana/key/* except kv/home/ana/key except kv/home/ana/key/*",
     ]);
     expect((await review("who-can", { path: "kv/home" })).warnings).toContain("use the folder kv/home/");
     await expect(parts("kv/*/key")).rejects.toThrow("only at the end");

@@ -62,6 +62,7 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
     fields: {
       path: {
         type: "string",
+        meaning: "trimmed",
         description: "The name of a secret, a path of the API, a folder, or a pattern with + and *.",
         default: "",
       },

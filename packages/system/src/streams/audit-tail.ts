@@ -80,6 +80,7 @@ export function auditTailPath(
       follow: { type: "bool", description: "Wait for new records.", default: false },
       path: {
         type: "string",
+        meaning: "trimmed",
         description:
           "Show only this secret, folder or path of the API, with all below it. + is one segment, and * the rest.",
         default: "",

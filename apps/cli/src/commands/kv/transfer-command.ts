@@ -10,7 +10,7 @@ import { print, printDone } from "../../output/output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { transferApi } from "../common/transfer-api.ts";
 import { copyThroughClient, lacksCopies } from "./client-copy.ts";
-import { withFolderSlashes } from "./folder-slash.ts";
+import { findSource } from "./folder-slash.ts";
 import { prepareShares, SHARES_FLAG } from "./moved-shares.ts";
 
 const TOO_LARGE = 413;
@@ -40,8 +40,7 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
     async run(context, { readConnection, flags, format, positional }) {
       const connection = readConnection();
       const api = new ServerApi(connection);
-      const found = await kvPath(api, positional[0] ?? "", flags.mount, "versions");
-      const [source, destination] = await withFolderSlashes(api, kind, found, positional);
+      const { found, source, destination } = await findSource(api, kind, { positional, mount: flags.mount });
       const recursive = found.name === "" || source.endsWith("/");
       const from = recursive && found.name !== "" ? { ...found, name: found.name.replace(/\/?$/, "/") } : found;
       if (recursive && !destination.endsWith("/") && !/^[^/]+$/.test(destination)) {
