@@ -265,10 +265,11 @@ export const SUBCODE_MEANINGS: Readonly<Record<string, Readonly<Record<string, s
   invalid_request: {
     approvals_missing: "The held request needs more approvals.",
     extension_not_allowed: "The SSH role does not allow an extension.",
+    in_use: "A running program or a link uses the old path of a move. `force` moves the secrets anyway.",
     no_password_login: "An invitation needs a userpass auth method, and there is none at its path.",
     not_counted: "A login has failed without counting towards a lockout, so another try harms no other client.",
     not_in_trash: "The trash has no entry at the path, or none that the token may restore.",
-    object_changed: "The object of a held write has changed since an approver saw it.",
+    object_changed: "The object of a held write has changed since it was asked, or since an approver saw it.",
     older_cluster: "The feature waits until all members run the new release.",
     request_done: "The held request has already run.",
     request_refused: "An approver has refused the request.",

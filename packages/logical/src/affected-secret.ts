@@ -21,6 +21,8 @@ export interface AffectedSecret {
   readonly kind: "added" | "changed" | "removed";
   /** The path of the secret whose values it gets. */
   readonly from?: string;
+  /** What it gets besides the values, as words that follow "with". */
+  readonly along?: readonly string[];
   /** The key that gets a generated value. */
   readonly key?: string;
 }

@@ -28,6 +28,7 @@ import type { ImportState, JsonObject, LogicalRequest, MountInfo, RequestContext
 import type { LogicalResponse, NeedResponse } from "./response.ts";
 import type { Revoker } from "./revoked-certificate.ts";
 import { captureNames } from "./router.ts";
+import type { MovePlan, MoveQuestion } from "./secret-move.ts";
 import type { StandingHooks, StandingScope } from "./standing.ts";
 import type { LogicalStorage } from "./storage.ts";
 import type { Times } from "./times.ts";
@@ -311,6 +312,8 @@ export interface Backend {
    * of consumers, and lists `REPORTS_JOB` among its jobs.
    */
   currentVersion?(storage: RowReader, name: string, nowMs: number): SecretVersion | undefined;
+  /** Says what a move of secrets would do, and changes nothing. It may list rows. Throws `LogicalError` as the move would. */
+  planMove?(context: RequestContext, question: MoveQuestion): Promise<MovePlan>;
   /** Describes a secret, so that a held write of it can keep the state that it saw. Returns undefined if there is none. */
   secretState?(storage: RowReader, name: string): SecretState | undefined;
   /** Set by a `watchable` engine with folders. True if a secret lies below `folder`, which ends in a slash. */

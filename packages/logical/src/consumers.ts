@@ -73,6 +73,15 @@ const CONSUMED = new NamedRows<{ readonly touchedMs: number; readonly sweptMs: n
   format: 1,
 });
 
+/** The folders of all rows about reports. */
+export const REPORT_FOLDERS: readonly string[] = [REPORTS_FOLDER, CONSUMED.folder, COUNTERS.folder];
+
+/** False if no report about the secret is live. It reads one row, which guards against a first report. */
+export function mayHaveLiveReports(storage: RowReader, name: string, nowMs: number): boolean {
+  const consumed = CONSUMED.read(storage, name);
+  return consumed !== undefined && nowMs < consumed.touchedMs + HOUR_MS + SILENT_AFTER_MS;
+}
+
 /** Returns the value of `CONSUMER_HEADER`. A malformed one fails no read, which then counts as that of no consumer. */
 export function consumerHeaderIn(values: readonly string[] | undefined): string | undefined {
   const value = values?.length === 1 ? values[0] : undefined;

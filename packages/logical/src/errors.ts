@@ -5,6 +5,7 @@ import { LogicalError } from "@strongroom/runtime";
 export type RefusalSubcode =
   | "approvals_missing"
   | "extension_not_allowed"
+  | "in_use"
   | "no_password_login"
   | "not_counted"
   | "not_in_trash"

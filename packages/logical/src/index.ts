@@ -53,11 +53,14 @@ export {
   CONSUMER_HEADER,
   consumerHeaderIn,
   isSameVersion,
+  mayHaveLiveReports,
+  REPORT_FOLDERS,
   REPORT_REFRESH_MS,
   REPORT_ROW,
   REPORTS_FOLDER,
   REPORTS_JOB,
   ReportPlace,
+  reportsAbout,
   shortHash,
   stateOfReport,
 } from "./consumers.ts";
@@ -70,6 +73,7 @@ export type {
   StandingOwner,
 } from "./delegation.ts";
 export { UNBOUND_MANDATE } from "./delegation.ts";
+export type { Captures, DeletedRows } from "./deleted-rows.ts";
 export { type Call, callOf, countsAsAbsent, dispatch, fieldsOf, resolveOperation, runCall } from "./dispatch.ts";
 export {
   type EffectContext,
@@ -199,6 +203,7 @@ export { listPath, PAGE_FIELDS, pageOf } from "./rows/list-path.ts";
 export { NamedRows } from "./rows/named-rows.ts";
 export { SingleRow } from "./rows/single-row.ts";
 export { isScan, scanNames } from "./scan.ts";
+export type { MountTrash, MovedEntry, MoveFinding, MovePlan, MoveQuestion } from "./secret-move.ts";
 export { BySpelling, type Normalizer, respelled, type Spelling, spellingBelow } from "./spelling.ts";
 export type {
   AuditedStep,
@@ -222,8 +227,6 @@ export { codeOf, ONE_TIME_CODE_ALGORITHMS, periodAt, periodsToKeep } from "./tot
 export { type OtpauthKey, readOtpauthUrl, type UrlParts, writeOtpauthUrl } from "./totp/otpauth-url.ts";
 export { qrImage } from "./totp/qr-image.ts";
 export {
-  type Captures,
-  type DeletedRows,
   nameTaken,
   type RestoreContext,
   type Restored,

@@ -4,7 +4,7 @@
  */
 
 import type { Entropy, Logger, Metrics } from "@strongroom/runtime";
-import type { MountInfo } from "./request.ts";
+import type { MountInfo, RequestContext } from "./request.ts";
 import type { RevocationCheck } from "./revoked-certificate.ts";
 import type { LogicalStorage } from "./storage.ts";
 import type { Times } from "./times.ts";
@@ -22,6 +22,8 @@ export interface PrepareContext extends Times {
   readonly isDisabled?: (aliasName: string) => boolean;
   /** Logins and the renewals of their tokens have it. */
   readonly isAnyRevoked?: RevocationCheck;
+  /** Renewals and revocations have none. */
+  readonly mountTrash?: RequestContext["mountTrash"];
   /** Absolute, in the clock's monotonic milliseconds. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;

@@ -7,6 +7,7 @@ import type { Delegation, Mandate, Permission } from "./delegation.ts";
 import type { TokenType } from "./grant.ts";
 import type { Operation } from "./operation.ts";
 import type { Origin } from "./origin.ts";
+import type { MountTrash } from "./secret-move.ts";
 import type { LogicalStorage } from "./storage.ts";
 import type { Times } from "./times.ts";
 
@@ -53,8 +54,8 @@ export type MountWith = (uuid: string) => Mounted | undefined;
 
 /** The server's other paths, for an operation that involves more than one: as far as the request's token may use them. */
 export interface OtherPaths {
-  /** Whether the request's token has a capability on a path, which includes the mount's. */
-  permission(path: string, capability: Operation | "sudo"): Permission;
+  /** Whether the request's token has a capability on a path, which includes the mount's. `unapproved` ignores the request's approvals. */
+  permission(path: string, capability: Operation | "sudo", when?: "unapproved"): Permission;
   /** False if a list filter hides `entry`, a key or a folder with its slash, in the list of `folder`. */
   shows(folder: string, entry: string): boolean;
   /** The mount that serves `path`. */
@@ -133,6 +134,8 @@ export interface RequestContext extends Mounted, Times {
   readonly endOtherLogins?: (rolePath: string) => void;
   /** Present if the request deletes an object, and that goes to the trash. */
   readonly trash?: Trashing;
+  /** Absent where no request runs. */
+  readonly mountTrash?: () => MountTrash;
   /** Returns the origin to store with a credential that the request makes. */
   readonly origin?: () => Origin;
   /**

@@ -4,6 +4,7 @@
  */
 
 import type { LogicalError } from "@strongroom/runtime";
+import type { Captures, DeletedRows } from "./deleted-rows.ts";
 import { refused } from "./errors.ts";
 import type { RowReader } from "./job.ts";
 import type { Operation } from "./operation.ts";
@@ -13,23 +14,12 @@ import type { MountWith, OtherPaths, RequestContext } from "./request.ts";
 import type { NeedResponse } from "./response.ts";
 import type { LogicalStorage } from "./storage.ts";
 
-/** The captures of the path that was deleted. */
-export type Captures = Readonly<Record<string, string>>;
-
-/** Reads the mount as it was before the deletion, as far as that has touched it. All other rows are the current ones. */
-export interface DeletedRows extends RowReader {
-  /** The paths of the rows that the deletion has removed. */
-  readonly paths: readonly string[];
-  /** Tells whether the entry has a row of its own at the path. */
-  holds(path: string): boolean;
-  /** Writes the removed rows again. Throws `LogicalError` if one of them exists. */
-  putBack(only?: (path: string) => boolean): void;
-}
-
 export interface RestoreContext extends Pick<RequestContext, "storage" | "mount" | "nowMs" | "presentMs" | "entropy"> {
   readonly mountWith: MountWith;
   /** Asks the policies of the client that restores. */
   readonly others: OtherPaths;
+  /** True if the secret that a path below a mount reads has moved since the deletion. Call it before the first write. */
+  hasMoved(mountUuid: string, path: string): Promise<boolean>;
   /** The result of the rule's `prepare`, once `restore` has asked for it. */
   readonly prepared: unknown;
 }

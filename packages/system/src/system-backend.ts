@@ -59,6 +59,7 @@ import { internalUiMountPath, internalUiMountsPath } from "./mounts/internal-ui-
 import { mountPath } from "./mounts/mount.ts";
 import { mountTunePath } from "./mounts/mount-tune.ts";
 import { mountsPath } from "./mounts/mounts.ts";
+import { movePlanPath } from "./mounts/move-plan.ts";
 import { reloadBackendPath } from "./mounts/reload-backend.ts";
 import { remountPath, remountStatusPath } from "./mounts/remount.ts";
 import { namespaceLockPaths } from "./namespaces/api-lock.ts";
@@ -299,6 +300,7 @@ const PATHS_ABOUT_PATHS = [
   batchWritePath,
   capabilitiesPaths,
   changePath,
+  movePlanPath,
   consumerReportsPath,
   consumersPath,
   expiringPath,

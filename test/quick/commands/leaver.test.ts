@@ -120,7 +120,7 @@ describe("a secret that a leaver knows", () => {
   it.each([
     ["kv get secret/app/db", []],
     ["kv reference delete secret/app/db url", ["other/data/job", "secret/data/app/db"]],
-    ["kv move other/job secret/job", ["secret/data/job"]],
+    ["kv move other/job secret/job", []],
   ])("is due in each follower that keeps it after %s", async (line, paths) => {
     const { site, due } = await open();
     await site.put("app/db", { own: "unread" });

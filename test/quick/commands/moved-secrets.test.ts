@@ -10,7 +10,7 @@ it.each(["secret/shop/db secret/store/db", "secret/shop/ secret/store/", "-one-b
     await site.run("kv get secret/shop/db");
     const secrets = [{ path: "secret/data/shop/db", version: 1 }];
     await site.write("sys/consumer-reports", { host: "web-1", instance: "app", secrets });
-    expect(await site.run(`kv move ${operands}`)).toMatchObject({ code: 0 });
+    expect(await site.run(`kv move -force ${operands}`)).toMatchObject({ code: 0 });
     await site.put("store/db", { password: "second" });
 
     expect(await site.run("audit search -path=secret/store/db -operation=read")).toMatchObject({

@@ -46,6 +46,7 @@ async function open(verb = "move") {
   const move = async (line: string, token: string, shares: readonly string[], rules: Record<string, string> = {}) => {
     const top = `t${count++}/`;
     await site.put(`${top}a/from/in/x`, { password: "p" });
+    if (line.includes("-one-by-one")) await site.put(`${top}a/from/in/y`, { password: "p" });
     for (const share of shares) await site.write(`sys/shares/secret/${top}${share}`);
     const own = Object.entries(rules).map(([path, body]) => [`secret/data/${top}${path}`, body]);
     await policy("limit", { other: ALL, ...Object.fromEntries(own) });

@@ -180,11 +180,12 @@ describe("a copy or a move", () => {
   it.each(["secret/", "plain/"])("keeps the approver of the secrets that a move to %s has skipped", async (engine) => {
     const name = `to-${engine.slice(0, -1)}`;
     await site.person(name);
-    for (const each of ["a", "b"]) await put(`${name}/${each}`, { from: "old" });
-    await site.write(engine === "plain/" ? "plain/taken/a" : "secret/data/taken/a", { data: { from: "there" } });
-    await site.write(`sys/shares/secret/${name}/approver:person:${name}`, {});
-    await site.write(`sys/shares/secret/${name}/viewer:person:${name}`, {});
-    await site.open(`secrets/secret/${name}/`);
+    const values = engine === "plain/" ? engine : "secret/data/";
+    for (const each of ["a", "b"]) await site.write(`${values}${name}/${each}`, { data: { from: "old" } });
+    await site.write(`${values}taken/a`, { data: { from: "there" } });
+    await site.write(`sys/shares/${engine}${name}/approver:person:${name}`, {});
+    await site.write(`sys/shares/${engine}${name}/viewer:person:${name}`, {});
+    await site.open(`secrets/${engine}${name}/`);
     await press("Copy or move");
     await press("Move");
     await fill({ "To engine": engine, "New name": "taken/", "Leave out secrets that exist there": true });
@@ -194,7 +195,7 @@ describe("a copy or a move", () => {
     await sees("Left out 1 secret");
     const rolesAt = async (folder: string) =>
       new Set(JSON.stringify(await site.call("list", `sys/shares/${folder}/`)).match(/approver|viewer/g));
-    expect(await rolesAt(`secret/${name}`)).toEqual(new Set(["approver"]));
+    expect(await rolesAt(engine + name)).toEqual(new Set(["approver"]));
     expect(await rolesAt(`${engine}taken`)).toEqual(new Set(["approver", "viewer"]));
   });
 
@@ -208,13 +209,31 @@ describe("a copy or a move", () => {
     await sees("The destination is the secret itself.");
     await press("Move");
     await fill({ "To engine": "short/", "New name": "in/" });
-    await sees("automatically after 2 days. The destination's engine keeps only 2 versions", "leaves no other copy.");
+    await sees("automatically after 2 days.");
     await sees("All versions and the metadata go along", "The move happens whole or not at all.");
     expect(commands()).toEqual(["kv move secret/whole/db short/in/db"]);
     await confirm("Move secret");
     await sees("Moved the secret from secret/whole/db.");
     expect(await site.read("short/data/in/db")).toMatchObject({ data: { round: "2" }, metadata: { version: 2 } });
     expect(await site.read("secret/metadata/whole/db")).toBeUndefined();
+  });
+
+  it("leaves no versions behind, and moves under a running program only on request", async () => {
+    await put("used/db", { a: "1" });
+    const secrets = [{ path: "secret/data/used/db", version: 1 }];
+    await site.write("sys/consumer-reports", { host: "web-1", instance: "shop", secrets });
+    await site.open("secrets/secret/used/db");
+    await press("Copy or move");
+    await press("Move");
+    await fill({ "To engine": "plain/" });
+    await sees("An engine without versions cannot keep them.");
+    await fill({ "To engine": "secret/", "New name": "used/new" });
+    await press("Move secret");
+    await sees("1 running program uses secret/used/db: web-1/shop.");
+    await fill({ "Move anyway, although the old path is in use": true });
+    await shows(commands, ["kv move -force secret/used/db secret/used/new"]);
+    await confirm("Move secret");
+    expect(await valuesOf("used/new")).toEqual({ a: "1" });
   });
 
   it("says beforehand that the destination keeps a single version for one day", async () => {
@@ -224,11 +243,8 @@ describe("a copy or a move", () => {
     });
     await site.open("secrets/secret/shop/readme");
     await press("Copy or move");
-    await press("Move");
     await fill({ "To engine": "tight/" });
-    await expect
-      .poll(text)
-      .toMatch(/automatically after 1 day\..* keeps only 1 version,.* The move leaves no other copy\./);
+    await expect.poll(text).toMatch(/automatically after 1 day\..* keeps only 1 version,/);
   });
 
   it("is only a copy of the newest values for a token that may read and create", async () => {

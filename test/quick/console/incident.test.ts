@@ -193,9 +193,8 @@ describe("the readers of a moved secret", () => {
     await sees("token-eva", "version 1 · at secret/old-name", "It was moved from secret/old-name");
     await site.open("secrets/secret/new-name");
     await press("Copy or move");
-    await press("Move");
     await fill({ "To engine": "flat/", "New name": "last-name" });
-    await confirm("Move secret");
+    await confirm("Copy secret");
     await site.open("incident/flat/last-name");
     await sees("token-eva", "It was copied from secret/new-name");
   });

@@ -171,6 +171,11 @@ export const SAMPLE_CHANGES: Readonly<Record<string, Change>> = {
   "sys/trash/restore/*path": (table) => trashedPolicy(table),
   "sys/trash/purge/*path": (table) => trashedPolicy(table),
   "sys/policies/diff": { name: SAMPLE_NAME, ...SAMPLE_BODIES["sys/policies/acl/*name"] },
+  "sys/move-plan": async (table) => {
+    await table.send("update", "sys/mounts/planned", { type: "kv-v2" });
+    await table.send("update", "planned/data/a", { data: { a: "b" } });
+    return { source: "planned/a", destination: "planned/b" };
+  },
   ...each(["sys/policies/explain", "sys/policies/who-can"], { path: "sample/a" }),
   ...each(["sys/tools/random/:source/:urlbytes", "transit/random/:source/:urlbytes"], { source: "platform" }),
   "identity/entity/id/:id": async (table) => ({ id: await idOf(table, "entity"), policies: ["a"] }),

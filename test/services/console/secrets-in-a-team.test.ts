@@ -196,10 +196,9 @@ describe("a team's lead", () => {
 
     await link(page, "key").click();
     await sees(page, "Version 2");
-    await transfer(page, "Move", { engine: "old/" });
-    await confirm(page, "Move secret");
+    await transfer(page, "Copy", { engine: "old/" });
+    await confirm(page, "Copy secret");
     await sees(page, "strongroom kv get old/key");
-    await expect(stored("blog/test/key")).rejects.toThrow("404");
     expect(await versionsOf("blog/test/key")).toEqual(["1", "2"]);
 
     await transfer(page, "Move", { name: "apps/blog/back" });

@@ -6,6 +6,7 @@ export { changesState } from "./request-state.ts";
 export {
   affectedSecrets,
   atObject,
+  engineContextOf,
   type InspectedWrite,
   type InspectorServices,
   mayRead,

@@ -32,8 +32,8 @@ export function otherPaths(
     recordRead: (path) => (state.isRehearsal ? undefined : state.trail.read(path)),
     recordMove: (move, nowMs) => recordMove(services.identities.rows, tx, move, nowMs),
     mountWith: (uuid) => mounts.finder(tx)(uuid),
-    permission(path, capability) {
-      const permission = permissionIn(acl(), path, capability, state.approval);
+    permission(path, capability, when) {
+      const permission = permissionIn(acl(), path, capability, when === "unapproved" ? undefined : state.approval);
       if (permission === "always") state.grounds?.permissions.push([path, capability]);
       return permission;
     },

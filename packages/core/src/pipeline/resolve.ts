@@ -21,6 +21,7 @@ import { delegate } from "../standing/delegate.ts";
 import { mandateOf } from "../standing/mandate.ts";
 import { callerOf } from "../token/authenticator.ts";
 import { cubbyholeOf } from "../token/cubbyhole.ts";
+import { mountTrash } from "../trash/mount-trash.ts";
 import { declaredHeaders, givenHeaders } from "./mount-headers.ts";
 import { originOf } from "./origin.ts";
 import { otherPaths } from "./other-paths.ts";
@@ -105,6 +106,7 @@ function engineContext(attempt: Attempt, target: EngineTarget): RequestContext {
     generatePassword: (policy: string) => passwordPolicies.generate(tx, policy, entropy),
     renderIdentity: (text: string) => renderFor(identities.of(tx, entry?.entityId ?? ""), text),
     others: othersOf(attempt),
+    mountTrash: () => mountTrash(services, tx, target.engine, nowMs),
     recordEnd: (ended) => Object.assign(state.trail, { ended }),
     endOtherLogins: (role) => services.tokens.loginEnds.end(tx, target.engine, { role, nowMs, except: entry }),
     client: entry && { displayName: entry.displayName, entityId: entry.entityId },

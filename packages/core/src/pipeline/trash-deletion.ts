@@ -3,6 +3,7 @@ import { type LogicalResponse, trashRuleOf } from "@strongroom/logical";
 import { present, toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { SystemContext } from "../endpoint/system-context.ts";
+import { lastMove } from "../history/later-moves.ts";
 import { RowJournal } from "../trash/row-journal.ts";
 import { type Contents, contentsOfValue, type TrashEntry } from "../trash/trash-entry.ts";
 import type { Admitted } from "./admit.ts";
@@ -75,6 +76,7 @@ function add(
     requestId: state.request.id,
     deletedMs,
     index: tx.appliedIndex,
+    lastMove: target.backend.planMove && lastMove(services.identities.rows, tx),
     untilMs: deletedMs + services.trash.retentionSeconds(tx) * 1000,
   };
   services.trash.add(tx, entry, contents);

@@ -2,6 +2,7 @@
 import type { Captures, Origin } from "@strongroom/logical";
 import { ByteReader, ByteWriter, fromUtf8, utf8 } from "@strongroom/runtime";
 import type { Owned } from "../common/namespace.ts";
+import type { LastMove } from "../history/later-moves.ts";
 
 /** The token that has deleted an object. */
 export interface Deleter extends Owned {
@@ -30,6 +31,8 @@ export interface TrashEntry {
   readonly deletedMs: number;
   /** The applied index that the deletion has read. It orders the entries of one millisecond. */
   readonly index: number;
+  /** For an object of an engine with secrets: the last move before the deletion. */
+  readonly lastMove?: LastMove | undefined;
   /** The time of the purge, or 0 if a client has asked for that. */
   readonly untilMs: number;
   /** The number of rows that hold the contents. */

@@ -114,6 +114,10 @@ export function copyExposure(from: Pick<Secret, "storage" | "name">, storage: Lo
   return JSON.stringify(row).length;
 }
 
+export function exposurePath(name: string): string {
+  return EXPOSED.path(name);
+}
+
 /** Gives the mark of a deleted secret to the trash, since its job removes it here. */
 export function keepExposure(trash: Trashing, name: string): void {
   trash.keep(EXPOSED.path(name));

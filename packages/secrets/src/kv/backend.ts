@@ -13,7 +13,7 @@ import { hasFolder, UPGRADED } from "./kv-rows.ts";
 import { forgetClients, LINK_JOBS } from "./links/link-jobs.ts";
 import { LINK_PATHS } from "./links/path-links.ts";
 import { pathConfig } from "./path-config.ts";
-import { COPY_PATHS } from "./path-copy.ts";
+import { COPY_PATHS, planMove } from "./path-copy.ts";
 import { pathData } from "./path-data.ts";
 import { pathDelete } from "./path-delete.ts";
 import { pathDestroy } from "./path-destroy.ts";
@@ -80,6 +80,7 @@ const versioned: Backend = defineBackend({
   currentVersion: currentVersioned,
   secretState,
   hasFolder,
+  planMove,
   whyRetired,
   standing: KV_STANDING,
   release: forgetClients,

@@ -129,7 +129,6 @@ describe("the limits of the destination's mount", () => {
   const history = Object.fromEntries(["one", "two", "three"].map((value, i) => [i + 1, { data: { value } }]));
   it.each<[string, Body]>([
     ["secret/copy/app", { destination: "archive/app" }],
-    ["secret/move/app", { destination: "archive/app" }],
     ["archive/restore/app", { versions: history }],
   ])("apply to %s, with warnings", async (path, body) => {
     expect(await node.call("update", path, { body })).toMatchObject({
@@ -140,6 +139,17 @@ describe("the limits of the destination's mount", () => {
     expect(metadata).toMatchObject({ current_version: 3, oldest_version: 2 });
     expect(metadata?.["versions"]).toEqual({ 2: expiring, 3: expiring });
     expect(await read("archive/data/app", { version: "2" })).toMatchObject({ data: { value: "two" } });
+  });
+
+  it("drop no version of a move, which takes its limit along", async () => {
+    await write("secret/config", { max_versions: 20 });
+    for (let i = 0; i < 10; i++) await put("secret/data/app", `${i}`);
+    expect(await node.call("update", "secret/move/app", { body: { destination: "archive/app" } })).toMatchObject({
+      data: { versions: 13 },
+      warnings: expect.arrayContaining([expect.stringContaining("gets max_versions=20")]),
+    });
+    await put("archive/data/app", "next");
+    expect(await read("archive/data/app", { version: "1" })).toMatchObject({ data: { value: "one" } });
   });
 
   it("yield to the secret's own greater max_versions, as in a write", async () => {

@@ -17,8 +17,7 @@ import { nextGeneration, versionPath } from "./generations.ts";
 import { decodeKeyMetadata, encodeKeyMetadata, type KeyMetadata, newKeyMetadata } from "./key-metadata.ts";
 import { FOLDERS, queueForPushes } from "./links/link-rows.ts";
 import { deletePlain, listPlain, readPlain } from "./plain-rows.ts";
-import { endReference, type Ties, wakeReferences } from "./references/reference-rows.ts";
-import { ROTATIONS } from "./rotation-row.ts";
+import { type Ties, wakeReferences } from "./references/reference-rows.ts";
 import { checkSize } from "./size.ts";
 import { VersionTable } from "./version-table.ts";
 
@@ -57,7 +56,7 @@ export class KvRows {
   }
 
   /** Reads the secrets of a mount with or without versions. Those without are their own version 1. */
-  static reader(storage: RowReader): Pick<KvRows, "config" | "metadata" | "document"> {
+  static reader(storage: RowReader): Pick<KvRows, "config" | "metadata" | "data" | "document"> {
     return new KvRows(storage as LogicalStorage, true);
   }
 
@@ -100,12 +99,11 @@ export class KvRows {
     wakeJobs(this.#storage, key);
   }
 
-  /** Ends the secret's rotation and reference too, so that a later secret with this name has neither. */
+  /** The caller sees to what belongs to the secret. */
   deleteMetadata(key: string): void {
     this.#key = undefined;
     this.#storage.delete(`metadata/${key}`);
-    if (wakeJobs(this.#storage, key)?.reference !== undefined) endReference(this.#storage, key);
-    if (this.#storage.get(ROTATIONS.path(key)) !== undefined) ROTATIONS.delete(this.#storage, key);
+    wakeJobs(this.#storage, key);
   }
 
   /** The JSON text of a version that is neither deleted nor destroyed according to its metadata. */
@@ -127,10 +125,7 @@ export class KvRows {
   /** Stores a new version. Copies `json`. Throws `LogicalError` value_too_large. */
   putData(key: string, version: number, json: Uint8Array): void {
     checkSize(json);
-    const row = new Uint8Array(json.length + 1);
-    row[0] = VERSION_FORMAT;
-    row.set(json, 1);
-    this.#storage.put(versionPath(key, this.#generationOf(key), version), row, { isNew: true });
+    this.#storage.put(versionPath(key, this.#generationOf(key), version), versionRow(json), { isNew: true });
   }
 
   deleteData(key: string, version: number): void {
@@ -158,6 +153,13 @@ export class KvRows {
     }
     return this.#generation;
   }
+}
+
+export function versionRow(json: Uint8Array): Uint8Array {
+  const row = new Uint8Array(json.length + 1);
+  row[0] = VERSION_FORMAT;
+  row.set(json, 1);
+  return row;
 }
 
 /** The metadata row of a secret. A secret that was last written before its mount had versions has none. */

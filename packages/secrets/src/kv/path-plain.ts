@@ -15,11 +15,10 @@ import {
   STORED_JSON_LIMITS,
   scanNames,
 } from "@strongroom/logical";
-import { keepExposure } from "../common/exposures.ts";
-import { deletePlain, listPlain, readPlain, writePlain } from "./plain-rows.ts";
+import { listPlain, readPlain, writePlain } from "./plain-rows.ts";
 import { recoverIf } from "./recovery.ts";
 import { asFolder, PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
-import { TRASHED_PLAIN } from "./trashed-secret.ts";
+import { deletePlainSecret, TRASHED_PLAIN } from "./trashed-secret.ts";
 
 export const pathPlain: PathDefinition = definePath({
   pattern: "*path",
@@ -49,11 +48,11 @@ export const pathPlain: PathDefinition = definePath({
     update: { summary: "Write a secret anew.", handler: (c, request, fields) => write(c, request, secretKey(fields)) },
     delete: {
       summary: "Delete a secret. The trash keeps it, by default for seven days.",
-      handler: ({ storage, nowMs, trash }, _request, fields) => {
+      handler: (context, _request, fields) => {
+        const { storage, nowMs } = context;
         const name = secretKey(fields);
         if (readPlain(storage, name) === undefined) return { kind: "empty" };
-        deletePlain(storage, name);
-        if (trash !== undefined) keepExposure(trash, name);
+        deletePlainSecret(context, name);
         storage.announce?.([{ name, kind: "delete", operation: "delete" }], nowMs);
         return { kind: "empty" };
       },

@@ -1,4 +1,4 @@
-/** `rotations/<key>`: how one secret is rotated, or when it is due. The row is apart from the metadata, which copies take along. */
+/** `rotations/<key>`: how one secret is rotated, or when it is due. The row is apart from the metadata, so a copy has none. */
 import { type Delegation, NamedRows } from "@strongroom/logical";
 import type { KeyMetadata } from "./key-metadata.ts";
 

@@ -92,13 +92,12 @@ describe("a rotation", () => {
     expect([await version(), await rotation()]).toMatchObject([2, { state: "scheduled", last_error: "" }]);
   });
 
-  it("is not copied or moved, and ends with its secret", async () => {
+  it("is not copied, but moves and ends with its secret", async () => {
     await set({ webhook_url });
     await write("secret/copy/app", { destination: "secret/copied" });
-    const moved = await node.call("update", "secret/move/app", { body: { destination: "secret/moved" } });
-    expect(moved).toMatchObject({ warnings: [expect.stringContaining("do not move")] });
-    await write("secret/rotation/copied", { period: "1h" });
-    await call("delete", "secret/metadata/copied");
+    await write("secret/move/app", { destination: "secret/moved" });
+    expect(await call("list", "secret/rotation/")).toEqual({ keys: ["moved"] });
+    await call("delete", "secret/metadata/moved");
     expect(await call("list", "secret/rotation/")).toBeUndefined();
     await write("secret/data/app", { data: {} });
     await pass(60);
@@ -164,7 +163,7 @@ describe("a webhook", () => {
     await expect(set({ key: "other" })).rejects.toThrow("may have set");
     await expect(set({ webhook_url: "" })).rejects.toThrow("may have set");
     await expect(call("delete", "secret/rotation/app")).rejects.toThrow("may have set");
-    await expect(write("secret/move/app", { destination: "secret/b" })).rejects.toThrow("being rotated");
+    await expect(write("secret/move/app", { destination: "secret/b" })).rejects.toThrow("is under way");
     receiver.respondWith(204);
     await pass(1);
     const calls = receiver.calls.map(({ url, headers, value }) => `${url} ${String(headers["webhook-id"])} ${value}`);

@@ -41,7 +41,7 @@ interface History {
   /** The secret's settings and times. Its `currentVersion` is the number of the last of `versions`. */
   readonly metadata: KeyMetadata;
   readonly versions: readonly StoredVersion[];
-  /** Moved versions keep the authors that `metadata` names. */
+  /** A move keeps all versions, and the authors that `metadata` names. */
   readonly how: WriteOperation | "move";
   /** Stands for `key` in errors, if the client did not send that name. */
   readonly shownAs?: string | undefined;
@@ -89,7 +89,7 @@ export function storeVersions(
   const versions = write.versions.map((one) =>
     outlives(one) ? { ...one, record: { ...one.record, deletedMs } } : one,
   );
-  const kept = historyKept(config, metadata);
+  const kept = write.how === "move" ? Number.MAX_SAFE_INTEGER : historyKept(config, metadata);
   const shortened = write.versions.slice(-kept).filter(outlives).length;
   if (write.kind === "later") {
     const range = { firstVersion: metadata.currentVersion + 1, oldestVersion: metadata.versions.first };

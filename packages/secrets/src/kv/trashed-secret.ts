@@ -1,4 +1,4 @@
-/** A secret in the trash, with its rotation, its reference and its marks. */
+/** Deletes a secret, and restores it from the trash, with all that belongs to it. */
 
 import {
   type Captures,
@@ -8,26 +8,24 @@ import {
   type RestoreContext,
   type TrashRule,
 } from "@strongroom/logical";
-import { keepExposure, restoreExposure } from "../common/exposures.ts";
+import type { RestoreStep } from "./belonging.ts";
+import { BELONGINGS } from "./belongings.ts";
 import { announce } from "./changes.ts";
 import { releaseGeneration, reserveGeneration, takeDestroyed, versionPath } from "./generations.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows, storedMetadata } from "./kv-rows.ts";
-import { mirrorOf } from "./links/link-rows.ts";
 import { deletePlain, readPlain } from "./plain-rows.ts";
-import { checkChains } from "./references/chains.ts";
-import { reindex } from "./references/followers.ts";
-import { REFERENCES, referenceOf } from "./references/reference-rows.ts";
 import type { VersionMetadata } from "./version-table.ts";
+
+type Deleter = Pick<RequestContext, "storage" | "mount" | "trash">;
 
 /** Restores a secret of a mount without versions. */
 export const TRASHED_PLAIN: TrashRule = {
-  restore({ storage, nowMs }, deleted, captures) {
+  async restore(context, deleted, captures) {
     const name = nameOf(captures);
-    deleted.putBack();
-    restoreExposure(storage, deleted, name);
-    storage.announce?.([{ name, kind: "put", operation: "write" }], nowMs);
-    return [];
+    const warnings = await putBack(context, deleted, name);
+    context.storage.announce?.([{ name, kind: "put", operation: "write" }], context.nowMs);
+    return warnings;
   },
 };
 
@@ -39,21 +37,16 @@ export const TRASHED_VERSIONED: TrashRule = {
     const { storage } = context;
     const name = nameOf(captures);
     if (KvRows.of(context).metadata(name) !== undefined) throw nameTaken();
-    deleted.putBack();
+    const warnings = await putBack(context, deleted, name);
     const stored = storedMetadata(storage, name);
     if (stored !== undefined) {
       applyDestructions(context, name, stored);
       releaseGeneration(storage, name);
     }
-    restoreExposure(storage, deleted, name);
-    const mirror = mirrorOf(storage, name);
-    if (mirror === undefined) await restoreReference(context, deleted, name);
     const rows = KvRows.of(context);
     rows.wake(name);
     announce(context, { name, operation: "undelete", before: undefined, after: rows.metadata(name) });
-    if (mirror === undefined) return [];
-    const ended = referenceOf(deleted, name) === undefined ? "" : " Its keys no longer follow other secrets.";
-    return [`The link ${mirror.name} fills this folder, and may give the secret a new version.${ended}`];
+    return warnings;
   },
   purge(storage, deleted, captures) {
     const name = nameOf(captures);
@@ -66,7 +59,7 @@ export const TRASHED_VERSIONED: TrashRule = {
 };
 
 /** Deletes an existing secret of a mount with versions. Those stay in place if it goes to the trash. */
-export function deleteSecret(context: Pick<RequestContext, "storage" | "mount" | "trash">, name: string): void {
+export function deleteSecret(context: Deleter, name: string): void {
   const { storage, trash } = context;
   const rows = KvRows.of(context);
   if (trash === undefined) {
@@ -75,9 +68,30 @@ export function deleteSecret(context: Pick<RequestContext, "storage" | "mount" |
     const stored = storedMetadata(storage, name);
     if (stored !== undefined) reserveGeneration(storage, name, stored);
     if (readPlain(storage, name) !== undefined) deletePlain(storage, name);
-    keepExposure(trash, name);
   }
+  removeBelongings(context, name);
   rows.deleteMetadata(name);
+}
+
+/** Deletes an existing secret of a mount without versions. */
+export function deletePlainSecret(context: Deleter, name: string): void {
+  deletePlain(context.storage, name);
+  removeBelongings(context, name);
+}
+
+function removeBelongings(context: Deleter, name: string): void {
+  for (const belonging of BELONGINGS) belonging.remove?.(context, name);
+}
+
+/** Returns the warnings of what belongs to the secret. */
+async function putBack(context: RestoreContext, deleted: DeletedRows, name: string): Promise<readonly string[]> {
+  const steps: RestoreStep[] = [];
+  for (const belonging of BELONGINGS)
+    if (belonging.planRestore) steps.push(await belonging.planRestore(context, deleted, name));
+  deleted.putBack((path) => path === `metadata/${name}` || path === `plain/${name}`);
+  const warnings: string[] = [];
+  for (const step of steps) warnings.push(...(await step()));
+  return warnings;
 }
 
 function applyDestructions(context: RestoreContext, name: string, metadata: KeyMetadata): void {
@@ -90,17 +104,6 @@ function applyDestructions(context: RestoreContext, name: string, metadata: KeyM
   const rows = KvRows.of(context);
   rows.putMetadata(name, { ...metadata, versions: metadata.versions.with(changed) });
   for (const number of changed.keys()) rows.deleteData(name, number);
-}
-
-/** The deletion has only marked the reference as ended, and its job may have removed it since. */
-async function restoreReference(context: RestoreContext, deleted: DeletedRows, name: string): Promise<void> {
-  const { storage, mount } = context;
-  const reference = referenceOf(deleted, name);
-  if (reference === undefined) return;
-  const before = REFERENCES.read(storage, name)?.keys ?? [];
-  REFERENCES.write(storage, name, reference);
-  await reindex(context, { mountUuid: mount.uuid, name }, { before, after: reference.keys });
-  await checkChains(context, name, reference.keys);
 }
 
 function nameOf(captures: Captures): string {

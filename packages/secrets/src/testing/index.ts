@@ -6,6 +6,7 @@ export type { Database } from "../database/driver.ts";
 export { DRIVERS } from "../database/drivers/index.ts";
 export { Postgres } from "../database/testing/postgres.ts";
 export { PostgresClient } from "../database/testing/postgres-client.ts";
+export { BELONGINGS, OWN_ROWS } from "../kv/belongings.ts";
 export { Receiver } from "../kv/testing/receiver.ts";
 export { jwkOf, jws, newKey } from "../pki/acme/testing/acme-client.ts";
 export { dnsServer } from "../pki/acme/testing/dns-server.ts";

@@ -23,7 +23,7 @@ type Effect = JsonMembers & { readonly has_values: boolean };
 type Values = ReadonlyMap<string, JsonNode>;
 
 /** A secret of the request, before it is read. */
-interface Item extends Pick<AffectedSecret, "path" | "from"> {
+interface Item extends Pick<AffectedSecret, "path" | "from" | "along"> {
   /** Undefined if it follows from whether the secret exists. */
   readonly kind: AffectedSecret["kind"] | undefined;
   /** Compares the keys with those of the secret, or of its source. Undefined if the request does not name keys. */
@@ -67,6 +67,7 @@ async function describe(viewer: Viewer, found: FoundRequest, write: HeldWrite, d
   const scope = { ...sent, request: { ...sent.request, namespace } };
   const isApprover = isApproverOf(found, scope.bearer.identity);
   const secrets: JsonMembers[] = [];
+  const along: string[] = [];
   let [more, hasValues] = [0, false];
   for (const item of await itemsOf(write)) {
     await scope.tx.pacer.step();
@@ -79,12 +80,13 @@ async function describe(viewer: Viewer, found: FoundRequest, write: HeldWrite, d
       more++;
       continue;
     }
+    if (item.along?.length) along.push(`${place.name} arrives with ${item.along.join(", and with ")}.`);
     const secret = await secretBody({ item, place, source, isReader }, detail);
     hasValues ||= secret.hasValues;
     if (secret.hasValues && detail === "values") viewer.context.recordRead(source.object.target.path, source.namespace);
     secrets.push(secret.body);
   }
-  const notes = await moveNotes(write, heldSecretCall(found)?.action);
+  const notes = [...(await moveNotes(write, heldSecretCall(found)?.action)), ...along];
   return { secrets, more_secrets: more, notes, has_values: hasValues };
 }
 

@@ -152,7 +152,7 @@ describe("sys/consumers after a move", () => {
       world.ask<Listing>(`sys/consumers/${path}`, { since: "24h" }, { ...(token && { token }) });
     await world.write("kv/data/old/db", VALUE);
     await report("left-behind", "kv/data/old/db", 1);
-    await world.write("kv/move/old", { destination: "kv/new", recursive: true });
+    await world.write("kv/move/old", { destination: "kv/new", recursive: true, force: true });
     await world.write("kv/data/new/db", { data: { password: "two" } });
     await report("redeployed", "kv/data/new/db", 2);
     return { world, report, list };

@@ -10,6 +10,7 @@ import {
   type SystemPath,
   withoutTrailingSlash,
 } from "@strongroom/core/endpoint";
+import { lastMoveAt, movesSince } from "@strongroom/core/history";
 import { checkApproved } from "@strongroom/core/policies";
 import { deniedByPolicy, PermissionDeniedError } from "@strongroom/core/request";
 import { deletedRows, valueOfContents } from "@strongroom/core/trash";
@@ -27,7 +28,7 @@ import { candidateIds, creationsOf, type DeletedObject, deletedAt, type TrashSco
 import { entryBody } from "./entry-body.ts";
 import { DELETED_PATH, restorableTest } from "./trash-list.ts";
 
-type Services = Pick<CoreServices, "identities" | "mounts" | "namespaces" | "policies" | "trash">;
+type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "namespaces" | "policies" | "trash">;
 
 export const ENTRY_ID = {
   type: "string",
@@ -162,7 +163,7 @@ async function restore(
 }
 
 async function restoreRows(
-  { mounts, trash }: Services,
+  { dependencies, identities, mounts, trash }: Services,
   { transaction: tx, nowMs, presentMs, entropy, others, prepared }: SystemContext,
   { entry, path, mount, rule, isMountTrashed }: DeletedObject & { readonly owner: "engine" },
 ): Promise<RestoreReport | typeof NEEDS_PREPARE> {
@@ -182,6 +183,15 @@ async function restoreRows(
     mountWith: mounts.finder(tx),
     others: present(others, "a restore asks the policies"),
     prepared: id === entry.id ? value : undefined,
+    async hasMoved(mountUuid: string, below: string): Promise<boolean> {
+      const home = mounts.all(tx, "read").enabled(mountUuid)?.entry;
+      const paths = (home ? [home.path, ...home.formerPaths] : []).map((each) => each + below);
+      const moves = await movesSince(identities.rows, tx, paths, entry.lastMove ?? lastMoveAt(entry.deletedMs));
+      // The row that numbers the moves is guarded.
+      dependencies.barrier.answeredList(tx);
+      // A move of a whole mount has no names, and keeps the mount's UUID.
+      return moves.some(({ from, names }) => names !== undefined && from.mountUuid === mountUuid);
+    },
   };
   if (rule.restore === undefined) deleted.putBack();
   const warnings = (await rule.restore?.(context, deleted, entry.captures)) ?? [];

@@ -1,5 +1,5 @@
 /** What `kv move` does about the shares and the approvers of a folder. */
-import { finishMove, type Move, planMove } from "@strongroom/workflows/shares";
+import { finishMove, type Move, type MovePlan, planMove } from "@strongroom/workflows/shares";
 import { LocalError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import type { Context } from "../../input/context.ts";
@@ -14,7 +14,7 @@ export const SHARES_FLAG = {
   },
 } as const;
 
-interface Moving {
+export interface Moving {
   /** Both paths have their mounts. */
   readonly source: string;
   readonly destination: string;
@@ -37,14 +37,9 @@ export async function prepareShares(
   if (choice !== undefined && !SHARES_FLAG.shares.values.some((value) => value === choice)) {
     throw new LocalError(`Invalid -shares "${choice}": use one of ${SHARES_FLAG.shares.values.join(", ")}.`);
   }
-  const source = await folderIfAny(connection, moving.source);
-  const destination = source && (await folderIfAny(connection, moving.destination));
-  if (source === undefined || destination === undefined) return undefined;
-  const [from, to] = [source.folder, destination.folder].map((each) =>
-    isFolder ? each : { ...each, path: each.path.slice(0, -1) },
-  );
-  const move = { from, to, byServer: choice === undefined && !moving.inSteps } as Move;
-  const { carried, obstacles, notes, isUnknown } = await explained(planMove(source.api, move));
+  const planned = await planShares(connection, moving);
+  if (planned === undefined) return undefined;
+  const { source, move, carried, obstacles, notes, isUnknown } = planned;
   if (isUnknown && isFolder && (moving.inSteps || choice === "only"))
     warn(context, [`The shares of ${move.from.path} cannot be listed. If it has any, they do not move along.`]);
   if (choice === undefined && obstacles.length > 0) {
@@ -71,4 +66,21 @@ export async function prepareShares(
     warn(context, done.notes);
     return linesOf(done.steps);
   };
+}
+
+/** Changes nothing. Returns undefined unless both ends are in engines with folders. */
+export async function planShares(
+  connection: Connection,
+  { isFolder, choice, inSteps, ...paths }: Moving,
+): Promise<
+  (MovePlan & { readonly source: { readonly api: Parameters<typeof planMove>[0] }; readonly move: Move }) | undefined
+> {
+  const source = await folderIfAny(connection, paths.source);
+  const destination = source && (await folderIfAny(connection, paths.destination));
+  if (source === undefined || destination === undefined) return undefined;
+  const [from, to] = [source.folder, destination.folder].map((each) =>
+    isFolder ? each : { ...each, path: each.path.slice(0, -1) },
+  );
+  const move = { from, to, byServer: choice === undefined && !inSteps } as Move;
+  return { source, move, ...(await explained(planMove(source.api, move))) };
 }

@@ -11,6 +11,7 @@ import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { transferApi } from "../common/transfer-api.ts";
 import { copyThroughClient, lacksCopies } from "./client-copy.ts";
 import { findSource } from "./folder-slash.ts";
+import { MOVE_FLAGS, type MoveFlags, printMovePlan, requireMovableInSteps, withForceHint } from "./move-plan.ts";
 import { prepareShares, SHARES_FLAG } from "./moved-shares.ts";
 
 const TOO_LARGE = 413;
@@ -20,7 +21,7 @@ export function kvTransferCommand(kind: "copy" | "move"): Command {
   const [verb, done] = WORDS[kind];
   return defineApiCommand({
     usage: "[options] SOURCE DESTINATION",
-    description: `${verb} a secret, or a folder if SOURCE ends in "/", with all versions and metadata, also to another KV engine with versions in the same namespace. The server does this in one atomic request, and the values do not leave it. A DESTINATION that ends in "/" is a folder. No secret is replaced.${kind === "copy" ? " Vault and OpenBao cannot do this, so there the command reads and writes each version itself." : " The shares and approvers of a folder go along, and a move that would shed a gate is refused."}
+    description: `${verb} a secret, or a folder if SOURCE ends in "/", with all versions and metadata, also to another KV engine with versions in the same namespace. The server does this in one atomic request, and the values do not leave it. A DESTINATION that ends in "/" is a folder. No secret is replaced.${kind === "copy" ? " Vault and OpenBao cannot do this, so there the command reads and writes each version itself." : " A move takes along rotations, references, marks and links, and the shares, approvers and deleted secrets of a folder. It is refused if one of them cannot go, or if it would shed a gate. Open requests for approval end. While a running program uses the old path, it needs -force."}
 
 The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ of the destination${kind === "move" ? ', and "delete" on metadata/ of the source' : ""}. A folder needs these for each secret, and "list". Deleted versions need "update" on undelete/ of the source. A token that may not read the source needs "sudo" on ${kind}/SOURCE; grant that only where you would grant "read".
 
@@ -29,7 +30,7 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
     flags: {
       ...FORMAT_FLAG,
       ...MOUNT_FLAG,
-      ...(kind === "move" && SHARES_FLAG),
+      ...(kind === "move" && { ...SHARES_FLAG, ...MOVE_FLAGS }),
       "one-by-one": {
         kind: "switch",
         help: `Use a request for each ${BATCH_WRITES} secrets, for a folder that is too large for one. If the command is interrupted, repeat it to continue.`,
@@ -48,27 +49,29 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       }
       const name = !recursive && destination.endsWith("/") ? from.name.slice(from.name.lastIndexOf("/") + 1) : "";
       const fullTarget = fullPath(destination + name, flags.mount);
-      const target = await inNamespaceOf(api, from, fullTarget);
+      const { namespace, target } = await inNamespaceOf(api, from, fullTarget);
       const options = { recursive, skip_existing: flags["skip-existing"] };
       const inSteps = flags["one-by-one"] && recursive;
       // The server sees only single secrets then. A repeated command would take the copies for further sources.
       if (inSteps && `${fullPath(destination, flags.mount)}/`.startsWith(from.mount + from.name)) {
         throw new LocalError("DESTINATION is inside the folder SOURCE. Choose a folder outside it.");
       }
-      const choice = (flags as { readonly shares?: string }).shares;
+      const { shares: choice, plan = false, force = false } = flags as unknown as MoveFlags;
       const moving = { source: nameOf(from), destination: fullTarget, isFolder: recursive, inSteps, choice };
+      const question = { namespace, source: nameOf(from).slice(namespace.length), destination: target, ...options };
+      if (plan) return await printMovePlan(context, { connection, format, force }, question, moving);
+      const endsWithFolder =
+        kind === "move" && inSteps && choice !== "only" && (await requireMovableInSteps(api, question, force));
       const moveShares = kind === "move" ? await prepareShares(context, connection, moving) : undefined;
       if (choice === "only")
         return printDone(context, format, (await moveShares?.())?.trimEnd() || "There is no share to move.");
       const skipExisting = flags["skip-existing"] || (inSteps && kind === "copy");
-      const leaves = (choice !== undefined || (inSteps && moveShares !== undefined)) && { leave_shares: true };
+      const leaves = choice !== undefined || (inSteps && moveShares !== undefined);
+      const asked = { skip_existing: skipExisting, ...(leaves && { leave_shares: true }), ...(force && { force }) };
       const atServer = inSteps
-        ? each({ api, paced: transferApi(connection, 0) }, kind, from, target, {
-            skip_existing: skipExisting,
-            ...leaves,
-          })
-        : transfer(api, kind, from, { ...options, destination: target, ...leaves });
-      const body = await atServer.catch(async (error: unknown) => {
+        ? each({ api, paced: transferApi(connection, 0) }, kind, from, { target, asked, endsWithFolder })
+        : transfer(api, kind, from, { ...asked, recursive, destination: target });
+      const body = await atServer.catch(withForceHint).catch(async (error: unknown) => {
         if (kind !== "copy" || !(await lacksCopies(api, error))) throw error;
         const to = await kvPath(api, fullTarget, undefined, "versions");
         const names = recursive ? await namesIn(api, from) : [""];
@@ -92,11 +95,16 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
  * Returns the destination as the server takes it, which is relative to the namespace of the source. Throws `LocalError` if
  * it lies in another one.
  */
-async function inNamespaceOf(api: ServerApi, source: KvPath, destination: string): Promise<string> {
+async function inNamespaceOf(
+  api: ServerApi,
+  source: KvPath,
+  destination: string,
+): Promise<{ readonly namespace: string; readonly target: string }> {
   const namespace = (await namespaceOf(api, source.mount)) ?? "";
   // Without a mount at the destination, the server names the fault.
   const other = (await namespaceOf(api, destination)) ?? namespace;
-  if (other === namespace && destination.startsWith(namespace)) return destination.slice(namespace.length);
+  if (other === namespace && destination.startsWith(namespace))
+    return { namespace, target: destination.slice(namespace.length) };
   throw new LocalError(
     `${source.mount}${source.name} and ${destination} are not in the same namespace. To copy secrets between namespaces, use \`strongroom export\` and \`strongroom import\` with -namespace and -remote-namespace.`,
   );
@@ -105,6 +113,13 @@ async function inNamespaceOf(api: ServerApi, source: KvPath, destination: string
 interface Apis {
   readonly api: ServerApi;
   readonly paced: PacedApi;
+}
+
+interface Steps {
+  readonly target: string;
+  readonly asked: { readonly skip_existing: boolean };
+  /** The last request names the folder, and so takes along what belongs to that, such as its secrets in the trash. */
+  readonly endsWithFolder: boolean;
 }
 
 interface Counts {
@@ -147,10 +162,9 @@ async function each(
   { api, paced }: Apis,
   kind: "copy" | "move",
   from: KvPath,
-  target: string,
-  options: object,
+  { target, asked, endsWithFolder }: Steps,
 ): Promise<ApiBody> {
-  const names = await namesIn(api, from);
+  const names = (await namesIn(api, from)).slice(0, endsWithFolder ? -1 : undefined);
   const batches = new BatchWriter(api);
   const total = { secrets: 0, versions: 0, skipped: 0 };
   const warnings: string[] = [];
@@ -158,7 +172,7 @@ async function each(
     const steps = names.slice(start, start + BATCH_WRITES).map((name) => ({
       name,
       source: { ...from, name: from.name + name },
-      body: { destination: `${target.replace(/\/?$/, "/")}${name}`, recursive: false, ...options },
+      body: { destination: `${target.replace(/\/?$/, "/")}${name}`, recursive: false, ...asked },
     }));
     const results = await batches.write(new Map(steps.map(({ source, body }) => [endpoint(source, kind), body])));
     for (const [index, { name, source, body }] of steps.entries()) {
@@ -166,6 +180,15 @@ async function each(
       for (const [key, count] of Object.entries(one.data ?? {})) total[key as keyof Counts] += Number(count);
       warnings.push(...(one.warnings ?? []).map((warning) => `${name}: ${warning}`));
     }
+  }
+  if (endsWithFolder) {
+    // The server moves no shares to a folder that has secrets, and the single requests have warned of what they shed.
+    const leaves = names.length > 0 && { leave_shares: true };
+    const last = await transfer(api, kind, from, { ...asked, ...leaves, recursive: true, destination: target });
+    const { secrets, versions, skipped } = last.data as unknown as Counts;
+    // That request finds the skipped secrets again.
+    Object.assign(total, { secrets: total.secrets + secrets, versions: total.versions + versions, skipped });
+    warnings.push(...(last.warnings ?? []));
   }
   return { data: total, ...(warnings.length > 0 && { warnings }) };
 }

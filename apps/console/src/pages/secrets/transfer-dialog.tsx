@@ -3,7 +3,7 @@ import { type ReactNode, useState } from "react";
 import { goTo } from "../../api/location.ts";
 import { type Mount, useMounts } from "../../api/node.ts";
 import { useLoad } from "../../api/queries.ts";
-import { GatedError, hasStatus } from "../../api/request.ts";
+import { ApiError, GatedError, hasStatus } from "../../api/request.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
 import { ActionDialog, Opener } from "../../components/dialog.tsx";
 import { Checkbox, optionsOf, Segments, SelectField, TextField } from "../../components/form.tsx";
@@ -11,7 +11,7 @@ import { Loaded, Notes } from "../../components/states.tsx";
 import { report } from "./report.tsx";
 import { counted, lossesOfCopy } from "./retention.ts";
 import { apiPath, type Entry, entryAt, hrefOf, isCubbyhole } from "./store.ts";
-import { keepsVersions, mayWithin, type Transfer, type TransferKind, transfer } from "./transfer.ts";
+import { keepsVersions, mayWithin, type Transfer, type TransferKind, transfer, whyImmovable } from "./transfer.ts";
 import { readConfig } from "./write-effects.tsx";
 
 const SHARES = { "": "Do not move", take: "Move anyway, and take them along", leave: "Move anyway, and leave them" };
@@ -39,7 +39,7 @@ function kindsFor(source: Entry, rules: Rules): TransferKind[] {
   return (["copy", "move"] as const).filter((kind) => {
     const byNode = source.hasVersions && may(kind, "update") && (may("data", "read") || may(kind, "sudo"));
     if (kind === "copy") return byNode || may("data", "read");
-    return (byNode && may("metadata", "delete")) || (may("data", "read") && may("data", "delete"));
+    return source.hasVersions ? byNode && may("metadata", "delete") : may("data", "read") && may("data", "delete");
   });
 }
 
@@ -61,6 +61,8 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
   // The destination for which the user has been shown what a move sheds, and the user's choice about that.
   const [obstructed, setObstructed] = useState<string>();
   const [shares, setShares] = useState<keyof typeof SHARES>("");
+  const [isInUse, setInUse] = useState(false);
+  const [isForced, setForced] = useState(false);
   const isFolder = source.path.endsWith("/");
   const mount = mounts.find(({ path }) => path === mountPath) ?? mounts[0] ?? source.mount;
   // As with `cp`, a secret keeps its name in a destination that ends in a slash.
@@ -68,7 +70,7 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
   const ending = isFolder ? (isInside ? "" : "/") : isInside ? (source.name.split("/").at(-1) ?? "") : "";
   const target = entryAt(mount, name + ending);
   const isWhole = !wasRefused && keepsVersions({ kind, source, target }, rules);
-  const asked = { kind, source, target, skipsExisting, isWhole };
+  const asked = { kind, source, target, skipsExisting, isWhole, isForced: kind === "move" && isForced };
   const verb = kind === "copy" ? "Copy" : "Move";
   const seesShares = rules.may(`sys/shares/${source.path.slice(0, source.path.lastIndexOf("/") + 1)}`, "list");
   const isObstructed = kind === "move" && obstructed === target.path;
@@ -86,10 +88,12 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
     }
     const { count, isPartial, warnings } = await transfer({ ...asked, leavesShares: choice !== "" }, rules).catch(
       (error: unknown) => {
+        if (error instanceof ApiError && error.subcode === "in_use") setInUse(true);
         // Only the node's answer tells a token without known rules which way it may take.
-        if (!isWhole || !rules.isBlind || !hasStatus(error, 403) || error instanceof GatedError) throw error;
+        if (kind === "move" || !isWhole || !rules.isBlind || !hasStatus(error, 403) || error instanceof GatedError)
+          throw error;
         setRefused(true);
-        throw new Error(`Your token may not ${kind} all versions. Confirm again to ${kind} only the newest values.`);
+        throw new Error("Your token may not copy all versions. Confirm again to copy only the newest values.");
       },
     );
     const what = isFolder ? counted(count, "secret") : "the secret";
@@ -99,19 +103,11 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
     ]);
     goTo(hrefOf(target.path));
   };
-  const command = [
-    "kv",
-    kind,
-    ...(skipsExisting ? ["-skip-existing"] : []),
-    ...(choice ? [`-shares=${choice}`] : []),
-    source.path,
-    target.path,
-  ];
   return (
     <ActionDialog
       verb={`${verb} ${isFolder ? "folder" : "secret"}`}
       title={`${verb} ${source.path}`}
-      command={isWhole && target.path !== source.path ? command : []}
+      command={isWhole && target.path !== source.path ? commandOf(asked, choice) : []}
       run={run}
       onClose={onClose}
     >
@@ -135,12 +131,26 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
       {isObstructed && (
         <SelectField label="Shares and approvers" value={shares} options={SHARES} onChange={setShares} />
       )}
+      {kind === "move" && isInUse && (
+        <Checkbox label="Move anyway, although the old path is in use" checked={isForced} onChange={setForced} />
+      )}
       {target.hasVersions && <Losses {...asked} />}
     </ActionDialog>
   );
 }
 
-/** Says what the destination's engine does not keep. After a move, no other copy of that exists. */
+function commandOf({ kind, source, target, skipsExisting, isForced }: Transfer, shares: string): string[] {
+  const flags = [skipsExisting && "-skip-existing", isForced && "-force", shares && `-shares=${shares}`];
+  return [
+    "kv",
+    kind,
+    ...flags.filter((flag) => typeof flag === "string" && flag !== "").map(String),
+    source.path,
+    target.path,
+  ];
+}
+
+/** Says what the destination's engine does not keep. */
 function Losses({ kind, source, target, isWhole }: Transfer): ReactNode {
   const rules = useRules();
   const isElsewhere = source.mount.path !== target.mount.path;
@@ -149,36 +159,38 @@ function Losses({ kind, source, target, isWhole }: Transfer): ReactNode {
   );
   const contentOf = ([there, here]: NonNullable<typeof query.data>): ReactNode => {
     if (there === undefined) {
-      const text = "The destination's engine may keep fewer versions, or delete them. Your token may not read that.";
+      const text =
+        "The destination's engine may delete versions, or keep fewer of a copy. Your token may not read that.";
       return isElsewhere && <p className="muted small">{text}</p>;
     }
-    const losses = lossesOfCopy(there, isWhole && isElsewhere ? (here ?? null) : undefined);
-    const isFinal = kind === "move" && (isWhole || !source.hasVersions);
+    const losses = lossesOfCopy(there, kind === "copy" && isWhole && isElsewhere ? (here ?? null) : undefined);
     if (losses.length === 0) return null;
-    return <Notes tone="warn" lines={[losses.join(" ") + (isFinal ? " The move leaves no other copy." : "")]} />;
+    return <Notes tone="warn" lines={[losses.join(" ")]} />;
   };
   return <Loaded query={query}>{contentOf}</Loaded>;
 }
 
-function consequencesOf({ kind, source, target, isWhole }: Transfer): string[] {
+function consequencesOf(asked: Transfer): string[] {
+  const { kind, source, target, isWhole } = asked;
+  if (kind === "move") {
+    const obstacle = whyImmovable(asked);
+    if (obstacle !== undefined) return [obstacle];
+    const how = isWhole
+      ? [
+          "All versions and the metadata go along, and so do rotations, references and links. Open requests for approval end.",
+          "No secret is replaced. The move happens whole or not at all.",
+        ]
+      : ["No secret is replaced. The source stays until the copy is stored. Then it goes to the trash."];
+    return [...how, "Applications and policies that name the old path must be changed."];
+  }
   const reason =
     source.hasVersions && target.hasVersions
-      ? `The versions would need update on ${apiPath(source, kind)}, and ${kind === "move" ? "delete and " : ""}create on metadata/.`
+      ? `The versions would need update on ${apiPath(source, kind)}, and create on metadata/.`
       : "An engine without versions keeps no more.";
   const copied = isWhole
     ? "All versions and the metadata go along, as far as the destination's settings keep them. Rotations and references do not."
     : `Only the newest values go along. ${reason}`;
-  if (kind === "copy") return [copied, "No secret is replaced."];
-  const left = source.hasVersions
-    ? "its newest version is deleted, and its versions stay there"
-    : "it goes to the trash";
-  return [
-    copied,
-    isWhole
-      ? "No secret is replaced. The move happens whole or not at all."
-      : `No secret is replaced. The source stays until the copy is stored. Then ${left}.`,
-    "Applications and policies that name the old path must be changed.",
-  ];
+  return [copied, "No secret is replaced."];
 }
 
 function SharesHint({ goAlong }: { readonly goAlong: boolean }): ReactNode {

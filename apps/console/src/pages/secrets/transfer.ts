@@ -15,6 +15,8 @@ export interface Transfer {
   readonly skipsExisting: boolean;
   /** The user has chosen what becomes of the shares, so the node does not move them. */
   readonly leavesShares?: boolean;
+  /** The user has agreed to a move although a program or a link uses the old path. */
+  readonly isForced?: boolean;
   /** True if the node does it, with all versions. Otherwise only the newest values go along. */
   readonly isWhole: boolean;
 }
@@ -45,6 +47,15 @@ export function keepsVersions(
   );
 }
 
+/** Only the node moves a secret with versions, since a copy of its newest values would leave all else behind. */
+export function whyImmovable({ kind, source, target, isWhole }: Transfer): string | undefined {
+  if (kind === "copy" || isWhole || !source.hasVersions) return undefined;
+  const reason = target.hasVersions
+    ? `That needs update on ${endpointOf(source, kind)}, and delete and create on metadata/.`
+    : "An engine without versions cannot keep them.";
+  return `A move takes all versions along. ${reason} You can copy the newest values.`;
+}
+
 /** Throws an `Error` for the user if nothing was changed. */
 export async function transfer(asked: Transfer, rules: Rules): Promise<Transferred> {
   const { kind, source, target, skipsExisting, isWhole } = asked;
@@ -52,12 +63,15 @@ export async function transfer(asked: Transfer, rules: Rules): Promise<Transferr
   if (recursive ? target.path.startsWith(source.path) : target.path === source.path) {
     throw new Error(recursive ? "The destination is inside of the folder." : "The destination is the secret itself.");
   }
+  const obstacle = whyImmovable(asked);
+  if (obstacle !== undefined) throw new Error(obstacle);
   if (!isWhole) return transferNewest(asked, rules);
   const body = {
     destination: target.path,
     recursive,
     skip_existing: skipsExisting,
     ...(asked.leavesShares && { leave_shares: true }),
+    ...(asked.isForced && { force: true }),
   };
   const call = { operation: "update", path: endpointOf(source, kind), body } as const;
   const response = await orMissing(request<Envelope<{ secrets: number; skipped: number }>>(call));

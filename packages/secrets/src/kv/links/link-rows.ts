@@ -1,6 +1,13 @@
 /** The rows of links to cloud vaults; see docs/formats/kv.md. */
 import { createHash } from "node:crypto";
-import { type Delegation, type LogicalStorage, NamedRows, type RowReader, SingleRow } from "@strongroom/logical";
+import {
+  type Delegation,
+  type LogicalStorage,
+  NamedRows,
+  type RequestContext,
+  type RowReader,
+  SingleRow,
+} from "@strongroom/logical";
 import type { VaultAccess } from "./vaults/vault-access.ts";
 
 export interface Link {
@@ -88,7 +95,7 @@ export interface Queued {
   readonly changes: number;
 }
 
-type LinkedFolder = Pick<Link, "id" | "direction" | "folder"> & { readonly name: string };
+export type LinkedFolder = Pick<Link, "id" | "direction" | "folder"> & { readonly name: string };
 
 export const LINKS: NamedRows<Link> = new NamedRows({
   folder: "links/",
@@ -122,6 +129,28 @@ export function queueForPushes(storage: LogicalStorage, key: string, links: read
     const state = STATES.require(storage, name);
     if (!state.isWoken) STATES.write(storage, name, { ...state, isWoken: true, dueMs: 0 });
   }
+}
+
+/** A new time also ends the pause after a failure. */
+export function requestSync(
+  { storage, nowMs }: Pick<RequestContext, "storage" | "nowMs">,
+  name: string,
+  state: LinkState,
+): void {
+  const now = Math.floor(nowMs);
+  STATES.write(storage, name, { ...state, requested: state.requested + 1, dueMs: state.dueMs === now ? now - 1 : now });
+}
+
+/** Returns a link that keeps another from having its folder, because one of the two is a mirror. */
+export function overlappingLink(
+  links: readonly LinkedFolder[],
+  { direction, folder }: Pick<Link, "direction" | "folder">,
+): LinkedFolder | undefined {
+  return links.find(
+    (other) =>
+      (other.folder.startsWith(folder) || folder.startsWith(other.folder)) &&
+      [direction, other.direction].includes("mirror"),
+  );
 }
 
 /** Says why a link is failing; undefined if it is not. */

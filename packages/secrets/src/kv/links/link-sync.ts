@@ -81,7 +81,7 @@ export class LinkSync {
     // A secret that the source no longer lists is only a candidate for deletion: its own sync asks for it by name.
     const candidates: Pair[] = [];
     for await (const [, { key, remoteName, written }] of link.deletes ? this.#rowsOf(SECRETS) : []) {
-      if (written === undefined) continue;
+      if (written === undefined || !key.startsWith(link.folder)) continue;
       work.memory.draw(heapBytesOf(key, remoteName));
       candidates.push({ key, remoteName });
     }
@@ -129,7 +129,8 @@ export class LinkSync {
     for (let at = 0; at < queued.length; at += BATCH) {
       const batch = queued.slice(at, at + BATCH);
       const { counts, problems, conflicts } = await this.#syncBatch(
-        batch.map(([, { key }]) => push.pairOf(key)),
+        // A name from before the link's folder moved may be that of another secret by now.
+        batch.flatMap(([, { key }]) => (key.startsWith(link.folder) ? push.pairOf(key) : [])),
         undefined,
         EMPTY,
       );

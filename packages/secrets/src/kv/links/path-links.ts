@@ -13,7 +13,17 @@ import { present } from "@strongroom/runtime";
 import { requireCapability } from "../capabilities.ts";
 import { mandateIn, shownOwner } from "../ownership.ts";
 import { destinationOf } from "./link-access.ts";
-import { FOLDERS, failureOf, LEFTOVERS, LINKS, type Link, type LinkState, STATES } from "./link-rows.ts";
+import {
+  FOLDERS,
+  failureOf,
+  LEFTOVERS,
+  LINKS,
+  type Link,
+  type LinkState,
+  overlappingLink,
+  requestSync,
+  STATES,
+} from "./link-rows.ts";
 import { changedLink, type Given, LINK_FIELDS, LINK_FORM, shownSettings } from "./link-settings.ts";
 
 const MAX_LINKS = 100;
@@ -149,25 +159,12 @@ export function deleteLink(
 function addFolder({ storage }: Pick<RequestContext, "storage">, name: string, { id, direction, folder }: Link): void {
   const links = FOLDERS.read(storage)?.links ?? [];
   if (links.length >= MAX_LINKS) throw refused(`a mount may have at most ${MAX_LINKS} links`);
-  for (const other of links) {
-    const overlaps = other.folder.startsWith(folder) || folder.startsWith(other.folder);
-    if (overlaps && [direction, other.direction].includes("mirror")) {
-      throw refused(
-        `the folder overlaps that of the link ${other.name}, and a mirror shares its folder with no other link`,
-      );
-    }
-  }
+  const other = overlappingLink(links, { direction, folder });
+  if (other !== undefined)
+    throw refused(
+      `the folder overlaps that of the link ${other.name}, and a mirror shares its folder with no other link`,
+    );
   FOLDERS.write(storage, { ...FOLDERS.read(storage), links: [...links, { name, id, direction, folder }] });
-}
-
-/** A new time also ends the pause after a failure. */
-function requestSync(
-  { storage, nowMs }: Pick<RequestContext, "storage" | "nowMs">,
-  name: string,
-  state: LinkState,
-): void {
-  const now = Math.floor(nowMs);
-  STATES.write(storage, name, { ...state, requested: state.requested + 1, dueMs: state.dueMs === now ? now - 1 : now });
 }
 
 function requireSudo({ others, mount }: Pick<RequestContext, "others" | "mount">, name: string): void {

@@ -3,6 +3,8 @@ import {
   type Follower,
   type LogicalStorage,
   type RequestContext,
+  type RestoreContext,
+  type RowReader,
   refused,
   type SecretSelection,
   type StandingScope,
@@ -25,7 +27,7 @@ import {
 } from "./reference-rows.ts";
 import { pathOf } from "./template.ts";
 
-const MAX_FOLLOWERS = 500;
+export const MAX_FOLLOWERS = 500;
 
 type Scope = Pick<StandingScope, "mountWith">;
 
@@ -118,8 +120,16 @@ export async function reindex(
   }
 }
 
-function keysTaken(followed: readonly FollowedKey[], source: Place): Set<string> {
+export function keysTaken(followed: readonly FollowedKey[], source: Place): Set<string> {
   return new Set(followed.flatMap(sourcesOf).flatMap((each) => (idOf(each) === idOf(source) ? each.key : [])));
+}
+
+/** Returns the keys of a deleted reference with a source that has moved since. Another secret may have its name by now. */
+export async function movedKeys(context: RestoreContext, keys: readonly FollowedKey[]): Promise<readonly string[]> {
+  const moved = new Set<string>();
+  for (const source of placesOf(keys))
+    if (await context.hasMoved(source.mountUuid, `data/${source.name}`)) moved.add(idOf(source));
+  return keys.filter((each) => sourcesOf(each).some((source) => moved.has(idOf(source)))).map(({ key }) => key);
 }
 
 /** From now on, each write to the mount looks for references. */
@@ -127,7 +137,7 @@ export function markMount(storage: LogicalStorage): void {
   if (!hasReferences(storage)) FOLDERS.write(storage, { links: [], ...FOLDERS.read(storage), hasReferences: true });
 }
 
-export function hasReferences(storage: LogicalStorage): boolean {
+export function hasReferences(storage: RowReader): boolean {
   return FOLDERS.read(storage)?.hasReferences === true;
 }
 

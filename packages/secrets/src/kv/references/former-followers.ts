@@ -31,12 +31,9 @@ export const FORMER_JOB: JobKind = {
 };
 
 /** Adds the keys to those that the follower has given up earlier. */
-export function recordFormer(
-  storage: LogicalStorage,
-  ended: FormerFollower & { readonly keys: readonly string[] },
-): void {
+export function recordFormer(storage: LogicalStorage, ended: FormerFollower): void {
   const id = digestOf(JSON.stringify([ended.name, idOf(ended.follower)]));
   const earlier = FORMER.read(storage, id) ?? { keys: [] };
-  const keys = earlier.keys && [...new Set([...earlier.keys, ...ended.keys])];
+  const keys = earlier.keys && ended.keys && [...new Set([...earlier.keys, ...ended.keys])];
   FORMER.write(storage, id, { ...ended, keys: keys !== undefined && keys.length <= KEYS_MAX ? keys : undefined });
 }

@@ -25,16 +25,16 @@ import {
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { isGranted, requireCapability, touch } from "../capabilities.ts";
-import { requireVersioned } from "../copy-secrets.ts";
 import { KvRows } from "../kv-rows.ts";
 import { mirrorOf } from "../links/link-rows.ts";
 import { mandateIn, shownOwner } from "../ownership.ts";
 import { ROTATIONS } from "../rotation-row.ts";
 import { asFolder, checkKey, PATH_FIELD, readableKey, secretKey } from "../secret-key.ts";
+import { requireVersioned } from "../transfer-plan.ts";
 import { checkChains } from "./chains.ts";
 import { compare } from "./compare.ts";
 import { follow } from "./follow.ts";
-import { directFollowers, markMount, reindex } from "./followers.ts";
+import { directFollowers, markMount, movedKeys, reindex } from "./followers.ts";
 import { sourcePaths, whyStopped } from "./reference-access.ts";
 import {
   endReference,
@@ -206,6 +206,9 @@ async function restore(
   if (KvRows.of(context).metadata(name) === undefined)
     throw refused("the secret is deleted: restore or write it first");
   requireUnowned(context, name, reference.keys);
+  const [moved] = await movedKeys(context, reference.keys);
+  if (moved !== undefined)
+    throw refused(`the source of the key ${JSON.stringify(moved)} has moved: set the reference anew`);
   await store(context, name, { ...reference, checkMs: 0 });
   await checkChains(context, name, reference.keys);
   for (const path of sources) context.others.recordRead(path);
