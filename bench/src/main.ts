@@ -29,6 +29,7 @@ import { loginTimingBench } from "./login-timing.ts";
 import { maskBench } from "./mask.ts";
 import { memoryBench } from "./memory.ts";
 import { moveBench } from "./move.ts";
+import { moveCostBench } from "./move-cost.ts";
 import { UsageError } from "./options.ts";
 import { parsersBench } from "./parsers.ts";
 import { raftBench } from "./raft.ts";
@@ -61,6 +62,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   mask: maskBench,
   memory: memoryBench,
   move: moveBench,
+  "move-cost": moveCostBench,
   failover: failoverBench,
   fleet: fleetBench,
   parsers: parsersBench,
