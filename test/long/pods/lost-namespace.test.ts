@@ -28,7 +28,10 @@ const storeFolder = mkdtempSync(join(tmpdir(), "seaweedfs-"));
 let machine: Machine;
 let shop: Shop;
 
-const conditions = () => machine.shell("strongroom status -format=json");
+const conditions = async () =>
+  (JSON.parse(await machine.shell("strongroom status -format=json")).conditions as { kind: string }[])
+    .map(({ kind }) => kind)
+    .join(" ");
 const logOfFirst = () => machine.shell("kubectl -n secrets logs strongroom-0 2>&1 || true");
 const secretIn = (flags = "") =>
   machine.shell(`strongroom read -format=json ${flags} secret/data/app`).then((json) => JSON.parse(json).data.data);
@@ -93,7 +96,7 @@ describe("a release", () => {
     await shop.expectUpgraded();
     const status = "strongroom read -field=last_snapshot_url sys/storage/raft/snapshot-auto/status/main";
     await soon(() => machine.shell(status)).toContain(`${STORE}/backups/strongroom/`);
-    await soon(conditions).not.toMatch(/"(?:backup|archive)_/);
+    await soon(conditions).not.toMatch(/\b(?:backup|archive)_/);
   });
 
   it("starts no new cluster after its namespace was deleted, and is restored as the guide says", async () => {
@@ -105,7 +108,7 @@ describe("a release", () => {
     await machine.shell(RESTORE);
     await soon(logOfFirst).toContain("restored a backup");
     const [unseal = "", scale = ""] = WITH_SHARES.split("\n");
-    await machine.shell(unseal, shares);
+    await expect(machine.shell(unseal, shares)).rejects.toThrow(/exit code 3.*A new pod joins with/s);
     await machine.shell(scale, [PASSWORD]);
     await shop.logIn();
     await shop.expectSize(3);
@@ -116,7 +119,7 @@ describe("a release", () => {
     // A release waits until the old cluster has been silent for a while.
     await soon(() => machine.shell(release).catch(String)).toContain("Success");
     await machine.shell(removeValue);
-    await soon(conditions).not.toMatch(/"(?:backup|archive|restore)_/);
+    await soon(conditions).not.toMatch(/\b(?:backup|archive|restore)_/);
   });
 
   it("does not set itself up beside the backups, and begins anew only with their time", async () => {

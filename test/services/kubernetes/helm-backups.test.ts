@@ -52,6 +52,13 @@ describe("the value server.backups", () => {
     expect(render({ backups: null }).config.backups).toBeUndefined();
   });
 
+  it("restores nothing once from_backups is false, and keeps no moment for the next restore", () => {
+    const after = (until: string) =>
+      render({ backups: { bucket: "s3://safe" }, restore: { from_backups: false, until } });
+    expect(after("").config.storage.restore).toBeUndefined();
+    expect(() => after("2027-01-31T14:02:59Z")).toThrow("server.restore.until");
+  });
+
   it("replaces no pod for beginAnew", () => {
     const { config, pods } = render({ backups: { beginAnew: "2027-01-31T14:02:59.123Z" } });
     expect([config.beginAnewMs, pods]).toEqual([Date.UTC(2027, 0, 31, 14, 2, 59, 123), render({}).pods]);

@@ -111,13 +111,18 @@ storage "raft" {
   }
   {{- end }}
   {{- end }}
-  {{- if and $isFirst $server.restore }}
+  {{- if and $isFirst (include "strongroom.restores" $root) }}
 
   restore {
     {{- include "strongroom.hclKeys" $server.restore | trim | nindent 4 }}
   }
   {{- end }}
 }
+{{- end -}}
+
+{{/* Not empty if pod 0 restores. An upgrade with --reuse-values cannot remove a key, so from_backups=false ends a restore. */}}
+{{- define "strongroom.restores" -}}
+{{- with .Values.server.restore }}{{ if or .file .storage_type (ne (toString .from_backups) "false") }}yes{{ end }}{{ end -}}
 {{- end -}}
 
 {{/* Not empty if pod 0 may start a new cluster. */}}

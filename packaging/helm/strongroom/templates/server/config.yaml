@@ -1,10 +1,13 @@
 {{- if not .Values.global.externalVaultAddr }}
 {{- $server := .Values.server }}
-{{- if and $server.restore (not (include "strongroom.founds" .)) }}
+{{- if and (include "strongroom.restores" .) (not (include "strongroom.founds" .)) }}
 {{- fail "server.restore starts a new cluster: it needs server.ha.bootstrap, and excludes nonVoter and retryJoin" }}
 {{- end }}
 {{- if and ($server.restore | default dict).from_backups (not (include "strongroom.backupsConfig" .)) }}
 {{- fail "server.restore.from_backups needs server.backups.bucket" }}
+{{- end }}
+{{- range $key := and $server.restore (not (include "strongroom.restores" .)) (list "until" "timeline" "backup") | default list }}
+{{- if get $server.restore $key }}{{ fail (printf "The next restore would use server.restore.%s again: remove it, or set it to an empty text" $key) }}{{ end }}
 {{- end }}
 {{- if and $server.ha.nonVoter $server.seal (not $server.ha.retryJoin) }}
 {{- fail "server.ha.nonVoter with a seal needs the members of the main site in server.ha.retryJoin" }}
