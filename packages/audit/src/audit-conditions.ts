@@ -56,6 +56,15 @@ export const AUDIT_RECORDS_DROPPED: ConditionKind = defineCondition({
     "Repair the device, or free space for it. It then gets the remaining records, and a list of the lost ones. To give it up, run `strongroom audit disable SUBJECT`.",
 });
 
+export const AUDIT_ARCHIVE_BEHIND: ConditionKind = defineCondition({
+  name: "audit_archive_behind",
+  severity: "warning",
+  scope: "node",
+  summary:
+    "This node's audit records do not reach the store of a backup schedule, so they would be lost with the node.",
+  remedy: "Repair the store, or this node's access to it. The node then archives what it has missed.",
+});
+
 /** The kinds that a node can judge only after it has tried its devices. */
 export const DEVICE_CONDITIONS: readonly ConditionKind[] = [
   AUDIT_DEVICE_FAILING,

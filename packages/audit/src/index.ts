@@ -3,6 +3,13 @@
  * stream; `AuditDevices` delivers a node's streams to files, sockets and servers; `verifyStream` checks them.
  * docs/formats/audit.md defines the format.
  */
+
+export type { ArchivingCluster, ScheduleStore } from "./archive/archiving-cluster.ts";
+export { type ArchiveListing, AuditArchive, type FoundMark } from "./archive/audit-archive.ts";
+export { AuditArchiver } from "./archive/audit-archiver.ts";
+export { currentMark, type Mark, memberOfSeries, type Piece } from "./archive/mark.ts";
+export type { ArchiveSearch, FetchObject, SearchedSeries } from "./archive/search-archive.ts";
+export { MARK_MS } from "./archive/shipment.ts";
 export { DEVICE_CONDITIONS } from "./audit-conditions.ts";
 export { AuditLog, type RecordedRequest, type Refusal } from "./audit-log.ts";
 export { AuditDevices, DEVICE_STATUS_FILE } from "./consumer/audit-devices.ts";
@@ -31,6 +38,7 @@ export { underOwnName } from "./search/own-name.ts";
 export { describeGap, mergePages, positionOf } from "./search/page.ts";
 export { AUDITED_OPERATIONS, EVERY_REQUEST, parseSearchQuery } from "./search/parse-query.ts";
 export { searchFiles } from "./search/search-files.ts";
+export { indexKey } from "./search/segment-index.ts";
 export type { FoundRequest, OtherNames, SearchGap, SearchPage, SearchQuery } from "./search/types.ts";
 export { HeadKeeper } from "./signing/head-keeper.ts";
 export { type HeadUpdate, updatedHeads } from "./signing/head-update.ts";

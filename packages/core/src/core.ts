@@ -3,12 +3,13 @@
  * serves those that are open to everyone, and passes all other requests to the pipeline. Core also owns the background
  * work.
  */
-import type { DeviceConfig } from "@strongroom/audit";
+import type { ArchivingCluster, DeviceConfig } from "@strongroom/audit";
 import { SealedError } from "@strongroom/barrier";
 import { type Cancel, type Histogram, orUndefined, present, StrongroomError } from "@strongroom/runtime";
 import { type Invalidation, runTransaction, type Transaction } from "@strongroom/storage";
 import { AuditTrail, type IncomingRequest } from "./audit/audit-trail.ts";
 import { BackgroundWork } from "./background/background-work.ts";
+import { LocalArchivingCluster } from "./backup/archiving-cluster.ts";
 import type { Account } from "./budgets/pool.ts";
 import { enterNamespace, ROOT_NAMESPACE } from "./common/namespace.ts";
 import { readLocally } from "./common/read-locally.ts";
@@ -59,6 +60,7 @@ export class Core {
   readonly #unsubscribe: () => void;
   readonly #stopReleasing: Cancel;
   readonly #running = new RunningRequests();
+  #archivingCluster: ArchivingCluster | undefined;
   #closed = false;
   #closing: Promise<void> | undefined;
   #underWay = 0;
@@ -223,6 +225,15 @@ export class Core {
   /** The cluster's audit devices, from this node's own state; undefined while it is sealed or if there are none yet. */
   auditDevices(): readonly DeviceConfig[] | undefined {
     return this.#locally((tx) => this.#services.auditTable.settings(tx).devices);
+  }
+
+  /** Returns what the audit archive needs to know of the cluster, from this node's own state. */
+  archivingCluster(): ArchivingCluster {
+    this.#archivingCluster ??= new LocalArchivingCluster({
+      ...this.#dependencies,
+      schedules: this.#services.schedules,
+    });
+    return this.#archivingCluster;
   }
 
   /** Returns the settings for browsers from this node's own state, or undefined while it is sealed. */

@@ -14,6 +14,7 @@ import { auditSearchPath } from "./audit/audit-search.ts";
 import { auditStatusPath } from "./audit/audit-status.ts";
 import { importedSaltPath } from "./audit/imported-salts.ts";
 import { holdNamePaths } from "./backup/hold-names.ts";
+import { holdRecordPaths } from "./backup/hold-records.ts";
 import { holdCopyPath } from "./backup/hold-release.ts";
 import { holdTaskPaths } from "./backup/hold-tasks.ts";
 import { raftHoldPath } from "./backup/raft-hold.ts";
@@ -210,6 +211,7 @@ const SYSTEM_PATHS = [
   holdCopyPath,
   holdNamePaths,
   holdTaskPaths,
+  holdRecordPaths,
   raftJoinPath,
   raftJoinTokenPath,
   raftPromotePath,

@@ -1,10 +1,10 @@
 /** The drill of an archived log that is behind. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { Drill } from "./drill.ts";
 import { ONE_NODE, THREE_NODES } from "./plans.ts";
 
@@ -62,6 +62,29 @@ const notCopied: Drill = {
   },
 };
 
+const recordsBehind: Drill = {
+  name: "the folder of the archived audit records is gone",
+  kinds: ["audit_archive_behind"],
+  plan: ONE_NODE,
+  async run(site, onCall) {
+    const [folder, away] = [join(site.directory, "recorded"), join(site.directory, "unmounted")];
+    const schedule = { interval: "1h", log_window: "24h", storage_type: "local", path_prefix: folder };
+    await site.write(`${AUTO}/config/records`, schedule);
+    const marks = (): string[] => globSync("audit-*/*.mark", { cwd: folder });
+    await onCall.until("the first mark", async () => marks().length > 0);
+    const marksFolder = join(folder, dirname(marks()[0] ?? ""));
+    renameSync(marksFolder, away);
+    writeFileSync(marksFolder, "");
+    await site.write("secret/data/recorded", { data: { password: "new" } });
+    const remedy = await onCall.paged("audit_archive_behind");
+    remedy.says("Repair the store");
+    rmSync(marksFolder);
+    renameSync(away, marksFolder);
+    await remedy.cleared();
+    await site.cluster.request(0, { method: "DELETE", path: `${AUTO}/config/records` });
+  },
+};
+
 const inNamespace: Drill = {
   name: "a pod keeps its backups on a volume",
   kinds: ["backup_in_namespace"],
@@ -91,4 +114,4 @@ const inNamespace: Drill = {
   },
 };
 
-export const ARCHIVE_DRILLS: readonly Drill[] = [behind, notCopied, inNamespace];
+export const ARCHIVE_DRILLS: readonly Drill[] = [behind, notCopied, inNamespace, recordsBehind];

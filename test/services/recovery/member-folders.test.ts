@@ -84,6 +84,18 @@ afterAll(async () => {
   rmSync(root, { recursive: true, force: true });
 }, 60_000);
 
+it("finds the reads at a member that has stopped, in the folders of the others", async () => {
+  await commandAt(cluster, 2, "kv put secret/read password=1");
+  await commandAt(cluster, 2, "kv get secret/read");
+  await expect.poll(() => globSync("audit-*/*.mark", { cwd: folderOf(0) }).length, WAIT).toBeGreaterThan(2);
+  await cluster.kill(2, "SIGTERM");
+  const found = await commandAt(cluster, 0, "audit search -format=json -path=secret/read -operation=read");
+  expect(JSON.parse(found)).toMatchObject({ complete: true, requests: [{ node: "node-2" }] });
+  await cluster.restart(2);
+  await cluster.openNode(2);
+  await commandAt(cluster, 0, "kv metadata delete secret/read");
+}, 300_000);
+
 it("loads each moment at each node after changes of the leader, without another backup", async () => {
   for (const value of ["first", "second", "third"]) {
     await change(value, 0);

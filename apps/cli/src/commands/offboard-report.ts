@@ -19,7 +19,7 @@ export function reportText(report: Report): string {
 
 /** Returns what the client holds, and the verdict. */
 function accessLines(report: Report): readonly string[] {
-  const { clean, logins, tokens, leases, problems, verdict } = report;
+  const { clean, logins, tokens, leases, problems } = report;
   const { standing, grants } = ownAccess(report);
   const rows = [
     ...logins.map(({ kind, name, state }) => [kind, name, state, ""]),
@@ -39,7 +39,7 @@ function accessLines(report: Report): readonly string[] {
     ...grants.map(({ kind, name, state, detail }) => [kind, name, state, detail]),
   ];
   const table = rows.length === 0 ? [] : [escapedTable(["Kind", "Name", "State", "Detail"], rows)];
-  if (verdict.answer === "yes") return clean ? [...table, withoutControls(offboardedText(report))] : table;
+  if (problems.length === 0) return clean === undefined ? table : [...table, withoutControls(offboardedText(report))];
   const reasons = problems.map((reason) => `  - ${withoutControls(reason)}`);
   return [...table, clean === undefined ? "Would not end:" : "Not ended:", ...reasons];
 }

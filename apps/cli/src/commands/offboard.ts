@@ -16,7 +16,7 @@ The report says "Ended" if the client cannot log in and nothing with its origin 
 
 CLIENT is a name that \`audit search\` or \`policy who-can\` prints: that of an entity or a login, the path of a role, or the accessor of a token. The caller needs sudo on sys/offboard/*, and read and sudo on sys/audit-tail.
 
-Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors. The lists do not change the code.
+Exit codes: 0 for "Ended", 3 for "Not ended" or if audit records are missing, 1 and 2 for errors. The entries of the lists do not change the code.
 
   strongroom offboard -plan userpass-mia
   strongroom offboard -rotate userpass-mia

@@ -1,5 +1,6 @@
-/** Collects from audit files what a cluster has done after its backup. */
+/** Collects from audit files and the archive what a cluster has done after its backup. */
 import { type OldStream, readStreams, type Survey, surveyFiles } from "@strongroom/audit";
+import { type ArchivedRecords, silencesWith } from "./archived-records.ts";
 import { lostRevocationOf, lostWriteOf } from "./lost-writes.ts";
 import {
   type Data,
@@ -27,13 +28,16 @@ export interface History extends Survey {
   readonly keyVersions: ReadonlyMap<string, { readonly version: number; readonly time: string }>;
 }
 
-/** Throws the errors of reading the files. */
+/** The restored state is known to have each write that was answered by `provenTime`. Throws the errors of reading the files. */
 export async function readHistory(
-  files: readonly string[],
-  period: Parameters<typeof surveyFiles>[1],
+  { given, archived }: { readonly given: readonly string[]; readonly archived: ArchivedRecords },
+  period: Parameters<typeof surveyFiles>[1] & { readonly provenTime?: string | undefined },
 ): Promise<History> {
-  const survey = await surveyFiles(files, period);
-  const collector = new Collector(period.backupTime);
+  const files = [...archived.files, ...given];
+  const ofGiven = await surveyFiles(given, period);
+  const ofAll = archived.files.length === 0 ? ofGiven : await surveyFiles(files, period);
+  const survey = { ...ofAll, silences: silencesWith(archived, ofGiven, period.backupTime) };
+  const collector = new Collector(period.backupTime, period.provenTime ?? "");
   await readStreams(files, survey.streams, (record, stream) => collector.read(record as RequestRecord, stream));
   const { revocations, ...found } = collector.finish();
   return { ...survey, ...found, revocations: await withAccessors(revocations, files, survey) };
@@ -63,6 +67,7 @@ async function withAccessors(
 
 class Collector {
   readonly #backupTime: string;
+  readonly #provenTime: string;
   readonly #revocations = new Map<string, Revocation>();
   /** The tasks by request ID. A node's files and a device may both have a request. */
   readonly #writes = new Map<string | undefined, Task>();
@@ -72,15 +77,16 @@ class Collector {
   /** The IDs of responses that were read before their requests, as in files that are given out of order. */
   readonly #early = new Set<string>();
 
-  constructor(backupTime: string) {
+  constructor(backupTime: string, provenTime: string) {
     this.#backupTime = backupTime;
+    this.#provenTime = provenTime;
   }
 
   /** A request from before the backup may have been committed after it, unless its response is that old too. */
   read(record: RequestRecord, { backupSeq }: OldStream): void {
     if (backupSeq === Number.POSITIVE_INFINITY) return;
     const id = record.request?.id ?? "";
-    const mayBeLost = (record.seq ?? Number.POSITIVE_INFINITY) > backupSeq;
+    const mayBeLost = (record.seq ?? Number.POSITIVE_INFINITY) > backupSeq && record.time > this.#provenTime;
     if (mayBeLost) this.#noteRevocation(spentToken(record));
     if (record.type === "request") {
       if (isWrite(record) && !this.#early.delete(id)) this.#unanswered.set(id, record);

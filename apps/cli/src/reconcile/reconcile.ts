@@ -3,6 +3,7 @@ import type { AuditHeads, Silence } from "@strongroom/audit";
 import { asError, shellQuoted } from "@strongroom/runtime";
 import { Failures, type PacedApi, type Progress, put } from "@strongroom/transfer";
 import { LocalError } from "../errors.ts";
+import { fetchArchived } from "./archived-records.ts";
 import { advanceCrls, skipKeyVersions } from "./counters.ts";
 import { type History, readHistory } from "./history.ts";
 import { type Data, HOLD, type Task } from "./recorded-request.ts";
@@ -20,6 +21,8 @@ export interface Reconciliation {
   readonly reachedArchiveEnd: boolean;
   /** The time of the last record of each old node. */
   readonly lastRecords: ReadonlyMap<string, string>;
+  /** The ids of the clusters whose archived records were left out, because they were never released. */
+  readonly copies: readonly string[];
   readonly repeated: readonly Revocation[];
   /** The PKI mounts whose CRLs got higher numbers. */
   readonly advanced: readonly string[];
@@ -45,8 +48,10 @@ export async function reconcile(
   const heads = (await api.call({ method: "GET", path: "sys/audit-heads" })).json?.data as unknown as AuditHeads;
   const members = hold["snapshot_members"] as readonly string[] | undefined;
   const memberNames = hold["snapshot_member_names"] as Readonly<Record<string, string>> | undefined;
-  const period = { backupTime, restoreTime, heads, members, memberNames };
-  const history = await readHistory(files, period).catch((cause: unknown) => {
+  const provenTime = hold["reached_archive_end"] === true ? isoOf(hold["complete_time"] || backupTime) : undefined;
+  const period = { backupTime, restoreTime, provenTime, heads, members, memberNames };
+  const archived = await fetchArchived(api, progress);
+  const history = await readHistory({ given: files, archived }, period).catch((cause: unknown) => {
     throw new LocalError(`Cannot read the audit records: ${asError(cause).message}.`, { cause });
   });
   const reachedArchiveEnd = hold["reached_archive_end"] === true;
@@ -75,6 +80,7 @@ export async function reconcile(
     backupTime,
     reachedArchiveEnd,
     lastRecords: history.lastRecords,
+    copies: archived.copies,
     repeated: repeater.repeated,
     advanced,
     tasks,

@@ -136,7 +136,8 @@ export class Repeater {
       return leave("The records do not show whose name this was. Offboard the client that was meant");
     if (subject !== undefined && subject !== id && !(await this.#byHmac([id])).has(subject))
       return leave("This name has another ID here, as after a rename or a merge. Offboard the client that was meant");
-    if (!isPlan && (await put(this.#api, path, { since }))["clean"] !== true) {
+    const problems = isPlan ? [] : ((await put(this.#api, path, { since }))["problems"] as readonly string[]);
+    if (problems.length > 0) {
       const namespace = place === "" ? "" : `-namespace=${shellQuoted(place)} `;
       leave(`Something of it still works. Run: strongroom offboard ${namespace}-since=${since} ${shellQuoted(client)}`);
     }

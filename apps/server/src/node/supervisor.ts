@@ -370,13 +370,15 @@ export class Supervisor {
   }
 
   async #endWorkers(ending: readonly RunningWorker[], graceMs: number): Promise<void> {
-    await Promise.all(
-      ending.map((worker) => {
-        worker.ending = true;
-        worker.thread.postMessage({ type: "close", graceMs } satisfies ToWorkerThread);
-        return this.#exitOf(worker.thread, graceMs + CLOSE_TIMEOUT_MS);
-      }),
-    );
+    const exits = ending.map((worker) => {
+      worker.ending = true;
+      worker.thread.postMessage({ type: "close", graceMs } satisfies ToWorkerThread);
+      return this.#exitOf(worker.thread, graceMs + CLOSE_TIMEOUT_MS);
+    });
+    await Promise.all(exits.filter((_, i) => ending[i]?.index !== 0));
+    for (const { index, thread } of ending)
+      if (index === 0) thread.postMessage({ type: "others-ended" } satisfies ToWorkerThread);
+    await Promise.all(exits);
   }
 
   /** Waits for a thread to end, and terminates it after the timeout. */

@@ -5,6 +5,7 @@
 
 import { join } from "node:path";
 import type { ListeningServer } from "@strongroom/api";
+import { AuditArchive } from "@strongroom/audit";
 import { Barrier } from "@strongroom/barrier";
 import {
   ClusterClient,
@@ -25,6 +26,7 @@ import { NodeSealGate } from "../seal/node-seal-gate.ts";
 import type { ListenerCertificates } from "../settings/certificate-reloader.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { openAudit, type WorkerAudit } from "../wiring/audit.ts";
+import { flushArchive, startArchiver } from "../wiring/audit-archiving.ts";
 import { configuredBackups } from "../wiring/configured-backups.ts";
 import { refuseEarlierBackups } from "../wiring/earlier-backups.ts";
 import { hostInfo } from "../wiring/host-info.ts";
@@ -43,7 +45,8 @@ import { PeerClusterWatch } from "./peer-cluster-watch.ts";
 import { openServers } from "./worker-listeners.ts";
 import type { WorkerHostParts } from "./worker-parts.ts";
 
-type Closer = () => Promise<void> | void;
+/** `othersEnded` resolves when the other workers that end now have written their last records. */
+type Closer = (othersEnded?: Promise<void>) => Promise<void> | void;
 
 /** The TLS settings that the HTTP listeners have now. */
 interface Served {
@@ -98,6 +101,7 @@ export class WorkerHost {
       joins: settings.joinToken !== undefined,
       signOfCluster: () => signOfCluster(settings, parts.allMetrics),
       refuseEarlierBackups: () => refuseEarlierBackups(settings, process.env),
+      beforeSeal: () => flushArchive(node),
       isMember: () => identity.membership !== undefined,
     });
     const passwords = new PasswordThread(DEFAULT_PASSWORD_THREAD, timers);
@@ -105,7 +109,8 @@ export class WorkerHost {
     const census = new RequestCensus(settings, timers, () => core.runningRequests());
     const backups = new NodeBackupHost(node);
     const budgets = new Budgets(parts, { ...defaultBudgetLimits(settings.workers), ...settings.limits });
-    const auditMembers = new NodeAuditMembers({ ...node, budgets, disk: audit.disk });
+    const setBackMs = (): number => archiver?.setBackMs ?? 0;
+    const auditMembers = new NodeAuditMembers({ ...node, budgets, disk: audit.disk, setBackMs });
     const host = (): Promise<JsonMembers> => hostInfo(settings.dataDirectory, clock);
     const dependencies: CoreDependencies = {
       store,
@@ -131,6 +136,13 @@ export class WorkerHost {
       auditDevices: audit.devices,
       auditDisk: audit.disk,
       auditMembers: () => auditMembers.list(),
+      auditArchive: new AuditArchive({
+        keys: barrier,
+        retentionMs: settings.audit.retentionAgeMs,
+        timers,
+        stores: () => core.archivingCluster().state()?.stores ?? [],
+        run: (search, fetch) => auditMembers.searchArchive(search, fetch),
+      }),
       logs: parts.logs,
       logger,
       metrics,
@@ -147,6 +159,7 @@ export class WorkerHost {
       commit: readBuild().commit,
     };
     const core: Core = Core.open(dependencies, ENDPOINTS);
+    const archiver = startArchiver(node, { disk: audit.disk, cluster: core.archivingCluster() });
     const closers: Closer[] = [];
     const served: Served = { listeners: settings.listeners.map(({ tls }) => tls) };
     const listenerChains = (): readonly string[] => served.listeners.flatMap((tls) => tls?.certPem ?? []);
@@ -162,11 +175,12 @@ export class WorkerHost {
     closers.push(
       () => keyServices.close(),
       () => core.close(),
-      () => backups.close(),
       () => auditMembers.close(),
       () => census.close(),
       () => passwords.close(),
       () => audit.close(),
+      (othersEnded) => archiver?.close(othersEnded),
+      () => backups.close(),
       () => store.close(),
       () => port.close(),
     );
@@ -213,10 +227,10 @@ export class WorkerHost {
   }
 
   /** Accepts no new requests and finishes the running ones, for at most `graceMs`. Idempotent. */
-  async close(graceMs: number): Promise<void> {
+  async close(graceMs: number, othersEnded?: Promise<void>): Promise<void> {
     this.#core.endStreams();
     await Promise.all(this.#servers.map((server) => server.close(graceMs)));
-    for (const close of this.#closers.splice(0)) await close();
+    for (const close of this.#closers.splice(0)) await close(othersEnded);
   }
 }
 

@@ -59,6 +59,8 @@ export interface NodeSealGateParts
   readonly signOfCluster?: () => Promise<string | undefined>;
   /** Throws `InitRefusedError` if the new cluster would write beside the backups of another. */
   readonly refuseEarlierBackups?: () => Promise<void>;
+  /** Runs before an operator's seal, while the node has its keys. It is bounded in time, and never rejects. */
+  readonly beforeSeal?: () => Promise<void>;
   /** True if a cluster has certified this node. */
   readonly isMember: () => boolean;
   /**
@@ -181,6 +183,7 @@ export class NodeSealGate implements SealGate {
 
   /** Resolves when new connections reach workers that accept key shares. */
   async seal(): Promise<void> {
+    await this.#parts.beforeSeal?.();
     await this.takeKeysAway({ byOperator: true });
     await this.#replaced;
   }

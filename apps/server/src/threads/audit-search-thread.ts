@@ -1,17 +1,37 @@
-/** A thread that searches this node's audit streams, for one query after the other. */
+/** A thread that searches this node's audit streams or the archive, for one query after the other. */
 import { parentPort, workerData } from "node:worker_threads";
-import { NodeAuditDisk, type SearchPage, searchStreams } from "@strongroom/audit/search";
+import { NodeAuditDisk, type SearchPage, searchArchive, searchStreams } from "@strongroom/audit/search";
 import { present } from "@strongroom/runtime";
-import type { SearchJob } from "../wiring/audit-search-threads.ts";
+import type { FetchedObject, SearchJob } from "../wiring/audit-search-threads.ts";
 import type { SearchResult } from "../wiring/known-readers.ts";
 
 const requests = present(parentPort, "this file is run as a thread");
 const disk = new NodeAuditDisk(workerData as string);
 
-requests.on("message", ({ query, earlier, indexKey }: SearchJob) => {
+requests.on("message", (job: SearchJob) => {
+  if (job.source === "directory") requests.postMessage(inDirectory(job));
+  // A failure ends the thread, as that of any other search does.
+  else void inArchive(job).then((result) => requests.postMessage(result));
+});
+
+function inDirectory({ query, earlier, indexKey }: SearchJob & { readonly source: "directory" }): SearchResult {
   const offsets = earlier?.offsets ?? new Map<string, number>();
   const progress = { page: earlier && (JSON.parse(earlier.page) as SearchPage), offsets };
   const page = searchStreams(disk, query, { progress, indexKey });
   indexKey.fill(0);
-  requests.postMessage({ page: JSON.stringify(page), offsets: page.more ? undefined : offsets } satisfies SearchResult);
-});
+  return { page: JSON.stringify(page), offsets: page.more ? undefined : offsets };
+}
+
+async function inArchive({ files, ...search }: SearchJob & { readonly source: "archive" }): Promise<SearchResult> {
+  const waiting = new Map<string, (file: Uint8Array | undefined) => void>();
+  files.on("message", ({ name, file }: FetchedObject) => {
+    waiting.get(name)?.(file);
+    waiting.delete(name);
+  });
+  const pages = await searchArchive(search, (name) => {
+    files.postMessage(name);
+    return new Promise((resolve) => waiting.set(name, resolve));
+  });
+  search.key.fill(0);
+  return { page: JSON.stringify(pages), offsets: undefined };
+}

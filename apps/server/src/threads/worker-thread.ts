@@ -35,6 +35,7 @@ const waiting = new Map<number, (snapshots: readonly MetricsSnapshot[]) => void>
 const reloading = new Map<number, (succeeded: boolean) => void>();
 /** This worker was asked to end, and accepts no new connections. */
 const replaced = Promise.withResolvers<void>();
+const othersEnded = Promise.withResolvers<void>();
 let nextId = 1;
 
 function allMetrics(): Promise<readonly MetricsSnapshot[]> {
@@ -56,7 +57,7 @@ function reload(subsystem: Subsystem): Promise<boolean> {
 async function end(host: WorkerHost, graceMs: number): Promise<void> {
   await host.stopListening();
   replaced.resolve();
-  await host.close(graceMs);
+  await host.close(graceMs, othersEnded.promise);
 }
 
 /** Ends this thread between two turns. Node aborts the process if a thread is terminated while it reads from an HTTP/2 client. */
@@ -115,6 +116,9 @@ try {
         return;
       case "certificates":
         host.setCertificates(message.certificates);
+        return;
+      case "others-ended":
+        othersEnded.resolve();
         return;
       case "close":
         end(host, message.graceMs).then(

@@ -1,8 +1,7 @@
 /** Keeps the indexes of this node's audit segments. Their thread runs only while there is something to index. */
-import { hkdfSync } from "node:crypto";
 import { once } from "node:events";
 import type { Worker } from "node:worker_threads";
-import { type AuditDisk, IndexKeeper, type SaltSource } from "@strongroom/audit";
+import { type AuditDisk, IndexKeeper, indexKey, type SaltSource } from "@strongroom/audit";
 import { startOwnThread } from "@strongroom/os/release";
 import type { Logger, Timers } from "@strongroom/runtime";
 
@@ -19,8 +18,6 @@ export interface AuditIndexesParts {
   readonly logger: Logger;
 }
 
-const KEY_SALT = "strongroom audit.index 1";
-const KEY_BYTES = 32;
 /** The limits of each thread that parses audit records. */
 export const RESOURCE_LIMITS = { maxOldGenerationSizeMb: 192, maxYoungGenerationSizeMb: 8 } as const;
 
@@ -59,13 +56,4 @@ export class AuditIndexes {
       job.key.fill(0);
     }
   }
-}
-
-/**
- * Returns the key of the indexes' MACs, which the caller wipes. Throws while sealed. The audit key itself would not do:
- * `sys/audit-hash` computes HMACs with it for clients.
- */
-export function indexKey(barrier: SaltSource): Uint8Array {
-  using auditKey = barrier.auditKey();
-  return new Uint8Array(hkdfSync("sha256", auditKey.expose(), KEY_SALT, "", KEY_BYTES));
 }

@@ -1,7 +1,7 @@
-/** Runs the searches of this node's audit streams, each on a thread that does nothing else meanwhile. */
+/** Runs the searches of this node's audit streams and of the archive, each on a thread that does nothing else meanwhile. */
 import { once } from "node:events";
-import type { Worker } from "node:worker_threads";
-import type { SearchQuery } from "@strongroom/audit";
+import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
+import type { ArchiveSearch, FetchObject, SearchQuery } from "@strongroom/audit";
 import type { Budgets } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
 import { startOwnThread } from "@strongroom/os/release";
@@ -9,10 +9,19 @@ import { type Cancel, Slots, type Timers } from "@strongroom/runtime";
 import { RESOURCE_LIMITS } from "./audit-indexes.ts";
 import { KnownReaders, type SearchResult } from "./known-readers.ts";
 
-export interface SearchJob {
-  readonly query: SearchQuery;
-  readonly earlier: SearchResult | undefined;
-  readonly indexKey: Uint8Array;
+export type SearchJob =
+  | {
+      readonly source: "directory";
+      readonly query: SearchQuery;
+      readonly earlier: SearchResult | undefined;
+      readonly indexKey: Uint8Array;
+    }
+  /** The thread posts the name of each file to `files`, and gets a `FetchedObject`. */
+  | ({ readonly source: "archive"; readonly files: MessagePort } & ArchiveSearch);
+
+export interface FetchedObject {
+  readonly name: string;
+  readonly file: Uint8Array | undefined;
 }
 
 /** Includes the wait for a thread. It ends before the command line's own timeout of a minute. */
@@ -41,15 +50,46 @@ export class AuditSearchThreads {
   }
 
   /** Resolves with a page as JSON. Rejects with `LogicalError` if the node is busy or the search takes too long. */
-  async search(query: SearchQuery, indexKey: Uint8Array): Promise<string> {
-    const { tenant } = query;
+  search(query: SearchQuery, indexKey: Uint8Array): Promise<string> {
+    return this.#inTurn(query, async (signal) => {
+      const result = await this.#run(
+        { source: "directory", query, earlier: this.#known.resultFor(query), indexKey },
+        signal,
+      );
+      this.#known.remember(query, result);
+      return result.page;
+    });
+  }
+
+  /** Resolves with a list of pages as JSON, and rejects like `search`. This thread reads the store, and the other decrypts. */
+  searchArchive(search: ArchiveSearch, fetch: FetchObject): Promise<string> {
+    return this.#inTurn(search.query, async (signal) => {
+      const { port1: own, port2: files } = new MessageChannel();
+      own.on("message", (name: string) => {
+        void fetch(name).then((file) => own.postMessage({ name, file } satisfies FetchedObject));
+      });
+      try {
+        return (await this.#run({ ...search, source: "archive", files }, signal)).page;
+      } finally {
+        own.close();
+      }
+    });
+  }
+
+  /** Ends all searches. Idempotent. */
+  close(): void {
+    this.#closing.abort();
+    this.#known.clear();
+    this.#endIdle();
+  }
+
+  async #inTurn({ tenant }: SearchQuery, work: (signal: AbortSignal) => Promise<string>): Promise<string> {
     const account = { tenant: tenant === undefined ? "root" : (tenant.outermostId ?? ""), client: tenant?.path ?? "" };
     this.#searches.draw(account, 1);
     const late = new AbortController();
     const cancel = this.#timers.after(SEARCH_TIMEOUT_MS, () => late.abort());
     const signal = AbortSignal.any([late.signal, this.#closing.signal]);
-    const run = (): Promise<string> =>
-      this.#threads.use(signal, () => this.#run(query, indexKey, signal), tenant === undefined);
+    const run = (): Promise<string> => this.#threads.use(signal, () => work(signal), tenant === undefined);
     try {
       return await (tenant === undefined ? run() : this.#tenants.use(signal, run, account.tenant));
     } catch (error) {
@@ -62,24 +102,16 @@ export class AuditSearchThreads {
     }
   }
 
-  /** Ends all searches. Idempotent. */
-  close(): void {
-    this.#closing.abort();
-    this.#known.clear();
-    this.#endIdle();
-  }
-
-  async #run(query: SearchQuery, indexKey: Uint8Array, signal: AbortSignal): Promise<string> {
+  async #run(job: SearchJob, signal: AbortSignal): Promise<SearchResult> {
     signal.throwIfAborted();
     const thread = this.#takeIdle() ?? this.#start();
     try {
-      thread.postMessage({ query, earlier: this.#known.resultFor(query), indexKey } satisfies SearchJob);
+      thread.postMessage(job, job.source === "archive" ? [job.files] : []);
       const [result] = (await once(thread, "message", { signal })) as [SearchResult];
       signal.throwIfAborted();
-      this.#known.remember(query, result);
       this.#endIdle();
       this.#idle = { thread, cancelEnd: this.#timers.after(IDLE_MS, () => this.#endIdle()) };
-      return result.page;
+      return result;
     } catch (error) {
       await thread.terminate();
       throw error;

@@ -3,7 +3,10 @@
  * wrong hands. Each call therefore carries a MAC that only an unsealed member can compute.
  */
 import {
+  type ArchiveSearch,
   AuditSalt,
+  type FetchObject,
+  indexKey,
   type SearchGap,
   type SearchPage,
   type SearchQuery,
@@ -15,7 +18,7 @@ import type { ClusterClient } from "@strongroom/cluster";
 import type { AuditMembers, Budgets } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
 import { asError, type Clock, fromUtf8, StrongroomError, utf8 } from "@strongroom/runtime";
-import { AuditIndexes, type AuditIndexesParts, indexKey } from "./audit-indexes.ts";
+import { AuditIndexes, type AuditIndexesParts } from "./audit-indexes.ts";
 import { AuditSearchThreads, SEARCH_TIMEOUT_MS } from "./audit-search-threads.ts";
 import { MemberMac } from "./member-mac.ts";
 
@@ -26,6 +29,8 @@ interface NodeAuditMembersParts extends AuditIndexesParts {
   readonly index: number;
   readonly budgets: Budgets;
   readonly clock: Clock;
+  /** The last time of which only the archive has this node's records, or 0. */
+  readonly setBackMs?: () => number;
 }
 
 type Question =
@@ -63,6 +68,11 @@ export class NodeAuditMembers {
     }));
   }
 
+  /** Searches the archive on this worker's threads, within the limits of other searches. */
+  async searchArchive(search: ArchiveSearch, fetch: FetchObject): Promise<readonly SearchPage[]> {
+    return JSON.parse(await this.#threads.searchArchive(search, fetch)) as readonly SearchPage[];
+  }
+
   close(): void {
     this.#threads.close();
     this.#indexes?.close();
@@ -71,10 +81,11 @@ export class NodeAuditMembers {
   async #search(nodeId: number, node: string, query: SearchQuery): Promise<SearchPage> {
     try {
       // A member that hangs must not hold up the result for as long as a search may take.
-      await this.#ask(nodeId, { type: "ping" });
+      const state = await this.#ask<Pick<SearchPage, "setBackMs">>(nodeId, { type: "ping" });
       const { requests, gaps, ...page } = await this.#ask<SearchPage>(nodeId, { type: "search", query });
       return {
         ...page,
+        ...state,
         requests: requests.map((found) => ({ ...found, node })),
         gaps: gaps.map((gap) => ({ ...gap, node })),
       };
@@ -98,7 +109,7 @@ export class NodeAuditMembers {
     const question = JSON.parse(fromUtf8(body)) as Question;
     switch (question.type) {
       case "ping":
-        return utf8("{}");
+        return utf8(JSON.stringify({ setBackMs: this.#parts.setBackMs?.() || undefined }));
       case "search": {
         const key = indexKey(this.#parts.barrier);
         return utf8(await this.#threads.search(question.query, key).finally(() => key.fill(0)));

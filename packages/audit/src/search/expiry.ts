@@ -10,6 +10,12 @@ export interface Segment extends SegmentName {
   readonly changedMs: number;
 }
 
+/** The records before a time are gone: those of an owner's surplus, or without an owner those of the shared streams. */
+export interface ExpiredRecords {
+  readonly owner?: string;
+  readonly untilMs: number;
+}
+
 export class Expiry {
   readonly #owners: ReadonlyMap<string, string>;
   /** The key is the owner, and undefined stands for the shared streams. */
@@ -42,17 +48,27 @@ export class Expiry {
     if (untilMs > (this.#untilMs.get(owner) ?? 0)) this.#untilMs.set(owner, untilMs);
   }
 
-  /** Returns the gaps after `sinceMs`. A tenant gets none for the surplus of another, which has no record for it. */
-  gaps(sinceMs: number, tenant: SearchQuery["tenant"]): SearchGap[] {
-    const sharedMs = Math.max(sinceMs, this.#untilMs.get(undefined) ?? 0);
-    return [...this.#untilMs]
-      .filter(([owner, ms]) => (owner === undefined ? ms > sinceMs : ms > sharedMs && concerns(owner, tenant)))
-      .map(([owner, ms]) => ({
-        node: "",
-        kind: "expired",
-        message: `${recordsOf(owner)} before ${new Date(ms).toISOString()} have expired`,
-      }));
+  records(): readonly ExpiredRecords[] {
+    return [...this.#untilMs].map(([owner, untilMs]) => ({ ...(owner !== undefined && { owner }), untilMs }));
   }
+}
+
+/** Returns the gaps after `sinceMs`. A tenant gets none for the surplus of another, which has no record for it. */
+export function expiryGaps(
+  expired: readonly ExpiredRecords[],
+  sinceMs: number,
+  tenant: SearchQuery["tenant"],
+): SearchGap[] {
+  const untilMs = new Map<string | undefined, number>();
+  for (const { owner, untilMs: ms } of expired) untilMs.set(owner, Math.max(ms, untilMs.get(owner) ?? 0));
+  const sharedMs = Math.max(sinceMs, untilMs.get(undefined) ?? 0);
+  return [...untilMs]
+    .filter(([owner, ms]) => (owner === undefined ? ms > sinceMs : ms > sharedMs && concerns(owner, tenant)))
+    .map(([owner, ms]) => ({
+      node: "",
+      kind: "expired",
+      message: `${recordsOf(owner)} before ${new Date(ms).toISOString()} have expired`,
+    }));
 }
 
 /** Tokens of the root namespace act in all namespaces, and any path can be refused. */

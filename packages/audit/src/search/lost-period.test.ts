@@ -133,7 +133,7 @@ describe("the survey of a lost period", () => {
     ],
   ])("reports as lost %s", async (_title, lines, heads, expected) => {
     const { silences } = await survey([start(A, 1, "n1"), ...lines], heads);
-    expect(silences).toEqual(
+    expect(silences).toMatchObject(
       expected.map(([source, part = ""]) => ({
         source,
         time: BACKUP,

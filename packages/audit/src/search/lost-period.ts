@@ -22,6 +22,8 @@ export interface LostPeriod {
 export interface Silence {
   /** A member or a stream. */
   readonly source: string;
+  /** The name of its node, if that is known. */
+  readonly node?: string | undefined;
   readonly time: string;
   readonly message: string;
 }
@@ -76,7 +78,12 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
     if (foreign.has(stream) || firstTime >= restoreTime) coverage.forget(stream);
   }
   const spans = coverage.spans();
-  const lost = (source: string, message: string): Silence => ({ source, time: backupTime, message });
+  const lost = (source: string, message: string, node?: string): Silence => ({
+    source,
+    node,
+    time: backupTime,
+    message,
+  });
   const left = heads.streams.filter(({ member }) => members?.every((id) => !member.endsWith(`/${id}`)));
   const departed = new Set(left.map(({ stream }) => stream));
   const backupSeq = backupSeqs(period, departed, starts);
@@ -106,13 +113,14 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
   const others = { ...period, members: members?.filter((id) => !writers.has(id)) };
   const silences = [
     ...unheardMembers(others, new Set([...streams.keys(), ...earlier, ...absent])).map(({ source, node }) =>
-      lost(source, `the files may lack the records of the member ${node} from ${backupTime} to ${restoreTime}`),
+      lost(source, `the files may lack the records of the member ${node} from ${backupTime} to ${restoreTime}`, node),
     ),
     ...absent.map((stream) => {
       const whose = nodes.has(stream) ? ` of the node ${nodes.get(stream)}` : "";
       return lost(
         stream,
         `the files lack the stream ${stream}${whose}, which may have records from ${backupTime} to ${restoreTime}`,
+        nodes.get(stream),
       );
     }),
     ...coverage

@@ -1,15 +1,15 @@
 /** Searches the audit directory of a node. It blocks its thread, so a server gives it one of its own. */
 import { LINE_FEED } from "@strongroom/runtime";
 import type { AuditDisk } from "../stream/disk.ts";
-import { bufferOf, RECORD_START, TIME_END, wholeLines } from "../stream/lines.ts";
+import { bufferOf, TIME_END, timeMsOf, wholeLines } from "../stream/lines.ts";
 import { type SegmentName, segmentsOf } from "../stream/names.ts";
 import { Collector } from "./collector.ts";
-import { Expiry, type Segment } from "./expiry.ts";
+import { type ExpiredRecords, Expiry, expiryGaps, type Segment } from "./expiry.ts";
 import { BLOCK_BYTES, type IndexedBlock, readIndex } from "./segment-index.ts";
 import type { SearchPage, SearchQuery } from "./types.ts";
 
 /** The times in a stream only rise, unless the node's clock is set back. Steps up to this size hide no record. */
-const CLOCK_STEP_MS = 5_000;
+export const CLOCK_STEP_MS = 5_000;
 /** The search looks this far beyond its period for the responses of the requests in it. */
 const RESPONSE_MS = 600_000;
 
@@ -35,7 +35,7 @@ export function searchStreams(disk: AuditDisk, query: SearchQuery, options: Sear
   if (earlier !== undefined) collector.continueFrom(earlier);
   const sinceMs = collector.since === "" ? 0 : Date.parse(collector.since);
   const files = disk.list();
-  const streams = [...Map.groupBy(described(disk, segmentsOf(files)), ({ stream }) => stream).values()];
+  const streams = streamsOf(disk, files);
   const expiry = new Expiry(disk, files, streams);
   for (const segments of streams) {
     for (const [i, segment] of segments.entries()) {
@@ -48,7 +48,17 @@ export function searchStreams(disk: AuditDisk, query: SearchQuery, options: Sear
     collector.settle();
   }
   const page = collector.page();
-  return { ...page, gaps: [...page.gaps, ...expiry.gaps(sinceMs, query.tenant)] };
+  return { ...page, gaps: [...page.gaps, ...expiryGaps(expiry.records(), sinceMs, query.tenant)] };
+}
+
+/** Returns what retention has deleted from a directory. */
+export function expiredRecords(disk: AuditDisk): readonly ExpiredRecords[] {
+  const files = disk.list();
+  return new Expiry(disk, files, streamsOf(disk, files)).records();
+}
+
+function streamsOf(disk: AuditDisk, files: readonly string[]): readonly (readonly Segment[])[] {
+  return [...Map.groupBy(described(disk, segmentsOf(files)), ({ stream }) => stream).values()];
 }
 
 /** Leaves out the segments that have no record yet, or that retention has just deleted. */
@@ -93,7 +103,7 @@ function readSegment(
   return true;
 }
 
-function isPast({ until, isWaiting }: Collector, timeMs: number): boolean {
+export function isPast({ until, isWaiting }: Collector, timeMs: number): boolean {
   return timeMs > Date.parse(until) + (isWaiting ? RESPONSE_MS : CLOCK_STEP_MS);
 }
 
@@ -101,12 +111,6 @@ function lastTimeMs(disk: AuditDisk, { name }: Segment): number {
   const offset = Math.max(0, (disk.stat(name)?.bytes ?? 0) - BLOCK_BYTES);
   const last = wholeLines(readIfPresent(disk, name, offset, BLOCK_BYTES) ?? new Uint8Array(0)).at(-1);
   return last === undefined ? Number.NaN : timeMsOf(last);
-}
-
-/** Returns NaN, for which no comparison holds and so nothing is skipped, unless `line` begins a record. */
-function timeMsOf(line: Uint8Array): number {
-  const text = bufferOf(line).toString("latin1", 0, TIME_END);
-  return text.startsWith(RECORD_START) && text.endsWith("Z") ? Date.parse(text.slice(RECORD_START.length)) : Number.NaN;
 }
 
 function readIfPresent(disk: AuditDisk, ...[name, ...range]: Parameters<AuditDisk["read"]>): Buffer | undefined {

@@ -2,8 +2,9 @@
  * The index of a complete segment: a filter for each block of its lines (docs/formats/audit.md). The hash chain does not cover
  * it, so it has a MAC, which also names the segment as it was. An index whose MAC is wrong counts as missing.
  */
-import { createHmac, timingSafeEqual } from "node:crypto";
+import { createHmac, hkdfSync, timingSafeEqual } from "node:crypto";
 import { LINE_FEED, orUndefined } from "@strongroom/runtime";
+import type { SaltSource } from "../salt.ts";
 import type { AuditDisk } from "../stream/disk.ts";
 import { bufferOf } from "../stream/lines.ts";
 import { FILTER_BYTES, filterOf } from "./block-filter.ts";
@@ -19,6 +20,8 @@ export const BLOCK_BYTES: number = 256 * 1024;
 export const INDEX_SUFFIX = ".index";
 /** Begins the file, so that no reader takes it for records. A change of the terms or of the filter needs a new number. */
 const HEADER = Buffer.from("strongroom audit index 1\n");
+const KEY_SALT = "strongroom audit.index 1";
+const KEY_BYTES = 32;
 const END_BYTES = 6;
 const ENTRY_BYTES = END_BYTES + FILTER_BYTES;
 const MAC_BYTES = 32;
@@ -26,12 +29,33 @@ const ENTRIES_START = HEADER.length + MAC_BYTES;
 /** The index of a segment of the largest size has at most about 16 MiB. */
 const INDEX_BYTES_MAX = 32 * 1024 * 1024;
 
+/**
+ * Returns the key of the indexes' MACs, which the caller wipes. Throws while sealed. The audit key itself would not do:
+ * `sys/audit-hash` computes HMACs with it for clients.
+ */
+export function indexKey(keys: SaltSource): Uint8Array {
+  using auditKey = keys.auditKey();
+  return new Uint8Array(hkdfSync("sha256", auditKey.expose(), KEY_SALT, "", KEY_BYTES));
+}
+
 /** Returns the blocks in their order, or undefined if the segment has no valid index. Never throws. */
 export function readIndex(disk: AuditDisk, segment: string, key: Uint8Array): readonly IndexedBlock[] | undefined {
+  const file = readIndexFile(disk, segment, key);
+  return file && blocksOf(file);
+}
+
+/** Returns undefined if the segment has no valid index. Never throws. */
+export function readIndexFile(disk: AuditDisk, segment: string, key: Uint8Array): Buffer | undefined {
   const file = orUndefined(() => bufferOf(disk.read(segment + INDEX_SUFFIX, 0, INDEX_BYTES_MAX)));
   if (file === undefined || file.length < ENTRIES_START) return undefined;
   const [mac, entries] = [file.subarray(HEADER.length, ENTRIES_START), file.subarray(ENTRIES_START)];
-  if (!timingSafeEqual(mac, macOf(key, stampOf(disk, segment), entries))) return undefined;
+  return timingSafeEqual(mac, macOf(key, stampOf(disk, segment), entries)) ? file : undefined;
+}
+
+/** Takes an index whose origin was verified. Returns undefined for one of another format. */
+export function blocksOf(file: Buffer): readonly IndexedBlock[] | undefined {
+  if (!HEADER.equals(file.subarray(0, HEADER.length))) return undefined;
+  const entries = file.subarray(ENTRIES_START);
   const blocks: IndexedBlock[] = [];
   for (let at = 0; at < entries.length; at += ENTRY_BYTES)
     blocks.push({ end: entries.readUIntBE(at, END_BYTES), filter: entries.subarray(at + END_BYTES, at + ENTRY_BYTES) });

@@ -126,6 +126,8 @@ export interface SearchPage {
   /** True if later requests match too. */
   readonly more: boolean;
   readonly gaps: readonly SearchGap[];
+  /** Set if the member's directory has lost records: only the archive has some of those before this time. */
+  readonly setBackMs?: number;
   /** A member of release 0.7.0 that asks takes a page without these three marks for incomplete, and drops its tokens. */
   readonly namesTokens?: true;
   readonly hasAlsoRead?: true;

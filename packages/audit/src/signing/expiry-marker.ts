@@ -39,6 +39,12 @@ export function signedExpiries(names: readonly string[], keys: readonly AuditPub
   );
 }
 
+/** Returns for each stream with a marker among the file `names` the last record that has expired. It verifies nothing. */
+export function expiredSeqs(names: readonly string[]): ReadonlyMap<string, number> {
+  const markers = markersOf(names).toSorted((a, b) => a.toSeq - b.toSeq);
+  return new Map(markers.map(({ stream, toSeq }) => [stream, toSeq]));
+}
+
 /** Returns the markers in the order of their streams. */
 function markersOf(names: readonly string[]): readonly Marker[] {
   return names

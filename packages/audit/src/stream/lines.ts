@@ -26,3 +26,9 @@ export function wholeLines<Bytes extends Uint8Array>(bytes: Bytes): Bytes[] {
 export function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
   return Buffer.from(buffer, byteOffset, length);
 }
+
+/** Returns NaN, for which no comparison holds and so nothing is skipped, unless `line` begins a record. */
+export function timeMsOf(line: Uint8Array): number {
+  const text = bufferOf(line).toString("latin1", 0, TIME_END);
+  return text.startsWith(RECORD_START) && text.endsWith("Z") ? Date.parse(text.slice(RECORD_START.length)) : Number.NaN;
+}

@@ -69,6 +69,8 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"storage/raft/hold/hashes","operations":["update"]},
     {"pattern":"storage/raft/hold/tasks","operations":["update"],"effects":{"update":{"class":"session"}}},
     {"pattern":"storage/raft/hold/done","operations":["update"],"effects":{"update":{"class":"session"}}},
+    {"pattern":"storage/raft/hold/records","operations":["read"]},
+    {"pattern":"storage/raft/hold/records/:piece","operations":["read"]},
     {"pattern":"storage/raft/join","operations":["update"]},
     {"pattern":"storage/raft/join-token","operations":["update"],"effects":{"update":{"class":"credential"}}},
     {"pattern":"storage/raft/promote","operations":["update"],"effects":{"update":{"class":"setting"}}},

@@ -17,7 +17,7 @@ export async function readAuditHeads(tx: Transaction, barrier: Barrier): Promise
 }
 
 /** Returns the `member` of the streams that a node of this cluster writes. */
-export function memberOf(barrier: Barrier, nodeId: number): string {
+function memberOf(barrier: Barrier, nodeId: number): string {
   return `${toUuid(barrier.clusterId)}/${nodeId}`;
 }
 

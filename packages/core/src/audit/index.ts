@@ -1,3 +1,3 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
-export { memberOf, readAuditHeads } from "./audit-heads.ts";
+export { readAuditHeads } from "./audit-heads.ts";

@@ -1,6 +1,6 @@
 /** The dependencies of a core. `apps/server` creates one per worker, tests one per test. */
 
-import type { AuditDisk, AuditLog, DeviceStatus } from "@strongroom/audit";
+import type { AuditArchive, AuditDisk, AuditLog, DeviceStatus } from "@strongroom/audit";
 import type { Barrier } from "@strongroom/barrier";
 import type { BackendFactory, PasswordHasher } from "@strongroom/logical";
 import type { Entropy, Metrics, MetricsSnapshot, RuntimeParts } from "@strongroom/runtime";
@@ -42,6 +42,8 @@ export interface CoreDependencies extends RuntimeParts {
   /** The streams of all workers. */
   readonly auditDisk: AuditDisk;
   readonly auditMembers: AuditMembers;
+  /** The records in the stores of the backup schedules. */
+  readonly auditArchive: AuditArchive;
   readonly logs: NodeLogs;
   readonly metrics: Metrics;
   /** Metrics of all threads of the node. */

@@ -1,4 +1,4 @@
-/** The audit streams of the cluster's members, which stay on the node that wrote them. `apps/server` provides them. */
+/** The audit streams of the cluster's members. `apps/server` provides them. */
 import type { SearchPage, SearchQuery, TailedMember } from "@strongroom/audit";
 
 interface AuditMember extends TailedMember {

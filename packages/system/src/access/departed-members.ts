@@ -1,41 +1,62 @@
-/** The records of nodes that have left the cluster. No search reaches them, but the heads of their streams remain. */
-import type { SearchGap } from "@strongroom/audit";
-import { memberOf, readAuditHeads } from "@strongroom/core/audit";
+/** What the cluster's state says of the nodes that have left it: when they were gone, and when they last wrote records. */
+import { readAuditHeads } from "@strongroom/core/audit";
+import { restoreTimes } from "@strongroom/core/backup";
 import type { CoreServices } from "@strongroom/core/endpoint";
-import { readSnapshot, removalTimes } from "@strongroom/storage";
+import { readSnapshot, removalTimes, UNKNOWN_MEMBER } from "@strongroom/storage";
 import { findRestore } from "../common/restore-row.ts";
 
-/** A node commits its heads only every few seconds, and may serve until its removal has reached it. */
-const UNREPORTED_MS = 15_000;
+/** A node that is or was a member of this cluster, or of one with the same keys. */
+export interface KnownNode {
+  name: string | undefined;
+  /** The last time at which it is known to have been a member. */
+  memberMs: number;
+  /** The last log time at which it is known to have been unsealed. */
+  unsealedMs: number;
+  removedMs: number | undefined;
+}
 
-/** Returns a gap for each node that was removed, or lost with a former cluster, and may have records from `since` on. */
-export async function departedMembers(
+export interface Departures {
+  /** By id. It has the present members too, if they have written records. */
+  readonly nodes: Map<string, KnownNode>;
+  /** The times of the restores that the cluster descends from, the last one last. */
+  readonly restoresMs: readonly number[];
+  /** The ids of the clusters whose members have written records before the restored moment, or since the restore. */
+  readonly clusterIds: ReadonlySet<string>;
+}
+
+export async function readDepartures(
   services: Pick<CoreServices, "dependencies" | "namespaceKeys">,
-  members: readonly { readonly nodeId: number }[],
-  since: string,
-): Promise<SearchGap[]> {
+): Promise<Departures> {
   const { store, barrier } = services.dependencies;
-  const present = new Set(members.map(({ nodeId }) => memberOf(barrier, nodeId)));
-  const snapshot = store.localSnapshot();
-  const { heads, removals, restore } = await readSnapshot(snapshot, async (tx) => ({
-    heads: (await readAuditHeads(tx, barrier)).filter(({ member }) => !present.has(member)),
+  using snapshot = store.localSnapshot();
+  const { heads, removals, restore, restores } = await readSnapshot(snapshot, async (tx) => ({
+    heads: await readAuditHeads(tx, barrier),
     removals: await removalTimes(tx),
     restore: findRestore(services, tx),
-  })).finally(() => snapshot.release());
-  // The gap of a restore covers the nodes of the former cluster.
-  const departed = heads
-    .map(({ node, time }) => ({ node, lastMs: Date.parse(time) }))
-    .filter(({ lastMs }) => restore === undefined || lastMs > restore.list.restoredMs);
+    restores: restoreTimes(tx),
+  }));
+  const nodes = new Map<string, KnownNode>();
+  const clusterIds = new Set<string>();
+  for (const { member, node, time } of heads) {
+    const [clusterId = "", id = ""] = member.split("/");
+    clusterIds.add(clusterId);
+    noteNode(nodes, id, { name: node, memberMs: Date.parse(time), unsealedMs: Date.parse(time) });
+  }
   // An idle node can serve a request and die before its next head, which may be its first.
-  for (const [id, lastMs] of removals)
-    departed.push({ node: heads.find(({ member }) => member.endsWith(`/${id}`))?.node ?? `id-${id}`, lastMs });
-  const gaps = [...Map.groupBy(departed, ({ node }) => node)].flatMap(([node, streams]): SearchGap[] => {
-    const until = new Date(Math.max(...streams.map(({ lastMs }) => lastMs)) + UNREPORTED_MS).toISOString();
-    const message = `its records before ${until} have left the cluster, with a removal or a recovery`;
-    return until > since ? [{ node, kind: "departed", message }] : [];
-  });
+  for (const [id, removedMs] of removals) noteNode(nodes, String(id), { removedMs });
+  if (restore === undefined) return { nodes, clusterIds, restoresMs: [] };
   // The heads end at the backup, but the former cluster went on serving.
-  const restored = restore ? new Date(restore.list.restoredMs).toISOString() : "";
-  const message = `the cluster was restored at ${restored}, and has no earlier records`;
-  return restored > since ? [...gaps, { node: "", kind: "departed", message }] : gaps;
+  const { restoredMs } = restore.list;
+  for (const id of restore.members ?? [])
+    if (Number(id) !== UNKNOWN_MEMBER) noteNode(nodes, id, { name: restore.memberNames?.[id], memberMs: restoredMs });
+  return { nodes, clusterIds, restoresMs: [...restores.filter((ms) => ms < restoredMs), restoredMs] };
+}
+
+/** Adds facts about a node. Of two times the later one counts. */
+export function noteNode(nodes: Map<string, KnownNode>, id: string, facts: Partial<KnownNode>): void {
+  const node = nodes.getOrInsert(id, { name: undefined, memberMs: 0, unsealedMs: 0, removedMs: undefined });
+  node.name ??= facts.name;
+  node.memberMs = Math.max(node.memberMs, facts.memberMs ?? 0);
+  node.unsealedMs = Math.max(node.unsealedMs, facts.unsealedMs ?? 0);
+  if (facts.removedMs !== undefined) node.removedMs = Math.max(node.removedMs ?? 0, facts.removedMs);
 }

@@ -1,9 +1,10 @@
-/** Searches the audit records of all members. */
+/** Searches the audit records of all members, and in the archive those of the nodes that cannot give them. */
 import { EVERY_REQUEST, type SearchGap, type SearchPage, type SearchQuery } from "@strongroom/audit";
 import { type Namespace, outermost } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
+import { absentRecords, type PresentNode } from "./absent-records.ts";
+import { archivePages, withoutRepeats } from "./archive-pages.ts";
 import type { Client } from "./client.ts";
-import { departedMembers } from "./departed-members.ts";
 import { visibleNamespaces } from "./visible-namespaces.ts";
 
 /** The tokens without a lineage that a search follows, and their generations. */
@@ -18,15 +19,29 @@ export function tenantOf(
   return ids && { path: namespace.path, ids, outermostId: outermost(namespace).id };
 }
 
-/** Returns a page of each member, and one with the gaps that former members leave. */
+/** Returns a page of each member that answers and of each archived series of the others, and one with the gaps that remain. */
 export async function searchMembers(
   services: Pick<CoreServices, "dependencies" | "namespaceKeys">,
   query: SearchQuery,
 ): Promise<SearchPage[]> {
   const members = await services.dependencies.auditMembers();
-  const departed = { requests: [], more: false, gaps: await departedMembers(services, members, query.since) };
-  const pages = await Promise.all(members.map((member) => member.search(query)));
-  return [...pages, departed];
+  const answers = await Promise.all(
+    members.map(async (member) => {
+      const page = await member.search(query);
+      return { page, node: presentNode({ id: String(member.nodeId), name: member.name }, page) };
+    }),
+  );
+  const nodes = answers.map(({ node }) => node);
+  const absent = await absentRecords(services, nodes, query);
+  const archived = await archivePages(services.dependencies, absent, query);
+  const pages = [...answers.flatMap(({ page, node }) => (node.state === "silent" ? [] : page)), ...archived];
+  return archived.length > 1 ? withoutRepeats(pages) : pages;
+}
+
+function presentNode(member: Pick<PresentNode, "id" | "name">, { gaps, setBackMs }: SearchPage): PresentNode {
+  const gap = gaps.find(({ kind }) => kind === "unreachable" || kind === "sealed");
+  if (gap !== undefined) return { ...member, state: "silent", gap };
+  return setBackMs ? { ...member, state: "set back", untilMs: setBackMs } : { ...member, state: "answered" };
 }
 
 /**

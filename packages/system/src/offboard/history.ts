@@ -1,4 +1,4 @@
-/** What the audit trail knows of a client. It fills the lists of a report, and has no part in its verdict. */
+/** What the audit trail knows of a client. It fills the lists of a report. Records that it lacks leave the verdict unknown. */
 import {
   EVERY_REQUEST,
   type FoundRequest,
@@ -21,6 +21,9 @@ const REQUESTS_MAX = 50_000;
 /** A search for more paths than these takes all of the client's reads. */
 const PATHS_NAMED_MAX = 64;
 
+/** Every cluster has expired records, and only refused requests are counted. */
+const LACKING: readonly SearchGap["kind"][] = ["unreachable", "sealed", "failed", "departed", "missing"];
+
 type Services = Pick<CoreServices, "dependencies" | "namespaceKeys" | "namespaces">;
 
 export class History {
@@ -29,6 +32,8 @@ export class History {
   readonly reads: ClientRead[] = [];
   /** Says what the searches could not see. */
   readonly gaps: Set<string> = new Set();
+  /** Those of the gaps that are records which should be there. */
+  readonly lacking: Set<string> = new Set();
   readonly #services: Services;
   readonly #within: Namespace;
   readonly #since: string;
@@ -123,6 +128,10 @@ export class History {
   }
 
   #addGaps(gaps: readonly SearchGap[]): void {
-    for (const { node, message } of gaps) this.gaps.add(node === "" ? message : `${node}: ${message}`);
+    for (const { node, kind, message } of gaps) {
+      const text = node === "" ? message : `${node}: ${message}`;
+      this.gaps.add(text);
+      if (LACKING.includes(kind)) this.lacking.add(text);
+    }
   }
 }

@@ -85,7 +85,7 @@ function offboardPath(services: Services, systems: () => readonly SystemBackend[
     description:
       "It disables the entity or deletes the role, revokes tokens and leases, stops links and webhooks, and marks the " +
       'secrets that the client knows as due. "verdict" and "clean" answer whether the client cannot log in and nothing ' +
-      'with its origin works, and "problems" has the reasons. "replace" and "review" are left to the operator, ' +
+      'with its origin works, and "problems" has the reasons. They are also not positive while audit records are missing. "replace" and "review" are left to the operator, ' +
       '"not_searched" names the gaps of these lists, and "open_items" counts all three. It covers the trash, and can be repeated.',
   });
 }

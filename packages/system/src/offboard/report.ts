@@ -3,7 +3,7 @@ import type { Namespace } from "@strongroom/core/common";
 import type { Standing } from "@strongroom/core/standing";
 import { WRAPPING_POLICY } from "@strongroom/core/token";
 import { formatTimestamp, type JsonValue, type LogicalResponse, withWarnings } from "@strongroom/logical";
-import { type Verdict, verdictOf } from "@strongroom/runtime";
+import { verdictOf } from "@strongroom/runtime";
 import type { HeldLease } from "./held-leases.ts";
 import type { HeldToken } from "./holdings.ts";
 import type { KnownSecret } from "./known-secrets.ts";
@@ -33,6 +33,8 @@ export class Report {
   readonly doubts: Set<string> = new Set();
   /** What the lists "Replace" and "Review" could not search. */
   readonly gaps: Set<string> = new Set();
+  /** Those of the gaps that are audit records which should be there. A report with any is never clean. */
+  readonly lacking: Set<string> = new Set();
   readonly warnings: Set<string> = new Set();
   /** The secrets besides the listed ones that the client could read. */
   readable: Readable = { count: 0, isComplete: true };
@@ -108,8 +110,9 @@ export class Report {
     else this.#lists.replace.set(path, { name, path });
   }
 
-  verdict(): Verdict {
-    return verdictOf({ against: [...this.problems], doubts: [...this.doubts] });
+  /** True if the client cannot log in, and nothing with its origin works. */
+  get hasEnded(): boolean {
+    return this.problems.size + this.doubts.size === 0;
   }
 
   response(
@@ -117,7 +120,7 @@ export class Report {
     { isPlan, isSelf, since }: { readonly isPlan: boolean; readonly since: string; readonly isSelf?: boolean },
   ): LogicalResponse {
     const lists = Object.entries(this.#lists);
-    const verdict = this.verdict();
+    const verdict = verdictOf({ against: [...this.problems], doubts: [...this.doubts, ...this.lacking] });
     const { replace, review } = this.#lists;
     const toReview = [...review.values()].filter((item) => item !== KEY_SHARES);
     const data = {

@@ -40,6 +40,7 @@ export async function listToReview(run: Offboarding, findings: Findings): Promis
   }
   if (run.within.id === ROOT_NAMESPACE.id) report.review(KEY_SHARES);
   for (const gap of history?.gaps ?? []) report.gaps.add(gap);
+  for (const gap of history?.lacking ?? []) report.lacking.add(gap);
 }
 
 /** Lists the logins of other entities that the client has bound, or that have the name of one of its own. */

@@ -78,7 +78,7 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   const inTrash = () => endTrashed(run, { ...target, client }, wish.credentials.own === "adopt" ? "adopt" : "end");
   const holdings = await aroundTrash(run, inTrash, () => reportRemains(run, { ...target, client }));
   // A lease or a certificate reads no secret, and a sealed namespace none outside of it. So none holds a rotation back.
-  const rotates = wish.rotates && report.verdict().answer === "yes";
+  const rotates = wish.rotates && report.hasEnded;
   if (wish.rotates && !rotates)
     report.warnings.add("Nothing was rotated, because the client could read the new values.");
   const leases = [...ended.flatMap((each) => each.leases), ...issued];

@@ -1,7 +1,7 @@
 /** A whole core in memory: real barrier, real seal, a single-node store, and a cluster view that the test controls. */
 
-import { AuditLog, AuditSalt, tailBatch } from "@strongroom/audit";
-import { searchStreams } from "@strongroom/audit/search";
+import { AuditArchive, AuditLog, AuditSalt, tailBatch } from "@strongroom/audit";
+import { searchArchive, searchStreams } from "@strongroom/audit/search";
 import { MemoryAuditDisk } from "@strongroom/audit/testing";
 import { Barrier, SharedKeys } from "@strongroom/barrier";
 import { type BudgetLimits, Budgets, Core, type PauseRule } from "@strongroom/core";
@@ -262,6 +262,13 @@ export class TestNode {
           search: async (query) => searchStreams(disk, query),
           tail: (question) => tailBatch(question, { disk, salt: new AuditSalt(barrier), clock, timers }),
         })),
+      auditArchive: new AuditArchive({
+        stores: () => this.core.archivingCluster().state()?.stores ?? [],
+        keys: this.barrier,
+        retentionMs: 30 * 86_400_000,
+        timers,
+        run: searchArchive,
+      }),
       logs: this.logs,
       allMetrics: async () => [metrics.snapshot()],
       version: options.version ?? "1.0.0",

@@ -162,7 +162,9 @@ describe("offboarding a person", () => {
     const away = members.map((member) => ({ ...member, search: async () => page }));
     const core = world.node.openCore({ auditMembers: async () => [...members, ...away] });
     expect(await offboard("mia", {}, { core })).toMatchObject({
-      verdict: { answer: "yes" },
+      clean: false,
+      problems: [],
+      verdict: { answer: "unknown" },
       not_searched: ["node-2: it does not answer"],
     });
     expect(await works(mia)).toBe(false);

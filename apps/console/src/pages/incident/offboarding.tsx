@@ -79,6 +79,11 @@ function Verdict({ report }: { readonly report: Report }): ReactNode {
     <>
       {clean === undefined && <Notice>This is the plan. Nothing has been changed.</Notice>}
       {clean === true && <Notice tone="good">{offboardedText(report)}</Notice>}
+      {clean === false && problems.length === 0 && (
+        <Notice tone="warn">
+          {offboardedText(report)} But audit records are missing, so the lists may be too short.
+        </Notice>
+      )}
       {problems.length > 0 && (
         <Notice tone={clean === undefined ? "warn" : "bad"}>
           <strong>{clean === undefined ? "This would not end:" : "Not ended. Remove each cause, and repeat."}</strong>

@@ -28,7 +28,7 @@ export const operatorRaftHoldReconcile: Command = defineApiCommand({
   usage: "[options] [PATH...]",
   description: `Brings this restored cluster in line with what the old one did after the restored moment. It works with and without a hold. The token needs sudo in the root namespace.
 
-After a restore to the end of the archived log, run it without a PATH. Otherwise give it the audit records of all old nodes. Each PATH is an audit directory, a file of an audit device, a directory of such files, a pipe, or - for standard input.
+It reads the audit records that the old nodes have archived beside the log. Give a PATH only for records that it reports as missing. Each PATH is an audit directory, a file of an audit device, a directory of such files, a pipe, or - for standard input.
 
 It repeats offboardings, logouts and the revocations of tokens, secret IDs, leases and certificates, and spends what was unwrapped. It raises the numbers of CRLs, and skips the lost versions of transit keys. It lists the other lost writes in their order. "operator raft hold status" shows that list again.
 
@@ -52,6 +52,7 @@ The command can be repeated: it applies each revocation once, and adds its tasks
       snapshot_time: backupTime,
       reached_archive_end: reachedArchiveEnd,
       last_records: Object.fromEntries(lastRecords),
+      copies_left_out: result.copies,
       revoked: repeated.map(({ kind, name, path, time }) => ({ kind, name, path, time })),
       crls: advanced,
       tasks,
@@ -60,13 +61,14 @@ The command can be repeated: it applies each revocation once, and adds its tasks
     const moment = reachedArchiveEnd
       ? `The cluster has all writes up to ${backupTime}, the end of the archived log. Later ones are lost.`
       : `The restored moment is ${backupTime}.`;
-    const hasNone = counts.length === 0 && files.length > 0;
+    const hasNone = counts.length === 0 && lastRecords.size > 0;
     const table = (): string =>
       `${moment}${hasNone ? " The records show nothing to revoke again." : ""}\n` +
       listed(
         "Last records",
         [...lastRecords].map(([node, time]) => withoutControls(`${node}: ${time}`)),
       ) +
+      listed("Left out, as copies that were never released", result.copies) +
       listed(flags.plan ? "Will revoke again" : "Revoked again", counts) +
       listed(flags.plan ? "Will publish CRLs with higher numbers" : "Published CRLs with higher numbers", advanced) +
       (taskCount === 0 && !flags.plan ? "\nNothing is left to do.\n" : tasksText(open, taskCount));
