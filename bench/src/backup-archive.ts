@@ -20,7 +20,7 @@ import type { LocalCluster } from "@strongroom/cli";
 import { peekSnapshot, positionAfter } from "@strongroom/cluster";
 import type { Entry } from "@strongroom/raft";
 import { present } from "@strongroom/runtime";
-import { AUTO, call, STRONGROOM, statusWith } from "./backup-schedule.ts";
+import { AUTO, call, STRONGROOM, startArchive } from "./backup-schedule.ts";
 import { median } from "./median.ts";
 import { processMemory } from "./process-memory.ts";
 import { type LoadResult, wrkLoad } from "./wrk.ts";
@@ -72,9 +72,7 @@ export async function measureArchive(cluster: LocalCluster, options: ArchiveOpti
     return result;
   };
   const archived = async (name: string, work: () => Promise<LoadResult>): Promise<LoadResult> => {
-    const schedule = { storage_type: "local", path_prefix: join(directory, name), interval: "24h", log_window: "24h" };
-    await call(cluster, `${AUTO}/config/${name}`, schedule);
-    await statusWith(cluster, name, "restorable_from");
+    await startArchive(cluster, name, join(directory, name));
     const result = await work();
     const { archive_behind_since: behind, archive_gap_from: gap } = await call(cluster, `${AUTO}/status/${name}`);
     if (behind || gap) throw new Error("the archive fell behind");

@@ -3,6 +3,7 @@
 import { constants } from "node:os";
 import { agentBench } from "./agent.ts";
 import { approvalsBench } from "./approvals.ts";
+import { archiveCostBench } from "./archive-cost.ts";
 import { auditSearchBench } from "./audit-search.ts";
 import { backupBench } from "./backup.ts";
 import { batchWriteBench } from "./batch-write.ts";
@@ -37,6 +38,7 @@ import { referencesBench } from "./references.ts";
 import { soakBench } from "./soak.ts";
 
 const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
+  "archive-cost": archiveCostBench,
   backup: backupBench,
   "batch-write": batchWriteBench,
   agent: agentBench,
