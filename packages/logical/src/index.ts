@@ -85,7 +85,7 @@ export {
 export type { RefusalSubcode } from "./errors.ts";
 export { addressWarnings, denied, invalid, invalidField, refused, refusedField, warningsOf } from "./errors.ts";
 export type { AgeSurvey, Authority, JobSubject } from "./expiring.ts";
-export type { Exposure, ExposureHooks, PastRead } from "./exposure.ts";
+export type { AuthoredVersion, Exposure, ExposureHooks, Marks, PastRead } from "./exposure.ts";
 export type { FieldElement, FieldSchema, FieldSchemas, FieldType, Meaning, PublicPart, TextPlace } from "./field.ts";
 export { Fields } from "./field.ts";
 export {

@@ -77,13 +77,15 @@ export interface MoveEnd {
   readonly path: string;
 }
 
-/** A move or a copy of a secret, a folder or a mount. */
+/** A move or a copy of a secret, a folder or a mount. A promotion copies keys, also into secrets that exist. */
 export interface SecretMove {
-  readonly kind: "move" | "copy";
+  readonly kind: "move" | "copy" | "promotion";
   readonly from: MoveEnd;
   readonly to: MoveEnd;
   /** The rest of the path of each secret, which is empty for a single one. Absent if a whole mount moves. */
   readonly names?: readonly string[];
+  /** The keys that a promotion has taken of any of the secrets. Absent if they are many. */
+  readonly keys?: readonly string[];
 }
 
 /** The two folders have a slash at the end, or are empty for a whole mount. For a single secret, they are its names. */

@@ -216,7 +216,9 @@ describe("a secret that a leaver knows", () => {
   it("is marked by kv unshare after a move of all secrets of the mount", async () => {
     const { site, due } = await open();
     await site.session("kv share secret/shop lea viewer", "kv move secret/ other/");
-    expect(await site.session("kv unshare -mark-due other/shop lea")).toContain("has read these:\n  other/shop/db\n");
+    expect(await site.session("kv unshare -mark-due other/shop lea")).toContain(
+      "has read or written these:\n  other/shop/db\n",
+    );
     expect(await due()).toEqual(["other/data/shop/db"]);
   });
 
@@ -228,7 +230,9 @@ describe("a secret that a leaver knows", () => {
     await site.policy("staff", { "old/*": "read" });
     await site.session("secrets enable -path=old kv", "kv put old/shop/db a=b");
     await site.read("old/shop/db", { token });
-    expect(await site.session(line, `kv unshare ${mount}/shop lea`)).toContain(`has read these:\n  ${mount}/shop/db\n`);
+    expect(await site.session(line, `kv unshare ${mount}/shop lea`)).toContain(
+      `has read or written these:\n  ${mount}/shop/db\n`,
+    );
     expect(await replace()).toContain(`${mount}/shop/db`);
   });
 

@@ -147,7 +147,7 @@ describe("kv unshare", () => {
       "$ kv unshare -plan secret/shop ann
       Remove ann as viewer of secret/shop/
       This is the plan. Nothing was changed.
-      Replace, because ann has read these:
+      Replace, because ann has read or written these:
         secret/shop/db
         secret/shop/prod/db"
     `);
@@ -159,7 +159,7 @@ describe("kv unshare", () => {
       Success! Took back the share of secret/shop/ with ann.
       Ended: the present shares, policies and credentials of ann do not reach secret/shop/.
       Not checked: rights to make credentials or change policies, and credentials of others.
-      Replace, because ann has read these:
+      Replace, because ann has read or written these:
         secret/shop/db
         secret/shop/prod/db
       To mark them as due, repeat the command with -mark-due.
@@ -169,7 +169,7 @@ describe("kv unshare", () => {
       No share was changed.
       Ended: the present shares, policies and credentials of ann do not reach secret/shop/.
       Not checked: rights to make credentials or change policies, and credentials of others.
-      Replace, because ann has read these:
+      Replace, because ann has read or written these:
         secret/shop/db
         secret/shop/prod/db"
     `);
@@ -184,15 +184,14 @@ describe("kv unshare", () => {
       No share was changed.
       Ended: the present shares, policies and credentials of ann do not reach secret/shop/.
       Not checked: rights to make credentials or change policies, and credentials of others.
-      Replace, because ann has read these:
-        secret/shop/db
+      Replace, because ann has read or written these:
         secret/shop/prod/db
       1 secret needs new values: see \`strongroom expiring\`."
     `);
     expect(await due()).toEqual([expect.stringContaining("shop/prod/db")]);
     await site.put("shop/prod/db", { password: "second" });
     expect((await site.run("kv unshare -mark-due secret/shop ann")).out.split("\n").at(-2)).toBe(
-      "None of them still has a value that was read.",
+      "They are due if they return.",
     );
     const codeWith = async (flag: string) => (await site.run(`kv unshare ${flag}secret/shop ann`)).code;
     expect(await codeWith("-mark-due ")).toBe(0);
@@ -216,7 +215,7 @@ describe("kv unshare", () => {
         the token userpass-cy can still read through the policy wide
         the role auth/userpass/users/cy can still read through the policy wide
       Not checked: rights to make credentials or change policies, and credentials of others.
-      Replace: the records show no read by cy here.
+      Replace: cy has read or written no current value here.
       exit 3
       $ kv unshare secret/shop web
       Revoke the tokens with the policy share/web-viewer-<id>
@@ -225,7 +224,7 @@ describe("kv unshare", () => {
       Success! Took back the share of secret/shop/ with the application web.
       Ended: the present shares, policies and credentials of the application web do not reach secret/shop/.
       Not checked: rights to make credentials or change policies, and credentials of others.
-      Replace, because the application web has read these:
+      Replace, because the application web has read or written these:
         secret/shop/db
       To mark them as due, repeat the command with -mark-due and the name application:web."
     `);

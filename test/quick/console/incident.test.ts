@@ -102,15 +102,16 @@ describe("an incident", () => {
   it("lists an application under its own name, and offers to offboard only its token", async () => {
     await site.write("secret/data/billing", { data: { key: "1" } });
     await site.policy("billing", { "secret/data/billing": "read", "auth/token/create-orphan": "update sudo" });
-    const max = await site.person("max", ["billing"]);
+    const moe = await site.person("moe", ["billing"]);
     const made = await site.call("update", "auth/token/create-orphan", {
-      token: max.token,
+      token: moe.token,
       body: { display_name: "billing", policies: ["billing"] },
     });
     await site.read("secret/data/billing", { token: authOf(made).token });
     await site.open("incident/secret/data/billing");
     await shows(withoutIds("Readers"), [
-      "token-billing made by max · token ID | TIME version 1 | 127.0.0.1 | Requests Offboard",
+      "token-billing made by moe · token ID | TIME version 1 | 127.0.0.1 | Requests Offboard",
+      "root token ID | TIME wrote it · version 1 | 127.0.0.1 | Requests Offboard",
     ]);
     await press("Offboard token-billing");
     expect(address()).toMatch(/offboard=[0-9a-f]{12}$/);
@@ -120,6 +121,7 @@ describe("an incident", () => {
     await site.open(`incident/${PATH}`);
     await shows(withoutIds("Readers"), [
       "mia userpass-mia, auth/userpass/users/mia · token ID | TIME version 1 | 127.0.0.1 | Requests Offboard",
+      "root token ID | TIME wrote it · version 1 | 127.0.0.1 | Requests Offboard",
     ]);
     await expect
       .poll(rows("Holders"))

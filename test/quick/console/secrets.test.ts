@@ -359,7 +359,7 @@ describe("the sharing of a folder", () => {
     await press("End the access of mia");
     await shows(commands, ["kv unshare secret/crew/ person:mia"]);
     await confirm("End access");
-    await sees("credentials of mia do not reach secret/crew/.", "Replace, because mia has read these: ");
+    await sees("credentials of mia do not reach secret/crew/.", "Replace, because mia has read or written these: ");
     await press("Mark as due");
     await sees("Due for new values: 1 secret.");
     await expect(site.read("secret/data/crew/db", { token })).rejects.toThrow("permission denied");

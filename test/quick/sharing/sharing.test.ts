@@ -365,7 +365,7 @@ describe("taking a share back", () => {
     for (const name of ["shop/db", "team/a/key"]) await office.tries("ann", "read", values + name);
     const { from } = await unshare(office.api, viewer("ann", at));
     const reads = await readsBy(office.api, at, from);
-    expect([[...reads.versions.keys()], reads.verdict]).toEqual([[`${values}shop/db`], { answer: "yes" }]);
+    expect([reads.paths, reads.verdict]).toEqual([[`${values}shop/db`], { answer: "yes" }]);
     expect(await markDue(office.api, reads)).toEqual([`${values}shop/db`]);
     const due = async () => JSON.stringify(await office.read("sys/expiring")).match(/shop\/db|team\/a|mark-due/g) ?? [];
     expect(new Set(await due())).toEqual(new Set(["shop/db"]));
@@ -395,7 +395,7 @@ describe("an application", () => {
     expect(await office.tries(token, "update", DB)).toBe("denied");
     expect(await office.tries(token, "read", "secret/data/payroll")).toBe("denied");
     const { from, verdict } = await office.cluster.sweepDuring(unshare(office.api, viewer("web")));
-    expect([verdict, [...(await readsBy(office.api, SHOP, from)).versions.keys()]]).toEqual([{ answer: "yes" }, [DB]]);
+    expect([verdict, (await readsBy(office.api, SHOP, from)).paths]).toEqual([{ answer: "yes" }, [DB]]);
     await shareWithApplication(office.api, application("web"));
     expect(await office.tries(token, "read", "auth/token/lookup-self")).toBe("denied");
   });

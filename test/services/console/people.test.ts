@@ -329,7 +329,7 @@ describe("an incident", () => {
     await nodes.cluster.kill(1);
     await page.goto(url("incident/secret/data/shop/unread"));
     await sees(page, "The result is incomplete.");
-    await sees(page, "No reader in the records that were searched");
+    await sees(page, "No reader or writer in the records that were searched");
     await sees(page, "your token needs update and sudo on sys/policies/who-can");
     await inspect(page, "incident-incomplete");
   });

@@ -50,7 +50,7 @@ function replaceLines(report: Report): readonly string[] {
   const rows = report.secrets.map((each) => [nameOf(each.path), each.state, secretDetail(each, each.via?.map(nameOf))]);
   const none =
     report.not_searched.length === 0
-      ? "Replace: the records show no read of a current value."
+      ? "Replace: the records show no read or write of a current value."
       : "Replace: none found, but not all records were searched.";
   const list = rows.length === 0 ? [none] : ["Replace:", escapedTable(["Secret", "State", "Detail"], rows).trimEnd()];
   return [...list, ...coverageLines(report).map(withoutControls)];

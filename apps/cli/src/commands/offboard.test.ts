@@ -79,7 +79,7 @@ describe("offboard", () => {
     harness = await startHarness({ "PUT /v1/sys/offboard/mia": [200, { data }] });
     expect(await harness.run(["offboard", "mia"])).toMatchObject({
       code,
-      out: `${out}\nReplace: the records show no read of a current value.\n`,
+      out: `${out}\nReplace: the records show no read or write of a current value.\n`,
     });
   });
 

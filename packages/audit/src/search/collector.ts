@@ -185,7 +185,7 @@ export class Collector {
   #addRead(found: FoundRequest): void {
     const { version, client, token, address, consumer = "", via, path, recorded_path = "", present_paths = "" } = found;
     const reader = this.#query.only === "reads" ? version : `${client} ${token} ${address} ${consumer} ${via}`;
-    const key = `${reader} ${path} ${recorded_path} ${String(present_paths)}`;
+    const key = `${this.#query.withWrites ? found.operation : ""} ${reader} ${path} ${recorded_path} ${String(present_paths)}`;
     const known = this.#lastReads.get(key);
     if (known === undefined ? this.#lastReads.size <= this.#query.limit : logTimeOf(known) <= logTimeOf(found))
       this.#lastReads.set(key, found);

@@ -48,6 +48,7 @@ export interface SearchedRecord extends RecordSummary {
     readonly wrap_info?: object;
     readonly data?: {
       readonly data?: unknown;
+      readonly version?: unknown;
       readonly metadata?: { readonly version?: unknown; readonly created_time?: unknown };
     };
   };
@@ -55,12 +56,24 @@ export interface SearchedRecord extends RecordSummary {
 
 const ERROR_LENGTH_MAX = 512;
 const WRITES = ["create", "update", "patch", "delete", "recover"];
+const SENDING = ["create", "update", "patch"];
 const CLEAR_TIME = /^\d{4}-\d\d-\d\dT/;
 
 /** True unless a read has surely returned nothing. A link or a webhook may have delivered a value although its step failed. */
 export function mayHaveValue({ error, result, address, client }: FoundRequest): boolean {
   if (error === "") return result !== "not found";
   return result === "error" && address === "" && (client === "webhook" || client.startsWith("link-"));
+}
+
+/**
+ * Returns the version that a client has sent to a KV engine, or 0 if the record names none. Returns undefined for any other
+ * record, such as that of a held write, or of a rotation, whose value the server has chosen.
+ */
+export function writtenVersionOf({ request, response, error }: SearchedRecord): number | undefined {
+  const { mount_type: type, operation = "", remote_address: address } = request ?? {};
+  if (type !== "kv" || !SENDING.includes(operation) || address === undefined || error) return undefined;
+  if (typeof response?.data?.version === "number") return response.data.version;
+  return response?.wrap_info === undefined ? 0 : undefined;
 }
 
 /** `tenantPath` is left out of paths. */

@@ -8,7 +8,7 @@ import { isExactPath, pathMatcher } from "@strongroom/runtime/typed-path";
 import { logTimeOf } from "../record/log-time.ts";
 import { quote } from "../record/quote.ts";
 import { type ClientNames, isNamed, literalNames } from "./client-names.ts";
-import { foundRequest, mayHaveValue, principalOf, type SearchedRecord } from "./found-request.ts";
+import { foundRequest, mayHaveValue, principalOf, type SearchedRecord, writtenVersionOf } from "./found-request.ts";
 import { MOVE_MARGIN_MS, OtherNameIndex, recordedEnds } from "./other-names.ts";
 import { type Condition, conditionsOf } from "./terms.ts";
 import type { FoundRequest, SearchQuery } from "./types.ts";
@@ -50,7 +50,7 @@ export class Selection {
       requestId === "" ? [] : [quote(requestId).slice(0, -1)],
       this.#names === undefined ? [] : textsOf(this.#names),
       errors ? ['"error'] : [],
-      operations.length === 1 ? [`"operation":"${operations[0]}"`] : [],
+      operations.length === 1 && !query.withWrites ? [`"operation":"${operations[0]}"`] : [],
     ].filter((texts) => texts.length > 0);
     const paths = [path, ...alsoAt, ...alsoRead, ...recordedEnds(query.otherNames)];
     const ofPath = requestId === "" ? needlesOfAll(paths) : undefined;
@@ -85,6 +85,13 @@ export class Selection {
   }
 
   take(record: SearchedRecord): FoundRequest | undefined {
+    const version = this.#query.withWrites ? writtenVersionOf(record) : undefined;
+    if (version === undefined) return this.#take(record);
+    const found = this.#take({ ...record, request: { ...record.request, operation: "read" } });
+    return found && { ...found, operation: record.request?.operation ?? "", version };
+  }
+
+  #take(record: SearchedRecord): FoundRequest | undefined {
     const { operations, requestId, errors, only } = this.#query;
     const found = this.#withPresentPaths(foundRequest(record, this.#tenantPath));
     const isTaken =

@@ -20,6 +20,8 @@ export interface SearchQuery {
    * may have returned a value. `readers`: only the last such read of each path by each token, address and consumer.
    */
   readonly only?: "untraced" | "reads" | "readers" | undefined;
+  /** A write of the values of a KV secret counts as a read of the version that it has made. */
+  readonly withWrites?: boolean | undefined;
   /** Source addresses and networks. */
   readonly addresses: readonly string[];
   readonly operations: readonly string[];
@@ -101,7 +103,7 @@ export interface FoundRequest {
   readonly via: string;
   /** The name that a consumer has sent with a read. */
   readonly consumer?: string;
-  /** The version of a KV secret that was read; 0 for other requests. */
+  /** The version of a KV secret that was read, or with `withWrites` written; 0 for other requests. */
   readonly version: number;
   readonly result: RequestResult;
   readonly error: string;

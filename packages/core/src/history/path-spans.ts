@@ -20,6 +20,8 @@ export interface Span {
   readonly start: Step | undefined;
   end: Step | undefined;
   readonly copies: Step[];
+  /** Those from it and those to it. */
+  readonly promotions: Step[];
 }
 
 interface KnownMove {
@@ -74,13 +76,14 @@ export class PathSpans {
 
   /** Divides the past of a path at each arrival and departure. An arrival shows that the earlier secret was deleted. */
   async of(path: string): Promise<readonly [Span, ...Span[]]> {
-    let span: Span = { path, start: undefined, end: undefined, copies: [] };
+    let span: Span = { path, start: undefined, end: undefined, copies: [], promotions: [] };
     const spans: [Span, ...Span[]] = [span];
     for (const step of await this.#stepsAt(path)) {
-      if (step.side === "from" && step.move.kind === "copy") span.copies.push(step);
+      if (step.move.kind === "promotion") span.promotions.push(step);
+      else if (step.side === "from" && step.move.kind === "copy") span.copies.push(step);
       else {
         span.end = step;
-        span = { path, start: step, end: undefined, copies: [] };
+        span = { path, start: step, end: undefined, copies: [], promotions: [] };
         spans.push(span);
       }
     }

@@ -28,14 +28,16 @@ type Relation =
   /** Copies lie between the two, which had the same versions until `partedMs`. */
   | { readonly kind: "copy"; readonly partedMs: number }
   /** It has taken the place of a related secret that was deleted, and may be its restored copy. */
-  | { readonly kind: "replacement" };
+  | { readonly kind: "replacement" }
+  /** Promotions lie between the two. `keys` has all that any of them has taken, unless these are unknown. */
+  | { readonly kind: "promotion"; readonly timeMs: number; readonly keys?: readonly string[] | undefined };
 
 export interface Whereabouts {
   readonly path: string;
   readonly relation: Relation;
 }
 
-const CLOSEST_FIRST: readonly Relation["kind"][] = ["itself", "copy", "replacement"];
+const CLOSEST_FIRST: readonly Relation["kind"][] = ["itself", "copy", "replacement", "promotion"];
 
 export class SecretHistory {
   readonly #spans: PathSpans;
@@ -70,23 +72,18 @@ export class SecretHistory {
     return stays;
   }
 
-  /** Returns the present places of the secret that was at `path` at that time, and of all that copies relate to it. */
+  /** Returns the present places of the secret that was at `path` at that time, and of all that copies and promotions relate to it. */
   async placesOf(path: string, timeMs: number): Promise<readonly Whereabouts[]> {
-    const spans = await this.#spans.at(path, timeMs);
-    const waiting = spans.map((span): [Span, Relation] => [span, { kind: "itself" }]);
-    const seen = new Map<string, Relation>();
-    const places = new Map<string, Whereabouts>();
-    for (const [span, relation] of waiting) {
-      const known = seen.get(idOf(span));
-      if (known !== undefined && !isCloser(relation, known)) continue;
-      seen.set(idOf(span), relation);
-      if (span.end === undefined) places.set(span.path, { path: span.path, relation });
-      else if (span.end.side === "to")
-        waiting.push([await this.#spans.after(span.path, span.end.move.seq), { kind: "replacement" }]);
-      for (const step of [...(span.start?.side === "to" ? [span.start] : []), ...stepsOnward(span)])
-        waiting.push([await this.#spans.beyond(step), relationBeyond(step, relation)]);
-    }
-    return [...places.values()];
+    const related = await this.#related(await this.#spans.at(path, timeMs));
+    return related.flatMap(({ span, relation }) => (span.end === undefined ? { path: span.path, relation } : []));
+  }
+
+  /** Returns the stays of all other secrets that may have shared a value with the one at `path`. */
+  async relativesOf(path: string): Promise<readonly Stay[]> {
+    const related = await this.#related(await this.#spans.at(path, Infinity));
+    return related.flatMap(({ span, relation: { kind } }) =>
+      kind === "copy" || kind === "promotion" ? stayOf(span, true, span.copies[0] ?? span.promotions[0]) : [],
+    );
   }
 
   /** Returns the stays of the copies that were made of the secret at `path`, and of theirs. Other copies of its original are none. */
@@ -129,6 +126,30 @@ export class SecretHistory {
     }
   }
 
+  async #related(spans: readonly Span[]): Promise<readonly { readonly span: Span; readonly relation: Relation }[]> {
+    const waiting = spans.map((span): [Span, Relation] => [span, { kind: "itself" }]);
+    const found = new Map<string, { span: Span; relation: Relation }>();
+    const promotions = new Set<StoredMove>();
+    for (const [span, relation] of waiting) {
+      const known = found.get(idOf(span));
+      if (known !== undefined && !isCloser(relation, known.relation)) continue;
+      found.set(idOf(span), { span, relation });
+      if (span.end?.side === "to") {
+        const later = await this.#spans.after(span.path, span.end.move.seq);
+        waiting.push([later, relation.kind === "promotion" ? relation : { kind: "replacement" }]);
+      }
+      for (const step of [...(span.start?.side === "to" ? [span.start] : []), ...stepsOnward(span), ...span.promotions])
+        waiting.push([await this.#spans.beyond(step), relationBeyond(step, relation)]);
+      for (const { move } of span.promotions) promotions.add(move);
+    }
+    const lists = [...promotions].map(({ keys }) => keys);
+    const keys = lists.every((each) => each !== undefined) ? [...new Set(lists.flat())] : undefined;
+    return [...found.values()].map(({ span, relation }) => ({
+      span,
+      relation: relation.kind === "promotion" ? { ...relation, keys } : relation,
+    }));
+  }
+
   async #staysAfter(first: readonly Step[]): Promise<readonly Stay[]> {
     const waiting = first.map((step) => ({ step, isCopy: step.move.kind === "copy" }));
     const stays = new Map<string, Stay>();
@@ -152,12 +173,14 @@ function isCloser(first: Relation, second: Relation): boolean {
 }
 
 function relationBeyond({ move }: Step, before: Relation): Relation {
+  if (move.kind === "promotion") return { kind: "promotion", timeMs: move.timeMs };
   const copy = { kind: "copy", partedMs: move.timeMs } as const;
   return move.kind === "copy" && isCloser(before, copy) ? copy : before;
 }
 
-function stayOf(span: Span, isCopy: boolean): Stay {
-  const step = span.start ?? span.end;
+/** `within` names the mount of a span that has neither a start nor an end. */
+function stayOf(span: Span, isCopy: boolean, within?: Step): Stay {
+  const step = span.start ?? span.end ?? within;
   return { path: span.path, mount: step && mountOf(step.move[step.side]), ...periodOf(span), isCopy };
 }
 

@@ -4,6 +4,8 @@
  */
 import { hash } from "node:crypto";
 import {
+  type AgeSurvey,
+  type AuthoredVersion,
   type Exposure,
   type ExposureHooks,
   flatMapPaced,
@@ -23,6 +25,8 @@ export const CLOCK_SKEW_MS = 2000;
 const CHECK_MS = 86_400_000;
 const READS_KEPT = 256;
 const REPLACED_KEPT = 1024;
+/** The marks of values that are not current. The newest stay. */
+const FORMER_KEPT = 10_000;
 const ROWS_PER_PAGE = 128;
 
 export interface SecretValue {
@@ -43,6 +47,8 @@ export interface Secret {
   readonly name: string;
   readonly nowMs: number;
   readonly mountWith?: MountWith | undefined;
+  /** Its current and restorable values, if the caller has collected them. */
+  readonly keptValues?: readonly SecretValue[] | undefined;
 }
 
 /** One kind of secret, such as the static roles of an engine. */
@@ -57,9 +63,11 @@ export interface ExposedKind {
   formerName?(path: string, mount: MountInfo): string | undefined;
   /** Returns the values in parts, between which the caller pauses. A part may be empty. */
   current(secret: Secret): Iterable<readonly SecretValue[]>;
-  /** Works like `current`, for all values that an undelete or a rollback can bring back. These keep their marks. */
+  /** Works like `current`, for all values that an undelete or a rollback can bring back, the oldest first. */
   restorable?(secret: Secret): Iterable<readonly SecretValue[]>;
-  /** Is called only for a secret that has current values. The caller pauses between the items. */
+  /** Decodes a row of the first folder, if that names the clients that have written the secret. */
+  readonly authorsIn?: (row: Uint8Array) => readonly AuthoredVersion[];
+  /** Is called only for a secret that has values. The caller pauses between the items. */
   seen(secret: Secret, read: PastRead): Iterable<Seen>;
   /** Returns the path that rotates one of the keys, if there is one. */
   rotatePath(storage: RowReader, name: string, keys: readonly string[]): string | undefined;
@@ -152,8 +160,8 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
       const { storage } = context;
       const name = nameOf(path, mount);
       if (name === undefined) return undefined;
-      const { known, marked } = await compared(kind, { ...context, name }, reads);
-      if (known.length === 0) return undefined;
+      const { known, knownFormer, marked } = await compared(kind, { ...context, name }, reads);
+      if (known.length + knownFormer.length === 0) return undefined;
       const keys = [...new Set(known.map(({ key }) => key))].sort();
       await storage.pacer.step(keys.length);
       return {
@@ -169,15 +177,17 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
       const { storage, nowMs } = context;
       const name = nameOf(path, mount);
       if (name === undefined) return;
-      const { known, marked, row } = await compared(kind, { ...context, name }, reads);
+      const { known, knownFormer, marked, row } = await compared(kind, { ...context, name }, reads);
       const due = [...marked, ...known.map(({ digest }) => digest)];
-      const digests = new Set([...formerDigests(kind, row, marked), ...due]);
+      const former = [...new Set([...formerDigests(kind, row, marked), ...knownFormer])].slice(-FORMER_KEPT);
+      const digests = new Set([...former, ...due]);
       // A read of some keys covers no other read at that time.
       const covered = reads.flatMap(({ timeMs, keys }) => (keys ? [] : timeMs));
       const readsMs = [...new Set([...(row?.readsMs ?? []), ...covered])].slice(-READS_KEPT);
       const sinceMs = row !== undefined && marked.size > 0 ? row.sinceMs : Math.floor(nowMs);
       const replaced = row && replacedIn(row, digests);
-      if (due.length > 0) EXPOSED.write(storage, name, { sinceMs, digests: [...digests], readsMs, ...replaced });
+      if (due.length + knownFormer.length > 0)
+        EXPOSED.write(storage, name, { sinceMs, digests: [...digests], readsMs, ...replaced });
     },
     presentPath(path, mount) {
       const name = nameOf(path, mount);
@@ -186,14 +196,36 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
     async *paths(storage) {
       const seen = new Set<string>();
       for (const folder of kind.folders) {
-        for (let page = await storage.walk(folder, { limit: ROWS_PER_PAGE }); page.length > 0; ) {
-          for (const name of page.map(({ path }) => path.slice(folder.length))) {
-            if (!seen.has(name)) yield kind.prefix + name;
-            seen.add(name);
-          }
-          page = await storage.walk(folder, { after: page.at(-1)?.storageKey, limit: ROWS_PER_PAGE });
+        for await (const { path } of rowsBelow(storage, folder)) {
+          const name = path.slice(folder.length);
+          if (!seen.has(name)) yield kind.prefix + name;
+          seen.add(name);
         }
       }
+    },
+    async *authors(storage, folder) {
+      const {
+        authorsIn,
+        prefix,
+        folders: [rows = ""],
+      } = kind;
+      if (authorsIn === undefined || !(folder.startsWith(prefix) || prefix.startsWith(folder))) return;
+      for await (const row of rowsBelow(storage, rows + folder.slice(prefix.length)))
+        yield { path: prefix + row.path.slice(rows.length), versions: authorsIn(row.value()) };
+    },
+    marksOf({ storage, mount }, path) {
+      const name = nameOf(path, mount);
+      return name === undefined ? undefined : EXPOSED.read(storage, name);
+    },
+    async takeMarks({ mount, ...context }, path, marks) {
+      const name = nameOf(path, mount);
+      if (name === undefined) return;
+      const { current, marked, row } = await compared(kind, { ...context, name }, []);
+      const taken = current.filter(isAmong(marks.digests)).map(({ digest }) => digest);
+      if (taken.length === 0) return;
+      const digests = [...new Set([...formerDigests(kind, row, marked), ...marked, ...taken])];
+      const sinceMs = row !== undefined && marked.size > 0 ? row.sinceMs : marks.sinceMs;
+      EXPOSED.write(context.storage, name, { readsMs: [], ...row, sinceMs, digests });
     },
     dismiss({ storage, mount, nowMs }, path) {
       const name = nameOf(path, mount);
@@ -241,7 +273,7 @@ export function exposureJob(kind: ExposedKind): JobKind {
 
 /** Returns the digests of a row that are not current, if their values may come back. */
 function formerDigests(kind: ExposedKind, row: ExposedRow | undefined, current: ReadonlySet<string>): string[] {
-  return kind.restorable && row ? row.digests.filter((digest) => !current.has(digest)).slice(-REPLACED_KEPT) : [];
+  return kind.restorable && row ? row.digests.filter((digest) => !current.has(digest)).slice(-FORMER_KEPT) : [];
 }
 
 async function restorableOf(kind: ExposedKind, secret: Secret & { storage: LogicalStorage }, digests: string[]) {
@@ -274,6 +306,8 @@ interface Comparison {
   readonly marked: ReadonlySet<string>;
   /** The current values that the reads have returned, or may have. */
   readonly known: readonly (SecretValue & Pick<Seen, "isCertain">)[];
+  /** The digests of the same among the values that are only restorable, the oldest first. */
+  readonly knownFormer: readonly string[];
 }
 
 async function compared(
@@ -283,33 +317,71 @@ async function compared(
 ): Promise<Comparison> {
   const { pacer } = secret.storage;
   const row = EXPOSED.read(secret.storage, secret.name);
-  const current: SecretValue[] = [];
-  /** Has an entry for each current value, which is undefined while no read has returned it. */
-  const certainty = new Map<string, boolean | undefined>();
-  await pacer.step();
-  for (const part of kind.current(secret)) {
-    current.push(...part);
-    for (const { digest } of part) certainty.set(digest, undefined);
-    await pacer.step(part.length);
-  }
-  const stored = new Set(row?.digests);
-  const isStored = ({ digest, within = digest }: SecretValue): boolean => stored.has(digest) || stored.has(within);
+  const current = await collected(pacer, kind.current(secret));
+  const keptValues = [...(await collected(pacer, (reads.length > 0 && kind.restorable?.(secret)) || [])), ...current];
+  const isStored = isAmong(row?.digests ?? []);
+  const certainty = await certaintyOf(kind, { ...secret, keptValues }, reads, row);
+  const known = await flatMapPaced(pacer, current, (value) => {
+    const isCertain = certainty.get(value.digest);
+    return isCertain === undefined ? [] : { key: value.key, digest: value.digest, isCertain };
+  });
   const marked = new Set(current.filter(isStored).map(({ digest }) => digest));
-  for (const read of current.length === 0 ? [] : reads) {
+  for (const { digest } of current) certainty.delete(digest);
+  const knownFormer = [...certainty].flatMap(([digest, isCertain]) => (isCertain === undefined ? [] : digest));
+  return { row, current, marked, known, knownFormer };
+}
+
+/** Has an entry for each kept value, which is undefined unless a read has returned it, or may have. */
+async function certaintyOf(
+  kind: ExposedKind,
+  secret: Secret & { readonly storage: LogicalStorage; readonly keptValues: readonly SecretValue[] },
+  reads: readonly PastRead[],
+  row: ExposedRow | undefined,
+): Promise<Map<string, boolean | undefined>> {
+  const {
+    keptValues,
+    storage: { pacer },
+  } = secret;
+  const isStored = isAmong(row?.digests ?? []);
+  const stored = new Set<string>();
+  const certainty = new Map<string, boolean | undefined>();
+  for (const value of keptValues) {
+    certainty.set(value.digest, undefined);
+    if (isStored(value)) stored.add(value.digest);
+  }
+  for (const read of keptValues.length === 0 ? [] : reads) {
     await pacer.step();
     for (const { values, isCertain } of kind.seen(secret, read)) {
       // Only a version identifies the values of a read. For any other, the row knows better than today's timestamps.
       const isCovered = row?.readsMs.includes(read.timeMs) === true && !(isCertain && read.version > 0);
       for (const { digest } of values) {
-        if ((isCovered ? marked : certainty).has(digest))
+        if ((isCovered ? stored : certainty).has(digest))
           certainty.set(digest, isCertain || certainty.get(digest) === true);
       }
       await pacer.step(values.length);
     }
   }
-  const known = await flatMapPaced(pacer, current, (value) => {
-    const isCertain = certainty.get(value.digest);
-    return isCertain === undefined ? [] : { key: value.key, digest: value.digest, isCertain };
-  });
-  return { row, current, marked, known };
+  return certainty;
+}
+
+async function collected(pacer: LogicalStorage["pacer"], parts: Iterable<readonly SecretValue[]>) {
+  const values: SecretValue[] = [];
+  await pacer.step();
+  for (const part of parts) {
+    values.push(...part);
+    await pacer.step(part.length);
+  }
+  return values;
+}
+
+function isAmong(digests: readonly string[]): (value: SecretValue) => boolean {
+  const all = new Set(digests);
+  return ({ digest, within = digest }) => all.has(digest) || all.has(within);
+}
+
+async function* rowsBelow(storage: AgeSurvey["storage"], folder: string) {
+  for (let page = await storage.walk(folder, { limit: ROWS_PER_PAGE }); page.length > 0; ) {
+    yield* page;
+    page = await storage.walk(folder, { after: page.at(-1)?.storageKey, limit: ROWS_PER_PAGE });
+  }
 }

@@ -1,5 +1,5 @@
-/** Finds the values of a secret that a past read has returned. Values are compared one by one, whatever their keys. */
-import type { JsonNode, PastRead } from "@strongroom/logical";
+/** Finds the values of a secret that a past read has returned, or a write has sent. Values are compared one by one, whatever their keys. */
+import type { AuthoredVersion, FlowEnd, JsonNode, PastRead } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import {
   CLOCK_SKEW_MS,
@@ -11,6 +11,7 @@ import {
 } from "../common/exposures.ts";
 import { readableVersion } from "./changes.ts";
 import { innerPasswords } from "./inner-passwords.ts";
+import { decodeKeyMetadata } from "./key-metadata.ts";
 import { KvRows, UPGRADED } from "./kv-rows.ts";
 import { MAX_DEPTH } from "./references/chains.ts";
 import { ROTATIONS } from "./rotation-row.ts";
@@ -28,6 +29,13 @@ const SEARCHED_A_PART = 1024 * 1024;
 /** A value can have dozens of readings of its password. */
 const PARSED_A_PART = 8;
 const PAUSE: unique symbol = Symbol("pause");
+/** The operations whose values come from their client. Those of a rotation, a copy or a recovery do not. */
+const SENT: Readonly<Record<string, PastRead["written"]>> = {
+  create: "whole",
+  update: "whole",
+  restore: "whole",
+  patch: "patch",
+};
 const GONE: ReadVersion = { version: undefined, isCertain: false };
 
 type Stored = Pick<Secret, "storage" | "name">;
@@ -60,9 +68,8 @@ export const EXPOSED_VERSIONED: ExposedKind = {
   formerName: (path, { options }) => (options.get(UPGRADED) === "true" ? path : undefined),
   current,
   seen,
-  *restorable(secret) {
-    for (const version of historyOf(secret).versions) yield* valuesOf(secret, version);
-  },
+  restorable,
+  authorsIn,
   rotatePath(storage, name, keys) {
     const key = ROTATIONS.read(storage, name)?.key;
     return key && keys.includes(key) ? `rotate/${name}` : undefined;
@@ -76,28 +83,53 @@ function* current(secret: Secret): Generator<readonly SecretValue[]> {
   yield pendingValue(secret);
 }
 
+function* restorable(secret: Stored): Generator<readonly SecretValue[]> {
+  for (const version of historyOf(secret).versions) yield* valuesOf(secret, version);
+}
+
+/** Yields the values of all versions, or those of some keys. */
+function* kept(secret: Secret, keys?: readonly string[]): Generator<readonly SecretValue[]> {
+  const wanted = keys && new Set([...keys, "*"]);
+  for (const parts of secret.keptValues ? [[secret.keptValues]] : [restorable(secret), [pendingValue(secret)]])
+    for (const part of parts) yield wanted ? part.filter(({ key }) => wanted.has(key)) : part;
+}
+
+function authorsIn(row: Uint8Array): readonly AuthoredVersion[] {
+  const { authors, versions } = decodeKeyMetadata(row);
+  const runs = decodeAuthors(authors);
+  return versions.versions().flatMap((version) => {
+    const { actor = "", entityId = "", operation = "" } = authorOfVersion(runs, version) ?? {};
+    const written = Object.hasOwn(SENT, operation) ? SENT[operation] : undefined;
+    return written ? { version, timeMs: versions.get(version)?.createdMs ?? 0, written, actor, entityId } : [];
+  });
+}
+
 function* seen(secret: Secret, read: PastRead): Generator<Seen> {
   if (read.at !== undefined) yield* seenElsewhere(secret, read, read.at);
   else if (read.through !== undefined) yield* seenThrough(secret, read, read.through);
   else if (read.isWebhook) yield* seenByWebhook(secret, read);
   else {
     const isKnown = ({ key }: Leaf): boolean => read.keys?.includes(key) ?? true;
-    // Without the version that was read, any current value may be an old one.
-    for (const { version, isCertain } of versionsRead(secret, read))
-      yield* asSeen(version === undefined ? current(secret) : valuesOf(secret, version, isKnown), isCertain);
+    for (const { version, isCertain } of versionsRead(secret, read)) {
+      // Without the version that was read, any kept value may be an old one.
+      if (version === undefined) yield* asSeen(kept(secret), false);
+      else if (read.written === "patch")
+        yield* asSeen(addedBy(secret, version), isCertain && hasData(secret, version - 1));
+      else yield* asSeen(valuesOf(secret, version, isKnown), isCertain);
+    }
   }
 }
 
 /** Compares the secret with what a read of another one has returned. If that is gone, all that it may have taken counts. */
 function* seenElsewhere(secret: Secret, whole: PastRead, at: NonNullable<PastRead["at"]>): Generator<Seen> {
   const read = { ...whole, at: undefined };
-  const storage = secret.mountWith?.(at.mountUuid)?.storage;
-  const other = storage && { ...secret, storage, name: at.path.slice(EXPOSED_VERSIONED.prefix.length) };
-  const isTaken = ({ key }: Leaf): boolean => at.following?.keys?.includes(key) ?? true;
+  const stored = storedAt(secret, at);
+  const other = stored && { ...secret, ...stored, keptValues: undefined };
+  const { keys } = at.following ?? at.promoted ?? {};
+  const isTaken = ({ key }: Leaf): boolean => keys?.includes(key) ?? true;
   // Such a read names no version of that secret, so it is enough that the secret exists.
   const asked = read.through || read.isWebhook ? { timeMs: secret.nowMs, version: 0 } : read;
-  if (other === undefined || versionsRead(other, asked).includes(GONE))
-    return yield* asSeen(valuesOf(secret, currentVersion(secret), isTaken), false);
+  if (other === undefined || versionsRead(other, asked).includes(GONE)) return yield* asSeen(kept(secret, keys), false);
   const [known, certain] = [new Set<string>(), new Set<string>()];
   for (const part of seen(other, read)) {
     for (const { digest } of part.values) (part.isCertain ? certain : known).add(digest);
@@ -108,7 +140,13 @@ function* seenElsewhere(secret: Secret, whole: PastRead, at: NonNullable<PastRea
   yield* asSeen(containing(secret, isTaken, { source: other, digests: known }), false);
 }
 
-/** Yields the current values of a follower that have one of these values of its source inside, if those are few. */
+function storedAt({ mountWith }: Secret, { mountUuid, path }: FlowEnd): Stored | undefined {
+  const { storage, mount } = mountWith?.(mountUuid) ?? {};
+  const { prefix } = mount?.options.get("version") === "2" ? EXPOSED_VERSIONED : EXPOSED_PLAIN;
+  return storage && { storage, name: path.slice(prefix.length) };
+}
+
+/** Yields the values of a follower that have one of these values of its source inside, if those are few. */
 function* containing(
   follower: Secret,
   isTaken: (leaf: Leaf) => boolean,
@@ -124,7 +162,7 @@ function* containing(
     }
   }
   const holds = (leaf: Leaf): boolean => isTaken(leaf) && [...forms].some((form) => leaf.text.includes(form));
-  yield* valuesOf(follower, currentVersion(follower), holds, 1);
+  for (const version of historyOf(follower).versions) yield* valuesOf(follower, version, holds, 1);
 }
 
 function* seenByWebhook(secret: Secret, { timeMs }: PastRead): Generator<Seen> {
@@ -135,14 +173,13 @@ function* seenByWebhook(secret: Secret, { timeMs }: PastRead): Generator<Seen> {
     if (version !== undefined) yield* asSeen(addedBy(secret, version), true);
   }
   if (next === undefined) yield { values: pendingValue(secret), isCertain: true };
-  if (!versions.some((each) => writtenMs(each) <= timeMs)) yield* asSeen(current(secret), false);
+  if (!versions.some((each) => writtenMs(each) <= timeMs)) yield* asSeen(kept(secret), false);
 }
 
 /** The follower's version shows which values it had. If that is gone, it may have had those of the source at that time. */
 function* seenThrough(source: Secret, read: PastRead, through: NonNullable<PastRead["through"]>): Generator<Seen> {
   const { follower: place, keys, untilMs } = through;
-  const storage = source.mountWith?.(place.mountUuid)?.storage;
-  const follower = storage && { storage, name: place.path.slice(EXPOSED_VERSIONED.prefix.length) };
+  const follower = storedAt(source, place);
   const isTaken = ({ key }: Leaf): boolean => keys?.includes(key) ?? true;
   const atRead = versionsRead(source, { timeMs: Math.min(read.timeMs, untilMs), version: 0 });
   // Once the source's version of that time is gone, a taken value may be under any key, or inside another text.
@@ -152,7 +189,7 @@ function* seenThrough(source: Secret, read: PastRead, through: NonNullable<PastR
     if (follower && version !== undefined) yield* asSeen(heldBy(follower, version, source, formsIn), isCertain);
     else
       for (const then of atRead)
-        yield* asSeen(then === GONE ? current(source) : valuesOf(source, then.version, isTaken), false);
+        yield* asSeen(then === GONE ? kept(source) : valuesOf(source, then.version, isTaken), false);
   }
 }
 
@@ -185,20 +222,24 @@ function formsOf({ text, node }: Leaf, parts: readonly string[] = []): readonly 
 /** Returns the versions that a read may have returned. `GONE` stands for one that is destroyed or dropped. */
 function versionsRead(secret: Stored, read: Pick<PastRead, "timeMs" | "version">): readonly ReadVersion[] {
   const { metadata, versions, writtenMs } = historyOf(secret);
-  const kept = (version: number | undefined, isCertain: boolean): ReadVersion =>
+  const ifKept = (version: number | undefined, isCertain: boolean): ReadVersion =>
     version !== undefined && metadata?.versions.get(version)?.destroyed === false ? { version, isCertain } : GONE;
   const latestMs = read.timeMs + CLOCK_SKEW_MS;
   // A secret that was deleted and created again has other versions under the same numbers.
-  if (read.version > 0) return [kept(writtenMs(read.version) <= latestMs ? read.version : undefined, true)];
+  if (read.version > 0) return [ifKept(writtenMs(read.version) <= latestMs ? read.version : undefined, true)];
   const before = versions.findLast((each) => writtenMs(each) <= read.timeMs);
   const soonAfter = versions.filter((each) => writtenMs(each) > read.timeMs && writtenMs(each) <= latestMs);
-  return [kept(before, true), ...soonAfter.map((version) => kept(version, false))];
+  return [ifKept(before, true), ...soonAfter.map((version) => ifKept(version, false))];
 }
 
 function historyOf({ storage, name }: Stored) {
   const metadata = KvRows.reader(storage).metadata(name);
   const writtenMs = (version: number): number => metadata?.versions.get(version)?.createdMs ?? Number.POSITIVE_INFINITY;
   return { metadata, writtenMs, versions: metadata?.versions.versions().toSorted((a, b) => a - b) ?? [] };
+}
+
+function hasData(secret: Stored, version: number): boolean {
+  return historyOf(secret).metadata?.versions.get(version)?.destroyed === false;
 }
 
 function writtenBy(secret: Stored, operation: WriteOperation): readonly number[] {

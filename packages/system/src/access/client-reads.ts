@@ -1,4 +1,4 @@
-/** Lists everything that a client has read, from the audit records of all members. */
+/** Lists everything that a client has read, and the values that it has written, from the audit records of all members. */
 import {
   type ClientNames,
   EVERY_REQUEST,
@@ -10,6 +10,7 @@ import {
 } from "@strongroom/audit";
 import type { Namespace } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
+import type { PastRead } from "@strongroom/logical";
 import type { Client } from "./client.ts";
 import { forClient, searchMembers, tenantOf } from "./search-members.ts";
 
@@ -23,6 +24,7 @@ export interface ClientRead {
   /** The log time of that read, by which it is compared with writes and moves. */
   readonly logTimeMs: number;
   readonly isWebhook: boolean;
+  readonly written?: PastRead["written"];
   readonly role?: string;
   readonly mount?: string | undefined;
 }
@@ -37,7 +39,7 @@ interface ClientReads {
 const READS_MAX = 50_000;
 
 /**
- * Returns one read for each path and version, also if its response was wrapped or not recorded. The list is complete only
+ * Returns one read and one write for each path and version, also if its response was wrapped or not recorded. The list is complete only
  * if there are no gaps. The caller has checked that its own client may search the audit trail.
  */
 export async function readsOf(
@@ -48,11 +50,17 @@ export async function readsOf(
 ): Promise<ClientReads> {
   const asked: SearchQuery = { ...EVERY_REQUEST, since, tenant: tenantOf(services, namespace) };
   const { query, gaps } = await forClient(services, asked, client);
-  const pages = await searchMembers(services, { ...query, operations: ["read"], only: "reads", limit: READS_MAX });
+  const pages = await searchMembers(services, {
+    ...query,
+    operations: ["read"],
+    withWrites: true,
+    only: "reads",
+    limit: READS_MAX,
+  });
   const found = pages.flatMap(({ requests }) => requests).filter(mayHaveValue);
   const reads = new Map<string, ClientRead>();
   for (const read of found.map(clientRead).sort((a, b) => a.logTimeMs - b.logTimeMs))
-    reads.set(`${read.version} ${read.path}`, read);
+    reads.set(`${read.written} ${read.version} ${read.path}`, read);
   const cut: SearchGap[] = pages.some(({ more }) => more)
     ? [{ node: "", kind: "failed", message: "the client has read more paths than one search can list" }]
     : [];
@@ -61,6 +69,8 @@ export async function readsOf(
 }
 
 export function clientRead(found: FoundRequest): ClientRead {
-  const { path, version, time, role, mount, client } = found;
-  return { path, version, time, logTimeMs: logTimeOf(found), role, mount, isWebhook: client === "webhook" };
+  const { path, version, time, role, mount, client, operation } = found;
+  const written = operation === "read" ? undefined : operation === "patch" ? "patch" : "whole";
+  const isWebhook = client === "webhook";
+  return { path, version, time, logTimeMs: logTimeOf(found), role, mount, isWebhook, ...(written && { written }) };
 }

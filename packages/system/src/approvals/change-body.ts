@@ -11,23 +11,43 @@ export interface SecretEdit {
   readonly createdTime: string;
   /** The new value of each key; undefined removes it. */
   readonly keys: ReadonlyMap<string, JsonNode | undefined>;
+  /** Set for a promotion: the secret and the version that have the new values. */
+  readonly source?: { readonly path: string; readonly version: number };
 }
 
 const MEMBERS = ["path", "version", "created_time", "set", "remove"];
 
 /** Throws `LogicalError`. */
-export function editsOf(secrets: JsonNode | undefined): readonly SecretEdit[] {
+export function editsOf(secrets: JsonNode | undefined, sources?: JsonNode): readonly SecretEdit[] {
   const entries = secrets?.kind === "array" ? secrets.elements() : [];
   if (entries.length === 0 || entries.length > MAX_WRITES)
     throw invalid(`secrets must be a list of 1 to ${MAX_WRITES} secrets`);
   const paths = new Set<string>();
-  return entries.map((entry, index) => {
+  const sourceOf = sourcesOf(sources);
+  const edits = entries.map((entry, index) => {
     const edit = editOf(entry, (problem) => invalid(`${problem} (write ${index + 1})`));
     checkWritePath(edit.path, index);
     if (paths.has(edit.path)) throw invalid(`a change names each secret once (write ${index + 1}: ${edit.path})`);
     paths.add(edit.path);
-    return edit;
+    const source = sourceOf.get(edit.path);
+    if (source !== undefined) checkWritePath(source.path, index);
+    return source ? { ...edit, source } : edit;
   });
+  if (!paths.isSupersetOf(sourceOf)) throw invalid("sources names a path that is not among the secrets");
+  return edits;
+}
+
+function sourcesOf(sources: JsonNode | undefined): ReadonlyMap<string, NonNullable<SecretEdit["source"]>> {
+  const malformed = () => invalid("sources must map paths of secrets to objects with a path and a version");
+  if (sources !== undefined && (!sources.isObject() || sources.members().length > MAX_WRITES)) throw malformed();
+  return new Map(
+    sources?.members().map(({ key, value }) => {
+      if (!value.isObject()) throw malformed();
+      const [path = "", version = -1] = [value.get("path")?.asString(), value.get("version")?.asInteger()];
+      if (path === "" || version < 0) throw malformed();
+      return [key, { path, version }];
+    }),
+  );
 }
 
 function editOf(entry: JsonNode, malformed: (problem: string) => Error): SecretEdit {

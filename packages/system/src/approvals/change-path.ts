@@ -9,7 +9,7 @@ import { editsOf } from "./change-body.ts";
 import { conflictsOf, type PlannedSecret, planChange, seenOf } from "./change-plan.ts";
 import { requireApproved, requireRequest } from "./checks.ts";
 import { ended, type HoldServices, hold } from "./gatekeeper.ts";
-import { type Applier, appliedOf, prepareChange } from "./held-change.ts";
+import { type Applier, applyPlan, prepareChange } from "./held-change.ts";
 import { HeldRequests } from "./held-requests.ts";
 import { predatesRestore, RESTORED } from "./obstacle.ts";
 import type { HeldChange, SecretsSubject } from "./request-rows.ts";
@@ -35,6 +35,14 @@ export function changePath(
           "created_time that you have read, or version 0 if there was no secret. set maps keys to their new values, and " +
           "remove lists keys.",
       },
+      sources: {
+        type: "json",
+        secret: false,
+        size: "body",
+        description:
+          "For a promotion: maps the path of a secret to the path and the version from which its new values come, or " +
+          "version 0 in an engine without versions. Marks and searches then follow these values. The change is refused once that version is gone.",
+      },
       apply_on_approval: {
         type: "bool",
         description: "If a gate holds the change, the last approval applies it, with your rights of that moment.",
@@ -51,11 +59,12 @@ export function changePath(
           if (request.approved !== undefined) return await runApproved(applier, request.approved);
           const requester = { services, tx, nowMs, bearer };
           const scope = { ...requester, systems: applier.systems, request, home };
-          const plan = await planChange(scope, editsOf(fields.get("secrets")));
+          const plan = await planChange(scope, editsOf(fields.get("secrets"), fields.get("sources")));
           const batch = context.batchOf(plan.map(({ write }) => write));
           const gate = await batch.gate();
           requireNoConflict(plan);
-          if (gate === undefined) return { kind: "data", data: { secrets: appliedOf(plan, await batch.write(gate)) } };
+          if (gate === undefined)
+            return { kind: "data", data: { secrets: await applyPlan(scope, plan, () => batch.write(gate)) } };
           requireHoldable(applier, plan);
           const author = fields.get("apply_on_approval") ? await authorOf(applier) : undefined;
           const held = await batch.hold(gate, (sent) => {

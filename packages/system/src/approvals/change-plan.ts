@@ -18,6 +18,7 @@ import {
 import { assert, fromUtf8, present, toHex, utf8 } from "@strongroom/runtime";
 import { LIMITS } from "@strongroom/storage";
 import type { SecretEdit } from "./change-body.ts";
+import { conflictOfSource, mayReadSource } from "./change-sources.ts";
 import type { SeenValues } from "./request-rows.ts";
 import {
   mayReadSecret,
@@ -87,7 +88,8 @@ export async function obstacleOfChange(
     await scope.tx.pacer.step();
     const place = secretAt(scope, edit.path);
     if (place === undefined) continue;
-    compared.push({ conflict: conflictOf(scope, place, edit, await readSecret(place), storedBasis(seen, index)) });
+    const own = conflictOf(scope, place, edit, await readSecret(place), storedBasis(seen, index));
+    compared.push({ conflict: own ?? (await conflictOfSource(scope, edit)) });
   }
   return conflictsOf(compared);
 }
@@ -125,9 +127,12 @@ async function planSecret(scope: SecretScope, edit: SecretEdit, held?: Basis): P
   // The outcome of a comparison tells of the stored values.
   if ((edit.version > 0 || current.version > 0) && !mayReadSecret(scope, place))
     return refuse(denied("to change a secret, its author must be able to read it without an approval"));
+  if (!mayReadSource(scope, edit))
+    return refuse(denied("to promote keys, their author must be able to read the source without an approval"));
   const basis = held ?? (await readBasis(scope, place, edit, current));
   const write = writeOf(scope, place, edit, current);
-  return { edit, place, write, basis, conflict: conflictOf(scope, place, edit, current, basis) };
+  const conflict = conflictOf(scope, place, edit, current, basis) ?? (await conflictOfSource(scope, edit));
+  return { edit, place, write, basis, conflict };
 }
 
 async function readBasis(

@@ -5,11 +5,13 @@ import { type Bearer, decodeTokenEntry } from "@strongroom/core/token";
 import { LogicalError } from "@strongroom/logical";
 import { editsOf } from "./change-body.ts";
 import { conflictsOf, type PlannedSecret, planChange } from "./change-plan.ts";
+import { plannedPromotion } from "./change-sources.ts";
 import type { FoundRequest } from "./held-requests.ts";
 import { type Inspector, scopeOf } from "./held-write.ts";
 import { notify } from "./notices.ts";
 import { changedGate, end } from "./obstacle.ts";
 import type { AppliedSecret, HeldChange, HeldRequest, Payload } from "./request-rows.ts";
+import type { SecretScope } from "./secret-place.ts";
 import { bodyOf } from "./shown-parameters.ts";
 
 export interface Applier extends Inspector {
@@ -32,7 +34,8 @@ export async function prepareChange(
 ): Promise<Readiness> {
   const { requests, request } = found;
   const scope = { ...scopeOf(applier, found, payload), ...(bearer && { bearer }) };
-  const plan = await planChange(scope, editsOf(bodyOf(payload)?.get("secrets")), payload.change.seen);
+  const body = bodyOf(payload);
+  const plan = await planChange(scope, editsOf(body?.get("secrets"), body?.get("sources")), payload.change.seen);
   const approvedBy = requests
     .approversOf(request)
     .flatMap(({ entity }) => (entity ? { entityId: entity.id, name: requests.nameOf(entity) } : []));
@@ -42,7 +45,7 @@ export async function prepareChange(
   const missing = requests.missing(request, gate?.factors ?? []);
   const obstacle = missing.length > 0 ? changedGate(found, missing) : conflictsOf(plan);
   if (obstacle !== undefined) return { obstacle };
-  return { apply: async () => ({ ...request, applied: appliedOf(plan, await batch.write(gate)) }) };
+  return { apply: async () => ({ ...request, applied: await applyPlan(scope, plan, () => batch.write(gate)) }) };
 }
 
 /**
@@ -67,7 +70,18 @@ export async function applyIfApproved(applier: Applier, found: FoundRequest): Pr
   return done;
 }
 
-export function appliedOf(plan: readonly PlannedSecret[], results: readonly CoreResult[]): readonly AppliedSecret[] {
+/** `write` makes the writes of the plan. */
+export async function applyPlan(
+  scope: SecretScope,
+  plan: readonly PlannedSecret[],
+  write: () => Promise<readonly CoreResult[]>,
+): Promise<readonly AppliedSecret[]> {
+  const finishPromotion = await plannedPromotion(
+    scope,
+    plan.map(({ edit }) => edit),
+  );
+  const results = await write();
+  await finishPromotion();
   return plan.map(({ edit: { path }, place }, index) => {
     const result = results[index];
     const { data, warnings } = result?.kind === "data" ? result : {};

@@ -51,7 +51,8 @@ export async function obstacleOf(inspector: Inspector, found: FoundRequest): Pro
   if (request.subject.kind === "access")
     return obstacleOfAccess(found, request.subject, (factors) => (factors.some(exceeds) ? factors : unmet(factors)));
   if (payload?.change !== undefined) {
-    const edits = editsOf(bodyOf(payload)?.get("secrets"));
+    const body = bodyOf(payload);
+    const edits = editsOf(body?.get("secrets"), body?.get("sources"));
     return obstacleOfChange(scopeOf(inspector, found, payload), edits, payload.change.seen);
   }
   const missing = payload && isRequester ? unmet(currentFactors(inspector, request.subject)) : [];

@@ -57,6 +57,13 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
           'than "limit", a gap of the kind "cut" says so: divide the period.',
         default: false,
       },
+      who_knows: {
+        type: "bool",
+        description:
+          "List the requests by which a client may know a value of the secret: its reads and the writes of its values, also " +
+          "those of the secrets that copies and promotions relate to it.",
+        default: false,
+      },
       since: { type: "string", description: `The start of the period: ${TIME}.`, default: "" },
       until: { type: "string", description: `The end of the period: ${TIME}.`, default: "" },
       limit: { type: "int", description: `The size of the page, at most ${LIMIT_MAX}.`, default: 1000 },
@@ -72,11 +79,15 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
           const isOfReaders = fields.get("readers");
           if (isOfReaders && (fields.get("after") !== "" || fields.get("errors") || fields.get("operations")?.length))
             throw invalid('"readers" cannot be combined with "after", "errors" or "operations"');
+          const withWrites = fields.get("who_knows");
+          if (withWrites && (fields.get("errors") || fields.get("operations")?.length))
+            throw invalid('"who_knows" cannot be combined with "errors" or "operations"');
           const given = {
             path: fields.get("path"),
             client: fields.get("client"),
             addresses: fields.get("address") ?? [],
-            operations: isOfReaders ? ["read"] : (fields.get("operations") ?? []),
+            ...(withWrites && { withWrites }),
+            operations: isOfReaders || withWrites ? ["read"] : (fields.get("operations") ?? []),
             ...(isOfReaders && { only: "readers" as const }),
             requestId: fields.get("request_id"),
             errors: fields.get("errors"),
@@ -148,7 +159,7 @@ async function search(
     const shown = await known.requests(requests, followers);
     return {
       named: await withNames(review, namespace, shown),
-      related: await known.related(await relatedPaths(review, namespace, query.path)),
+      related: await known.related(await relatedPaths(review, namespace, query)),
     };
   });
   return {

@@ -14,8 +14,8 @@ export interface MovedPaths {
 
 /** Another path of the one secret that a search names. */
 export interface RelatedPath {
-  /** `moved_to` is about a secret that has left the path. The last two kinds name present paths. */
-  readonly kind: "moved_from" | "copied_from" | "moved_to" | "copied_to";
+  /** `moved_to` is about a secret that has left the path. The last three kinds name present paths. */
+  readonly kind: "moved_from" | "copied_from" | "moved_to" | "copied_to" | "promoted";
   readonly path: string;
   readonly timeMs: number;
 }
@@ -52,7 +52,8 @@ export async function movedPaths(
       if (!path.endsWith("/") && !asked.some((matches) => matches(prefix + path))) continue;
       const routes = routesOf(scope, within, prefix + path);
       const [, ...earlier] = await history.pathsOf(path);
-      for (const stay of [...earlier, ...(await history.copiesOf(path))]) names.add(prefix, stay, routes);
+      const others = await (query.withWrites ? history.relativesOf(path) : history.copiesOf(path));
+      for (const stay of [...earlier, ...others]) names.add(prefix, stay, routes);
       if (names.count < PERIODS_MAX) continue;
       addGap(`only ${PERIODS_MAX} earlier paths and copies were searched: search each subfolder`);
       return { otherNames: names.groups, gaps };
@@ -65,7 +66,7 @@ export async function movedPaths(
 export async function relatedPaths(
   scope: SearchScope,
   within: Namespace,
-  asked: string,
+  { path: asked, withWrites }: Pick<SearchQuery, "path" | "withWrites">,
 ): Promise<readonly RelatedPath[]> {
   const { namespace, path } = scope.services.namespaces.tree(scope.tx, "read").resolve(within, asked);
   if (!isExactPath(path) || namespace.closing || isBehindSeal(namespace)) return [];
@@ -74,7 +75,7 @@ export async function relatedPaths(
   const [left, copies] = [await history.pathsAfter(path), await history.copiesOf(path)];
   const isPresent = (stay: Stay): boolean => stay.untilMs === Infinity && stay.path !== path;
   const prefix = namespace.path.slice(within.path.length);
-  const related = (kind: RelatedPath["kind"], stay: Stay, timeMs: number) => ({
+  const related = (kind: RelatedPath["kind"], stay: Pick<Stay, "path">, timeMs: number) => ({
     kind,
     path: prefix + stay.path,
     timeMs,
@@ -83,6 +84,9 @@ export async function relatedPaths(
     ...earlier.map((stay) => related(stay.leftBy === "copy" ? "copied_from" : "moved_from", stay, stay.untilMs)),
     ...left.filter((stay) => isPresent(stay) && !stay.isCopy).map((stay) => related("moved_to", stay, stay.sinceMs)),
     ...copies.filter(isPresent).map((stay) => related("copied_to", stay, stay.sinceMs)),
+    ...(withWrites ? await history.placesOf(path, Infinity) : []).flatMap(({ relation, ...place }) =>
+      relation.kind === "promotion" ? related("promoted", place, relation.timeMs) : [],
+    ),
   ];
 }
 

@@ -29,7 +29,8 @@ type Services = Pick<CoreServices, "dependencies" | "namespaceKeys" | "namespace
 export class History {
   /** The client with the tokens that only the trail can trace to it. */
   client: Client;
-  readonly reads: ClientRead[] = [];
+  /** Its reads, and its writes of values. */
+  readonly known: ClientRead[] = [];
   /** Says what the searches could not see. */
   readonly gaps: Set<string> = new Set();
   /** Those of the gaps that are records which should be there. */
@@ -46,23 +47,32 @@ export class History {
     this.#since = since;
   }
 
-  /** Adds the client's last read of each path and version, from `since` on. */
+  get reads(): readonly ClientRead[] {
+    return this.known.filter(({ written }) => written === undefined);
+  }
+
+  /** Adds the client's last read and write of each path and version, from `since` on. */
   async addReads(since: string = this.#since): Promise<void> {
     const { reads, gaps, names } = await readsOf(this.#services, this.#within, this.client, { since });
     this.client = { ...this.client, names };
-    for (const read of reads) this.reads.push(read);
+    for (const read of reads) this.known.push(read);
     this.#addGaps(gaps);
   }
 
-  /** Adds every read of these paths. Where a secret has left a path, the last read no longer stands for the earlier ones. */
+  /** Adds every read and write of these paths. Where a secret has left a path, the last read no longer stands for the earlier ones. */
   async addEarlierReads(paths: ReadonlySet<string>): Promise<void> {
     const [path, ...alsoAt] = paths;
     if (path === undefined) return;
-    const asked = { operations: ["read"], limit: REQUESTS_MAX, ...(paths.size <= PATHS_NAMED_MAX && { path, alsoAt }) };
+    const asked = {
+      operations: ["read"],
+      withWrites: true,
+      limit: REQUESTS_MAX,
+      ...(paths.size <= PATHS_NAMED_MAX && { path, alsoAt }),
+    };
     const found = await this.#own(asked);
     if (found.length >= REQUESTS_MAX)
       this.gaps.add("the client has read moved secrets more often than one search can list");
-    for (const each of found.filter(mayHaveValue)) if (paths.has(each.path)) this.reads.push(clientRead(each));
+    for (const each of found.filter(mayHaveValue)) if (paths.has(each.path)) this.known.push(clientRead(each));
   }
 
   /** Adds the reads of the client's links from before cluster version 9, whose records name no owner. */
@@ -109,7 +119,7 @@ export class History {
     const names = { ...NO_NAMES, displayNames: [`link-${name}`] };
     const link: Client = { kind: "unknown", name, namespace: this.#within, names };
     const { reads, gaps } = await readsOf(this.#services, this.#within, link, { since });
-    for (const read of reads) if (folders.some((folder) => read.path.startsWith(folder))) this.reads.push(read);
+    for (const read of reads) if (folders.some((folder) => read.path.startsWith(folder))) this.known.push(read);
     this.#addGaps(gaps);
   }
 

@@ -1,15 +1,15 @@
-/** Asks the engines which of the secrets that a client has read still have those values. */
+/** Asks the engines which of the secrets that a client has read or written still keep those values. */
 
 import type { Namespace } from "@strongroom/core/common";
 import type { Standing } from "@strongroom/core/standing";
 import type { Exposure, PastRead } from "@strongroom/logical";
-import type { ClientRead } from "../access/client-reads.ts";
+import { atPlace, type Place } from "../access/places.ts";
 import type { Review } from "../access/review.ts";
 import { nameOfPath } from "../access/secret-names.ts";
 import type { Holdings } from "./holdings.ts";
-import { atPlace, type Place } from "./places.ts";
-import { type ReadAt, readPlaces } from "./read-places.ts";
+import type { ReadAt, ReadPlace } from "./read-places.ts";
 
+/** Without `keys` it is only to be marked: for the values of its other versions, or for those that it follows. */
 export interface KnownSecret extends Pick<Exposure, "keys" | "isCertain" | "isDue" | "rotateFields"> {
   /** This path and `rotatePath` begin at the request's namespace. */
   readonly path: string;
@@ -25,26 +25,27 @@ export interface KnownSecret extends Pick<Exposure, "keys" | "isCertain" | "isDu
   readonly followers: readonly Pick<KnownSecret, "place" | "reads">[];
 }
 
-type Read = Pick<ClientRead, "path" | "version" | "logTimeMs" | "isWebhook">;
 type Receivers = Pick<Holdings, "standing" | "ownerless">;
+
+const NO_RECEIVERS: Receivers = { standing: [], ownerless: [] };
 
 export async function knownSecrets(
   review: Review,
   within: Namespace,
-  { reads, holdings }: { readonly reads: readonly Read[]; readonly holdings: Receivers },
+  places: readonly ReadPlace[],
+  holdings: Receivers = NO_RECEIVERS,
 ): Promise<KnownSecret[]> {
   const { services, pacer } = review;
-  // The records of a webhook's calls from before cluster version 9 name no owner, and before version 10 a failed call has none.
-  const calls = holdings.standing.flatMap(({ kind, namespace, owner, uses: [use] }) =>
-    kind === "webhook" && use ? { path: namespace.path.slice(within.path.length) + use.path, ...everyCall(owner) } : [],
-  );
   const secrets: KnownSecret[] = [];
-  const places = await readPlaces(review, within, [...reads.map(pastRead), ...calls]);
-  for (const { place, flows, reads: past } of places) {
+  for (const { place, flows, reads: past, followed } of places) {
     await pacer.step();
     const secret = await atPlace(services, review, place, async (hooks, context) => {
-      const exposure = await hooks.assess(context, place.path, past);
-      if (exposure === undefined) return undefined;
+      const assess = (reads: readonly PastRead[]) =>
+        reads.length > 0 ? hooks.assess(context, place.path, reads) : undefined;
+      const listed = await assess(past);
+      const found = listed ?? (await assess(followed));
+      if (found === undefined) return undefined;
+      const exposure = listed ?? { ...found, keys: [] };
       const mount = place.namespace.path.slice(within.path.length) + context.mount.path;
       const own = context.mount.path + exposure.path;
       const followers = holdings.ownerless.length === 0 ? [] : await flows.followersOf((path) => path === own);
@@ -65,18 +66,19 @@ export async function knownSecrets(
       place: { ...follower, namespace: place.namespace },
       reads: [{ timeMs: review.nowMs, version: 0, isWebhook: false, keys }],
     }));
-    secrets.push({ ...secret, place, reads: past, followers, via: [...via].sort() });
+    secrets.push({ ...secret, place, reads: [...past, ...followed], followers, via: [...via].sort() });
   }
   return secrets.sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** Its time is after all writes. A mark remembers the reads that it covers by their times, so each owner has another. */
-function everyCall(owner: Standing["owner"]): PastRead {
-  return { timeMs: Number.MAX_SAFE_INTEGER - Math.floor(owner?.sinceMs ?? 0), version: 0, isWebhook: true };
-}
-
-export function pastRead({ path, logTimeMs, version, isWebhook }: Read): ReadAt {
-  return { path, timeMs: logTimeMs, version, isWebhook };
+/** The records of a webhook's calls from before cluster version 9 name no owner, and before version 10 a failed call has none. */
+export function webhookCalls(within: Namespace, standing: readonly Standing[]): readonly ReadAt[] {
+  return standing.flatMap(({ kind, namespace, owner, uses: [use] }) => {
+    if (kind !== "webhook" || use === undefined) return [];
+    // Its time is after all writes. A mark remembers the reads that it covers by their times, so each owner has another.
+    const timeMs = Number.MAX_SAFE_INTEGER - Math.floor(owner?.sinceMs ?? 0);
+    return { path: namespace.path.slice(within.path.length) + use.path, timeMs, version: 0, isWebhook: true };
+  });
 }
 
 /** `followers` are the paths of the secrets that would get the new value too. */

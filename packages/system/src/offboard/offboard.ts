@@ -5,12 +5,12 @@ import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPat
 import { dismissTimedChanges } from "@strongroom/core/expiring";
 import { invalidField, refused } from "@strongroom/logical";
 import { readPath } from "@strongroom/runtime/typed-path";
+import { atPlace, placesOf } from "../access/places.ts";
 import { namedSecret } from "../access/secret-names.ts";
 import { dismissIrrevocable } from "./irrevocable.ts";
 import type { CredentialWish } from "./issued-credentials.ts";
 import { markPath } from "./mark.ts";
 import { Offboarding } from "./offboarding.ts";
-import { atPlace, placesOf } from "./places.ts";
 import { offboard, plan } from "./steps.ts";
 
 type Services = Offboarding["services"] & Pick<CoreServices, "bounds">;

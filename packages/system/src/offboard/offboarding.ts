@@ -7,6 +7,7 @@ import type { Commands } from "@strongroom/core/token";
 import type { FieldSchemas } from "@strongroom/logical";
 import { StrongroomError, utf8 } from "@strongroom/runtime";
 import { type Review, type ReviewServices, reviewOf } from "../access/review.ts";
+import { requireAuditAccess } from "../audit/audit-access.ts";
 import { Report } from "./report.ts";
 
 type Services = ReviewServices & Pick<CoreServices, "handle" | "streams">;
@@ -46,6 +47,17 @@ export class Offboarding {
   /** The monotonic time at which half of the request's remaining time is used. A step that can wait ends then. */
   halfwayMs(): number {
     return (this.services.dependencies.clock.monotonicMs() + this.context.request.deadlineMs) / 2;
+  }
+
+  /** True if the caller may search the audit trail. */
+  maySearch(): boolean {
+    try {
+      requireAuditAccess(this.services, this.context, this.fields);
+      return true;
+    } catch (error) {
+      if (error instanceof StrongroomError && error.code === "permission_denied") return false;
+      throw error;
+    }
   }
 
   /** Reads a state at least as new as this call. */

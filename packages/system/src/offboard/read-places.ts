@@ -1,11 +1,11 @@
-/** Finds the secrets that may have the values of past reads. `SecretHistory` follows moves and copies, and `Flows` references. */
+/** Finds the secrets that may have the values of past reads. `SecretHistory` follows moves, copies and promotions, and `Flows` references. */
 import { isOpen, type Namespace } from "@strongroom/core/common";
 import { MOVE_MARGIN_MS, SecretHistory } from "@strongroom/core/history";
 import type { FlowEnd, PastRead } from "@strongroom/logical";
 import { Flows, type Reached } from "../access/flows.ts";
 import { followersOf } from "../access/followers.ts";
+import { type Place, placesOf } from "../access/places.ts";
 import type { Review } from "../access/review.ts";
-import { type Place, placesOf } from "./places.ts";
 
 /** `path` is the recorded one, from the request's namespace on. */
 export type ReadAt = PastRead & { readonly path: string };
@@ -15,6 +15,8 @@ export interface ReadPlace {
   readonly place: Place;
   readonly flows: Flows;
   readonly reads: readonly ReadAt[];
+  /** The reads of sources that it still follows. It gets its new values from these, so only they are to be replaced. */
+  readonly followed: readonly ReadAt[];
 }
 
 /** A read as it bears on the secret at a present path of the namespace. */
@@ -30,23 +32,27 @@ const GONE: FlowEnd = { mountUuid: "", path: "" };
 
 export async function readPlaces(review: Review, within: Namespace, reads: readonly ReadAt[]): Promise<ReadPlace[]> {
   const tracers = new Map<string, Tracer>();
-  const found = new Map<string, { place: Place; flows: Flows; reads: Map<string, ReadAt> }>();
+  const found = new Map<string, { place: Place; flows: Flows; leads: Map<string, Lead> }>();
   for (const recorded of reads.toSorted((a, b) => a.timeMs - b.timeMs)) {
     await review.pacer.step();
     const { namespace, path } = review.services.namespaces.tree(review.tx, "read").resolve(within, recorded.path);
     if (!isOpen(namespace)) continue;
     const tracer = tracers.get(namespace.id) ?? new Tracer(review, namespace, await Flows.of(review, namespace));
     tracers.set(namespace.id, tracer);
-    for (const { path: present, read } of await tracer.leadsOf(path, recorded)) {
-      for (const place of tracer.placesOf(present)) {
+    for (const lead of await tracer.leadsOf(path, recorded)) {
+      for (const place of tracer.placesOf(lead.path)) {
         const key = `${place.mountUuid}/${place.path}`;
-        const entry = found.getOrInsertComputed(key, () => ({ place, flows: tracer.flows, reads: new Map() }));
+        const entry = found.getOrInsertComputed(key, () => ({ place, flows: tracer.flows, leads: new Map() }));
         // Of equal reads of one secret, the last stands for the earlier ones.
-        entry.reads.set(JSON.stringify({ ...read, timeMs: 0 }), read);
+        entry.leads.set(JSON.stringify({ ...lead.read, timeMs: 0 }), lead);
       }
     }
   }
-  return [...found.values()].map((each) => ({ ...each, reads: [...each.reads.values()] }));
+  return [...found.values()].map(({ place, flows, leads }) => {
+    const all = [...leads.values()];
+    const reads = all.flatMap(({ read, isFollowing }) => (isFollowing ? [] : read));
+    return { place, flows, reads, followed: all.flatMap(({ read, isFollowing }) => (isFollowing ? read : [])) };
+  });
 }
 
 /** Returns the reads that bear on each path of one namespace, whether or not a secret is there now. */
@@ -79,7 +85,8 @@ export async function pathsWithHistory(
     const { namespace, path } = services.namespaces.tree(tx, "read").resolve(within, recorded);
     if (!isOpen(namespace)) continue;
     const history = histories.getOrInsertComputed(namespace.id, () => new SecretHistory(services, tx, namespace));
-    if ((await history.placesOf(path, 0)).some((each) => each.path !== path)) found.add(recorded);
+    const places = await history.placesOf(path, 0);
+    if (places.some((each) => each.path !== path && each.relation.kind !== "promotion")) found.add(recorded);
   }
   return found;
 }
@@ -104,19 +111,19 @@ class Tracer {
   /** Returns the secret that was read and its sources, the copies of these, and all that have followed any of them. */
   async leadsOf(path: string, read: ReadAt): Promise<readonly Lead[]> {
     const own = await this.#withCopies(path, read);
-    // A webhook gets only the new values of its own secret.
-    const sources = read.isWebhook ? [] : await this.#sources(path, read);
+    // A webhook gets only the new values of its own secret, and a writer has sent its own.
+    const sources = read.isWebhook || read.written ? [] : await this.#sources(path, read);
     const leads = [...own, ...sources];
     const keyOf = (lead: Lead): string => JSON.stringify([lead.path, lead.read.at]);
     const known = new Set(leads.map(keyOf));
     // The loop also visits what it appends.
     for (const lead of leads) {
-      for (const follower of await this.#followers(lead)) {
-        if (!known.has(keyOf(follower))) leads.push(follower);
-        known.add(keyOf(follower));
+      for (const next of [...(await this.#followers(lead)), ...(await this.#promotedSources(lead))]) {
+        if (!known.has(keyOf(next))) leads.push(next);
+        known.add(keyOf(next));
       }
     }
-    return leads.filter(({ isFollowing }) => !isFollowing);
+    return leads;
   }
 
   /** A copy from after the read has the version that was read. Any other is compared with the secret that was read. */
@@ -128,6 +135,11 @@ class Tracer {
       const compared = secrets.map((at) => ({ path: present, read: { ...read, at } }));
       if (relation.kind === "itself") return same;
       if (relation.kind === "replacement") return compared;
+      if (relation.kind === "promotion")
+        return secrets.map((at) => ({
+          path: present,
+          read: { ...read, at: { ...at, promoted: { keys: relation.keys } } },
+        }));
       return [
         ...(relation.partedMs >= timeMs - MOVE_MARGIN_MS ? same : []),
         ...(relation.partedMs <= timeMs + MOVE_MARGIN_MS ? compared : []),
@@ -157,6 +169,21 @@ class Tracer {
           for (const follower of followers)
             leads.push(...(await this.#sourceAt(source, { ...read, through: { follower, keys, untilMs } }, thenMs)));
         }
+      }
+    }
+    return leads;
+  }
+
+  /** A promotion may have taken a value that the secret has from a source. */
+  async #promotedSources({ path, read }: Lead): Promise<readonly Lead[]> {
+    const { at } = read;
+    if (at?.promoted === undefined || at.following !== undefined) return [];
+    const leads: Lead[] = [];
+    for (const end of await this.#endsOf(path)) {
+      for (const { secret, keys, untilMs } of await this.flows.sourcesOf(end)) {
+        const compared = { ...read, at: { ...at, promoted: { keys } } };
+        for (const each of await this.#history.placesOf(this.#pathOf(secret), Math.min(untilMs, this.#review.nowMs)))
+          leads.push({ path: each.path, read: compared });
       }
     }
     return leads;

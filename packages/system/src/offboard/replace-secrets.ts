@@ -1,15 +1,16 @@
 /**
- * The list "Replace": the secrets whose current values a client has read. They are marked as due before any is rotated, so an
+ * The list "Replace": the secrets whose current values a client has read or written. They are marked as due before any is rotated, so an
  * interruption loses none.
  */
 import { eachAtMost } from "@strongroom/core/background";
 import { lockedBy } from "@strongroom/core/common";
+import { atPlace } from "../access/places.ts";
 import { inCommands } from "./end-access.ts";
 import type { Findings } from "./findings.ts";
-import { type KnownSecret, knownSecrets, pastRead } from "./known-secrets.ts";
+import { knowledgeOf } from "./knowledge.ts";
+import { type KnownSecret, knownSecrets, webhookCalls } from "./known-secrets.ts";
 import type { Offboarding } from "./offboarding.ts";
-import { atPlace } from "./places.ts";
-import { pathsWithHistory } from "./read-places.ts";
+import { readPlaces } from "./read-places.ts";
 import { countReadable } from "./readable-secrets.ts";
 import { MARKS_PER_COMMAND, markTrashed } from "./trashed-secrets.ts";
 
@@ -21,22 +22,24 @@ const ROTATIONS_OF_A_SECRET = 2;
 export async function listToReplace(
   run: Offboarding,
   findings: Findings,
-  action: "list" | "mark" | "rotate",
+  { action, since }: { readonly action: "list" | "mark" | "rotate"; readonly since: string },
 ): Promise<void> {
   const { report, within } = run;
   const { history, holdings } = findings;
   await history?.addReadsOf(holdings.standing);
-  await history?.addEarlierReads(await run.review((review) => pathsWithHistory(review, within, history.reads)));
-  const find = () => run.review((review) => knownSecrets(review, within, { reads: history?.reads ?? [], holdings }));
-  await markTrashed(run, history?.reads.map(pastRead) ?? [], action === "list" ? "list" : "mark");
-  if (action !== "list") await markDue(run, await find());
+  const known = await knowledgeOf(run, { client: history?.client ?? findings.target.client, history, since });
+  const reads = [...known, ...webhookCalls(within, holdings.standing)];
+  const findAll = () =>
+    run.review(async (review) => knownSecrets(review, within, await readPlaces(review, within, reads), holdings));
+  const find = async () => (await findAll()).filter(({ keys }) => keys.length > 0);
+  await markTrashed(run, known, action === "list" ? "list" : "mark");
+  if (action !== "list") await markDue(run, await findAll());
   const rotated = action === "rotate" ? await rotate(run, find) : undefined;
   const secrets = await find();
   for (const secret of secrets)
     report.secret(secret, secret.isDue ? "due" : "current", secret.obstacle || whyNotRotated(run, secret, rotated));
   const listed = new Set([...secrets.map(({ path }) => path), ...(rotated ?? [])]);
   report.readable = await run.review((review) => countReadable(review, within, findings, listed));
-  if (history === undefined) report.gaps.add("the audit trail: this token needs read and sudo on sys/audit-tail");
   for (const namespace of holdings.namespaces.filter((each) => lockedBy(each)))
     report.gaps.add(`the namespace ${report.pathOf(namespace, "")} is locked`);
 }

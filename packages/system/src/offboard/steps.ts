@@ -6,9 +6,7 @@ import { tokenIdOf } from "@strongroom/audit";
 import { inNamespace, isBehindSeal } from "@strongroom/core/common";
 import { clientSubjects } from "@strongroom/core/token";
 import { invalid, type LogicalResponse, refused } from "@strongroom/logical";
-import { StrongroomError } from "@strongroom/runtime";
 import { unknownClient } from "../access/resolve-client.ts";
-import { requireAuditAccess } from "../audit/audit-access.ts";
 import { reportLeases } from "./await-leases.ts";
 import { endHoldings, endLogins, heldBy } from "./end-access.ts";
 import { endTrashed } from "./end-trashed.ts";
@@ -50,7 +48,7 @@ export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since">)
   await reportIrrevocable(run, client);
   reportSealed(run, holdings);
   const found = { target, history, holdings, leases, tokens: holdings.tokens, rolePolicies };
-  await listToReplace(run, found, "list");
+  await listToReplace(run, found, { action: "list", since: wish.since });
   await listToReview(run, found);
   return report.response(target, { isPlan: true, isSelf, since: wish.since });
 }
@@ -83,7 +81,7 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
     report.warnings.add("Nothing was rotated, because the client could read the new values.");
   const leases = [...ended.flatMap((each) => each.leases), ...issued];
   const found = { target, history, holdings, leases, tokens: ended.flatMap((each) => each.tokens), rolePolicies };
-  await listToReplace(run, found, rotates ? "rotate" : "mark");
+  await listToReplace(run, found, { action: rotates ? "rotate" : "mark", since: wish.since });
   await listToReview(run, found);
   await reportLeases(run, client, { own: leases, holdings, sinceMs });
   await reportIrrevocable(run, client);
@@ -133,7 +131,7 @@ async function open(run: Offboarding, { name, since }: Pick<Wish, "name" | "sinc
     };
   });
   const { client } = found.target;
-  const history = maySearch(run) ? new History(services, within, client, since) : undefined;
+  const history = run.maySearch() ? new History(services, within, client, since) : undefined;
   const mayBeBatch = client.kind === "unknown" && tokenIdOf(client.name) !== undefined;
   const requests = !isKnown || mayBeBatch ? ((await history?.firstRequests()) ?? []) : [];
   // A request with an invalid token has no client, and any text can be sent as a token.
@@ -144,14 +142,4 @@ async function open(run: Offboarding, { name, since }: Pick<Wish, "name" | "sinc
     throw invalid(`a batch token cannot be ended alone: offboard ${owner || "its login"}, or revoke its login path`);
   }
   return { ...found, history };
-}
-
-function maySearch({ services, context, fields }: Offboarding): boolean {
-  try {
-    requireAuditAccess(services, context, fields);
-    return true;
-  } catch (error) {
-    if (error instanceof StrongroomError && error.code === "permission_denied") return false;
-    throw error;
-  }
 }

@@ -8,7 +8,7 @@ import { inCommands } from "./end-access.ts";
 import type { Offboarding } from "./offboarding.ts";
 import { type ReadAt, readsByPresentPath } from "./read-places.ts";
 
-/** The digests of one secret can take a quarter of a megabyte. */
+/** The digests of one secret can take half a megabyte. */
 export const MARKS_PER_COMMAND = 8;
 
 interface TrashedSecret {
@@ -16,12 +16,22 @@ interface TrashedSecret {
   /** Below the mount. */
   readonly path: string;
   readonly reads: readonly PastRead[];
+  /** False if only earlier versions have a known value. */
+  readonly isCurrent: boolean;
 }
 
-/** Call it before the marks of present secrets, which would stand for their namesakes in the trash. */
-export async function markTrashed(run: Offboarding, reads: readonly ReadAt[], action: "list" | "mark"): Promise<void> {
+/** Returns their number. Call it before the marks of present secrets, which would stand for their namesakes in the trash. */
+export async function markTrashed(
+  run: Offboarding,
+  reads: readonly ReadAt[],
+  action: "list" | "mark",
+  covers: (path: string) => boolean = () => true,
+): Promise<number> {
   const { services, report } = run;
-  const known = reads.length === 0 ? [] : await run.review((review) => knownInTrash(review, run.within, reads));
+  const pathOf = ({ place, path }: TrashedSecret): string =>
+    report.pathOf(place.namespace, place.mount.entry.path + path);
+  const all = reads.length === 0 ? [] : await run.review((review) => knownInTrash(review, run.within, reads));
+  const known = all.filter((secret) => covers(pathOf(secret)));
   await inCommands(
     run,
     action === "mark" ? known : [],
@@ -31,11 +41,11 @@ export async function markTrashed(run: Offboarding, reads: readonly ReadAt[], ac
       ),
     MARKS_PER_COMMAND,
   );
-  const [first] = known;
-  if (first === undefined) return;
-  const name = report.pathOf(first.place.namespace, first.place.mount.entry.path + first.path);
-  const more = known.length === 1 ? "" : ` and ${known.length - 1} more`;
-  report.warnings.add(`The client knows secrets in the trash, which are due if they are restored: ${name}${more}.`);
+  const [first, ...others] = known.filter(({ isCurrent }) => isCurrent);
+  if (first === undefined) return known.length;
+  const names = pathOf(first) + (others.length === 0 ? "" : ` and ${others.length} more`);
+  report.warnings.add(`The client knows secrets in the trash, which are due if they are restored: ${names}.`);
+  return known.length;
 }
 
 async function knownInTrash(review: Review, within: Namespace, reads: readonly ReadAt[]): Promise<TrashedSecret[]> {
@@ -85,7 +95,8 @@ async function knownAt(
     // An object's storage also shows the present secrets of its mount.
     for await (const path of place.entry ? (hooks?.paths(scope.storage) ?? []) : inMount.keys()) {
       const reads = inMount.get(path);
-      if (reads && (await hooks?.assess(scope, path, reads))) known.push({ place, path, reads });
+      const exposure = reads && (await hooks?.assess(scope, path, reads));
+      if (reads && exposure) known.push({ place, path, reads, isCurrent: exposure.keys.length > 0 });
     }
   });
   return known;

@@ -39,6 +39,7 @@ export function kindOf({ before, after }: KeyChange): "added" | "changed" | "rem
 
 /** Returns the body of a change. If a gate holds it, the last approval applies it. */
 export function changeBody(secrets: readonly ChangedSecret[]): object {
+  const sources = secrets.flatMap(({ path, source }) => (source ? [[path, source] as const] : []));
   return {
     secrets: secrets.map(({ path, seen, changes }) => ({
       path,
@@ -47,6 +48,7 @@ export function changeBody(secrets: readonly ChangedSecret[]): object {
       set: Object.fromEntries(changes.filter(({ after }) => after !== undefined).map(({ key, after }) => [key, after])),
       remove: changes.filter(({ after }) => after === undefined).map(({ key }) => key),
     })),
+    ...(sources.length > 0 && { sources: Object.fromEntries(sources) }),
     apply_on_approval: true,
   };
 }

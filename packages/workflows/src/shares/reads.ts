@@ -1,15 +1,18 @@
-/** Finds the secrets of a folder that a former recipient has read, and says what the audit trail cannot show. */
+/** Asks the server which secrets of a folder a former recipient knows, and has it mark them as due. */
 import { type Verdict, verdictOf } from "@strongroom/runtime/verdict";
-import { type Api, orDenied, read } from "../api.ts";
+import { type Api, hasStatus, orDenied, read, write } from "../api.ts";
 import { tokenName } from "./applications.ts";
 import { membersOf } from "./directory.ts";
 import { type Folder, valuesPath } from "./folder.ts";
 import type { Recipient } from "./share.ts";
 
 export interface Reads {
+  /** The secrets that still have a value which the recipient has read or written in the folder, also outside of it. */
   readonly names: readonly string[];
-  /** The versions that were read, by the present API path of the secret. 0 stands for an unknown one. */
-  readonly versions: ReadonlyMap<string, ReadonlySet<number>>;
+  /** Their API paths. */
+  readonly paths: readonly string[];
+  /** The request that marks them, and the known values of earlier versions and of the trash. Undefined if there are none. */
+  readonly marking?: { readonly path: string; readonly clients: readonly string[] };
   /** Answers whether the search was complete. It has no part in the verdict on the access. */
   readonly verdict: Verdict;
 }
@@ -19,76 +22,83 @@ interface Request {
   readonly entity_id: string;
   readonly person: string;
   readonly person_id: string;
-  /** The maker of an application has held its token, and so may have made the request. */
-  readonly maker_id?: string;
   readonly role: string;
-  readonly path: string;
-  /** The secrets of the folder that have the value now, if it was moved or copied. */
-  readonly present_paths?: readonly string[];
-  /** Set if the request has read a follower. Its version is then the follower's. */
-  readonly via?: string;
-  readonly version: number;
-  readonly result: string;
+  readonly token: string;
 }
+
+interface Marked {
+  readonly due: readonly string[];
+  readonly names: readonly string[];
+  readonly further: number;
+  readonly verdict: Verdict;
+}
+
+/** For a `marking` without `names`. */
+export const EARLIER_VALUES =
+  "Earlier or deleted versions have known values, which a rollback or a restore would bring back.";
 
 const REQUESTS_MAX = "10000";
 const NAMES_MAX = 20;
 
-/** The server's search follows moves, copies and references. For a group, the reads of its present members count. */
+/** For a group, its present members count. */
 export async function readsBy(api: Api, folder: Folder, recipient: Recipient): Promise<Reads> {
   const gaps = new Set<string>();
-  const members = await membersOf(api, recipient).catch(orDenied);
-  if (members === undefined || recipient.kind === "policy") gaps.add("this token cannot tell who has had the share");
-  const entity =
-    recipient.kind === "person"
-      ? await read<{ merged_entity_ids: string[] | null }>(api, `identity/entity/id/${recipient.id}`).catch(orDenied)
-      : undefined;
-  const people = new Set([...(members?.people ?? []), ...(entity?.merged_entity_ids ?? [])]);
-  // The further roles of an application have a number after its name.
-  const isTheirs = ({ client, entity_id, person_id, maker_id = "", role }: Request): boolean =>
-    recipient.kind === "application"
-      ? client === tokenName(recipient.name) ||
-        [role, role.replace(/\.\d+$/, "")].some((each) => each.endsWith(`/role/${recipient.name}`))
-      : people.has(entity_id) || people.has(person_id) || people.has(maker_id);
-  const path = valuesPath(folder);
-  const readers = await searchTrail(api, { path, readers: "true" }, gaps);
-  const last = readers.filter(isTheirs);
-  // The last read of a token may be that of an old version, or of another secret that has taken the path since.
-  const own = recipient.kind === "person" && { client: recipient.id };
-  const earlier = last.length > 0 ? await searchTrail(api, { path, ...own, operations: "read" }, gaps) : [];
-  const others = readers.filter((each) => recipient.kind === "group" && each.entity_id !== "" && !isTheirs(each));
-  if (others.length > 0) {
-    const names = listed(others.map(({ person, client }) => person || client));
-    gaps.add(`former members are not known, and these others have read here: ${names}`);
-  }
-  const all = [...last, ...earlier.filter(isTheirs).filter(({ result }) => result === "ok" || result === "wrapped")];
-  const places = all.flatMap(({ path: at, present_paths: paths = [at], via, version }) =>
-    paths.map((each) => ({ path: each, version: via ? 0 : version })),
-  );
-  const byPath = Map.groupBy(places, (each) => each.path);
-  return {
-    names: [...byPath.keys()].map((at) => folder.path + at.slice(path.length)).sort(),
-    versions: new Map([...byPath].map(([at, reads]) => [at, new Set(reads.map(({ version }) => version))])),
-    verdict: verdictOf({ doubts: [...gaps] }),
-  };
+  const clients = await clientsOf(api, folder, recipient, gaps);
+  const marking = { path: `sys/expiring/mark/${valuesPath(folder)}*`, clients };
+  const planned = clients.length === 0 ? undefined : write<Marked>(api, marking.path, { clients, plan: true });
+  const reply = await planned?.catch((error: unknown) => {
+    if (hasStatus(error, 403)) gaps.add(`this token needs update on ${marking.path}`);
+    else if (hasStatus(error, 400)) gaps.add("the server has refused the search, as one of an earlier release does");
+    else throw error;
+  });
+  const { due: paths = [], names = [], further = 0, verdict } = reply?.data ?? {};
+  for (const reason of verdict === undefined || verdict.answer === "yes" ? [] : verdict.reasons) gaps.add(reason);
+  return { names, paths, ...(paths.length + further > 0 && { marking }), verdict: verdictOf({ doubts: [...gaps] }) };
 }
 
-/** Adds to `gaps` why the result may be incomplete. */
-async function searchTrail(
-  api: Api,
-  query: Readonly<Record<string, string>>,
-  gaps: Set<string>,
-): Promise<readonly Request[]> {
-  const found = await read<{ requests: readonly Request[]; next: string; verdict: Verdict }>(api, "sys/audit-search", {
-    ...query,
-    limit: REQUESTS_MAX,
-  }).catch(orDenied);
+/** Returns the paths of the secrets that are due now. */
+export async function markDue(api: Api, { marking }: Reads): Promise<readonly string[]> {
+  return (marking && (await write<Marked>(api, marking.path, { clients: marking.clients })).data?.due) ?? [];
+}
+
+/** Returns the names by which the server finds the recipient's requests. Adds to `gaps` whom they may leave out. */
+async function clientsOf(api: Api, folder: Folder, recipient: Recipient, gaps: Set<string>): Promise<string[]> {
+  if (recipient.kind === "person") return [recipient.id];
+  const members = await membersOf(api, recipient).catch(orDenied);
+  if (members === undefined || recipient.kind === "policy") gaps.add("this token cannot tell who has had the share");
+  const requests = await searchTrail(api, valuesPath(folder), gaps);
+  if (recipient.kind === "application") {
+    // The further roles of an application have a number after its name.
+    const isOwn = (role: string): boolean =>
+      [role, role.replace(/\.\d+$/, "")].some((each) => each.endsWith(`/role/${recipient.name}`));
+    const names = requests.flatMap(({ client, role, token }) => {
+      if (client === tokenName(recipient.name)) return token;
+      return isOwn(role) ? role : [];
+    });
+    return [...new Set(names)];
+  }
+  const people = new Set(members?.people);
+  const others = requests.filter(
+    ({ entity_id: id, person_id: personId }) => id && !people.has(id) && !people.has(personId),
+  );
+  if (recipient.kind === "group" && others.length > 0) {
+    const names = listed(others.map(({ person, client }) => person || client));
+    gaps.add(`former members are not known, and these others have read or written here: ${names}`);
+  }
+  return [...people];
+}
+
+/** Returns the last request of each token. Adds to `gaps` why the result may be incomplete. */
+async function searchTrail(api: Api, path: string, gaps: Set<string>): Promise<readonly Request[]> {
+  const query = { path, readers: "true", who_knows: "true", limit: REQUESTS_MAX };
+  const found = await read<{ requests: readonly Request[]; verdict: Verdict }>(api, "sys/audit-search", query).catch(
+    orDenied,
+  );
   if (found === undefined) {
-    gaps.add("this token needs read and sudo on sys/audit-tail");
+    gaps.add("the audit trail: this token needs read and sudo on sys/audit-tail");
     return [];
   }
   for (const reason of found.verdict.answer === "yes" ? [] : found.verdict.reasons) gaps.add(reason);
-  if (found.next !== "") gaps.add(`only the first ${REQUESTS_MAX} requests for ${query["path"]} were examined`);
   return found.requests;
 }
 

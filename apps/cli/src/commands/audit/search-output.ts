@@ -53,6 +53,7 @@ const RELATIONS = {
   copied_from: "The secret was copied from",
   copied_to: "The secret was copied to",
   moved_to: "A secret at this path was moved to",
+  promoted: "Keys were promoted between the secret and",
 };
 const JSON_START = '{"requests":[';
 

@@ -72,6 +72,10 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
     operation: { kind: "list", value: "OPERATION", help: "An operation, such as read. Can be repeated." },
     "request-id": { kind: "string", value: "ID", help: "The id of a request, as in an error response." },
     errors: { kind: "switch", help: "List only requests that failed or were denied." },
+    "who-knows": {
+      kind: "switch",
+      help: "List the reads and the writes of values, also those of related copies and promotions.",
+    },
     since: {
       kind: "string",
       value: "TIME",
@@ -90,8 +94,11 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
     if (limit < 1) throw new LocalError("The flag -limit takes a number of at least 1.");
     const listed = (values: readonly string[] = []): string[] => values.flatMap((value) => value.split(","));
     const lists = { addresses: listed(flags.source), operations: listed(flags.operation) };
+    const withWrites = flags["who-knows"];
+    if (withWrites && positional.length > 0) throw new LocalError("The flag -who-knows needs a server, and no files.");
     const query = {
       path,
+      withWrites,
       client,
       ...lists,
       requestId: flags["request-id"] ?? "",
@@ -178,6 +185,7 @@ function serverSource(
   {
     addresses,
     requestId,
+    withWrites,
     ...query
   }: Omit<SearchQuery, "tenant" | "names" | "only" | "alsoAt" | "alsoRead" | "otherNames">,
   isTable: boolean,
@@ -187,7 +195,16 @@ function serverSource(
   let { since, until } = query;
   return async (after, wanted) => {
     const limit = Math.min(wanted, SERVER_PAGE);
-    const parameters = queryOf({ ...query, address: addresses, request_id: requestId, since, until, after, limit });
+    const parameters = queryOf({
+      ...query,
+      address: addresses,
+      request_id: requestId,
+      who_knows: withWrites,
+      since,
+      until,
+      after,
+      limit,
+    });
     const { json } = await api.call({ method: "GET", path: "sys/audit-search", query: parameters });
     const page = (json?.data ?? {}) as Partial<
       SearchPage & SearchEnd & { next: string; until: string; client_kind: string }

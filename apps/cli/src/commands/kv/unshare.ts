@@ -1,5 +1,6 @@
 /** The command `kv unshare`. */
 import {
+  EARLIER_VALUES,
   endedText,
   markDue,
   named,
@@ -20,7 +21,7 @@ import { explained, linesOf, openFolder, outcomeText, PLAN_FLAG, warn } from "..
 
 export const kvUnshare: Command = defineCommand({
   usage: "[options] FOLDER NAME",
-  description: `Takes back the share of a folder with a person, a group or an application, whose credentials end. The command names the shares, policies and credentials by which NAME still reaches the folder, and lists the roles and external groups by which a next login could. It names the secrets that NAME has read, and offers to mark them as due in \`strongroom expiring\`. It can be repeated.
+  description: `Takes back the share of a folder with a person, a group or an application, whose credentials end. The command names the shares, policies and credentials by which NAME still reaches the folder, and lists the roles and external groups by which a next login could. It names the secrets that still have a value which NAME has read or written there, and offers to mark them as due in \`strongroom expiring\`. It can be repeated.
 
 Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors. The lists do not change the code.
 
@@ -33,7 +34,7 @@ Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors. The lists do n
     ...PLAN_FLAG,
     "mark-due": {
       kind: "switch",
-      help: "Mark the secrets that still have a value that NAME has read, without asking.",
+      help: "Mark the values that NAME has read or written, also in earlier versions, without asking.",
     },
   },
   async run(context, { flags, format, positional: [path = "", name = ""] }) {
@@ -46,9 +47,9 @@ Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors. The lists do n
     if (format === "table")
       terminal.out(outcomeText(ended, flags.plan, resultOf(ended, folder.path)) + waysText(ended, folder.path));
     const reads = await readsBy(api, folder, from);
-    const read = [...reads.versions.keys()].sort();
+    const read = reads.paths;
     if (format === "table") terminal.out(readsText(reads, named(from)));
-    const isOffered = read.length > 0 && !flags.plan;
+    const isOffered = reads.marking !== undefined && !flags.plan;
     const ask = flags["mark-due"] || flags["non-interactive"] || format !== "table" ? undefined : terminal.ask;
     const answer = isOffered ? await ask?.("Mark them as due, so that they get new values? [y/N] ") : undefined;
     const marks = isOffered && (flags["mark-due"] || /^y(?:es)?$/i.test(answer?.trim() ?? ""));
@@ -81,14 +82,14 @@ function waysText({ from, verdict, review }: Unshared, path: string): string {
   ]);
 }
 
-function readsText({ names, verdict }: Reads, whom: string): string {
-  const read = listed(`Replace, because ${whom} has read these:`, names);
+function readsText({ names, marking, verdict }: Reads, whom: string): string {
+  const read = listed(`Replace, because ${whom} has read or written these:`, names);
   const gaps = verdict.answer === "yes" ? [] : verdict.reasons.map((reason) => `Not searched: ${reason}.`);
   const none =
     gaps.length === 0
-      ? `Replace: the records show no read by ${whom} here.`
+      ? `Replace: ${whom} has read or written no current value here.`
       : "Replace: none found, but not all records were searched.";
-  return linesOf([...(read.length > 0 ? read : [none]), ...gaps]);
+  return linesOf([...(read.length > 0 ? read : [none, ...(marking ? [EARLIER_VALUES] : [])]), ...gaps]);
 }
 
 function listed(heading: string, items: readonly string[]): readonly string[] {
@@ -96,6 +97,6 @@ function listed(heading: string, items: readonly string[]): readonly string[] {
 }
 
 function dueText(count: number): string {
-  if (count === 0) return "None of them still has a value that was read.";
+  if (count === 0) return "They are due if they return.";
   return `${count} ${count === 1 ? "secret needs" : "secrets need"} new values: see \`strongroom expiring\`.`;
 }

@@ -35,7 +35,7 @@ export interface Gap {
 }
 
 export interface RelatedPath extends Readonly<Record<"path" | "name" | "time", string>> {
-  readonly kind: "moved_from" | "copied_from" | "moved_to" | "copied_to";
+  readonly kind: "moved_from" | "copied_from" | "moved_to" | "copied_to" | "promoted";
 }
 
 export interface TrailPage {

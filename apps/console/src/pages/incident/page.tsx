@@ -42,7 +42,7 @@ export default function IncidentPage({ path: given }: SectionProps): ReactNode {
     <Page
       title={title}
       crumbs={crumbs}
-      lead="See who has read the secret and who still can. End the access that you do not trust, and then replace the value."
+      lead="See who has read or written the secret, and who can still read it. End the access that you do not trust, and then replace the value."
     >
       <Readers path={path} />
       {mayReview(rules) ? (

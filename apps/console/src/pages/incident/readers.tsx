@@ -21,7 +21,7 @@ import { RelatedPaths } from "./related-paths.tsx";
 const PAGE_SIZE = 10_000;
 const NAMED = 3;
 
-/** All clients that have read an API path in a period, the newest first. */
+/** All clients that have read or written the values at an API path in a period, the newest first. */
 export function Readers({ path }: { readonly path: string }): ReactNode {
   const secretName = useSecretName();
   const rules = useRules();
@@ -38,11 +38,12 @@ export function Readers({ path }: { readonly path: string }): ReactNode {
   const gaps = query.data?.gaps ?? [];
   const columns = {
     Client: (reader: Reader) => <Client {...reader} />,
-    "Last read": ({ last: { time, version, via, recorded_path: recorded }, paths }: Reader) => (
+    "Last read or write": ({ last: { time, operation, version, via, recorded_path: recorded }, paths }: Reader) => (
       <>
         <Ago time={time} />
         <div className="muted small">
           {[
+            operation !== "read" && "wrote it",
             version && `version ${version}`,
             recorded && `at ${secretName(recorded)}`,
             via && `via ${secretName(via)}`,
@@ -72,7 +73,7 @@ export function Readers({ path }: { readonly path: string }): ReactNode {
     <>
       <Gaps gaps={gaps} />
       <RelatedPaths related={query.data?.related ?? []} />
-      <Card flush title="Readers" actions={<PeriodSelect since={since} onChange={setSince} />}>
+      <Card flush title="Readers and writers" actions={<PeriodSelect since={since} onChange={setSince} />}>
         <Loaded query={query}>
           {({ readers }) => (
             <SearchTable
@@ -81,7 +82,11 @@ export function Readers({ path }: { readonly path: string }): ReactNode {
               empty={
                 <Empty
                   icon={SearchX}
-                  title={gaps.length > 0 ? "No reader in the records that were searched" : "No reader in this period"}
+                  title={
+                    gaps.length > 0
+                      ? "No reader or writer in the records that were searched"
+                      : "No reader or writer in this period"
+                  }
                 />
               }
               keyOf={({ client, last }) => `${client} ${last.client}`}
@@ -91,13 +96,14 @@ export function Readers({ path }: { readonly path: string }): ReactNode {
           )}
         </Loaded>
       </Card>
-      <Command words={["audit", "search", `-path=${path}`, "-operation=read", ...(since ? [`-since=${since}`] : [])]} />
+      <Command words={["audit", "search", `-path=${path}`, "-who-knows", ...(since ? [`-since=${since}`] : [])]} />
     </>
   );
 }
 
 async function load(path: string, since: string, signal: AbortSignal) {
-  const search = (period: object) => searchTrail({ path, readers: true, limit: PAGE_SIZE, ...period }, signal);
+  const search = (period: object) =>
+    searchTrail({ path, readers: true, who_knows: true, limit: PAGE_SIZE, ...period }, signal);
   const pages = [];
   for await (const page of newestFirst(search, { since })) pages.push(page);
   return {

@@ -1,4 +1,4 @@
-/** The earlier paths of a leaked secret, its copies, and the new path of one that has moved away. */
+/** The earlier paths of a leaked secret, its copies and promotions, and the new path of one that has moved away. */
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { Notice } from "../../components/states.tsx";
@@ -9,9 +9,13 @@ import { incidentHref } from "./links.tsx";
 const SHOWN = 20;
 const SENTENCES: Readonly<Record<RelatedPath["kind"], readonly [string, string]>> = {
   moved_from: ["It was moved from", "The readers there are listed."],
-  copied_from: ["It was copied from", "The readers until then are listed. Replace the value there too."],
+  copied_from: ["It was copied from", "The readers there are listed. Replace the value there too."],
   copied_to: ["It was copied to", "The readers there are listed. Replace the value there too."],
   moved_to: ["A secret at this path was moved to", "Its later readers are listed there."],
+  promoted: [
+    "Keys were promoted between it and",
+    "The readers there are listed. Replace the value there too if it is the same.",
+  ],
 };
 
 export function RelatedPaths({ related }: { readonly related: readonly RelatedPath[] }): ReactNode {

@@ -60,7 +60,7 @@ export function ReportTables({ report }: { readonly report: Report }): ReactNode
         <SearchTable
           label="Secrets"
           rows={report.secrets}
-          empty="The records that were searched show no read of a current value."
+          empty="The records that were searched show no read or write of a current value."
           keyOf={({ path }) => path}
           textOf={({ path, name, keys, state: text }) => [path, name, ...keys, text].join(" ")}
           columns={{

@@ -1,6 +1,7 @@
 /** Lists who has access to a folder, and takes a share back. */
 import {
   type Access,
+  EARLIER_VALUES,
   endedText,
   type Folder,
   type ListedShare,
@@ -43,7 +44,7 @@ export function AccessList({ folder, access }: { readonly folder: Folder; readon
     const reads = await readsBy(api, folder, result.from).catch(
       (error: Error): Reads => ({
         names: [],
-        versions: new Map(),
+        paths: [],
         verdict: { answer: "unknown", reasons: [error.message] },
       }),
     );
@@ -120,17 +121,25 @@ function EndResult({ ended, folder }: { readonly ended: Ended; readonly folder: 
         ...gaps.map((gap) => `Not searched: ${gap}.`),
       ]}
     >
-      {reads.versions.size > 0 && (
+      {reads.marking && (
         <>
           <p>
-            Replace, because {named(from)} has read these: {reads.names.join(", ")}
+            {reads.names.length > 0
+              ? `Replace, because ${named(from)} has read or written these: ${reads.names.join(", ")}`
+              : EARLIER_VALUES}
           </p>
           <div>
             <Button busy={marking.isPending} onClick={() => marking.mutate()}>
               Mark as due
             </Button>
           </div>
-          {marking.data && <p>Due for new values: {counted(marking.data.length, "secret")}.</p>}
+          {marking.data && (
+            <p>
+              {marking.data.length > 0
+                ? `Due for new values: ${counted(marking.data.length, "secret")}.`
+                : "They are due if they return."}
+            </p>
+          )}
           <Failure error={marking.error} />
         </>
       )}

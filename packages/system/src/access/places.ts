@@ -5,7 +5,7 @@ import { refsOf } from "@strongroom/core/lease";
 import { resolveBelow } from "@strongroom/core/mounts";
 import type { ExposureHooks } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
-import type { Review } from "../access/review.ts";
+import type { Review } from "./review.ts";
 
 export interface Place {
   readonly namespace: Namespace;
