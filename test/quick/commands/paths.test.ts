@@ -69,6 +69,17 @@ describe("a path", () => {
     }
   });
 
+  it("selects the changes that kv watch prints", async () => {
+    const site = await open();
+    let changed: Promise<void> | undefined;
+    const onError = (): void => {
+      changed ??= site.put("prod/db").then(() => site.put("shop/prod/db"));
+    };
+    const { out } = await site.run({ line: "kv watch -count=1 secret/+/prod", onError });
+    await changed;
+    expect(secretsIn(out)).toEqual(["shop/prod/db"]);
+  });
+
   it("may have + for the mount", async () => {
     const site = await open();
     for (const line of ["audit search -operation=read -path=+/pay/prod", "policy who-can read +/pay/prod"])
