@@ -5,6 +5,7 @@ import { type MemoryCluster, openCluster } from "@strongroom/system/testing";
 import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
+import { promotionScene } from "./promotion-cost.ts";
 
 /** Fills a new folder with `count` secrets, and returns the request that is measured. */
 type Scene = (cluster: MemoryCluster, folder: string, count: number) => Promise<() => Promise<unknown>>;
@@ -25,6 +26,7 @@ const SCENES: Readonly<Record<string, Scene>> = {
     }
     return () => moveFolder(cluster, folder);
   },
+  "kv promote, with its plan": promotionScene,
 };
 
 export async function moveCostBench(args: readonly string[]): Promise<void> {
