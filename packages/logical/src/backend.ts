@@ -16,7 +16,7 @@ import type { HeldLease, HeldLogin, LeaseGrant, TokenGrant } from "./grant.ts";
 import type { ImportedLeaseHooks, ImportedLogin, ImportedSecretIdHooks, VaultLogin } from "./imported.ts";
 import type { IrrevocableHooks } from "./irrevocable-credential.ts";
 import type { CredentialHooks } from "./issued-credential.ts";
-import type { JobKind, RowReader } from "./job.ts";
+import type { JobKind } from "./job.ts";
 import type { MissingOperations } from "./missing-operation.ts";
 import { type NamedMatch, type NamedPath, NamedRouter } from "./names.ts";
 import type { OpenSetting } from "./open-setting.ts";
@@ -30,7 +30,7 @@ import type { Revoker } from "./revoked-certificate.ts";
 import { captureNames } from "./router.ts";
 import type { MovePlan, MoveQuestion } from "./secret-move.ts";
 import type { StandingHooks, StandingScope } from "./standing.ts";
-import type { LogicalStorage } from "./storage.ts";
+import type { LogicalStorage, RowReader } from "./storage.ts";
 import type { Times } from "./times.ts";
 import type { TrashRule } from "./trash.ts";
 

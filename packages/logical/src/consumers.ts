@@ -7,11 +7,11 @@ import { createHash } from "node:crypto";
 import type { SecretVersion } from "./change.ts";
 import type { EngineTransactions } from "./effect.ts";
 import { refused } from "./errors.ts";
-import type { JobKind, RowReader } from "./job.ts";
+import type { JobKind } from "./job.ts";
 import { flatMapPaced } from "./paced.ts";
 import { JsonRow } from "./rows/json-row.ts";
 import { NamedRows } from "./rows/named-rows.ts";
-import type { LogicalStorage } from "./storage.ts";
+import type { LogicalStorage, RowReader } from "./storage.ts";
 
 export interface ConsumerName {
   readonly host: string;

@@ -126,7 +126,7 @@ export {
 } from "./imported.ts";
 export type { IrrevocableCredential, IrrevocableHooks, IrrevocableKind } from "./irrevocable-credential.ts";
 export type { CredentialHooks, IssuedCredential } from "./issued-credential.ts";
-export type { JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from "./job.ts";
+export type { JobContext, JobKind, JobPlan, JobRule, NamedJob } from "./job.ts";
 export { expiringRows, isLocalJob, jobAt, jobsAffectedBy } from "./job.ts";
 export { descriptionOf, noEffect, readBack, unsupported } from "./lacking-field.ts";
 export { type MissingOperations, missingOperation } from "./missing-operation.ts";
@@ -217,7 +217,7 @@ export type {
   StandingHooks,
   StandingScope,
 } from "./standing.ts";
-export type { ListOptions, LogicalStorage } from "./storage.ts";
+export type { ListOptions, LogicalStorage, RowReader } from "./storage.ts";
 export { STORED_JSON_LIMITS } from "./stored-json.ts";
 export { aheadMs, presentAt, type Times, timesOf } from "./times.ts";
 export { formatTimestamp } from "./timestamp.ts";

@@ -9,10 +9,7 @@ import type { EngineTransactions } from "./effect.ts";
 import type { JobSubject } from "./expiring.ts";
 import type { HeldLease } from "./grant.ts";
 import type { DelegatedWork } from "./standing.ts";
-import type { LogicalStorage } from "./storage.ts";
-
-/** The part of storage that reads single rows. */
-export type RowReader = Pick<LogicalStorage, "get" | "decoded">;
+import type { LogicalStorage, RowReader } from "./storage.ts";
 
 export interface JobPlan {
   /** The log time from which the job may run. A time in the past means at once. */

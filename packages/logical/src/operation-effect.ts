@@ -3,9 +3,9 @@
  * read it. A change to another system is something else: see `effect.ts`.
  */
 import type { FieldSchemas, Fields } from "./field.ts";
-import type { RowReader } from "./job.ts";
 import type { Operation } from "./operation.ts";
 import type { MountInfo } from "./request.ts";
+import type { RowReader } from "./storage.ts";
 
 /**
  * - `none`: changes no row.

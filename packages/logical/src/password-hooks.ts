@@ -3,11 +3,10 @@
  * identity store, so the server has their routes (ADR 88).
  */
 import type { JsonNode } from "@strongroom/json";
-import type { RowReader } from "./job.ts";
 import type { PasswordHasher, PrepareContext } from "./prepare.ts";
 import type { LogicalRequest, MountInfo, RequestContext } from "./request.ts";
 import type { LogicalResponse } from "./response.ts";
-import type { LogicalStorage } from "./storage.ts";
+import type { LogicalStorage, RowReader } from "./storage.ts";
 
 interface PasswordChange {
   readonly name: string;

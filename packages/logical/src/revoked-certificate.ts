@@ -1,6 +1,5 @@
 /** The question with which an auth method learns of an engine's revocations, although neither knows the other. */
-import type { RowReader } from "./job.ts";
-import type { LogicalStorage } from "./storage.ts";
+import type { LogicalStorage, RowReader } from "./storage.ts";
 
 /** A certificate that may be revoked. */
 export interface CertificateName {

@@ -11,7 +11,7 @@ import type { OperationDefinition, PathDefinition } from "./backend.ts";
 import type { EngineTransactions } from "./effect.ts";
 import { refused, warningsOf } from "./errors.ts";
 import type { Fields } from "./field.ts";
-import type { JobKind, RowReader } from "./job.ts";
+import type { JobKind } from "./job.ts";
 import { noEffect, readBack } from "./lacking-field.ts";
 import type { Operation } from "./operation.ts";
 import { type OperationEffect, pathOfName } from "./operation-effect.ts";
@@ -19,7 +19,7 @@ import type { RequestContext } from "./request.ts";
 import { type LogicalResponse, withWarnings } from "./response.ts";
 import { changedTimes, nextRotationAfter, type RotationTimes } from "./rotation-times.ts";
 import { NamedRows } from "./rows/named-rows.ts";
-import type { LogicalStorage } from "./storage.ts";
+import type { LogicalStorage, RowReader } from "./storage.ts";
 import { formatTimestamp } from "./timestamp.ts";
 import type { TrashRule } from "./trash.ts";
 

@@ -40,6 +40,9 @@ export interface LogicalStorage {
   announce?(changes: readonly SecretChange[], nowMs: number): void;
 }
 
+/** The part of storage that reads single rows. */
+export type RowReader = Pick<LogicalStorage, "get" | "decoded">;
+
 export interface ListOptions {
   readonly after?: string;
   readonly limit?: number;

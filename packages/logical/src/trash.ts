@@ -6,13 +6,12 @@
 import type { LogicalError } from "@strongroom/runtime";
 import type { Captures, DeletedRows } from "./deleted-rows.ts";
 import { refused } from "./errors.ts";
-import type { RowReader } from "./job.ts";
 import type { Operation } from "./operation.ts";
 import type { ObjectKind } from "./operation-effect.ts";
 import type { PrepareContext } from "./prepare.ts";
 import type { MountWith, OtherPaths, RequestContext } from "./request.ts";
 import type { NeedResponse } from "./response.ts";
-import type { LogicalStorage } from "./storage.ts";
+import type { LogicalStorage, RowReader } from "./storage.ts";
 
 export interface RestoreContext extends Pick<RequestContext, "storage" | "mount" | "nowMs" | "presentMs" | "entropy"> {
   readonly mountWith: MountWith;

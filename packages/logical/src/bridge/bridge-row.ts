@@ -1,6 +1,7 @@
 /** The bridge of one mount. Only `sys/bridge` writes its settings, and no path of the mount shows them. */
-import type { RowReader } from "../job.ts";
+
 import { SingleRow } from "../rows/single-row.ts";
+import type { RowReader } from "../storage.ts";
 import type { OldServerSettings } from "./old-server.ts";
 
 export interface Bridge extends OldServerSettings {

@@ -2,12 +2,11 @@
 
 import type { PathDefinition } from "../backend.ts";
 import { refused } from "../errors.ts";
-import type { RowReader } from "../job.ts";
 import { flatMapPaced } from "../paced.ts";
 import type { PrepareContext } from "../prepare.ts";
 import type { LogicalRequest, RequestContext } from "../request.ts";
 import type { DataResponse, LogicalResponse } from "../response.ts";
-import type { LogicalStorage } from "../storage.ts";
+import type { LogicalStorage, RowReader } from "../storage.ts";
 import { JsonRow, type RowFormat } from "./json-row.ts";
 import { type ListStyle, listPath } from "./list-path.ts";
 

@@ -1,9 +1,8 @@
 /** A row that a mount has at most once, such as its configuration. */
 import { isDeepStrictEqual } from "node:util";
 import { refused } from "../errors.ts";
-import type { RowReader } from "../job.ts";
 import type { DataResponse } from "../response.ts";
-import type { LogicalStorage } from "../storage.ts";
+import type { LogicalStorage, RowReader } from "../storage.ts";
 import { JsonRow, type RowFormat } from "./json-row.ts";
 import type { RowOperation } from "./named-rows.ts";
 
