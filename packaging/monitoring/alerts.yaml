@@ -223,6 +223,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Backups of {{ $labels.schedule }} fail: sys/storage/raft/snapshot-auto/status/{{ $labels.schedule }} has the reason"
+      - alert: StrongroomBackupUndrilled
+        expr: min by (job, schedule) (strongroom_backup_drill_age_seconds) > 2 * 86400
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "No drill of the backups of {{ $labels.schedule }} has passed for {{ $value | humanizeDuration }}"
       - alert: StrongroomArchiveBehind
         expr: min by (job, schedule) (strongroom_backup_archive_lag_seconds) > 0
         for: 5m

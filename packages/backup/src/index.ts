@@ -3,7 +3,7 @@ export { findArchiveEnd, findBranch } from "./log/archive-end.ts";
 export type { CommittedLog } from "./log/committed-log.ts";
 export type { LogPosition } from "./log/log-position.ts";
 export { LogShipper } from "./log/log-shipper.ts";
-export { firstBackupIn, listRuns, type RestoreWindow } from "./log/restore-window.ts";
+export type { RestoreWindow } from "./log/restore-window.ts";
 export {
   encodeSegment,
   type LogEntry,
@@ -18,11 +18,14 @@ export type { MemberLink } from "./members/folder-calls.ts";
 export { FolderPeers } from "./members/folder-peers.ts";
 export { FolderService } from "./members/folder-service.ts";
 export { MemberFolder } from "./members/member-folder.ts";
+export { checkFile } from "./read-back/file-check.ts";
+export { ReadBack, type ReadBackFinding, type ReadBackProgress } from "./read-back/read-back.ts";
+export { gapsBetween, mergedSpans, wholeRuns } from "./read-back/spans.ts";
 export { backupFileName, listBackups, parseBackupName, type StoredBackup } from "./store/backup-name.ts";
 export { type BackupStore, BackupStoreError, type StoredFile } from "./store/backup-store.ts";
 export { type BucketLocation, BucketStore } from "./store/bucket-store.ts";
 export { type FolderGuard, FolderStore } from "./store/folder-store.ts";
-export { removeOldBackups } from "./store/retention.ts";
+export { removeOldBackups, removeOldLog } from "./store/retention.ts";
 export { tryStore } from "./store/store-trial.ts";
 export {
   type Archive,

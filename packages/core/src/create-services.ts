@@ -8,6 +8,7 @@ import type { BackgroundWork } from "./background/background-work.ts";
 import { HoldReporter } from "./background/hold.ts";
 import { BackupKeeper } from "./backup/backup-keeper.ts";
 import { LoadedSnapshots } from "./backup/loaded-snapshots.ts";
+import { ReadBacks } from "./backup/read-backs.ts";
 import { Schedules } from "./backup/schedules.ts";
 import { createScheduler, ownersOf, type SchedulerServices } from "./create-scheduler.ts";
 import type { CoreDependencies } from "./endpoint/dependencies.ts";
@@ -156,6 +157,7 @@ export function createServices(
   const mountSweeper = new MountSweeper({ mounts, jobs, revocations, leases: leases.tasks, logger, metrics });
   const tokenSweeper = new TokenSweeper(tokens);
   const loadedSnapshots = new LoadedSnapshots(dependencies);
+  const readBacks = new ReadBacks({ ...dependencies, schedules });
   const { configuredAuditDevices = [] } = dependencies;
   const roles = new TokenRoles(keys);
   const trashedNamespaces = new TrashedNamespaces({
@@ -220,7 +222,7 @@ export function createServices(
     new HoldReporter(dependencies),
     ...createScheduler(scheduled),
     new ExpiringCounter(expiring, metrics),
-    new BackupKeeper({ ...dependencies, schedules, loaded: loadedSnapshots }),
+    new BackupKeeper({ ...dependencies, schedules, readBacks, loaded: loadedSnapshots }),
     new TokenTidier({ tokens: tokens.store, logger }),
     new VersionRecorder({ barrier, program: dependencies }),
     keyRotation(barrier, logger),
@@ -257,6 +259,7 @@ export function createServices(
     idempotency: new Idempotency(dependencies),
     auditTable,
     loadedSnapshots,
+    readBacks,
     feed: new ChangeFeed({ ...dependencies, recordings: mounts.recordings }),
     streams: new OpenStreams({ ...dependencies, authenticator: tokens.authenticator, policies, namespaces }),
     tickets: new Tickets(identities.expiring, barrier, entropy),

@@ -20,7 +20,14 @@ export type { Lease, LeaseStore, NewLease, TokenExpiry } from "./lease/lease-sto
 export { DEFAULT_TTLS, type LockoutDefaults } from "./mounts/mounts.ts";
 export type { AuditMembers } from "./node/audit-members.ts";
 export { type AutopilotSettings, currentAutopilotSettings } from "./node/autopilot-settings.ts";
-export type { ArchivedMoment, BackupHost, SnapshotPlace, VerifiedSnapshot } from "./node/backup-host.ts";
+export type {
+  ArchivedMoment,
+  BackupHost,
+  DrillSteps,
+  Restorable,
+  SnapshotPlace,
+  VerifiedSnapshot,
+} from "./node/backup-host.ts";
 export type { CorsSettings } from "./node/browser-settings.ts";
 export type { ClusterSummary, ClusterView, JoinTokenOptions } from "./node/cluster-view.ts";
 export { type HttpsAuthority, readHttpsAuthority, writeHttpsAuthority } from "./node/https-authority.ts";

@@ -86,7 +86,10 @@ export class ArchivingCluster {
     const value = "v".repeat(LARGE.bytes);
     for (let n = 0; n < LARGE.count; n++) await this.#call("secret/data/large", { data: { value, n } });
     this.#proxy.repair();
-    await this.#untilStatus("the backup after the gap", (status) => status["archive_gap_to"] !== "");
+    await this.#untilStatus(
+      "the backup after the gap",
+      (status) => Date.parse(String(status["restorable_from"])) >= Date.parse(String(status["archive_gap_to"])),
+    );
     await this.#whileWriting(() => sleep(2000));
     const afterwards = await this.#moment("the backup that ends the gap");
     await this.#caughtUp();

@@ -83,7 +83,7 @@ export async function checkGap(place: Place, { inside, afterwards, status }: Gap
   return [
     ...failsAt("a gap", await replay(place, "newest", inside.logTimeMs), fromMs),
     ...differences(afterwards, await replay(place, "newest", afterwards.logTimeMs)),
-    ...(Date.parse(String(status["restorable_from"])) === toMs ? [] : [`after a gap: ${JSON.stringify(status)}`]),
+    ...(Date.parse(String(status["restorable_from"])) >= toMs ? [] : [`after a gap: ${JSON.stringify(status)}`]),
   ];
 }
 

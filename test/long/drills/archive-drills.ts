@@ -1,4 +1,4 @@
-/** The drill of an archived log that is behind. */
+/** The drills of an archived log. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { globSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -114,4 +114,67 @@ const inNamespace: Drill = {
   },
 };
 
-export const ARCHIVE_DRILLS: readonly Drill[] = [behind, notCopied, inNamespace, recordsBehind];
+const damaged: Drill = {
+  name: "a segment is lost, and later the leader cannot drill",
+  kinds: ["archive_damaged", "backup_undrilled"],
+  // The clock cannot go back afterwards, so no other drill shares the site.
+  plan: { ...ONE_NODE },
+  async run(site, onCall) {
+    const control = await site.restartWithClock(0);
+    const [folder, copy] = [join(site.directory, "rotting"), join(site.directory, "sound")];
+    await site.write(`${AUTO}/config/rot`, {
+      interval: "720h",
+      log_window: "720h",
+      storage_type: "local",
+      path_prefix: folder,
+    });
+    await onCall.until("the first drill", async () => {
+      const { json } = await site.cluster.request(0, { method: "GET", path: `${AUTO}/status/rot` });
+      return Boolean(json?.data?.["last_drill_passed"]);
+    });
+    const segments = join(folder, readdirSync(folder).find((name) => name.startsWith("log-")) ?? "");
+    const segment = join(segments, readdirSync(segments).sort().at(-1) ?? "");
+    renameSync(segment, copy);
+    const lost = await onCall.paged("archive_damaged");
+    assert.match(await lost.run("read"), /archive_damage +no usable segment/);
+    lost.says("Put the file back");
+    renameSync(copy, segment);
+    await lost.cleared();
+
+    // A file in place of the leader's tables leaves the drill no room.
+    const tables = join(site.dataPath(0), "loaded");
+    rmSync(tables, { recursive: true, force: true });
+    writeFileSync(tables, "");
+    control.setClockOffset(3 * 86_400_000);
+    const undrilled = await onCall.paged("backup_undrilled");
+    rmSync(tables);
+    await undrilled.run("operator raft snapshot take");
+    await undrilled.cleared();
+  },
+};
+
+const undeletable: Drill = {
+  name: "the old segments cannot be removed",
+  kinds: ["backup_removal_failing"],
+  plan: ONE_NODE,
+  async run(site, onCall) {
+    const [folder, path] = [join(site.directory, "locked"), `${AUTO}/config/locked`];
+    await site.write(path, { interval: "1h", log_window: "1h", storage_type: "local", path_prefix: folder });
+    const logOf = () => readdirSync(folder).find((name) => name.startsWith("log-"));
+    await onCall.until("the first segment", async () => logOf() !== undefined);
+    await site.write(path, { log_window: 0 });
+    const segments = join(folder, logOf() ?? "");
+    renameSync(segments, `${segments}.away`);
+    writeFileSync(segments, "");
+    await site.write(`${AUTO}/take/locked`, {});
+    const remedy = await onCall.paged("backup_removal_failing");
+    remedy.says("Let the nodes delete files");
+    rmSync(segments);
+    renameSync(`${segments}.away`, segments);
+    await remedy.run("operator raft snapshot take");
+    await remedy.cleared();
+    await site.cluster.request(0, { method: "DELETE", path });
+  },
+};
+
+export const ARCHIVE_DRILLS: readonly Drill[] = [behind, notCopied, inNamespace, recordsBehind, damaged, undeletable];

@@ -21,12 +21,12 @@ export async function storeOpenSettings(root: Writer, clusterVersion: number): P
   const provider = await startProvider();
   root.liveChecks.push({ verify: async () => {}, close: async () => provider[Symbol.dispose]() });
   await root.call(`sys/namespaces/${NAMESPACE.slice(0, -1)}`, {});
-  const placed = (path: string): string => (path.startsWith("sys/storage/") ? path : NAMESPACE + path);
-  const cases = openCases(provider);
-  const write = async (path: string, body: Body) => (await root.call(placed(path), body)).data as Body | undefined;
+  // The command that narrows a backup schedule tries its store, and the provider is none.
+  const cases = openCases(provider).filter(({ path }) => !path.startsWith("sys/storage/"));
+  const write = async (path: string, body: Body) => (await root.call(NAMESPACE + path, body)).data as Body | undefined;
   await storeCases(write, cases, { opens: clusterVersion > LAST_WITH_WIDE_DEFAULTS });
   root.liveChecks.push({ verify: await rightfulClients(new Writer(root.cluster, NAMESPACE), provider) });
-  return cases.map(({ path }) => placed(path));
+  return cases.map(({ path }) => NAMESPACE + path);
 }
 
 /** Runs each command that the check prints, also for the other data of the release. Returns their number. */

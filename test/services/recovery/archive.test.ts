@@ -121,7 +121,7 @@ it("brings back the writes, a transit key and a root password from ten seconds b
 }, 300_000);
 
 it("starts an archive of its own once the restored cluster is released", async () => {
-  expect(await status()).toMatchObject({ restorable_from: "", archive_behind_since: "" });
+  expect(await status()).toMatchObject({ archive_damage: "", archive_behind_since: "" });
   await commandAt(cluster, 0, "operator raft hold release");
   const owners = async () =>
     ((await call(`${AUTO}/backups/main`))["windows"] as { own: boolean }[]).map(({ own }) => own);

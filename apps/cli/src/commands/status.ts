@@ -7,8 +7,8 @@ import { conditionsText, explained } from "../output/conditions.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../output/format.ts";
 import { unsealSummary } from "../output/member-state.ts";
 import { display, print, table } from "../output/output.ts";
-import { windowText } from "../output/restore-window.ts";
 import { type Command, defineApiCommand } from "./common/api-command.ts";
+import { backupRows, backupsOf } from "./common/backup-status.ts";
 
 export const status: Command = defineApiCommand({
   description:
@@ -61,8 +61,8 @@ export const status: Command = defineApiCommand({
     if (members.length > 1) rows.push(["Members", unsealSummary(members)]);
     const migrations = await migrationsOf(api, connection, seal);
     if (migrations !== undefined) rows.push(["Migrations", migrationsText(migrations)]);
-    const backups = await restorableOf(api, connection, seal);
-    rows.push(...restorableRows(backups));
+    const backups = connection.token === undefined || seal["sealed"] === true ? {} : await backupsOf(api);
+    rows.push(...backupRows(backups));
     const isWanted = flags.field === undefined || flags.field.startsWith("conditions");
     const report = isWanted ? await conditionsOf(connection) : undefined;
     const { conditions = [], accepted } = report ?? {};
@@ -137,31 +137,6 @@ async function migrationsOf(
 
 function migrationsText({ pending, waiting }: Migrations): string {
   return `namespaces under way: ${display(pending)}, sealed or locked: ${display(waiting)} (see read sys/migrations)`;
-}
-
-interface Restorable {
-  readonly restorable?: readonly Readonly<Record<"schedule" | "from" | "to", string>>[];
-}
-
-/** The times to which each schedule with an archived log restores, if the token may read the schedules. */
-async function restorableOf(
-  api: ServerApi,
-  { token }: Connection,
-  seal: Readonly<Record<string, unknown>>,
-): Promise<Restorable> {
-  if (token === undefined || seal["sealed"] === true) return {};
-  const ask = async (method: "GET" | "LIST", path: string) =>
-    (await api.send({ method, path: `sys/storage/raft/snapshot-auto/${path}` }).catch(() => undefined))?.json?.data;
-  const windows = [];
-  for (const schedule of ((await ask("LIST", "config"))?.["keys"] ?? []) as readonly string[]) {
-    const { restorable_from: from, restorable_to: to } = (await ask("GET", `status/${schedule}`)) ?? {};
-    if (typeof from === "string" && from !== "") windows.push({ schedule, from, to: String(to) });
-  }
-  return windows.length === 0 ? {} : { restorable: windows };
-}
-
-function restorableRows({ restorable = [] }: Restorable): string[][] {
-  return restorable.map(({ schedule, from, to }) => [`Restorable (${display(schedule)})`, windowText(from, to)]);
 }
 
 /** Gives the reason for the exit code of an unsealed node that serves no requests. Its conditions have the remedy. */

@@ -12,11 +12,13 @@ import type { SharedKeys } from "@strongroom/barrier";
 import {
   type ClusterClient,
   inspectSnapshot,
+  type Replay,
+  replayedSnapshot,
   SnapshotDamagedError,
   SnapshotRefusedError,
   type SnapshotRow,
 } from "@strongroom/cluster";
-import type { ArchivedMoment, BackupHost, SnapshotPlace, VerifiedSnapshot } from "@strongroom/core";
+import type { ArchivedMoment, BackupHost, DrillSteps, SnapshotPlace, VerifiedSnapshot } from "@strongroom/core";
 import { invalid, LogicalError } from "@strongroom/logical";
 import { asError, ByteReader, ByteWriter, fromUtf8, type Logger, toUuid, utf8 } from "@strongroom/runtime";
 import {
@@ -36,6 +38,7 @@ import { findWrongSignature } from "../replay/signatures.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { committedLog } from "./committed-log.ts";
 import { NodeFolders, type NodeFoldersParts } from "./node-folders.ts";
+import { nodeReadBacks } from "./node-read-backs.ts";
 
 const ROWS_METHOD = "snapshots.rows";
 const UNLOAD_METHOD = "snapshots.unload";
@@ -43,6 +46,8 @@ const CALL = { timeoutMs: 5_000 } as const;
 const SMALL_TABLE = { cacheBytes: 1024 * 1024, writeBufferBytes: 4 * 1024 * 1024 } as const;
 /** A table that no row names may still be loading, or its row may not have reached this node. */
 const GRACE_MS = 10 * 60_000;
+/** The table of a drill, beside those of loaded snapshots. */
+const DRILL = "drill";
 const UUID = /^[\da-f-]{36}$/;
 
 export interface NodeBackupHostParts extends NodeFoldersParts {
@@ -56,16 +61,19 @@ export class NodeBackupHost implements BackupHost {
   readonly log: BackupHost["log"];
   readonly folders: NodeFolders;
   readonly reader: BackupHost["reader"];
+  readonly readBacks: NonNullable<BackupHost["readBacks"]>;
   readonly #parts: NodeBackupHostParts;
   readonly #directory: string;
   /** The open tables of worker 0, by snapshot id. */
   readonly #tables = new Map<string, Promise<LevelTable>>();
+  #isDrilling = false;
 
   constructor(parts: NodeBackupHostParts) {
     this.#parts = parts;
     this.log = committedLog(parts.cluster, parts.keys);
     this.folders = new NodeFolders(this, parts);
     this.reader = { ...OFFLINE_READER, verify: (signature) => this.log.verify(signature) };
+    this.readBacks = nodeReadBacks(parts.cluster);
     this.#directory = join(parts.settings.dataDirectory, "loaded");
     if (parts.index !== 0) return;
     parts.cluster.serve(ROWS_METHOD, (payload) => this.#serveRows(new ByteReader(payload)));
@@ -99,7 +107,7 @@ export class NodeBackupHost implements BackupHost {
     if (trailer.mac.length === 0) throw invalid("the snapshot has no signature, so its origin cannot be verified");
     if (findWrongSignature(this.#parts.keys, { trailer }) !== undefined)
       throw invalid("the snapshot's signature is wrong: it was changed, or is of another cluster");
-    return { clusterId: toUuid(header.clusterId), index: header.metadata.index, logTimeMs: header.logTimeMs };
+    return verifiedOf(header);
   }
 
   load(id: string, file: AsyncIterable<Uint8Array>): Promise<SnapshotPlace & VerifiedSnapshot> {
@@ -110,7 +118,24 @@ export class NodeBackupHost implements BackupHost {
   }
 
   loadMoment(id: string, moment: ArchivedMoment): ReturnType<BackupHost["loadMoment"]> {
-    return this.#fill(id, (table) => replayMoment(table, moment, this.#parts.keys));
+    return this.#fill(id, async (table) => verifiedOf((await replayMoment(table, moment, this.#parts.keys)).header));
+  }
+
+  async drill(archived: ArchivedMoment, { rest, onRows }: DrillSteps): Promise<void> {
+    const directory = join(this.#directory, DRILL);
+    await using cleanup = new AsyncDisposableStack();
+    this.#isDrilling = true;
+    cleanup.defer(() => {
+      this.#isDrilling = false;
+    });
+    const remove = () => rm(directory, { recursive: true, force: true });
+    await remove();
+    cleanup.defer(remove);
+    const table = cleanup.adopt(await LevelTable.open(directory, SMALL_TABLE), (opened) => opened.close());
+    const guarded = this.#guarded(table, directory);
+    const write: Table["write"] = (ops) => guarded.write(ops).then(rest);
+    const replay = await replayMoment({ ...guarded, write }, archived, this.#parts.keys);
+    if (onRows !== undefined) await inspectSnapshot(replayedSnapshot(table, replay), (rows) => onRows(rows).then(rest));
   }
 
   async #fill<T>(
@@ -119,14 +144,8 @@ export class NodeBackupHost implements BackupHost {
   ): Promise<SnapshotPlace & T> {
     const directory = this.#pathOf(id);
     const table = await LevelTable.open(directory, SMALL_TABLE);
-    const write: Table["write"] = async (ops) => {
-      if ((await this.roomIn(directory)) < 0) throw invalid("this node's disk has no room for the snapshot");
-      await table.write(ops);
-      const now = this.#parts.clock.wallMs() / 1000;
-      await utimes(directory, now, now);
-    };
     try {
-      const verified = await fill({ write, getSync: (key) => table.getSync(key) });
+      const verified = await fill(this.#guarded(table, directory));
       await table.flush();
       await table.close();
       return { ...verified, id, nodeId: this.#parts.nodeId };
@@ -135,6 +154,19 @@ export class NodeBackupHost implements BackupHost {
       await rm(directory, { recursive: true, force: true });
       throw error;
     }
+  }
+
+  /** Its writes leave the node its free space, and show the sweep that the table is in use. */
+  #guarded(table: Table, directory: string): Pick<Table, "getSync" | "write"> {
+    return {
+      getSync: (key) => table.getSync(key),
+      write: async (ops) => {
+        if ((await this.roomIn(directory)) < 0) throw invalid("this node's disk has no room for the snapshot");
+        await table.write(ops);
+        const now = this.#parts.clock.wallMs() / 1000;
+        await utimes(directory, now, now);
+      },
+    };
   }
 
   async rows({ id, nodeId }: SnapshotPlace, { gte, lt }: KeyRange, count: number): Promise<readonly KeyedRow[]> {
@@ -158,6 +190,7 @@ export class NodeBackupHost implements BackupHost {
     const { clock, logger } = this.#parts;
     for (const id of await readdir(this.#directory).catch(() => [])) {
       try {
+        if (id === DRILL && !this.#isDrilling) await rm(join(this.#directory, DRILL), { recursive: true, force: true });
         if (id === keptId || !UUID.test(id)) continue;
         if (clock.wallMs() - (await stat(this.#pathOf(id))).mtimeMs > GRACE_MS) await this.#remove(id);
       } catch (error) {
@@ -210,4 +243,8 @@ export class NodeBackupHost implements BackupHost {
     if (!UUID.test(id)) throw invalid("a snapshot's id is a UUID");
     return join(this.#directory, id);
   }
+}
+
+function verifiedOf({ clusterId, metadata, logTimeMs }: Replay["header"]): VerifiedSnapshot {
+  return { clusterId: toUuid(clusterId), index: metadata.index, logTimeMs };
 }

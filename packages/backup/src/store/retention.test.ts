@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { listRuns } from "../log/restore-window.ts";
 import { MemoryStore } from "../testing/memory-store.ts";
@@ -5,7 +6,7 @@ import { ModelLog } from "../testing/model-log.ts";
 import { NEVER } from "../testing/store-suite.ts";
 import { backupFileName, listBackups, parseBackupName } from "./backup-name.ts";
 import type { BackupStore } from "./backup-store.ts";
-import { removeOldBackups } from "./retention.ts";
+import { removeOldBackups, removeOldLog } from "./retention.ts";
 
 const [OURS, THEIRS] = ["a".repeat(16), "b".repeat(16)];
 
@@ -52,7 +53,7 @@ describe("removeOldBackups", () => {
 
 describe("removeOldBackups with a window", () => {
   /** The store has backups at 10, 20, 30 and 40 seconds, and a segment for each five. Returns the seconds that stay. */
-  async function kept(retain: number, windowFromMs: number) {
+  async function kept(retain: number, windowFromMs: number | undefined) {
     const [store, log] = [new MemoryStore(), new ModelLog().append(45)];
     const { files } = store.state;
     for (const owner of [OURS, THEIRS]) {
@@ -62,7 +63,11 @@ describe("removeOldBackups with a window", () => {
         if (second % 10 === 0) files.set(backupFileName({ filePrefix: "p", timeMs: second * 1000, owner }), file);
       }
     }
-    expect(await removeOldBackups(store, { owner: OURS, retain, verifiedMs: 40_000, windowFromMs }, NEVER)).toBe("");
+    const retention = { owner: OURS, retain, verifiedMs: 40_000, windowFromMs, mayGoOn: async () => true };
+    expect([await removeOldBackups(store, retention, NEVER), await removeOldLog(store, retention, NEVER)]).toEqual([
+      "",
+      "",
+    ]);
     expect([...files.keys()].filter((path) => path.includes(THEIRS))).toHaveLength(13);
     const backups = await listBackups(store, "", NEVER);
     const timesMs = backups.filter(({ owner }) => owner === OURS).map(({ timeMs }) => timeMs);
@@ -84,6 +89,40 @@ describe("removeOldBackups with a window", () => {
   });
 
   it("removes all segments once the window is off", async () => {
-    expect(await kept(2, Number.POSITIVE_INFINITY)).toEqual({ backups: [40, 30], windows: [] });
+    expect(await kept(2, undefined)).toEqual({ backups: [40, 30], windows: [] });
+  });
+});
+
+describe("removeOldLog", () => {
+  /** Removes a log of 40 segments, and returns the error and the number of segments that stay. */
+  async function swept(onCall: MemoryStore["state"]["onCall"], mayGoOn = async () => true) {
+    const log = new ModelLog().append(40);
+    const files = new Map([[backupFileName({ filePrefix: "p", timeMs: 1, owner: OURS }), new Uint8Array(1)]]);
+    for (const { index } of log.entries) files.set(`log-${OURS}/${log.segment(index, index)[0]}`, new Uint8Array(1));
+    const error = await removeOldLog(
+      new MemoryStore({ files, onCall }),
+      { owner: OURS, verifiedMs: 1, mayGoOn },
+      NEVER,
+    );
+    return [error, files.size - 1];
+  }
+
+  it("removes sixteen segments at a time", async () => {
+    let [running, most] = [0, 0];
+    const slowly = async () => {
+      most = Math.max(most, ++running);
+      await setImmediate();
+      running--;
+    };
+    expect([await swept(slowly), most]).toEqual([["", 0], 16]);
+  });
+
+  it("stops at a refusal, and when the schedule has changed", async () => {
+    const refuse = (call: string, path: string) => {
+      if (call === "remove" && path.includes("/0000000000000020-")) throw new Error("AccessDenied");
+    };
+    expect(await swept(refuse)).toEqual(["AccessDenied", 9]);
+    let asked = 0;
+    expect(await swept(undefined, async () => ++asked <= 2)).toEqual(["", 24]);
   });
 });

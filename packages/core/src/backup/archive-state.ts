@@ -2,7 +2,7 @@
  * What a schedule's row says about its archived log. The archive's end is not in it, because each write of the row would
  * need another segment. All times are in log time.
  */
-import type { LogPosition, RestoreWindow } from "@strongroom/backup";
+import type { LogPosition, ReadBackProgress } from "@strongroom/backup";
 import { fromHex, toHex } from "@strongroom/runtime";
 
 export interface ArchiveState {
@@ -16,12 +16,24 @@ export interface ArchiveState {
   readonly behind?: { readonly sinceMs: number; readonly archivedMs: number; readonly error: string } | undefined;
   /** The last time for which entries were lost before they were archived. The next backup ends it. */
   readonly gap?: { readonly fromMs: number; readonly toMs?: number } | undefined;
+  readonly readBack?: RecordedReadBack | undefined;
+  /** The reason why the last attempt has left old segments in the store. */
+  readonly removalError?: string;
+}
+
+/** The leader's last checkpoint of its read-back. */
+export interface RecordedReadBack {
+  readonly progress: ReadBackProgress;
+  /** The length of the newest span that was read back. */
+  readonly spanMs: number;
+  readonly damage?: { readonly detail: string; readonly sinceMs: number } | undefined;
 }
 
 /** The members of a schedule that concern its archive. */
 interface Archiving {
   readonly logWindowSeconds?: number | undefined;
   readonly archive?: ArchiveState | undefined;
+  readonly removalError?: string;
   readonly verified?: { readonly startMs: number };
 }
 
@@ -67,11 +79,16 @@ export function archiveDueMs(schedule: Archiving, nowMs: number): number {
     : Number.POSITIVE_INFINITY;
 }
 
-/** The newest span without a gap. It ends now unless the archive is behind. */
-export function windowOf(archive: ArchiveState | undefined, nowMs: number): RestoreWindow | undefined {
-  if (archive?.fromMs === undefined) return undefined;
-  const toMs = hasOpenGap(archive) ? archive.gap?.fromMs : archive.behind?.archivedMs;
-  return { fromMs: archive.fromMs, toMs: Math.max(archive.fromMs, toMs ?? Math.floor(nowMs)) };
+/** The earliest moment that retention must keep: the window's start, or that of what the status claims. Undefined without a log. */
+export function keptFromMs({ logWindowSeconds, archive }: Archiving, nowMs: number): number | undefined {
+  if (!logWindowSeconds) return undefined;
+  const claimedMs = archive?.readBack?.spanMs ? archive.readBack.progress.baseMs : nowMs;
+  return Math.min(nowMs - logWindowSeconds * 1000, claimedMs);
+}
+
+/** The reason why old backups or segments stay in the store, or "". */
+export function removalErrorOf({ removalError, archive }: Archiving): string {
+  return removalError || archive?.removalError || "";
 }
 
 /** The time since which writes are not archived, if they are not. */

@@ -7,23 +7,22 @@ import {
   type BackupStore,
   BackupStoreError,
   backupFileName,
-  firstBackupIn,
   type LogPosition,
   listBackups,
-  listRuns,
   parseBackupName,
   recordTimeline,
   removeOldBackups,
-  segmentFolder,
   type TimelineRecord,
 } from "@strongroom/backup";
-import { asError, type Entropy, type RuntimeParts, sleep } from "@strongroom/runtime";
+import { asError, type Entropy, type RuntimeParts } from "@strongroom/runtime";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import type { ClusterView } from "../node/cluster-view.ts";
-import { type ArchiveState, archiveDueMs, archiveOf, startAt, withBackup } from "./archive-state.ts";
+import { type ArchiveState, archiveDueMs, archiveOf, keptFromMs, startAt, withBackup } from "./archive-state.ts";
 import { requireOwnArchive } from "./divergence.ts";
+import { LogSweeper } from "./log-sweeper.ts";
+import { Pace } from "./pace.ts";
 import { BACKUP_JOBS, type Run, type Schedule, type Schedules, sealIndexOf, storeAt } from "./schedules.ts";
 
 const LIMIT_MS = 12 * 3_600_000;
@@ -32,9 +31,6 @@ const LEADER_CHECK_MS = 250;
 /** A run that begins this little after its time does not shift the following ones. */
 const PUNCTUAL_MS = 2_000;
 const MAX_ERROR_LENGTH = 1024;
-/** After each slice of work a backup rests twice as long, which leaves most of the thread to requests. */
-const SLICE_MS = 10;
-const LONGEST_REST_MS = 100;
 
 export interface BackupJobParts extends RuntimeParts {
   readonly schedules: Schedules;
@@ -44,6 +40,7 @@ export interface BackupJobParts extends RuntimeParts {
 }
 
 export function backupJobs(parts: BackupJobParts): CoreJobKind {
+  const sweeper = new LogSweeper(parts);
   return {
     ...BACKUP_JOBS,
     limitMs: LIMIT_MS,
@@ -60,7 +57,7 @@ export function backupJobs(parts: BackupJobParts): CoreJobKind {
       const position = schedule.logWindowSeconds ? (await parts.backups.log.read(0, 0)).applied : undefined;
       const abandoned = new AbortController();
       const ended = AbortSignal.any([signal, abandoned.signal]);
-      const run = new BackupRun(parts, { ...owned, store, name, schedule, position, signal: ended });
+      const run = new BackupRun(parts, { ...owned, store, name, schedule, position, sweeper, signal: ended });
       const stop = parts.timers.every(LEADER_CHECK_MS, () => {
         void run.isSuperseded().then((isSuperseded) => (isSuperseded || !store.isCurrent()) && abandoned.abort());
       });
@@ -82,6 +79,7 @@ interface RunOptions {
   readonly owner: string;
   /** The end of the log before the run, if the schedule archives it. */
   readonly position: LogPosition | undefined;
+  readonly sweeper: LogSweeper;
   readonly signal: AbortSignal;
 }
 
@@ -194,11 +192,11 @@ class BackupRun {
     const { signal } = this.#options;
     const { file } = this.#run;
     const written = createHash("sha256");
-    const bytes = await this.#files.write(file, this.#paced(this.#snapshot(), written), signal);
+    const bytes = await this.#files.write(file, new Pace(this.#parts, signal).over(this.#snapshot(), written), signal);
     const sha256 = written.digest("hex");
     try {
       const read = createHash("sha256");
-      await backups.verify(this.#paced(this.#files.read(file, signal), read));
+      await backups.verify(new Pace(this.#parts, signal).over(this.#files.read(file, signal), read));
       if (read.digest("hex") !== sha256) throw new Error("the store returns another file");
     } catch (cause) {
       // A file that the store did not return may be sound, and stays until the next run.
@@ -224,53 +222,16 @@ class BackupRun {
     }
   }
 
-  async *#paced(
-    chunks: AsyncIterable<Uint8Array>,
-    hash: { update(bytes: Uint8Array): unknown },
-  ): AsyncGenerator<Uint8Array> {
-    const { clock, timers } = this.#parts;
-    const { signal } = this.#options;
-    let sliceAtMs = clock.monotonicMs();
-    for await (const chunk of chunks) {
-      signal.throwIfAborted();
-      hash.update(chunk);
-      yield chunk;
-      const spentMs = clock.monotonicMs() - sliceAtMs;
-      if (spentMs < SLICE_MS) continue;
-      await sleep(timers, Math.min(LONGEST_REST_MS, 2 * spentMs), signal);
-      sliceAtMs = clock.monotonicMs();
-    }
-  }
-
   /** A refused removal is reported apart from the run, since it takes nothing from the backup. */
   async #removeOld(verifiedMs: number): Promise<void> {
-    const { store, name, schedule, signal } = this.#options;
+    const { store, name, schedule, sweeper, signal } = this.#options;
     const now = (await store.read((tx) => this.#parts.schedules.get(tx, name))) ?? schedule;
-    const { retain, removalError = "", logWindowSeconds, archive } = now;
-    const isSwitchedOff = !logWindowSeconds && archive !== undefined;
-    const noWindow = isSwitchedOff ? Number.POSITIVE_INFINITY : undefined;
-    const windowFromMs = logWindowSeconds ? store.nowMs() - logWindowSeconds * 1000 : noWindow;
-    const error = await removeOldBackups(this.#files, { owner: this.#owner, retain, verifiedMs, windowFromMs }, signal);
-    if (isSwitchedOff && error === "")
-      await this.#change((row) => (row.logWindowSeconds ? {} : { archive: undefined }));
-    else if (archive?.fromMs !== undefined && this.#continues(now)) await this.#recordWindow(archive.fromMs);
+    const { retain, removalError = "" } = now;
+    const retention = { owner: this.#owner, retain, verifiedMs, windowFromMs: keptFromMs(now, store.nowMs()) };
+    const error = (await removeOldBackups(this.#files, retention, signal)).slice(0, MAX_ERROR_LENGTH);
     if (error !== "") this.#parts.logger.warn("old backups could not be removed", { schedule: name, reason: error });
-    if (error !== removalError) await this.#change(() => ({ removalError: error.slice(0, MAX_ERROR_LENGTH) }));
-  }
-
-  /** The store says where the window begins now, so a segment that was lost there shortens it too. */
-  async #recordWindow(knownMs: number): Promise<void> {
-    const { name, signal } = this.#options;
-    try {
-      const run = (await listRuns(segmentFolder(this.#files, this.#owner), signal)).at(-1);
-      const own = (await listBackups(this.#files, "", signal)).filter(({ owner }) => owner === this.#owner);
-      const timesMs = own.map(({ timeMs }) => timeMs);
-      const fromMs = run && run.lastIndex > (this.#startIndex ?? 0) ? firstBackupIn(run, timesMs) : undefined;
-      if (fromMs === undefined || fromMs === knownMs) return;
-      await this.#change((now) => (now.archive && this.#continues(now) ? { archive: { ...now.archive, fromMs } } : {}));
-    } catch (error) {
-      this.#parts.logger.warn("the archived log could not be listed", { schedule: name, error: asError(error) });
-    }
+    if (error !== removalError) await this.#change(() => ({ removalError: error }));
+    if (now.archive !== undefined) sweeper.start(name, store);
   }
 
   #isSamePlace({ destination }: Schedule): boolean {

@@ -1,18 +1,21 @@
-/** The duties of every node, leading or not: it watches the backups, archives the log, and removes snapshots that were unloaded. */
+/** The duties of every node, leading or not: it watches the backups, and removes snapshots that were unloaded. The leader also archives, reads back and drills. */
 import type { Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { readLocally } from "../common/read-locally.ts";
-import { archiveOf, behindSinceMs, windowOf } from "./archive-state.ts";
+import { archiveOf, behindSinceMs, removalErrorOf } from "./archive-state.ts";
 import { type BackupMetrics, backupMetrics } from "./backup-metrics.ts";
 import { BackupWatch, type BackupWatchParts } from "./backup-watch.ts";
+import { DailyDrills, type DailyDrillsParts } from "./daily-drills.ts";
+import { drillAgeSeconds } from "./drill-state.ts";
 import type { LoadedSnapshots } from "./loaded-snapshots.ts";
 import { LogArchiver, type LogArchiverParts } from "./log-archiver.ts";
+import { newestSpanMs } from "./read-backs.ts";
 import { ageSeconds, type Schedule } from "./schedules.ts";
 
 const SWEEP_EVERY_MS = 60_000;
 
-interface BackupKeeperParts extends BackupWatchParts, LogArchiverParts {
+interface BackupKeeperParts extends BackupWatchParts, DailyDrillsParts, LogArchiverParts {
   readonly loaded: LoadedSnapshots;
 }
 
@@ -23,12 +26,14 @@ export class BackupKeeper implements BackgroundTask {
   readonly #reported = new Map<string, BackupMetrics>();
   readonly #watch: BackupWatch;
   readonly #archiver: LogArchiver;
+  readonly #drills: DailyDrills;
   #sweepAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: BackupKeeperParts) {
     this.#parts = parts;
     this.#watch = new BackupWatch(parts);
     this.#archiver = new LogArchiver(parts);
+    this.#drills = new DailyDrills(parts);
   }
 
   async run(leader: LeaderStore): Promise<void> {
@@ -40,7 +45,7 @@ export class BackupKeeper implements BackgroundTask {
     if (barrier.sealed) {
       this.#reportOnly([]);
       backups.folders?.keep([]);
-      this.#archiver.stop();
+      this.close();
       this.#watch.pause();
       return;
     }
@@ -50,6 +55,8 @@ export class BackupKeeper implements BackgroundTask {
       backups.folders?.keep(folders.map(({ destination }) => destination.pathPrefix));
       this.#archiver.tick(tx, all, leader);
       this.#watch.tick(tx, all, leader);
+      this.#parts.readBacks.tick(tx, all, leader);
+      this.#drills.tick(tx, all, leader);
       this.#sweep(tx);
     });
   }
@@ -61,6 +68,8 @@ export class BackupKeeper implements BackgroundTask {
 
   close(): void {
     this.#archiver.stop();
+    this.#parts.readBacks.stop();
+    this.#drills.stop();
   }
 
   /** Returns the schedules by name. */
@@ -77,11 +86,12 @@ export class BackupKeeper implements BackgroundTask {
       gauges.age.set(ageSeconds(schedule, store.logTimeMs()));
       gauges.interval.set(schedule.intervalSeconds);
       gauges.errors.set(schedule.errors);
-      gauges.removalFails.set(schedule.removalError ? 1 : 0);
+      gauges.removalFails.set(removalErrorOf(schedule) === "" ? 0 : 1);
+      gauges.drillAge.set(drillAgeSeconds(schedule, store.logTimeMs()));
       gauges.bytes.set(schedule.verified?.bytes ?? 0);
       const [archive, nowMs] = [archiveOf(schedule, schedules.ownerOf(tx, name)), store.logTimeMs()];
-      const window = windowOf(archive, nowMs);
-      gauges.window.set(window === undefined ? 0 : Math.floor((window.toMs - window.fromMs) / 1000));
+      const windows = this.#parts.readBacks.windows(name);
+      gauges.window.set(Math.floor((windows ? newestSpanMs(windows) : (archive?.readBack?.spanMs ?? 0)) / 1000));
       gauges.archiveLag.set(Math.ceil((nowMs - (behindSinceMs(archive) ?? nowMs)) / 1000));
     }
     return all;

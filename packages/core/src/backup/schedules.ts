@@ -17,6 +17,7 @@ import type { JobPlanner } from "../jobs/job-planner.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import type { ClusterMember } from "../node/cluster-view.ts";
 import type { ArchiveState } from "./archive-state.ts";
+import type { DrillState } from "./drill-state.ts";
 import { recordOf, timelineRowOf } from "./own-timeline.ts";
 
 export type Destination =
@@ -62,6 +63,7 @@ export interface Schedule extends ScheduleSettings {
   readonly removalError?: string;
   /** Present from the first backup with a log window until its segments are removed. */
   readonly archive?: ArchiveState | undefined;
+  readonly drill?: DrillState | undefined;
 }
 
 const MAX_SCHEDULES = 32;

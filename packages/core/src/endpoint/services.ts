@@ -2,6 +2,7 @@
 
 import type { AuditTable } from "../audit/audit-table.ts";
 import type { LoadedSnapshots } from "../backup/loaded-snapshots.ts";
+import type { ReadBacks } from "../backup/read-backs.ts";
 import type { Schedules } from "../backup/schedules.ts";
 import type { Budgets } from "../budgets/budgets.ts";
 import type { Source } from "../expiring/entry.ts";
@@ -70,6 +71,7 @@ export interface CoreServices {
   readonly idempotency: Idempotency;
   readonly auditTable: AuditTable;
   readonly schedules: Schedules;
+  readonly readBacks: ReadBacks;
   readonly loadedSnapshots: LoadedSnapshots;
   readonly feed: ChangeFeed;
   readonly streams: OpenStreams;

@@ -1,6 +1,6 @@
 /** The parts of backups that need the snapshot format, this node's disk or other nodes. `apps/server` provides them. */
-import type { ArchiveReader, BackupStore, CommittedLog, FolderGuard, Moment } from "@strongroom/backup";
-import type { KeyedRow, KeyRange } from "@strongroom/storage";
+import type { ArchiveReader, BackupStore, CommittedLog, FolderGuard, Moment, RestoreWindow } from "@strongroom/backup";
+import type { KeyedRow, KeyRange, TableEntry } from "@strongroom/storage";
 
 export interface VerifiedSnapshot {
   /** The id of the cluster that saved it, as a UUID. It differs from this cluster's after a restore. */
@@ -35,9 +35,34 @@ interface MemberFolders {
   keep(paths: readonly string[]): void;
 }
 
+/** What the leader has read back of one schedule. */
+export interface Restorable {
+  /** Times on the wall. The oldest comes first. */
+  readonly spans: readonly RestoreWindow[];
+  /** The reason why the spans do not grow, if they do not. */
+  readonly failure: string | undefined;
+}
+
+/** The read-back runs in one worker of the leader. */
+interface ReadBackCalls {
+  /** Makes this worker answer for its node. */
+  serve(own: (schedule: string) => Restorable): void;
+  /** Gives undefined if the node does not answer. */
+  ask(nodeId: number, schedule: string): Promise<Restorable | undefined>;
+}
+
+export interface DrillSteps {
+  /** Is awaited after each piece of work. */
+  readonly rest: () => Promise<void>;
+  /** Gets the state's rows in the order of their keys. */
+  readonly onRows?: (rows: readonly TableEntry[]) => Promise<void>;
+}
+
 export interface BackupHost extends FolderGuard {
   /** Absent on a node without a control plane. */
   readonly folders?: MemberFolders;
+  /** Absent like `folders`. */
+  readonly readBacks?: ReadBackCalls;
   readonly log: KeptLog;
   /** Ignores the records and marks that this cluster's keyring has not signed. */
   readonly reader: ArchiveReader;
@@ -49,6 +74,8 @@ export interface BackupHost extends FolderGuard {
   load(id: string, file: AsyncIterable<Uint8Array>): Promise<SnapshotPlace & VerifiedSnapshot>;
   /** Works like `load`, with the moment's backup and its archived log. */
   loadMoment(id: string, moment: ArchivedMoment): Promise<SnapshotPlace & VerifiedSnapshot>;
+  /** Works like `loadMoment`, and keeps nothing. Only one may run at a time. */
+  drill(moment: ArchivedMoment, steps: DrillSteps): Promise<void>;
   /** The first rows of a range, at most `count`. Only an empty result means its end. Works on any node. */
   rows(place: SnapshotPlace, range: KeyRange, count: number): Promise<readonly KeyedRow[]>;
   /** Removes the rows. Never rejects: a node that is away removes them with `sweep`. */

@@ -6,7 +6,7 @@ export {
   readAutopilotSettings,
   writeAutopilotSettings,
 } from "./autopilot-settings.ts";
-export type { BackupHost } from "./backup-host.ts";
+export type { BackupHost, Restorable } from "./backup-host.ts";
 export { changeBrowserSettings, readBrowserSettings } from "./browser-settings.ts";
 export {
   type ClusterMember,

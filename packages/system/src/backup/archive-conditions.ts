@@ -13,9 +13,19 @@ export const ARCHIVE_BEHIND: ConditionKind = defineCondition({
   remedy: `Repair the store, or correct the schedule. The leader then catches up, or takes a new backup. \`strongroom read ${STATUS}/SUBJECT\` shows how far a restore reaches.`,
 });
 
+export const ARCHIVE_DAMAGED: ConditionKind = defineCondition({
+  name: "archive_damaged",
+  severity: "warning",
+  scope: "cluster",
+  summary: "The leader cannot read a part of the archive back, so some moments of the window cannot be restored.",
+  remedy:
+    `Put the file back, or repair the store. \`strongroom read ${STATUS}/SUBJECT\` shows what still restores. ` +
+    "The leader takes a new backup, and the condition ends when the damage has left the window.",
+});
+
 export function archiveConditions({ schedules }: Pick<CoreServices, "schedules">): ConditionSource {
   return {
-    kinds: [ARCHIVE_BEHIND],
+    kinds: [ARCHIVE_BEHIND, ARCHIVE_DAMAGED],
     // A token that may read a schedule's status sees its conditions too.
     namespaced: true,
     async search({ tx, namespace, viewer, add }) {
@@ -23,10 +33,12 @@ export function archiveConditions({ schedules }: Pick<CoreServices, "schedules">
       for (const name of schedules.names(tx)) {
         const schedule = schedules.get(tx, name);
         const archive = schedule && archiveOf(schedule, schedules.ownerOf(tx, name));
+        if (archive === undefined || !viewer.may("read", `${STATUS}/${name}`)) continue;
+        if (archive.readBack?.damage !== undefined) add(ARCHIVE_DAMAGED, { name, ...archive.readBack.damage });
         const sinceMs = behindSinceMs(archive);
-        if (sinceMs === undefined || !viewer.may("read", `${STATUS}/${name}`)) continue;
+        if (sinceMs === undefined) continue;
         const detail =
-          archive?.behind === undefined
+          archive.behind === undefined
             ? "the archive has a gap, and waits for a new backup"
             : archive.behind.error || "the store is slow, or does not answer";
         add(ARCHIVE_BEHIND, { name, detail, sinceMs });

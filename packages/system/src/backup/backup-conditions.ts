@@ -13,6 +13,7 @@ import type { Transaction } from "@strongroom/storage";
 import { lastSavedMs } from "../raft/saved-snapshot.ts";
 import { type MemberFindings, surveyBackups } from "./member-findings.ts";
 import { BACKUP_IN_NAMESPACE, whyInNamespace } from "./namespace-conditions.ts";
+import { addUpkeep, BACKUP_REMOVAL_FAILING, BACKUP_UNDRILLED } from "./upkeep-conditions.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "schedules">;
 
@@ -71,6 +72,8 @@ export function backupConditions(services: Services): ConditionSource {
       BACKUP_UNSCHEDULED,
       BACKUP_SHARES_DISK,
       BACKUP_IN_NAMESPACE,
+      BACKUP_UNDRILLED,
+      BACKUP_REMOVAL_FAILING,
     ],
     // A token that may read a schedule's status sees its conditions too.
     namespaced: true,
@@ -92,6 +95,7 @@ export function backupConditions(services: Services): ConditionSource {
         const schedule = schedules.get(tx, name);
         if (schedule === undefined) continue;
         addRuns(survey, name, schedule);
+        addUpkeep(survey, name, schedule);
         addUnreadable(survey, { name, schedule }, reports);
         // On Kubernetes another disk is no remedy.
         if (kubernetesNamespace === undefined) addSharedDisk(survey, { name, schedule, mustBeShared }, reports);

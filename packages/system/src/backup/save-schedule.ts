@@ -29,7 +29,8 @@ export function saveSchedule(
   const kept = isSamePlace ? before.archive : undefined;
   // Without a window only the owner stays, so that the next backup removes the segments.
   const archive = settings.logWindowSeconds ? kept : kept && { owner: kept.owner };
-  const changed = { createdMs, errors: 0, ...before, ...settings, archive };
+  const drill = isSamePlace ? before.drill : undefined;
+  const changed = { createdMs, errors: 0, ...before, ...settings, archive, drill };
   const regularMs = Math.max(createdMs, lastMs + settings.intervalSeconds * 1000);
   schedules.put(transaction, name, {
     ...changed,

@@ -7,12 +7,12 @@ import {
   archiveOf,
   behindSinceMs,
   type Destination,
+  removalErrorOf,
   type Schedule,
   storeAt,
-  windowOf,
 } from "@strongroom/core/backup";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { BackupHost } from "@strongroom/core/node";
+import type { BackupHost, Restorable } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, invalid } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
@@ -24,7 +24,7 @@ import { checkedUrls, saveSchedule } from "./save-schedule.ts";
 import { changedSettings, SCHEDULE_FIELDS, SCHEDULE_FORM, settingsBody, UNUSED_STORE_CA } from "./schedule-fields.ts";
 import { takeBackupPath } from "./take-backup.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "schedules">;
+type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "readBacks" | "schedules">;
 
 const TRIAL_MS = 10_000;
 
@@ -121,7 +121,7 @@ function schedulePath(services: Services): SystemPath {
 }
 
 function statusPath(services: Services): SystemPath {
-  const { schedules } = services;
+  const { schedules, readBacks } = services;
   return defineSystemPath({
     pattern: "storage/raft/snapshot-auto/status/:name",
     access: "sudo",
@@ -130,16 +130,21 @@ function statusPath(services: Services): SystemPath {
     operations: {
       read: {
         summary: "Show the outcome of a schedule's last run.",
-        handler: ({ transaction, nowMs }, fields) => {
-          const schedule = schedules.get(transaction, fields.get("name"));
+        async handler({ transaction, nowMs }, fields) {
+          const name = fields.get("name");
+          const schedule = schedules.get(transaction, name);
           if (schedule === undefined) return { kind: "not-found" };
-          const archive = archiveBody(schedule, schedules.ownerOf(transaction, fields.get("name")), nowMs);
-          return { kind: "data", data: { ...archive, ...statusBody(schedule, nowMs) } };
+          const archive = archiveOf(schedule, schedules.ownerOf(transaction, name));
+          const restorable = archive?.fromMs === undefined ? undefined : await readBacks.restorable(name);
+          return { kind: "data", data: { ...archiveBody(archive, restorable), ...statusBody(schedule, nowMs) } };
         },
       },
     },
     synopsis: "The state of a backup schedule.",
-    description: "Every node gives the same answer. A time or an address is empty if there is no such run.",
+    description:
+      "Every node gives the same answer. A time or an address is empty if there is no such run. " +
+      "restorable_from and restorable_to bound the newest span that the leader has read back from the store, and each of its moments restores. " +
+      "restorable_earlier has the spans before gaps, the newest first. archive_damage says what the window lacks, and read_back_error why it does not grow.",
   });
 }
 
@@ -148,7 +153,9 @@ function statusBody(schedule: Schedule, nowMs: number): JsonMembers {
   return {
     age_seconds: ageSeconds(schedule, nowMs),
     consecutive_errors: schedule.errors,
-    last_removal_error: schedule.removalError ?? "",
+    last_drill_error: schedule.drill?.error ?? "",
+    last_drill_passed: time(schedule.drill?.passedMs),
+    last_removal_error: removalErrorOf(schedule),
     last_snapshot_end: time(last?.endMs),
     last_snapshot_error: last?.error ?? "",
     last_snapshot_start: time(last?.startMs),
@@ -162,14 +169,16 @@ function statusBody(schedule: Schedule, nowMs: number): JsonMembers {
   };
 }
 
-function archiveBody(schedule: Schedule, owner: string, nowMs: number): JsonMembers {
-  const archive = archiveOf(schedule, owner);
-  const window = windowOf(archive, nowMs);
+function archiveBody(archive: Schedule["archive"], restorable: Restorable | undefined): JsonMembers {
+  const [window, ...earlier] = restorable?.spans.toReversed() ?? [];
   return {
     archive_behind_since: time(behindSinceMs(archive)),
+    archive_damage: archive?.readBack?.damage?.detail ?? "",
     archive_error: archive?.behind?.error ?? "",
     archive_gap_from: time(archive?.gap?.fromMs),
     archive_gap_to: time(archive?.gap?.toMs),
+    read_back_error: restorable?.failure ?? "",
+    restorable_earlier: earlier.map(({ fromMs, toMs }) => ({ from: time(fromMs), to: time(toMs) })),
     restorable_from: time(window?.fromMs),
     restorable_to: time(window?.toMs),
   };

@@ -23,6 +23,7 @@ export const NO_BACKUP_HOST: BackupHost = {
   verify: refuse,
   load: refuse,
   loadMoment: refuse,
+  drill: refuse,
   rows: refuse,
   unload: async () => {},
   sweep: async () => {},

@@ -81,6 +81,7 @@ function folderHost(): BackupHost {
   return {
     ...NO_BACKUP_HOST,
     reader: { ...NO_BACKUP_HOST.reader },
+    drill: async () => {},
     checkPath() {},
     tryStore: (store, signal) => tryStore(store, "test", signal),
     roomIn: async () => Number.POSITIVE_INFINITY,
