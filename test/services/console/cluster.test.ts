@@ -46,7 +46,7 @@ describe("the cluster's page", () => {
       .toBeGreaterThan(0);
     const page = await newPage();
     await logIn(page, url("cluster"), nodes.cluster.rootToken);
-    await sees(page, "verified");
+    await sees(page, "last run succeeded");
     await page.getByRole("row", { name: /secret\/vendor.*in 3 days/ }).waitFor();
 
     const victim = (await nodes.cluster.leader()) === 1 ? 0 : 1;

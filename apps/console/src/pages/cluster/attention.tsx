@@ -13,7 +13,7 @@ import { SecretName } from "../../components/secret-name.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import { Ago } from "../../components/time.tsx";
-import type { ScheduleStatus } from "../setup/backups.tsx";
+import { problemsOf, ScheduleState, type ScheduleStatus } from "../setup/backups.tsx";
 import { sizeText } from "./size.ts";
 
 const AUTO = "sys/storage/raft/snapshot-auto";
@@ -46,24 +46,23 @@ export function Backups(): ReactNode {
 function Backup({ name }: { readonly name: string }): ReactNode {
   return (
     <Loaded query={useRead<ScheduleStatus>(`${AUTO}/status/${name}`, SLOWLY)}>
-      {({ consecutive_errors: errors, last_success_start: last, ...status }) => (
+      {(status) => (
         <Facts
           facts={{
             Schedule: (
               <span className="row">
                 {name}
-                <Badge tone={errors > 0 ? "bad" : last ? "good" : "neutral"}>
-                  {errors > 0 ? "failing" : last ? "verified" : "not run yet"}
-                </Badge>
+                <ScheduleState status={status} />
               </span>
             ),
-            "Last backup": last && (
+            "Last backup": status.last_success_start && (
               <>
-                <Ago time={last} />, {sizeText(status.last_success_bytes)}
+                <Ago time={status.last_success_start} />, {sizeText(status.last_success_bytes)}
               </>
             ),
+            "Last drill": status.last_drill_passed && <Ago time={status.last_drill_passed} />,
             Next: status.next_snapshot_start && <Ago time={status.next_snapshot_start} />,
-            Error: status.last_snapshot_error,
+            Error: problemsOf(status)[0] ?? status.archive_error,
           }}
         />
       )}

@@ -14,16 +14,24 @@ import { sizeText } from "../cluster/size.ts";
 import { SCHEDULES } from "./catalog.ts";
 import { SetupLink } from "./setup-link.tsx";
 
+type Span = Readonly<Record<"from" | "to", string>>;
+
 export interface ScheduleStatus {
   readonly archive_behind_since: string;
+  readonly archive_damage: string;
   readonly archive_error: string;
   readonly consecutive_errors: number;
+  readonly last_drill_error: string;
+  readonly last_drill_passed: string;
   readonly last_removal_error: string;
   readonly last_snapshot_error: string;
   readonly last_snapshot_url: string;
   readonly last_success_bytes: number;
   readonly last_success_start: string;
   readonly next_snapshot_start: string;
+  readonly read_back_error: string;
+  /** A node of the previous release sends none. */
+  readonly restorable_earlier?: readonly Span[];
   readonly restorable_from: string;
   readonly restorable_to: string;
   readonly shares_data_disk: boolean;
@@ -78,11 +86,15 @@ function Schedule({ name }: { readonly name: string }): ReactNode {
       )}
     </>
   );
-  const problem = status.data?.last_snapshot_error || status.data?.last_removal_error;
   return (
     <Card title={name} actions={actions}>
       <Failure error={status.error} />
-      {problem && <Notice tone="bad">{problem}</Notice>}
+      {status.data &&
+        problemsOf(status.data).map((problem) => (
+          <Notice key={problem} tone="bad">
+            {problem}
+          </Notice>
+        ))}
       {status.data?.archive_behind_since && (
         <Notice tone="warn">
           The archived log lacks the writes since <Moment time={status.data.archive_behind_since} />.{" "}
@@ -101,18 +113,64 @@ function Schedule({ name }: { readonly name: string }): ReactNode {
 }
 
 export function scheduleFacts(status: ScheduleStatus): Record<string, ReactNode> {
-  const { consecutive_errors: errors, last_success_start: last, next_snapshot_start: next } = status;
-  const state = last ? <Badge tone="good">working</Badge> : <Badge>no backup yet</Badge>;
+  const { last_success_start: last, last_drill_passed: drilled, next_snapshot_start: next } = status;
   return {
-    State: errors > 0 ? <Badge tone="bad">failing</Badge> : state,
+    State: <ScheduleState status={status} />,
     "Last backup": last && <Ago time={last} />,
-    Restorable: status.restorable_from && (
-      <>
-        from <Moment time={status.restorable_from} /> to <Moment time={status.restorable_to} />
-      </>
+    Restorable: status.restorable_from ? (
+      <Spans status={status} />
+    ) : (
+      status.read_back_error && `nothing is known: ${status.read_back_error}`
     ),
+    "Last drill": last && (drilled ? <Ago time={drilled} /> : "none has passed yet"),
     File: last && <code>{status.last_snapshot_url}</code>,
     Size: last && sizeText(status.last_success_bytes),
     "Next run": next && (Date.parse(next) > Date.now() ? <Ago time={next} /> : "due now"),
   };
+}
+
+/** Only an archived log uses the store all the time. Without one, nothing is known beyond the last run. */
+export function ScheduleState({ status }: { readonly status: ScheduleStatus }): ReactNode {
+  if (status.consecutive_errors > 0 || status.archive_behind_since) return <Badge tone="bad">failing</Badge>;
+  if (problemsOf(status).length > 0) return <Badge tone="warn">needs attention</Badge>;
+  if (!status.last_success_start) return <Badge>no backup yet</Badge>;
+  const isWorking = status.restorable_from !== "" && !status.read_back_error;
+  return isWorking ? <Badge tone="good">working</Badge> : <Badge>last run succeeded</Badge>;
+}
+
+export function problemsOf(status: ScheduleStatus): string[] {
+  const {
+    last_snapshot_error: run,
+    archive_damage: damage,
+    last_drill_error: drill,
+    last_removal_error: removal,
+  } = status;
+  return [
+    run,
+    damage && `The archive is damaged: ${damage}`,
+    drill && `The last drill has failed: ${drill}`,
+    removal && `Old files stay in the store: ${removal}`,
+  ].filter(Boolean);
+}
+
+/** Shows the newest span first, and the gaps between them. */
+function Spans({ status }: { readonly status: ScheduleStatus }): ReactNode {
+  const { restorable_from: from, restorable_to: to, restorable_earlier: earlier = [] } = status;
+  return [{ from, to }, ...earlier].map((span, at) => {
+    // Times are shown in whole seconds, and both ends must be ones that restore.
+    const [first, last] = [Math.ceil(Date.parse(span.from) / 1000), Math.floor(Date.parse(span.to) / 1000)];
+    const moment = (seconds: number) => <Moment time={new Date(seconds * 1000).toISOString()} />;
+    return (
+      <div key={span.from}>
+        {at > 0 && "and, before a gap, "}
+        {first <= last ? (
+          <>
+            from {moment(first)} to {moment(last)}
+          </>
+        ) : (
+          `from ${span.from} to ${span.to}`
+        )}
+      </div>
+    );
+  });
 }

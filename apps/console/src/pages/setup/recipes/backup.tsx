@@ -74,7 +74,7 @@ export const backup: Recipe<Name> = {
       },
     ];
   },
-  test({ name }) {
+  test({ name, window }) {
     const path = `${SCHEDULES}status/${name}`;
     return {
       title: "wait for the first backup, which is read back and verified",
@@ -86,7 +86,10 @@ export const backup: Recipe<Name> = {
         const status = await until(signal, async () => {
           const now = await read<ScheduleStatus>(path);
           if (now.consecutive_errors > earlier) throw new Error(now.last_snapshot_error);
-          return now.consecutive_errors === 0 && now.last_success_start !== "" ? now : undefined;
+          const problem = now.archive_damage || now.archive_error;
+          if (problem) throw new Error(problem);
+          const isReadBack = window === "0s" || now.restorable_from !== "";
+          return now.consecutive_errors === 0 && now.last_success_start !== "" && isReadBack ? now : undefined;
         });
         const content = (
           <>
