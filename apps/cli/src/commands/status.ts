@@ -61,7 +61,7 @@ export const status: Command = defineApiCommand({
     if (members.length > 1) rows.push(["Members", unsealSummary(members)]);
     const migrations = await migrationsOf(api, connection, seal);
     if (migrations !== undefined) rows.push(["Migrations", migrationsText(migrations)]);
-    const backups = connection.token === undefined || seal["sealed"] === true ? {} : await backupsOf(api);
+    const backups = await backupsOf(api, connection, seal);
     rows.push(...backupRows(backups));
     const isWanted = flags.field === undefined || flags.field.startsWith("conditions");
     const report = isWanted ? await conditionsOf(connection) : undefined;

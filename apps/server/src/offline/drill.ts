@@ -13,8 +13,13 @@ import { type ConfigOverrides, parseServerConfigs, readConfigFiles } from "../co
 import type { RestorableState } from "../replay/restore-point.ts";
 import { findWrongSignature } from "../replay/signatures.ts";
 import { openKeyServices } from "../seal/configured-key-services.ts";
+import type { DrilledWindow } from "./window-drill.ts";
+
+export { type DrilledWindow, drillWindow } from "./window-drill.ts";
 
 export interface DrillArguments extends RestorableState {
+  /** The files from before the state, whose signatures the state's keyring verifies too. */
+  readonly earlier?: DrilledWindow["signed"] | undefined;
   /** A server's configuration with the seal's key service. Empty: the snapshot is opened with key shares. */
   readonly configFiles: readonly string[];
   readonly overrides: ConfigOverrides;
@@ -45,7 +50,9 @@ export async function drillSnapshot(given: DrillArguments): Promise<DrilledSnaps
     barrier.open({ rootKey: rootKey.expose(), barrierId: record.barrierId, clusterId, keyringRecord });
     const drill = new Drill(barrier);
     const inspected = await inspectSnapshot(given.open(), (rows) => drill.add(rows));
-    const wrong = findWrongSignature(keys, given.replay ?? inspected, given.moment);
+    const wrong =
+      findWrongSignature(keys, given.replay ?? inspected, given.moment) ??
+      given.earlier?.map((each) => findWrongSignature(keys, each)).find((part) => part !== undefined);
     if (wrong !== undefined) {
       throw new SnapshotRefusedError(`The ${wrong}'s signature is wrong: it was changed after it was saved.`);
     }

@@ -193,9 +193,12 @@ describe("a snapshot that is loaded until a time", () => {
     await expect(load({ until: "1h", url: "x" })).rejects.toThrow("400 give either url or until");
     await expect(load({ until: "48h" })).rejects.toThrow(/^400 .* has no backup from before/);
     await writeAndArchive("fifth");
-    const path = join(logIn(backups), present((await segmentsIn(backups)).at(-1), "there is a segment").name);
+    const last = present((await segmentsIn(backups)).at(-1), "there is a segment");
+    const path = join(logIn(backups), last.name);
     writeFileSync(path, readFileSync(path).subarray(0, -1));
-    await expect(load({ until: "0s" })).rejects.toThrow(/^400 The archived log cannot be replayed beyond .* cut/);
+    // The damage makes a backup due, which then serves all later times.
+    const inside = new Date(last.toMs).toISOString();
+    await expect(load({ until: inside })).rejects.toThrow(/^400 The archived log cannot be replayed beyond .* cut/);
     await until(() => readdirSync(join(original.settings.dataDirectory, "loaded")).length === 0);
   });
 });

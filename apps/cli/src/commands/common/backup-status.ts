@@ -1,4 +1,5 @@
 /** What `status` shows about the backup schedules. */
+import type { Connection } from "../../http/connection.ts";
 import type { ServerApi } from "../../http/server-api.ts";
 import { display } from "../../output/output.ts";
 import { windowText } from "../../output/restore-window.ts";
@@ -13,7 +14,12 @@ interface BackupStatus {
 }
 
 /** Has only the schedules that the token may read. */
-export async function backupsOf(api: ServerApi): Promise<BackupStatus> {
+export async function backupsOf(
+  api: ServerApi,
+  { token }: Connection,
+  seal: Readonly<Record<string, unknown>>,
+): Promise<BackupStatus> {
+  if (token === undefined || seal["sealed"] === true) return {};
   const ask = async (method: "GET" | "LIST", path: string) =>
     (await api.send({ method, path: `sys/storage/raft/snapshot-auto/${path}` }).catch(() => undefined))?.json?.data;
   const restorable = [];

@@ -35,6 +35,8 @@ export type MomentFlags = Readonly<Record<keyof typeof MOMENT_FLAGS, string | un
 export const RESTORE_SOURCE_HELP: string = `A folder, also one in a bucket, stands for its newest moment: its newest backup, and the log that was archived after it. With -until it stands for an earlier one, and is refused if nothing proves the state of that time. A copy is used only if -timeline names it. ${FILE_HELP}`;
 
 export interface RestoreSource extends SnapshotSource, RestorableState, AsyncDisposable {
+  /** Set if the source is a folder. */
+  readonly archive?: Archive;
   readonly unused?: UnusedLog | undefined;
   /** Names the span after the archive's end, if the source is a folder. */
   readonly unaccounted?: string;
@@ -76,19 +78,9 @@ async function replayed(
   for (const other of moment.passedOver) terminal.error(`Passed over ${other}\n`);
   terminal.error(`The newest backup${untilMs === undefined ? "" : " before that time"} is ${moment.backup}.\n`);
   await using cleanup = new AsyncDisposableStack();
-  let directory: string | undefined;
-  const workDirectory = (): string => {
-    directory = workDirectoryFor(dataDirectory);
-    return directory;
-  };
-  const removeWork = (): void => {
-    // A compaction may still be creating files.
-    if (directory !== undefined) rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
-  };
-  requireLinux("The replay of an archived log");
-  keepNewFilesPrivate();
   const bar = new ProgressBar(terminal, "Replaying the log", Math.max(1, moment.log?.segments ?? 0));
-  const writer = cleanup.use(new InterruptibleWriter(removeWork));
+  const { writer, workDirectory } = replayRoom(dataDirectory);
+  cleanup.use(writer);
   const opening = writer.run((signal) =>
     backups.openRestorePoint(moment, workDirectory, { signal, onSegment: () => bar.add() }),
   );
@@ -104,7 +96,23 @@ async function replayed(
   const unaccounted = backups.unaccountedText(moment, nodeClock.wallMs());
   const kept = cleanup.move();
   const name = archive.store.url(moment.backup);
-  return { name, open, replay, moment, unused, unaccounted, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+  return { name, open, replay, archive, moment, unused, unaccounted, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+}
+
+/** Gives replays their directories, one after the other. Until `writer` is disposed of, an interrupt removes the last. */
+export function replayRoom(dataDirectory?: string): { writer: InterruptibleWriter; workDirectory: () => string } {
+  requireLinux("The replay of an archived log");
+  keepNewFilesPrivate();
+  let directory: string | undefined;
+  const writer = new InterruptibleWriter(() => {
+    // A compaction may still be creating files.
+    if (directory !== undefined) rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
+  });
+  const workDirectory = (): string => {
+    directory = workDirectoryFor(dataDirectory);
+    return directory;
+  };
+  return { writer, workDirectory };
 }
 
 /** Works like `readSnapshot`. A replay has checked its snapshot already. */
