@@ -2,7 +2,15 @@
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { encodeSegment, FolderStore, listSegments, readArchive, readSegments, resolveMoment } from "@strongroom/backup";
+import {
+  encodeSegment,
+  FolderStore,
+  listSegments,
+  parseBackupName,
+  readArchive,
+  readSegments,
+  resolveMoment,
+} from "@strongroom/backup";
 import { collect } from "@strongroom/backup/testing";
 import { fromHex, present } from "@strongroom/runtime";
 import { until } from "@strongroom/runtime/testing";
@@ -25,9 +33,11 @@ let original: InlineNode;
 /** Between the write of "second" and the rekey. */
 let earlier = "";
 let clusterId: Uint8Array;
+/** That of the original's files. The restored nodes archive into the same folder. */
+let owner = "";
 
 const logIn = (folder: string): string => join(folder, present(readdirSync(folder).find(isLog), "there is a log"));
-const isLog = (name: string): boolean => name.startsWith("log-");
+const isLog = (name: string): boolean => name === `log-${owner}`;
 const segmentsIn = (folder: string) => collect(listSegments(new FolderStore(logIn(folder)), 0, NEVER));
 
 /** Returns a time that no entry has. The nodes run in this thread, so they log nothing while it is blocked. */
@@ -81,8 +91,9 @@ beforeAll(async () => {
   const schedule = { storage_type: "local", path_prefix: backups, interval: "1h", retain: 9, log_window: "24h" };
   await until(() => original.ask("PUT", `${AUTO}/config/main`, schedule).then(Boolean, () => false));
   await until(async () => Boolean((await original.ask("GET", `${AUTO}/status/main`))["last_snapshot_url"]));
-  await until(() => readdirSync(backups).some(isLog));
   const [first] = readdirSync(backups).filter((name) => name.endsWith(".snap"));
+  owner = parseBackupName(first ?? "")?.owner ?? "";
+  await until(() => readdirSync(backups).some(isLog));
   await original.ask("PUT", "kv/app", { key: "second" });
   earlier = pause();
   await original.ask("PUT", "sys/rotate");
@@ -140,7 +151,7 @@ describe("a restore from a folder", () => {
     ["end", -40],
   ])("names a backup that is cut near its %s, and reaches the same moment without it", async (place, end) => {
     const copy = copyOfBackups(`cut-${place}`);
-    const names = readdirSync(copy).filter((name) => name.endsWith(".snap"));
+    const names = readdirSync(copy).filter((name) => name.endsWith(`${owner}.snap`));
     const newest = join(copy, present(names.sort().at(-1), "there is a backup"));
     writeFileSync(newest, readFileSync(newest).subarray(0, end));
     await expect(drill(copy, shares.second)).rejects.toThrow(`move file://${newest} out of its folder`);
