@@ -84,6 +84,8 @@ export interface SecretMove {
   readonly to: MoveEnd;
   /** The rest of the path of each secret, which is empty for a single one. Absent if a whole mount moves. */
   readonly names?: readonly string[];
+  /** Those of the names that another secret still has at each end afterwards, which may lie in the trash. */
+  readonly shared?: Readonly<Record<"from" | "to", readonly string[]>>;
   /** The keys that a promotion has taken of any of the secrets. Absent if they are many. */
   readonly keys?: readonly string[];
 }

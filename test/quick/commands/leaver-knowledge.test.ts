@@ -152,6 +152,27 @@ describe.each(["offboard -yes lea", "kv unshare -mark-due secret/shop lea"])("af
   });
 });
 
+describe("a secret that was read, and returns from the trash,", () => {
+  const DELETE = "kv metadata delete secret/a/x";
+  it.each([
+    [[DELETE, "kv move secret/a/ secret/b/"], "b/x"],
+    [[DELETE, "kv put secret/a/x v=2", "kv move secret/a/x secret/c"], "a/x"],
+    [[DELETE, "kv put secret/c v=2", "kv move secret/c secret/a/x", "kv move secret/a/x secret/d"], "a/x"],
+    [[DELETE, "kv put secret/a/x v=2", "kv move secret/a/x secret/c", "kv move secret/a/ secret/b/"], "b/x"],
+  ])("is due and has its reader after %j", async (lines, name) => {
+    for (const last of [
+      ["offboard -yes lea", `trash restore secret/${name}`],
+      [`trash restore secret/${name}`, "offboard -yes lea"],
+    ]) {
+      const { run, due } = await open();
+      await run("lea: kv get secret/shop/prod/env", "kv move secret/shop/prod/env secret/a/x", "kv put secret/a/y v=1");
+      await run(...lines, ...last);
+      expect(await due()).toContain(`secret/data/${name}`);
+      expect(await run(`audit search -path=secret/${name} -operation=read`)).toContain("userpass-lea");
+    }
+  });
+});
+
 describe("a promotion", () => {
   const READ = "lea: kv get secret/shop/staging/env";
 

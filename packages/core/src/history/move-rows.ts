@@ -40,7 +40,7 @@ export function recordMove(rows: IdentityRows, tx: Transaction, move: SecretMove
   const timeMs = Math.max(Math.floor(nowMs), head?.timeMs ?? 0);
   let seq = head?.seq ?? 0;
   for (const names of move.names === undefined ? [undefined] : inRows(move.names)) {
-    const stored: StoredMove = { ...move, ...(names && { names }), seq: ++seq, timeMs };
+    const stored: StoredMove = { ...move, ...(names && partOf(move, names)), seq: ++seq, timeMs };
     for (const path of rowPathsOf(stored)) writeJson(view, path, stored);
   }
   writeHead(view, { seq, timeMs, sweepMs: head?.sweepMs ?? timeMs + MOVES_KEPT_MS });
@@ -91,6 +91,13 @@ export async function* movesBelow(view: BarrierView, folder: string = TREE): Asy
 
 function rowPathsOf({ from, to, seq }: StoredMove): ReadonlySet<string> {
   return new Set([from, to].map((end) => `${foldersOf(pathOfEnd(end)).at(-1)}${OWN}${seq}`));
+}
+
+function partOf({ shared }: SecretMove, names: readonly string[]): Pick<SecretMove, "names" | "shared"> {
+  if (shared === undefined) return { names };
+  const own = new Set(names);
+  const [from = [], to = []] = [shared.from, shared.to].map((all) => all.filter((name) => own.has(name)));
+  return { names, shared: { from, to } };
 }
 
 /** Divides names that are too long for one row. */

@@ -12,6 +12,8 @@ export interface Step {
   readonly side: Side;
   /** The path at its other end. */
   readonly other: string;
+  /** True if a secret that had the path before may have it afterwards too, as by a restore from the trash. */
+  readonly isShared: boolean;
 }
 
 /** The time between two changes of the secret that has a path. */
@@ -124,5 +126,10 @@ function stepOf({ move, names }: KnownMove, side: Side, path: string): Step | un
   const own = pathOfEnd(move[side]);
   const name = path.slice(own.length);
   if (!path.startsWith(own) || names?.has(name) === false) return undefined;
-  return { move, side, other: pathOfEnd(side === "from" ? move.to : move.from) + name };
+  return {
+    move,
+    side,
+    other: pathOfEnd(side === "from" ? move.to : move.from) + name,
+    isShared: move.shared?.[side].includes(name) === true,
+  };
 }

@@ -60,10 +60,17 @@ export class SecretHistory {
    */
   async pathsOf(path: string, timeMs: number = Infinity): Promise<readonly Stay[]> {
     const stays: Stay[] = [];
-    for (let span of await this.#spans.at(path, timeMs)) {
-      stays.push(stayOf(span, false));
-      for (let isCopy = false; span.start?.side === "to"; ) {
-        const { move } = span.start;
+    const waiting = (await this.#spans.at(path, timeMs)).map((span) => ({ span, isCopy: false }));
+    const seen = new Set<string>();
+    for (let { span, isCopy } of waiting) {
+      stays.push(stayOf(span, isCopy));
+      while (span.start !== undefined) {
+        const { move, side, isShared } = span.start;
+        // The secret may be the other one of that name. Like those of an original, only its reads count.
+        const earlier = isShared ? await this.#spans.after(span.path, move.seq - 1) : undefined;
+        if (earlier && !seen.has(idOf(earlier))) waiting.push({ span: earlier, isCopy: true });
+        if (earlier) seen.add(idOf(earlier));
+        if (side !== "to") break;
         isCopy ||= move.kind === "copy";
         span = await this.#spans.beyond(span.start);
         stays.push({ ...stayOf(span, isCopy), mount: mountOf(move.from), untilMs: move.timeMs, leftBy: move.kind });
@@ -134,10 +141,7 @@ export class SecretHistory {
       const known = found.get(idOf(span));
       if (known !== undefined && !isCloser(relation, known.relation)) continue;
       found.set(idOf(span), { span, relation });
-      if (span.end?.side === "to") {
-        const later = await this.#spans.after(span.path, span.end.move.seq);
-        waiting.push([later, relation.kind === "promotion" ? relation : { kind: "replacement" }]);
-      }
+      waiting.push(...(await this.#namesakes(span, relation)));
       for (const step of [...(span.start?.side === "to" ? [span.start] : []), ...stepsOnward(span), ...span.promotions])
         waiting.push([await this.#spans.beyond(step), relationBeyond(step, relation)]);
       for (const { move } of span.promotions) promotions.add(move);
@@ -148,6 +152,18 @@ export class SecretHistory {
       span,
       relation: relation.kind === "promotion" ? { ...relation, keys } : relation,
     }));
+  }
+
+  /** Returns the spans before and after this one at its path, as far as they may have its secret or a copy of it. */
+  async #namesakes({ path, start, end }: Span, relation: Relation): Promise<readonly [Span, Relation][]> {
+    const found: [Span, Relation][] = [];
+    if (start?.isShared)
+      found.push([await this.#spans.after(path, start.move.seq - 1), asCopy(start.move.timeMs, relation)]);
+    if (end?.isShared || end?.side === "to") {
+      const isKept = end.isShared || relation.kind === "promotion";
+      found.push([await this.#spans.after(path, end.move.seq), isKept ? relation : { kind: "replacement" }]);
+    }
+    return found;
   }
 
   async #staysAfter(first: readonly Step[]): Promise<readonly Stay[]> {
@@ -174,8 +190,12 @@ function isCloser(first: Relation, second: Relation): boolean {
 
 function relationBeyond({ move }: Step, before: Relation): Relation {
   if (move.kind === "promotion") return { kind: "promotion", timeMs: move.timeMs };
-  const copy = { kind: "copy", partedMs: move.timeMs } as const;
-  return move.kind === "copy" && isCloser(before, copy) ? copy : before;
+  return move.kind === "copy" ? asCopy(move.timeMs, before) : before;
+}
+
+function asCopy(partedMs: number, before: Relation): Relation {
+  const copy = { kind: "copy", partedMs } as const;
+  return isCloser(before, copy) ? copy : before;
 }
 
 /** `within` names the mount of a span that has neither a start nor an end. */

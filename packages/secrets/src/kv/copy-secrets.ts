@@ -9,6 +9,7 @@ import {
 import { present } from "@strongroom/runtime";
 import { copyExposure } from "../common/exposures.ts";
 import { changeOf } from "./changes.ts";
+import { nextGeneration } from "./generations.ts";
 import { KvRows } from "./kv-rows.ts";
 import { limitWarnings, storeVersions } from "./store-versions.ts";
 import { planTransfer, type Transfer, type TransferPlan } from "./transfer-plan.ts";
@@ -30,7 +31,7 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
     plan.size.addWithJob(key, copyExposure({ storage: context.storage, name }, plan.target.storage, key));
   }
   requireRoom(plan);
-  if (counts.secrets > 0) recordTransfer(context, transfer, plan);
+  if (counts.secrets > 0) await recordTransfer(context, transfer, plan);
   if (plan.withheld > 0)
     warnings.push(
       `Deleted versions were copied as destroyed, because this token may not undelete them: ${plan.withheld}.`,
@@ -72,12 +73,36 @@ export function versionsOf({ secrets }: TransferPlan): number {
   return secrets.reduce((sum, { versions }) => sum + versions.filter(({ record }) => !record.destroyed).length, 0);
 }
 
-/** Stores where the secrets have gone. Searches, consumers and open requests find them by that record. */
-export function recordTransfer(context: RequestContext, transfer: Transfer, { target, secrets }: TransferPlan): void {
+/**
+ * Stores where the secrets have gone, with those in the trash. Searches, consumers and open requests find them by that record.
+ * `trashed` maps the old names of these to their new ones.
+ */
+export async function recordTransfer(
+  context: RequestContext,
+  transfer: Transfer,
+  { target, secrets }: TransferPlan,
+  trashed: ReadonlyMap<string, string> = new Map(),
+): Promise<void> {
   const start = startsOf(transfer);
   const ends = { from: endOf(context.mount, start.source), to: endOf(target.mount, start.target) };
-  const names = secrets.map(({ name }) => name.slice(start.source.length));
-  context.others?.recordMove?.({ kind: transfer.kind, ...ends, names }, context.nowMs);
+  const live = new Map(secrets.map(({ name, key }) => [name, key]));
+  const names: string[] = [];
+  const [from, to]: [string[], string[]] = [[], []];
+  for (const [name, key] of new Map([...live, ...trashed])) {
+    await context.storage.pacer.step();
+    const rest = name.slice(start.source.length);
+    names.push(rest);
+    if (transfer.kind === "move" && isTaken(context, name)) from.push(rest);
+    // A moved secret of the trash has a generation itself, so its name always counts.
+    if (trashed.has(name) || nextGeneration(target.storage, key) > 0) to.push(rest);
+  }
+  const shared = from.length + to.length > 0 && { shared: { from, to } };
+  context.others?.recordMove?.({ kind: transfer.kind, ...ends, names, ...shared }, context.nowMs);
+}
+
+/** True if a secret has the name, also in the trash. */
+function isTaken(context: RequestContext, name: string): boolean {
+  return nextGeneration(context.storage, name) > 0 || KvRows.of(context).metadata(name) !== undefined;
 }
 
 /** Returns the function that takes the shares of a folder along and warns of what the secrets are open to, once they have arrived. */

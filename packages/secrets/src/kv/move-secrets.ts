@@ -48,7 +48,7 @@ export async function moveSecrets(
   { survey, isForced }: { readonly survey: MoveSurvey | undefined; readonly isForced: boolean },
 ): Promise<Transferred> {
   const { storage, nowMs } = context;
-  const { plan, steps, findings } = await planMove(context, transfer, survey);
+  const { plan, steps, findings, trashNames } = await planMove(context, transfer, survey);
   const told = (outcome: MoveFinding["outcome"]) => sentencesOf(findings.filter((each) => each.outcome === outcome));
   const [denial, obstacle, inUse] = [told("denied"), told("refused"), told("in_use")];
   if (denial !== undefined) throw denied(`nothing was moved. ${denial}`);
@@ -69,7 +69,7 @@ export async function moveSecrets(
   storage.announce?.(plan.secrets.map(removed), nowMs);
   for (const step of steps) await step.apply?.();
   const hasMoved = counts.secrets > 0 || findings.some(({ outcome }) => outcome === "moves");
-  if (hasMoved) recordTransfer(context, transfer, plan);
+  if (hasMoved) await recordTransfer(context, transfer, plan, trashNames);
   const limits = sentencesOf(findings.filter(({ kind }) => kind === "max_versions"));
   warnings.push(...[limits, inUse].filter((each) => each !== undefined), ...(await moveShares()));
   return { counts, warnings, isFound: hasMoved || counts.skipped > 0 };
@@ -93,14 +93,16 @@ async function planMove(context: RequestContext, transfer: Transfer, survey: Mov
     transfer.folders ? (context.mountTrash?.().idsAt(`metadata/${name}`) ?? []).map((id) => ({ id, name })) : [],
   );
   const trashed = [...(survey?.trashed ?? []), ...justDeleted];
+  const trashNames = new Map<string, string>();
   steps.push(
     await planTrashMove(move, trashed, (names) => {
       const route = checkedRoute(context, transfer, { ...names, target, hasVersions: true });
       requireShown(others, route.source);
       takesDeleted(others, route);
+      trashNames.set(names.name, names.key);
     }),
   );
-  return { plan, steps, findings: [...ofVersions, ...steps.flatMap(({ findings }) => findings)] };
+  return { plan, steps, trashNames, findings: [...ofVersions, ...steps.flatMap(({ findings }) => findings)] };
 }
 
 /** A secret gets the limit of its old engine as its own, if the next write in the new one would drop its history. */

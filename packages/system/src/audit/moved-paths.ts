@@ -81,7 +81,9 @@ export async function relatedPaths(
     timeMs,
   });
   return [
-    ...earlier.map((stay) => related(stay.leftBy === "copy" ? "copied_from" : "moved_from", stay, stay.untilMs)),
+    ...earlier
+      .filter(({ leftBy }) => leftBy !== undefined)
+      .map((stay) => related(stay.leftBy === "copy" ? "copied_from" : "moved_from", stay, stay.untilMs)),
     ...left.filter((stay) => isPresent(stay) && !stay.isCopy).map((stay) => related("moved_to", stay, stay.sinceMs)),
     ...copies.filter(isPresent).map((stay) => related("copied_to", stay, stay.sinceMs)),
     ...(withWrites ? await history.placesOf(path, Infinity) : []).flatMap(({ relation, ...place }) =>

@@ -5,8 +5,9 @@ import { readSnapshot } from "@strongroom/storage";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { MovingSecrets } from "../testing/moving-secrets.ts";
+import { emptyTrash } from "../testing/scenes/trash.ts";
 
-/** A deletion leaves no row, so a secret that is written again under the same name counts as the same one. */
+/** A purged secret leaves no row, so a secret that is written again under the same name counts as the same one. */
 interface Secret {
   exists: boolean;
   /** Its own readers, those of its originals until the copy, and those of its copies. */
@@ -102,6 +103,7 @@ async function perform(world: MovingSecrets, model: Model, { kind, ...step }: St
     model.read(some, world.time.wallMs());
   } else if (kind === "delete") {
     await world.call("delete", routed(some, "metadata"));
+    await emptyTrash(world.node);
     model.at(some).exists = false;
   } else if (kind === "remount") await remount(world, model, mount);
   else if (kind.endsWith("/")) {
