@@ -26,6 +26,12 @@ export const RUNS: Readonly<Record<string, Run>> = {
     takes: "--minutes",
     command: program("quick/model/main"),
   },
+  team: {
+    summary: "10,000 random sequences of a team's work on its secrets; also --runs N, --seed S",
+    needs: "nothing",
+    takes: "30 min",
+    command: program("quick/team/main"),
+  },
   mutants: {
     summary: "faults in the sources, which the tests must notice",
     needs: "nothing",

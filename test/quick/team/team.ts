@@ -1,0 +1,131 @@
+/** One sequence: the server, the ledger, the open requests, and the story that a failure prints. */
+
+import type { Operation } from "@strongroom/logical";
+import { wrapOf } from "@strongroom/system/testing";
+import { Violation } from "../model/violation.ts";
+import { type Ledger, type Person, renamed, type Secret, shown } from "./ledger.ts";
+import type { Server } from "./server.ts";
+
+export type Outcome = "done" | "held" | "refused" | "skipped";
+
+/** A change of secrets, which a gate may hold. */
+export interface Change {
+  readonly who: Person;
+  /** The secrets or folders that it is about. Those of an open request follow a move. */
+  readonly names: readonly string[];
+  /** Enters it in the ledger. */
+  readonly apply: (...names: string[]) => void;
+}
+
+export interface Call extends Change {
+  readonly text: string;
+  readonly operation: Operation;
+  readonly path: string;
+  readonly body?: object;
+}
+
+export interface OpenRequest extends Change {
+  readonly id: string;
+  readonly number: number;
+  names: readonly string[];
+  /** The current values of all secrets when it was made. It may replace no others. */
+  readonly seen: ReadonlySet<string>;
+  hasMoved: boolean;
+}
+
+export class Team {
+  readonly server: Server;
+  readonly ledger: Ledger;
+  readonly requests: OpenRequest[] = [];
+  readonly story: string[] = [];
+  #asked = 0;
+
+  constructor(server: Server) {
+    this.server = server;
+    this.ledger = server.ledger;
+  }
+
+  /** Returns the administrator in place of a person who has left. */
+  present(who: Person): Person {
+    return this.ledger.leavers.has(who) ? "admin" : who;
+  }
+
+  /** Returns one of the secrets that a step can be about. */
+  pick(index: number, fits: (secret: Secret) => boolean = () => true): Secret | undefined {
+    const secrets = [...this.ledger.secrets.values()].filter(fits);
+    return secrets[index % secrets.length];
+  }
+
+  tell(text: string): void {
+    this.story.push(text);
+  }
+
+  /** Adds the result to the last line of the story. */
+  conclude<T extends Outcome>(outcome: T, detail = ""): T {
+    const reason = detail.replace(/^1 error occurred:\s*\* /, "").replaceAll(/\s+/g, " ");
+    if (outcome !== "done") this.story.push(`${this.story.pop()}  [${outcome}${reason && `: ${reason.trim()}`}]`);
+    return outcome;
+  }
+
+  async attempt(call: Call): Promise<Outcome> {
+    const { who, text, operation, path, body } = call;
+    this.tell(`${who}: ${text}`);
+    const contentType = operation === "patch" ? { contentType: "application/merge-patch+json" } : {};
+    const { result, text: error } = await this.server.send(who, operation, path, { body, ...contentType });
+    if (result === undefined) return this.conclude("refused", error);
+    if (result.kind === "data" && result.wrap !== undefined) return this.hold(call, wrapOf(result).accessor);
+    if (result.kind === "not-found" || (result.kind === "data" && result.status === 404))
+      return this.conclude("refused", "not found");
+    return this.enter(call);
+  }
+
+  hold(change: Change, id: string): Outcome {
+    const seen = new Set([...this.ledger.secrets.values()].flatMap(({ data = {} }) => Object.values(data)));
+    this.requests.push({ ...change, id, number: ++this.#asked, seen, hasMoved: false });
+    return this.conclude("held", `request ${this.#asked}`);
+  }
+
+  /** Enters a change that no approver has seen. Only an administrator's policy passes a protection. */
+  enter({ who, names, apply }: Change): Outcome {
+    const before = this.#protectedState();
+    apply(...names);
+    if (who !== "admin" && this.#protectedState() !== before)
+      throw new Violation(`${who} has changed a protected folder without an approval`);
+    return "done";
+  }
+
+  /** Enters a request that has run. It must not replace a value that was written after it was made. */
+  enterApproved(request: OpenRequest): void {
+    const before = [...this.ledger.secrets.values()].map((secret) => ({ secret, data: secret.data ?? {} }));
+    request.apply(...request.names);
+    for (const { secret, data } of before) {
+      const now = this.ledger.secrets.get(secret.name) === secret ? secret.data : undefined;
+      for (const [key, value] of Object.entries(data)) {
+        if (now?.[key] === value || request.seen.has(value) || secret.follows.has(key)) continue;
+        throw new Violation(
+          `request ${request.number} has undone the later write of ${key}=${value} in ${secret.name}`,
+        );
+      }
+    }
+  }
+
+  move(from: string, to: string): void {
+    this.ledger.move(from, to);
+    for (const request of this.requests) {
+      const names = request.names.map((name) => renamed(name, from, to));
+      request.hasMoved ||= names.join() !== request.names.join();
+      request.names = names;
+    }
+  }
+
+  #protectedState(): string {
+    const { ledger } = this;
+    const stateOf = ({ name, versions, rotatedKey }: Secret): string =>
+      [name, rotatedKey, ...[...versions].map(([number, { data, state }]) => [number, state, shown(data)])].join();
+    return [...ledger.secrets.values()]
+      .filter(({ name }) => ledger.isProtected(name))
+      .map(stateOf)
+      .toSorted()
+      .join("\n");
+  }
+}
