@@ -115,7 +115,9 @@ describe("a release", () => {
     expect(await secretIn()).toEqual({ password: "last" });
 
     const [reconcile = "", release = "", removeValue = ""] = FINISH.split("\n");
-    await machine.shell(reconcile);
+    // The pods have ended at some time during the deletion, and the archive knows it best.
+    const end = await machine.shell("strongroom read -field=complete_time sys/storage/raft/hold");
+    await machine.shell(reconcile.replace("2027-01-31T14:19:05Z", end.trim()));
     // A release waits until the old cluster has been silent for a while.
     await soon(() => machine.shell(release).catch(String)).toContain("Success");
     await machine.shell(removeValue);
