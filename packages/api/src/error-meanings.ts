@@ -274,6 +274,9 @@ export const SUBCODE_MEANINGS: Readonly<Record<string, Readonly<Record<string, s
     request_done: "The held request has already run.",
     request_refused: "An approver has refused the request.",
     request_withdrawn: "The requester has withdrawn the request.",
+    rival_lives:
+      "The hold stays, because another cluster with the same history still writes to a store of the backups.",
+    rival_undecided: "The hold stays until the next mark of the original cluster is overdue. Repeat the request.",
     root_namespace_only: "The endpoint belongs to the whole cluster, and the request names a namespace.",
     still_deleting: "The leases of a deleted namespace are still being revoked. Its restore works once they are gone.",
     too_many_requests: "Too many requests wait for approval.",

@@ -12,6 +12,7 @@ export type RefusalSubcode =
   | "object_changed"
   | "older_cluster"
   | `request_${"done" | "refused" | "withdrawn"}`
+  | `rival_${"lives" | "undecided"}`
   | "root_namespace_only"
   | "still_deleting"
   | "too_many_requests"

@@ -5,6 +5,7 @@ import { GATEKEEPER } from "./approvals/gatekeeper.ts";
 import { noticeJobs, WEBHOOK_STANDING } from "./approvals/notices.ts";
 import { REQUEST_JOBS } from "./approvals/request-rows.ts";
 import { configuredSchedule } from "./backup/configured-schedule.ts";
+import { RivalWatch } from "./backup/rival-watch.ts";
 import { ROLLOUT_JOBS } from "./consumers/groups.ts";
 import { stoppedRolloutSource } from "./consumers/stopped-source.ts";
 import { verdictForJob } from "./consumers/verdict.ts";
@@ -25,7 +26,11 @@ export const ENDPOINTS: Endpoints = {
     policyEndJobs(services),
     purgeJobs(services, systems),
   ],
-  background: (services) => [new MigrationRunner(services, MIGRATIONS), ...configuredSchedule(services)],
+  background: (services) => [
+    new MigrationRunner(services, MIGRATIONS),
+    new RivalWatch(services),
+    ...configuredSchedule(services),
+  ],
   requireAliasSpellings,
   gatekeeper: GATEKEEPER,
   standing: WEBHOOK_STANDING,

@@ -4,9 +4,11 @@ import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { createCluster } from "../../services/local-cluster.ts";
 import { headsReported } from "../chaos/audit-heads.ts";
 import type { Drill } from "./drill.ts";
 import { ONE_NODE } from "./plans.ts";
+import { BASE_PORT } from "./site.ts";
 
 const failing: Drill = {
   name: "the folder of the backups is gone for a quarter of an hour",
@@ -133,4 +135,30 @@ const byCommand: Drill = {
   },
 };
 
-export const BACKUP_DRILLS: readonly Drill[] = [failing, sameDisk, restore, byCommand];
+const rival: Drill = {
+  name: "a restored cluster is released by force beside its original",
+  kinds: ["rival_cluster"],
+  plan: { ...ONE_NODE },
+  async run(site, onCall) {
+    const store = { storage_type: "local", path_prefix: join(site.directory, "backups") };
+    await site.write("sys/storage/raft/snapshot-auto/config/main", { ...store, interval: "1h", log_window: "24h" });
+    await onCall.until("a backup", async () => /Restorable \(main\) +\S+Z/.test(await site.status(0)));
+    const place = { directory: join(site.directory, "other"), basePort: BASE_PORT + 50 };
+    const other = await createCluster({ ...place, nodes: 1, workers: 1, config: ONE_NODE.config });
+    site.onClose(() => other.close());
+    await site.shell(
+      0,
+      `strongroom operator raft snapshot restore -data-dir=${other.nodes[0]?.dataDir} ${store.path_prefix}`,
+    );
+    await other.startNode(0);
+    const token = site.cluster.rootToken;
+    const release = { method: "DELETE", path: "sys/storage/raft/hold", query: { force: "true" }, token } as const;
+    await onCall.until("the release", async () => (await other.request(0, release)).status === 204);
+    const remedy = await onCall.paged("rival_cluster");
+    remedy.says("stop its nodes");
+    await other.kill(0, "SIGTERM");
+    await remedy.cleared();
+  },
+};
+
+export const BACKUP_DRILLS: readonly Drill[] = [failing, sameDisk, restore, byCommand, rival];

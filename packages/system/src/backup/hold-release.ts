@@ -1,6 +1,6 @@
 /** Ends the hold of a restored cluster, which becomes the successor of the original or a test copy of it. */
-import { isTestCopy } from "@strongroom/core/background";
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { isHeld, isTestCopy } from "@strongroom/core/background";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { publishSuccessionNotices } from "@strongroom/core/node";
 import { refused } from "@strongroom/logical";
 import {
@@ -13,8 +13,13 @@ import {
   VERSION_OF,
 } from "@strongroom/storage";
 import { findRestore, writeRestore } from "../common/restore-row.ts";
+import { checkRelease } from "./release-check.ts";
+import { knownRivals } from "./rival-watch.ts";
+import { archivingOf, surveyStores } from "./rivals.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "namespaceKeys" | "schedules">;
+
+type Releasing = Pick<SystemContext, "transaction" | "nowMs" | "presentMs">;
 
 /** It has a path of its own, because a server that ignored a field would release the copy as the successor. */
 export function holdCopyPath(services: Services): SystemPath {
@@ -38,10 +43,23 @@ export function holdCopyPath(services: Services): SystemPath {
   });
 }
 
+/** Looks at the stores, and returns the warnings for the release of a successor. Throws `LogicalError` if it must wait. */
+export async function requireNoRival(
+  services: Services,
+  { transaction: tx, presentMs, signal }: Releasing & { readonly signal?: AbortSignal | undefined },
+): Promise<readonly string[]> {
+  if (!isHeld(tx) || isTestCopy(tx)) return [];
+  const archiving = archivingOf(services, tx);
+  const livingIds = knownRivals(services, tx).map(({ id }) => id);
+  const survey = await surveyStores(services.dependencies, archiving, signal);
+  const { parent, sinceMs } = archiving.own;
+  return checkRelease(survey, { parentId: parent?.id, sinceMs, presentMs: presentMs(), livingIds });
+}
+
 /** Does nothing if the cluster has that role already. Throws `LogicalError` if it cannot get it. */
 export function release(
   services: Services,
-  { transaction: tx, nowMs }: { readonly transaction: Transaction; readonly nowMs: number },
+  { transaction: tx, nowMs, presentMs }: Releasing,
   role: Release["role"],
 ): void {
   const restore = findRestore(services, tx);
@@ -56,10 +74,7 @@ export function release(
     throw refused("this cluster is not on hold, so it cannot become a test copy: restore a backup to make one");
   }
   if (role === "copy") dropSchedules(services, tx);
-  else {
-    publishSuccessionNotices(tx, services.dependencies.barrier);
-    services.schedules.setRole(tx, "successor", services.dependencies.store.presentMs());
-  }
+  else succeed(services, { transaction: tx, nowMs, presentMs });
   // The list takes over the times of the hold, for later reconciliations.
   writeRestore(services, tx, restore);
   const inheritedUntilMs = Math.max(restore.list.snapshotMs, restore.list.restoredMs);
@@ -67,7 +82,16 @@ export function release(
   tx.delete(HOLD_KEY);
 }
 
+/** The shipper writes the new role into its store. A schedule without a log needs a backup for that. */
+function succeed({ schedules, dependencies }: Services, { transaction: tx, nowMs, presentMs }: Releasing): void {
+  schedules.setRole(tx, "successor", presentMs());
+  publishSuccessionNotices(tx, dependencies.barrier);
+  for (const [name, schedule] of archivingOf({ schedules }, tx).schedules)
+    if (!schedule.logWindowSeconds) schedules.put(tx, name, { ...schedule, dueMs: Math.floor(nowMs) });
+}
+
 function dropSchedules({ schedules }: Services, tx: Transaction): void {
-  if (clusterVersionOf(tx) < VERSION_OF.testCopy) throw refused("a test copy needs all members to be upgraded");
+  if (clusterVersionOf(tx) < VERSION_OF.testCopy)
+    throw refused("a test copy needs all members to be upgraded", "older_cluster");
   for (const name of schedules.names(tx)) schedules.delete(tx, name);
 }

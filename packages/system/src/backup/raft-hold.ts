@@ -10,8 +10,10 @@ import { formatTimestamp } from "@strongroom/logical";
 import type { KeyedRow, KeyRange, Transaction } from "@strongroom/storage";
 import { findRestore } from "../common/restore-row.ts";
 import { declaredTasks, dueJobOf, passwordTask } from "./held-jobs.ts";
-import { release } from "./hold-release.ts";
+import { release, requireNoRival } from "./hold-release.ts";
 import { tasksBody } from "./hold-tasks.ts";
+import { rivalConditions } from "./rival-watch.ts";
+import { LOOK_MS } from "./rivals.ts";
 
 type Services = Pick<
   CoreServices,
@@ -29,7 +31,14 @@ export function raftHoldPath(services: Services): SystemPath {
     withoutTrash: "It deletes no object, and the work that it starts cannot be taken back.",
     effect: "session",
     access: "sudo",
-    fields: {},
+    conditions: rivalConditions(services),
+    fields: {
+      force: {
+        type: "bool",
+        description: "Release the hold even if the original may still serve.",
+        default: false,
+      },
+    },
     operations: {
       read: {
         summary: "Show the hold, the work that is due, and the operator's tasks.",
@@ -63,15 +72,19 @@ export function raftHoldPath(services: Services): SystemPath {
         },
       },
       delete: {
-        summary: "Release the hold: all work that is due starts at once. The tasks stay.",
+        summary:
+          "Release the hold: the cluster becomes the successor, and all work that is due starts. The tasks stay.",
+        longestMs: LOOK_MS,
+        prepare: async (context, fields) => (fields.get("force") ? [] : requireNoRival(services, context)),
         handler: (context) => {
           release(services, context, "successor");
-          return { kind: "empty" };
+          const warnings = context.prepared as readonly string[];
+          return { kind: "empty", ...(warnings.length > 0 && { warnings }) };
         },
       },
     },
     synopsis: "The hold of a restored cluster.",
-    description: `During a hold the leader revokes no credential and runs no scheduled job of a mount. The response lists the first ${MAX_LISTED} of each, and counts up to ${MAX_COUNTED}.`,
+    description: `During a hold the leader revokes no credential and runs no scheduled job of a mount. The response lists the first ${MAX_LISTED} of each, and counts up to ${MAX_COUNTED}. A release is refused while another cluster with the same history writes to the store of a schedule.`,
   });
 }
 
