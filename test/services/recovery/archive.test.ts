@@ -119,11 +119,3 @@ it("brings back the writes, a transit key and a root password from ten seconds b
   expect(await call("transit/decrypt/app", { ciphertext })).toMatchObject({ plaintext: btoa("kept") });
   expect(await call("database/creds/app")).toMatchObject({ username: expect.any(String) });
 }, 300_000);
-
-it("starts an archive of its own once the restored cluster is released", async () => {
-  expect(await status()).toMatchObject({ archive_damage: "", archive_behind_since: "" });
-  await commandAt(cluster, 0, "operator raft hold release");
-  const owners = async () =>
-    ((await call(`${AUTO}/backups/main`))["windows"] as { own: boolean }[]).map(({ own }) => own);
-  await expect.poll(owners, WAIT).toEqual([true, false]);
-}, 300_000);

@@ -1,38 +1,36 @@
-/** All three nodes are destroyed under load, and come back from the bucket as `docs/guides/operate/disaster.md` describes. */
-
+/**
+ * Three nodes are lost under load, and come back from the bucket as `docs/guides/operate/disaster.md` describes. A mistake and
+ * another loss follow. The tests share the cluster and run in order.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
-import { BucketStore, parseBackupName } from "@strongroom/backup";
-import { SEAWEED_KEYS, seaweedIsReady } from "@strongroom/backup/testing";
+import { setTimeout as sleep } from "node:timers/promises";
+import { seaweedIsReady } from "@strongroom/backup/testing";
 import type { LocalCluster } from "@strongroom/cli";
+import { run } from "@strongroom/cli/testing";
 import { Service } from "@strongroom/network/testing";
-import { expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { StoreProxy } from "../../support/store-proxy.ts";
 import { exampleOf } from "../docs/guide.ts";
 import { destroy, joiningNodes } from "../joining-nodes.ts";
-import { commandAt } from "../three-nodes.ts";
+import { configure } from "../local-cluster.ts";
+import { commandAt, environmentAt } from "../three-nodes.ts";
 
 const ALL = [0, 1, 2];
+const AUTO = "sys/storage/raft/snapshot-auto";
+const WAIT = { timeout: 150_000, interval: 500 };
 const seaweed = new Service("seaweedfs", seaweedIsReady);
 let cluster: LocalCluster;
+/** The configuration of the first node before it got that of the guide. */
+let plainConfig: string;
 joiningNodes(3, (created) => {
   cluster = created;
+  plainConfig = readFileSync(cluster.nodes[0]?.configFile ?? "", "utf8");
 });
 
-const endpoint = (): string => `http://127.0.0.1:${seaweed.port}`;
-const location = () => ({
-  storage_type: "aws-s3",
-  path_prefix: "production",
-  aws_s3_bucket: "backups",
-  aws_s3_endpoint: endpoint(),
-  aws_s3_force_path_style: true,
-  aws_access_key_id: SEAWEED_KEYS.accessKey,
-  aws_secret_access_key: SEAWEED_KEYS.secretKey,
-});
-
-async function backups(): Promise<readonly string[]> {
-  const bucket = { ...SEAWEED_KEYS, bucket: "backups", endpoint: endpoint(), forcePathStyle: true };
-  const files = await new BucketStore({ ...bucket, pathPrefix: "production" }).list("", AbortSignal.timeout(30_000));
-  return files.map(({ name }) => name).sort();
-}
+const proxy = new StoreProxy(() => seaweed.port);
+const location = () => proxy.location("production");
+beforeAll(() => proxy.listen());
+afterAll(() => proxy.close());
 
 async function start(indices: readonly number[]): Promise<void> {
   await Promise.all(indices.map((index) => cluster.startNode(index)));
@@ -64,37 +62,73 @@ function configureRestore({ id, dataDir, configFile }: LocalCluster["nodes"][num
   writeFileSync(configFile, storage + keysOf(others));
 }
 
-const clusterId = (index: number) => commandAt(cluster, index, "status -field=cluster_id");
-const logOf = (index: number): string => readFileSync(cluster.nodes[index]?.logFile ?? "", "utf8");
+async function restoreAlone(settings: object = {}): Promise<void> {
+  writeFileSync(cluster.nodes[0]?.configFile ?? "", plainConfig);
+  configure(cluster, 0, { retry_join: [], restore: { ...location(), ...settings } });
+  await start([0]);
+}
 
-it("brings back all that the last backup held, and removes none of its files", async () => {
+const command = (line: string, index = 0) => commandAt(cluster, index, line);
+const attempt = (line: string) => run(line.split(" "), { environment: environmentAt(cluster, 0) });
+const clusterId = (index: number) => command("status -field=cluster_id", index);
+const logOf = (index: number): string => readFileSync(cluster.nodes[index]?.logFile ?? "", "utf8");
+const password = () => command("kv get -field=password secret/db");
+
+/** Resolves when the bucket has all that was written before the call. */
+async function untilArchived(): Promise<void> {
+  const nowMs = Date.now();
+  await command("kv put secret/tick at=now");
+  const endMs = async () => {
+    const { json } = await cluster.request(0, { method: "GET", path: `${AUTO}/backups/main` });
+    const windows = (json?.data?.["windows"] ?? []) as readonly { readonly to: string }[];
+    return Math.max(...windows.map(({ to }) => Date.parse(to)));
+  };
+  await expect.poll(endMs, WAIT).toBeGreaterThanOrEqual(nowMs);
+}
+
+/** Lets a user of this cluster read the password, and waits until each member has archived its audit records. */
+async function readAsAna(): Promise<void> {
+  const policy = JSON.stringify({ policy: 'path "secret/*" { capabilities = ["read"] }' });
+  await cluster.request(0, { method: "PUT", path: "sys/policies/acl/staff", body: policy });
+  await command("auth enable userpass");
+  await command("write auth/userpass/users/ana password=pw token_policies=staff");
+  const token = await command("write -field=token auth/userpass/login/ana password=pw");
+  expect((await cluster.request(2, { method: "GET", path: "secret/data/db", token })).status).toBe(200);
+  const members = new Set<string>();
+  proxy.fault = ({ method, url = "" }) => {
+    const series = /audit-[^/]+\/([^-]+)-.*\.mark/.exec(url)?.[1];
+    if (method === "PUT" && series !== undefined) members.add(series);
+    return undefined;
+  };
+  await expect.poll(() => members.size, WAIT).toBe(ALL.length);
+}
+
+it("brings back three nodes that were lost under load, and releases them once the old log is silent", async () => {
   await cluster.startNode(0);
   await cluster.initialize();
   await start([1, 2]);
   await cluster.waitForVoters(3);
   await cluster.mountKv();
-  const schedule = JSON.stringify({ ...location(), interval: "2s", retain: 2 });
-  const path = "sys/storage/raft/snapshot-auto/config/often";
-  expect((await cluster.request(0, { method: "POST", path, body: schedule })).status).toBeLessThan(300);
+  const body = JSON.stringify({ ...location(), interval: "1h", log_window: "24h" });
+  expect((await cluster.request(0, { method: "POST", path: `${AUTO}/config/main`, body })).status).toBeLessThan(300);
+  await command("kv put secret/db password=first");
+  await readAsAna();
 
-  const acknowledged: { readonly name: string; readonly atMs: number }[] = [];
+  const acknowledged: string[] = [];
   const writers = ALL.map(async (index) => {
     for (let n = 0; cluster.nodes[index]?.pid !== undefined; n++) {
       const name = `${index}-${n}`;
       const request = { method: "PUT", path: `secret/data/${name}`, body: JSON.stringify({ data: { name } }) } as const;
       const answer = await cluster.request(index, request).catch(() => undefined);
-      if (answer?.status === 200) acknowledged.push({ name, atMs: Date.now() });
+      if (answer?.status === 200) acknowledged.push(name);
+      await sleep(200);
     }
   });
-  const heldByLastBackup = async () => {
-    const takenMs = parseBackupName((await backups()).at(-1) ?? "")?.timeMs ?? 0;
-    return acknowledged.filter(({ atMs }) => atMs < takenMs).map(({ name }) => name);
-  };
-  await expect.poll(async () => (await heldByLastBackup()).length).toBeGreaterThan(200);
-  const oldId = await clusterId(0);
+  await expect.poll(() => acknowledged.length, WAIT).toBeGreaterThan(60);
+  const [expected, oldId] = [[...acknowledged], await clusterId(0)];
+  await untilArchived();
   await destroy(cluster, ALL);
   await Promise.all(writers);
-  const [files, expected] = [await backups(), await heldByLastBackup()];
 
   for (const node of cluster.nodes) configureRestore(node);
   await start(ALL);
@@ -105,11 +139,9 @@ it("brings back all that the last backup held, and removes none of its files", a
     const { json } = await cluster.request(n % 3, { method: "GET", path: `secret/data/${name}` });
     expect(json?.data?.["data"]).toEqual({ name });
   }
-
-  await commandAt(cluster, 2, "operator raft hold release");
-  await expect.poll(async () => (await backups()).length).toBeGreaterThanOrEqual(files.length + 2);
-  expect(await backups()).toEqual(expect.arrayContaining([...files]));
-}, 400_000);
+  expect(await command("operator raft hold status -field=held", 1)).toBe("true");
+  await command("operator raft hold release", 2);
+}, 600_000);
 
 it("does not restore again when the first node loses its disk while the others run", async () => {
   const id = await clusterId(1);
@@ -121,3 +153,29 @@ it("does not restore again when the first node loses its disk while the others r
   expect(logOf(0)).toContain("not restoring: the cluster exists");
   expect(await clusterId(0)).toBe(id);
 }, 400_000);
+
+it("undoes a mistake of the restored cluster", async () => {
+  await command("kv put secret/db password=second");
+  await sleep(100);
+  const until = new Date().toISOString();
+  await sleep(100);
+  await command("kv put secret/db password=mistake");
+  await command("kv put secret/mistake made=yes");
+  await untilArchived();
+  await destroy(cluster, ALL);
+  await restoreAlone({ until });
+  expect(await password()).toBe("second");
+  await command("kv put secret/held during=hold");
+  await command("operator raft hold release -force");
+}, 600_000);
+
+it("comes back once more without the mistake, and finds the readers of the first cluster", async () => {
+  await command("kv put secret/db password=third");
+  await untilArchived();
+  await destroy(cluster, [0]);
+  await restoreAlone();
+  expect([await password(), await command("kv get -field=during secret/held")]).toEqual(["third", "hold"]);
+  expect((await attempt("kv get secret/mistake")).code).toBe(2);
+  const search = JSON.parse((await attempt("audit search -format=json -path=secret/db -operation=read")).out);
+  expect((search.data ?? search).requests).toContainEqual(expect.objectContaining({ client: "userpass-ana" }));
+}, 600_000);
