@@ -89,7 +89,7 @@ it("reconciles without files", async () => {
 });
 
 it("finds the readers of both clusters after a crash and a second restore, and is not clean", async () => {
-  await command("operator raft hold release");
+  await command("operator raft hold release -force");
   await command("operator raft snapshot take main");
   expect(await statusAs("bob", "secret/data/db")).toBe(200);
   await command("operator seal");
@@ -113,7 +113,7 @@ it("finds the readers of both clusters after a crash and a second restore, and i
 }, 180_000);
 
 it("finds the readers after a recovery from a survivor, which has moved the node's own records away", async () => {
-  await command("operator raft hold release");
+  await command("operator raft hold release -force");
   const since = new Date().toISOString();
   await command("kv get secret/db");
   await cluster.kill(0, "SIGTERM");
