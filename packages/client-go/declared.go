@@ -60,7 +60,7 @@ var slowRoutes = []slowRoute{
 	{true, 75000 * time.Millisecond, regexp.MustCompile("/(?:login$|login/.)")},
 	{false, 30000 * time.Millisecond, regexp.MustCompile("/(?:config$|creds/.|creds/[^/]+$|impersonated-account/[^/]+/token$|key/[^/]+$|login$|oidc/callback$|roleset/[^/]+/key$|roleset/[^/]+/token$|static-account/[^/]+/key$|static-account/[^/]+/token$|sts/[^/]+$|token/[^/]+$)")},
 	{true, 30000 * time.Millisecond, regexp.MustCompile("/(?:auth/token/renew$|auth/token/renew-accessor$|auth/token/renew-self$|cel/login$|config$|config/[^/]+$|config/connection$|config/rotate-root$|creds/[^/]+$|crls/[^/]+$|impersonated-account/[^/]+$|impersonated-account/[^/]+/token$|key/[^/]+$|library/.|library/manage/.|login$|login/.|oidc/auth_url$|oidc/callback$|oidc/poll$|role/[^/]+$|roles/[^/]+$|roles/[^/]+/import$|roleset/[^/]+$|roleset/[^/]+/import$|roleset/[^/]+/key$|roleset/[^/]+/rotate$|roleset/[^/]+/rotate-key$|roleset/[^/]+/token$|rotate-role/.|rotate-role/[^/]+$|rotate-root$|rotate-root/[^/]+$|rotate/.|static-account/[^/]+$|static-account/[^/]+/import$|static-account/[^/]+/key$|static-account/[^/]+/rotate-key$|static-account/[^/]+/token$|static-role/.|static-roles/[^/]+$|sts/[^/]+$|sys/leases/renew$|sys/leases/renew/.|sys/leases/revoke$|sys/leases/revoke-force/.|sys/leases/revoke-prefix/.|sys/leases/revoke/.|sys/mfa/validate$|sys/renew$|sys/renew/.|sys/revoke$|sys/revoke-force/.|sys/revoke-prefix/.|sys/revoke/.|token/[^/]+$)")},
-	{true, 10000 * time.Millisecond, regexp.MustCompile("/(?:sys/storage/raft/snapshot-auto/config/[^/]+$)")},
+	{true, 10000 * time.Millisecond, regexp.MustCompile("/(?:sys/storage/raft/hold$|sys/storage/raft/snapshot-auto/config/[^/]+$)")},
 }
 
 // methodWait knows the times of the gRPC methods that wait for another system.

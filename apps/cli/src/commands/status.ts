@@ -45,8 +45,7 @@ export const status: Command = defineApiCommand({
     rows.push(["Storage Type", display(seal["storage_type"])]);
     if (seal["cluster_name"] !== undefined) rows.push(["Cluster Name", display(seal["cluster_name"])]);
     if (seal["cluster_id"] !== undefined) rows.push(["Cluster ID", display(seal["cluster_id"])]);
-    if (seal["restore_hold"] === true) rows.push(["Restore Hold", "true (see operator raft hold status)"]);
-    if (seal["test_copy"] === true) rows.push(["Test Copy", "true (runs no job that reaches another system)"]);
+    rows.push(...restoreRows(seal));
     if (leader !== undefined) {
       rows.push(
         ["HA Enabled", display(leader["ha_enabled"])],
@@ -133,6 +132,11 @@ async function migrationsOf(
   const response = await api.send({ method: "GET", path: "sys/migrations" }).catch(() => undefined);
   const { pending = 0, waiting = 0 } = (response?.json?.data ?? {}) as Partial<Migrations>;
   return pending + waiting > 0 ? { pending, waiting } : undefined;
+}
+
+function restoreRows(seal: Readonly<Record<string, unknown>>): string[][] {
+  if (seal["restore_hold"] === true) return [["Restore Hold", "true (see operator raft hold status)"]];
+  return seal["test_copy"] === true ? [["Test Copy", "true (runs no job that reaches another system)"]] : [];
 }
 
 function migrationsText({ pending, waiting }: Migrations): string {

@@ -49,7 +49,7 @@ SLOW_ROUTES = (
     (
         True,
         10,
-        "/(?:sys/storage/raft/snapshot-auto/config/[^/]+$)",
+        "/(?:sys/storage/raft/hold$|sys/storage/raft/snapshot-auto/config/[^/]+$)",
     ),
 )
 #: It has the times of the gRPC methods that wait for another system.

@@ -1,12 +1,15 @@
-/** The parts of a replica with real disk, network and time. */
+/** The parts of a replica with real disk, network and time, and what its shell keeps open. */
 import type { Metrics, Random, RuntimeParts } from "@strongroom/runtime";
+import type { Table } from "@strongroom/storage";
 import type { DiskKeeperOptions } from "../disk/disk-keeper.ts";
 import type { DiskSpace } from "../disk/disk-space.ts";
 import type { IncarnationSource } from "../disk/incarnations.ts";
+import type { ReplicaChannel } from "../port/worker-port.ts";
 import type { ScrubberOptions } from "../scrub/scrubber.ts";
 import type { SnapshotSigner } from "../snapshot/types.ts";
 import type { CommandAuthenticator } from "../state/authenticator.ts";
 import type { GenerationStore } from "../state/generation-store.ts";
+import type { KeyScan } from "../state/key-filter.ts";
 import type { PeerTransport } from "../transport/transport.ts";
 import type { WalContents, WalEvents, WalHandle } from "../wal/types.ts";
 import type { ReplicaOptions } from "./options.ts";
@@ -40,4 +43,17 @@ export interface ReplicaShellParts extends RuntimeParts {
   readonly onTableChecked?: (damage: string | undefined) => void;
   /** The process must end. Called once. */
   readonly onFatal: (error: Error) => void;
+}
+
+export interface Worker {
+  readonly channel: ReplicaChannel;
+  /** The generation that the worker has open. */
+  generation: string;
+}
+
+/** A received generation that waits to be switched in or discarded. */
+export interface Standby {
+  readonly generation: string;
+  readonly table: Table;
+  readonly keyScan: KeyScan;
 }

@@ -32,23 +32,10 @@ import { asQuarantine, QuarantineError } from "./quarantine.ts";
 import { logStart, readRemoved } from "./recovered.ts";
 import { Replica } from "./replica.ts";
 import { ReplicaMetrics } from "./replica-metrics.ts";
-import type { ReplicaShellOptions, ReplicaShellParts } from "./shell-options.ts";
+import type { ReplicaShellOptions, ReplicaShellParts, Standby, Worker } from "./shell-options.ts";
 import { SignedSnapshots } from "./signed-snapshots.ts";
 import { StallWarning } from "./stall-warning.ts";
 import { Ticker } from "./ticker.ts";
-
-interface Worker {
-  readonly channel: ReplicaChannel;
-  /** The generation that the worker has open. */
-  generation: string;
-}
-
-/** A received generation that waits to be switched in or discarded. */
-interface Standby {
-  readonly generation: string;
-  readonly table: Table;
-  readonly keyScan: KeyScan;
-}
 
 const STALL_TICKS = 4;
 const HAND_OVER_POLL_MS = 10;
