@@ -30,8 +30,8 @@ export function holdCopyPath(services: Services): SystemPath {
     operations: {
       update: {
         summary: "Release the hold, and make the cluster a test copy for good.",
-        handler(context) {
-          release(services, context, "copy");
+        async handler(context) {
+          await release(services, context, "copy");
           return { kind: "empty" };
         },
       },
@@ -49,7 +49,7 @@ export async function requireNoRival(
   { transaction: tx, presentMs, signal }: Releasing & { readonly signal?: AbortSignal | undefined },
 ): Promise<readonly string[]> {
   if (!isHeld(tx) || isTestCopy(tx)) return [];
-  const archiving = archivingOf(services, tx);
+  const archiving = await archivingOf(services, tx);
   const livingIds = knownRivals(services, tx).map(({ id }) => id);
   const survey = await surveyStores(services.dependencies, archiving, signal);
   const { parent, sinceMs } = archiving.own;
@@ -57,11 +57,11 @@ export async function requireNoRival(
 }
 
 /** Does nothing if the cluster has that role already. Throws `LogicalError` if it cannot get it. */
-export function release(
+export async function release(
   services: Services,
   { transaction: tx, nowMs, presentMs }: Releasing,
   role: Release["role"],
-): void {
+): Promise<void> {
   const restore = findRestore(services, tx);
   if (role === "successor" && isTestCopy(tx)) {
     throw refused(
@@ -73,8 +73,8 @@ export function release(
     if (role === "successor" || isTestCopy(tx)) return;
     throw refused("this cluster is not on hold, so it cannot become a test copy: restore a backup to make one");
   }
-  if (role === "copy") dropSchedules(services, tx);
-  else succeed(services, { transaction: tx, nowMs, presentMs });
+  if (role === "copy") await dropSchedules(services, tx);
+  else await succeed(services, { transaction: tx, nowMs, presentMs });
   // The list takes over the times of the hold, for later reconciliations.
   writeRestore(services, tx, restore);
   const inheritedUntilMs = Math.max(restore.list.snapshotMs, restore.list.restoredMs);
@@ -83,15 +83,23 @@ export function release(
 }
 
 /** The shipper writes the new role into its store. A schedule without a log needs a backup for that. */
-function succeed({ schedules, dependencies }: Services, { transaction: tx, nowMs, presentMs }: Releasing): void {
+async function succeed(
+  { schedules, dependencies }: Services,
+  { transaction: tx, nowMs, presentMs }: Releasing,
+): Promise<void> {
   schedules.setRole(tx, "successor", presentMs());
   publishSuccessionNotices(tx, dependencies.barrier);
-  for (const [name, schedule] of archivingOf({ schedules }, tx).schedules)
+  for (const [name, schedule] of (await archivingOf({ schedules }, tx)).schedules) {
     if (!schedule.logWindowSeconds) schedules.put(tx, name, { ...schedule, dueMs: Math.floor(nowMs) });
+    await tx.pacer.step();
+  }
 }
 
-function dropSchedules({ schedules }: Services, tx: Transaction): void {
+async function dropSchedules({ schedules }: Services, tx: Transaction): Promise<void> {
   if (clusterVersionOf(tx) < VERSION_OF.testCopy)
     throw refused("a test copy needs all members to be upgraded", "older_cluster");
-  for (const name of schedules.names(tx)) schedules.delete(tx, name);
+  for (const name of schedules.names(tx)) {
+    schedules.delete(tx, name);
+    await tx.pacer.step();
+  }
 }

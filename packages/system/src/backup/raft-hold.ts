@@ -76,8 +76,8 @@ export function raftHoldPath(services: Services): SystemPath {
           "Release the hold: the cluster becomes the successor, and all work that is due starts. The tasks stay.",
         longestMs: LOOK_MS,
         prepare: async (context, fields) => (fields.get("force") ? [] : requireNoRival(services, context)),
-        handler: (context) => {
-          release(services, context, "successor");
+        handler: async (context) => {
+          await release(services, context, "successor");
           const warnings = context.prepared as readonly string[];
           return { kind: "empty", ...(warnings.length > 0 && { warnings }) };
         },

@@ -71,7 +71,7 @@ export class RivalWatch implements BackgroundTask {
   async run(leader: LeaderStore): Promise<void> {
     const services = this.#services;
     const [archiving, known] = await leader.readLocally(
-      (tx) => [archivingOf(services, tx), knownRivals(services, tx)] as const,
+      async (tx) => [await archivingOf(services, tx), knownRivals(services, tx)] as const,
     );
     const { sightings, faults } = await surveyStores(services.dependencies, archiving, leader.signal);
     const times = { sinceMs: archiving.own.sinceMs, presentMs: leader.presentMs() };

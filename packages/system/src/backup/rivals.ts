@@ -2,6 +2,7 @@
 import { MARK_EVERY_MS, readArchive, type Timeline, type TimelineRecord } from "@strongroom/backup";
 import { type Schedule, storeAt } from "@strongroom/core/backup";
 import type { CoreServices } from "@strongroom/core/endpoint";
+import { flatMapPaced } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 
@@ -35,8 +36,8 @@ export interface Survey {
   readonly faults: readonly string[];
 }
 
-export function archivingOf({ schedules }: Pick<CoreServices, "schedules">, tx: Transaction): Archiving {
-  const named = schedules.names(tx).flatMap((name) => {
+export async function archivingOf({ schedules }: Pick<CoreServices, "schedules">, tx: Transaction): Promise<Archiving> {
+  const named = await flatMapPaced(tx.pacer, schedules.names(tx), (name) => {
     const schedule = schedules.get(tx, name);
     return schedule === undefined ? [] : [[name, schedule] as const];
   });
