@@ -422,6 +422,7 @@ describe("the tasks of a hold", () => {
       !       Lost delete by root. What it has ended may work again: end it again
       !
       ! Warning: access that was withdrawn after the backup may work again. "operator raft hold reconcile" and "operator raft hold done" also work after the release.
+      ! Warning: No archived log shows that the original cluster has ended. If its nodes still run, stop them now.
       Success! The cluster is not on hold.
       $ operator raft hold status -field=held
       false
