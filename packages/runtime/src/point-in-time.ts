@@ -14,6 +14,12 @@ const LAST_TIME_MS = Date.UTC(9999, 0);
  */
 export function parseTimeMs(text: string, nowMs: number = Number.NaN): number | undefined {
   const agoMs = parseDurationMs(text) ?? Number.NaN;
-  const ms = DATE.test(text) || TIME.test(text) ? Date.parse(text) : agoMs >= 0 ? nowMs - agoMs : Number.NaN;
+  const ms = DATE.test(text) || TIME.test(text) ? parseCalendarTime(text) : agoMs >= 0 ? nowMs - agoMs : Number.NaN;
   return ms < LAST_TIME_MS ? Math.max(0, ms) : undefined;
+}
+
+/** `Date.parse` alone takes 30 February for a day of March. */
+function parseCalendarTime(text: string): number {
+  const date = text.slice(0, "2026-01-02".length);
+  return new Date(date).getUTCDate() === Number(date.slice(-2)) ? Date.parse(text) : Number.NaN;
 }
