@@ -2,7 +2,8 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { AuditHeadWriter } from "@strongroom/core";
-import { encodeHold, HOLD_KEY, runTransaction } from "@strongroom/storage";
+import { toUuid } from "@strongroom/runtime";
+import { encodeHold, encodeTimeline, HOLD_KEY, runTransaction, TIMELINE_KEY } from "@strongroom/storage";
 import type { Site } from "./site.ts";
 
 const MINUTE_MS = 60_000;
@@ -23,7 +24,11 @@ interface Restored {
 export async function restored(
   old: Site,
   later: () => Promise<unknown>,
-  { afterHeads, reachedArchiveEnd }: { afterHeads?: () => Promise<unknown>; reachedArchiveEnd?: true } = {},
+  {
+    afterHeads,
+    reachedArchiveEnd,
+    isClosed,
+  }: { afterHeads?: () => Promise<unknown>; reachedArchiveEnd?: true; isClosed?: true } = {},
 ): Promise<Restored> {
   old.time.jumpWall(10 * MINUTE_MS);
   const heads = old.node.dependencies.audit.heads.map((head) => ({ stream: head.stream, head }));
@@ -37,6 +42,17 @@ export async function restored(
   const hold = encodeHold({ snapshotMs, restoredMs: site.time.wallMs(), reachedArchiveEnd });
   const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
   await runTransaction(site.node.store, (tx) => tx.put(HOLD_KEY, 0, hold), wait);
+  if (isClosed) {
+    const id = toUuid(site.node.dependencies.barrier.clusterId);
+    const row = {
+      id,
+      clusterId: id,
+      role: "copy",
+      sinceMs: 0,
+      restored: { completeMs: snapshotMs, isClosed },
+    } as const;
+    await runTransaction(site.node.store, (tx) => tx.put(TIMELINE_KEY, 0, encodeTimeline(row)), wait);
+  }
   site.time.jumpWall(MINUTE_MS);
   /** Writes the old node's records, with each line changed or dropped, and returns the folder. */
   const records = (change = asWritten) => {

@@ -3,6 +3,7 @@ import type { AuditHeads, Silence } from "@strongroom/audit";
 import { asError, shellQuoted } from "@strongroom/runtime";
 import { Failures, type PacedApi, type Progress, put } from "@strongroom/transfer";
 import { LocalError } from "../errors.ts";
+import { type ArchiveEnd, archiveEndOf } from "./archive-end.ts";
 import { fetchArchived } from "./archived-records.ts";
 import { advanceCrls, skipKeyVersions } from "./counters.ts";
 import { type History, readHistory } from "./history.ts";
@@ -19,6 +20,7 @@ export interface Reconciliation {
   readonly backupTime: string;
   /** True if the restore has replayed the archived log to its end. */
   readonly reachedArchiveEnd: boolean;
+  readonly end: ArchiveEnd;
   /** The time of the last record of each old node. */
   readonly lastRecords: ReadonlyMap<string, string>;
   /** The ids of the clusters whose archived records were left out, because they were never released. */
@@ -36,15 +38,23 @@ export interface Reconciliation {
   readonly isComplete: boolean;
 }
 
-/** Throws `LocalError` if the cluster has no record of a restore, or a file cannot be read, before anything is changed. */
+interface ReconcileOptions {
+  readonly files: readonly string[];
+  readonly isPlan: boolean;
+  /** The time at which, by the operator's word, the old cluster ended. */
+  readonly lostAtMs?: number | undefined;
+}
+
+/** Throws `LocalError` if the cluster has no record of a restore, contradicts `lostAtMs`, or a file cannot be read, before anything is changed. */
 export async function reconcile(
   api: PacedApi,
-  { files, isPlan }: { readonly files: readonly string[]; readonly isPlan: boolean },
+  { files, isPlan, lostAtMs }: ReconcileOptions,
   progress: Progress,
 ): Promise<Reconciliation> {
   const hold = await readHold(api);
   if (hold["restore_time"] === undefined) throw new LocalError("This cluster has no record of a restore.");
   const [backupTime, restoreTime] = [isoOf(hold["snapshot_time"]), isoOf(hold["restore_time"])];
+  const end = archiveEndOf(hold, lostAtMs);
   const heads = (await api.call({ method: "GET", path: "sys/audit-heads" })).json?.data as unknown as AuditHeads;
   const members = hold["snapshot_members"] as readonly string[] | undefined;
   const memberNames = hold["snapshot_member_names"] as Readonly<Record<string, string>> | undefined;
@@ -55,7 +65,7 @@ export async function reconcile(
     throw new LocalError(`Cannot read the audit records: ${asError(cause).message}.`, { cause });
   });
   const reachedArchiveEnd = hold["reached_archive_end"] === true;
-  const missing = reachedArchiveEnd && files.length === 0 ? [] : history.silences.map(missingRecordsTask);
+  const missing = end.isAccounted && files.length === 0 ? [] : history.silences.map(missingRecordsTask);
 
   const earlier = Array.isArray(hold["repeated"]) ? new Set<string>(hold["repeated"]) : undefined;
   const since = isoOf(Math.max(Date.parse(backupTime) + OVERLAP_MS, Date.parse(restoreTime)));
@@ -79,6 +89,7 @@ export async function reconcile(
   const result = {
     backupTime,
     reachedArchiveEnd,
+    end,
     lastRecords: history.lastRecords,
     copies: archived.copies,
     repeated: repeater.repeated,

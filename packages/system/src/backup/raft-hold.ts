@@ -22,8 +22,6 @@ type Services = Pick<
 
 const MAX_LISTED = 1000;
 const MAX_COUNTED = 100_000;
-/** The archived log can lack the writes of this time before the old cluster's end. */
-const ARCHIVE_LAG_MS = 10_000;
 
 export function raftHoldPath(services: Services): SystemPath {
   return defineSystemPath({
@@ -45,12 +43,15 @@ export function raftHoldPath(services: Services): SystemPath {
         handler: async ({ transaction: tx, nowMs }) => {
           const restore = findRestore(services, tx);
           if (restore === undefined) return { kind: "data", data: { held: false } };
+          const { snapshotMs, restoredMs } = restore.list;
+          // A restore by release 0.7.0 knew nothing about the old cluster's end.
+          const { completeMs = snapshotMs, isClosed = false } = services.schedules.timelineRow(tx).restored ?? {};
+          const end = restore.isLatest && { complete_time: formatTimestamp(completeMs), closed: isClosed };
           if (!restore.isHeld && isTestCopy(tx))
-            return { kind: "data", data: { held: false, test_copy: true, ...tasksBody(restore, []) } };
-          const declared = await declaredTasks(services, { tx, nowMs }, restore.list.restoredMs);
-          if (!restore.isHeld) return { kind: "data", data: { held: false, ...tasksBody(restore, declared) } };
-          const { snapshotMs, restoredMs, reachedArchiveEnd } = restore.list;
-          const oldEndMs = reachedArchiveEnd ? snapshotMs + ARCHIVE_LAG_MS : restoredMs;
+            return { kind: "data", data: { held: false, test_copy: true, ...end, ...tasksBody(restore, []) } };
+          const declared = await declaredTasks(services, { tx, nowMs }, restoredMs);
+          if (!restore.isHeld) return { kind: "data", data: { held: false, ...end, ...tasksBody(restore, declared) } };
+          const oldEndMs = isClosed ? completeMs : restoredMs;
           const jobs = await firstOf(tx, DUE_JOBS.until(nowMs), ({ key }) => isHeldJob(DUE_JOBS.idOf(key)));
           // The leader parks each lease that it may not revoke.
           const leases = await firstOf(tx, DUE_LEASES.parked, () => true);
@@ -66,6 +67,7 @@ export function raftHoldPath(services: Services): SystemPath {
             })),
             lease_count: leases.count,
             leases: leases.rows.map((each) => leaseBody(services, tx, each)),
+            ...end,
             ...tasksBody(restore, [...due.filter(({ dueMs }) => dueMs <= oldEndMs).flatMap(passwordTask), ...declared]),
           };
           return { kind: "data", data };

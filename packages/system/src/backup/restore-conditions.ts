@@ -7,8 +7,8 @@ export const RESTORE_UNRECONCILED: ConditionKind = defineCondition({
   scope: "cluster",
   summary: "Access that was withdrawn after the backup may work again in this restored cluster.",
   remedy:
-    "Run `strongroom operator raft hold reconcile AUDIT_FILES` with the audit records of all old nodes, or without any after a " +
-    "restore to the end of the archived log. Do each task that `strongroom operator raft hold status` then lists, and record it with " +
+    "Run `strongroom operator raft hold reconcile AUDIT_FILES` with the audit records of all old nodes, or without any if they " +
+    "were archived. Do each task that `strongroom operator raft hold status` then lists, and record it with " +
     "`strongroom operator raft hold done PATH`.",
 });
 

@@ -72,7 +72,7 @@ export function listedTasks(list: TaskList, found: readonly Task[] = []): readon
     path: "sys/storage/raft/hold",
     time: formatTimestamp(list.snapshotMs),
     remedy: list.reachedArchiveEnd
-      ? "Only the writes after the end of the archived log are lost: strongroom operator raft hold reconcile"
+      ? "What was revoked after the end of the archived log works again: strongroom operator raft hold reconcile"
       : "What was revoked since the backup works again: strongroom operator raft hold reconcile AUDIT_FILES",
   };
   const isNamed = matcherOf(list.done);

@@ -1,10 +1,12 @@
+import { parseTimeMs } from "@strongroom/runtime";
 import { listed } from "@strongroom/transfer";
-import { EXIT } from "../../../errors.ts";
+import { EXIT, LocalError } from "../../../errors.ts";
 import { rereadable } from "../../../input/piped-file.ts";
 import { FORMAT_FLAG } from "../../../output/format.ts";
 import { print } from "../../../output/output.ts";
 import { ProgressBar } from "../../../output/progress-bar.ts";
 import { withoutControls } from "../../../output/stream-output.ts";
+import { archiveEndText } from "../../../reconcile/archive-end.ts";
 import { reconcile } from "../../../reconcile/reconcile.ts";
 import type { Revocation } from "../../../reconcile/revocations.ts";
 import { type Command, defineApiCommand } from "../../common/api-command.ts";
@@ -37,20 +39,34 @@ The command can be repeated: it applies each revocation once, and adds its tasks
   strongroom operator raft hold reconcile
   strongroom operator raft hold reconcile -plan old/*/audit
   strongroom operator raft hold reconcile /var/log/strongroom/audit.log*`,
-  flags: { ...FORMAT_FLAG, plan: { kind: "switch", help: "Show what would be done, and do nothing." } },
+  flags: {
+    ...FORMAT_FLAG,
+    "lost-at": {
+      kind: "string",
+      value: "TIME",
+      help: "The time at which the old cluster ended. If its archived log reaches within ten seconds of it, no records are needed.",
+    },
+    plan: { kind: "switch", help: "Show what would be done, and do nothing." },
+  },
   positional: { min: 0, max: Number.POSITIVE_INFINITY },
   async run(context, { readConnection, flags, format, positional }) {
+    const lostAtMs = flags["lost-at"] === undefined ? undefined : parseTimeMs(flags["lost-at"]);
+    if (flags["lost-at"] !== undefined && lostAtMs === undefined)
+      throw new LocalError("-lost-at takes a time such as 2026-01-02T15:04:05Z.");
     const files: string[] = [];
     for (const place of positional) files.push(await rereadable(context.terminal, place));
     const api = transferApi({ ...readConnection(), namespace: undefined }, 0);
     const progress = (label: string, total: number): ProgressBar => new ProgressBar(context.terminal, label, total);
-    const result = await reconcile(api, { files, isPlan: flags.plan }, progress);
+    const result = await reconcile(api, { files, isPlan: flags.plan, lostAtMs }, progress);
     const { backupTime, reachedArchiveEnd, lastRecords, repeated, advanced, tasks, open, taskCount, isComplete } =
       result;
+    const { end } = result;
     const data = {
       complete: isComplete,
       snapshot_time: backupTime,
       reached_archive_end: reachedArchiveEnd,
+      complete_time: new Date(end.completeMs).toISOString(),
+      unaccounted_until: new Date(end.oldEndMs).toISOString(),
       last_records: Object.fromEntries(lastRecords),
       copies_left_out: result.copies,
       revoked: repeated.map(({ kind, name, path, time }) => ({ kind, name, path, time })),
@@ -58,9 +74,8 @@ The command can be repeated: it applies each revocation once, and adds its tasks
       tasks,
     };
     const counts = [...Map.groupBy(repeated, ({ kind }) => kind)].map(([kind, all]) => `${NOUNS[kind]}: ${all.length}`);
-    const moment = reachedArchiveEnd
-      ? `The cluster has all writes up to ${backupTime}, the end of the archived log. Later ones are lost.`
-      : `The restored moment is ${backupTime}.`;
+    const moment =
+      reachedArchiveEnd || end.knownBy !== "nothing" ? archiveEndText(end) : `The restored moment is ${backupTime}.`;
     const hasNone = counts.length === 0 && lastRecords.size > 0;
     const table = (): string =>
       `${moment}${hasNone ? " The records show nothing to revoke again." : ""}\n` +
