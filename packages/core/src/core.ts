@@ -241,6 +241,11 @@ export class Core {
     return this.#locally((tx) => readBrowserSettings(tx, this.#dependencies.barrier));
   }
 
+  /** Ships the rest of the log and a last mark, if this worker archives it. `closes`: the cluster writes nothing more. */
+  finishArchives(ending: { readonly closes: boolean }): Promise<void> {
+    return this.#services.backupKeeper.finishArchives(ending);
+  }
+
   /** The requests that this worker is serving. */
   runningRequests(): readonly RunningRequest[] {
     return this.#running.describe(this.#dependencies.clock);

@@ -158,6 +158,7 @@ export function createServices(
   const tokenSweeper = new TokenSweeper(tokens);
   const loadedSnapshots = new LoadedSnapshots(dependencies);
   const readBacks = new ReadBacks({ ...dependencies, schedules });
+  const backupKeeper = new BackupKeeper({ ...dependencies, schedules, readBacks, loaded: loadedSnapshots });
   const { configuredAuditDevices = [] } = dependencies;
   const roles = new TokenRoles(keys);
   const trashedNamespaces = new TrashedNamespaces({
@@ -222,7 +223,7 @@ export function createServices(
     new HoldReporter(dependencies),
     ...createScheduler(scheduled),
     new ExpiringCounter(expiring, metrics),
-    new BackupKeeper({ ...dependencies, schedules, readBacks, loaded: loadedSnapshots }),
+    backupKeeper,
     new TokenTidier({ tokens: tokens.store, logger }),
     new VersionRecorder({ barrier, program: dependencies }),
     keyRotation(barrier, logger),
@@ -260,6 +261,7 @@ export function createServices(
     auditTable,
     loadedSnapshots,
     readBacks,
+    backupKeeper,
     feed: new ChangeFeed({ ...dependencies, recordings: mounts.recordings }),
     streams: new OpenStreams({ ...dependencies, authenticator: tokens.authenticator, policies, namespaces }),
     tickets: new Tickets(identities.expiring, barrier, entropy),

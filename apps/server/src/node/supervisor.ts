@@ -369,10 +369,10 @@ export class Supervisor {
     this.#turnover.end();
   }
 
-  async #endWorkers(ending: readonly RunningWorker[], graceMs: number): Promise<void> {
+  async #endWorkers(ending: readonly RunningWorker[], graceMs: number, { isStop } = { isStop: false }): Promise<void> {
     const exits = ending.map((worker) => {
       worker.ending = true;
-      worker.thread.postMessage({ type: "close", graceMs } satisfies ToWorkerThread);
+      worker.thread.postMessage({ type: "close", graceMs, isStop } satisfies ToWorkerThread);
       return this.#exitOf(worker.thread, graceMs + CLOSE_TIMEOUT_MS);
     });
     await Promise.all(exits.filter((_, i) => ending[i]?.index !== 0));
@@ -438,7 +438,7 @@ export class Supervisor {
   }
 
   async #stopThreads(): Promise<void> {
-    await this.#endWorkers([...this.#workers], WORKER_GRACE_MS);
+    await this.#endWorkers([...this.#workers], WORKER_GRACE_MS, { isStop: true });
     const replica = this.#replica;
     if (replica !== undefined && !this.#failed && !this.#isFull) {
       const closed = Promise.withResolvers<void>();

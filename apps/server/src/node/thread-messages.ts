@@ -60,7 +60,7 @@ export type ToWorkerThread =
   | { readonly type: "metrics"; readonly id: number }
   | { readonly type: "all-metrics"; readonly id: number; readonly snapshots: readonly MetricsSnapshot[] }
   | { readonly type: "reloaded"; readonly id: number; readonly succeeded: boolean }
-  | { readonly type: "close"; readonly graceMs: number }
+  | { readonly type: "close"; readonly graceMs: number; readonly isStop: boolean }
   /** For worker 0, which archives the audit records of all: the workers that were closed with it have ended. */
   | { readonly type: "others-ended" };
 

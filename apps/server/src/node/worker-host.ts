@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import type { ListeningServer } from "@strongroom/api";
 import { AuditArchive } from "@strongroom/audit";
-import { Barrier } from "@strongroom/barrier";
+import { Barrier, SealedError } from "@strongroom/barrier";
 import {
   ClusterClient,
   MembershipManager,
@@ -30,6 +30,7 @@ import { flushArchive, startArchiver } from "../wiring/audit-archiving.ts";
 import { configuredBackups } from "../wiring/configured-backups.ts";
 import { refuseEarlierBackups } from "../wiring/earlier-backups.ts";
 import { hostInfo } from "../wiring/host-info.ts";
+import { LogClosing } from "../wiring/log-closing.ts";
 import { NodeAuditMembers } from "../wiring/node-audit-members.ts";
 import { NodeBackupHost } from "../wiring/node-backup-host.ts";
 import { NodeClusterView } from "../wiring/node-cluster-view.ts";
@@ -45,8 +46,8 @@ import { PeerClusterWatch } from "./peer-cluster-watch.ts";
 import { openServers } from "./worker-listeners.ts";
 import type { WorkerHostParts } from "./worker-parts.ts";
 
-/** `othersEnded` resolves when the other workers that end now have written their last records. */
-type Closer = (othersEnded?: Promise<void>) => Promise<void> | void;
+/** `othersEnded` resolves when the other workers that end now have written their last records. `isStop`: no worker follows. */
+type Closer = (othersEnded?: Promise<void>, isStop?: boolean) => Promise<void> | void;
 
 /** The TLS settings that the HTTP listeners have now. */
 interface Served {
@@ -83,7 +84,13 @@ export class WorkerHost {
     const store = await WorkerStore.open({
       ...parts,
       port,
-      signer: { sign: (message) => barrier.signCommand(message) },
+      signer: {
+        sign(message) {
+          // A write after the archive's last mark would be acknowledged, and missing from a restore.
+          if (parts.turnover.isAnnounced) throw new SealedError();
+          return barrier.signCommand(message);
+        },
+      },
       openTable: (generation) =>
         LevelTable.open(join(settings.dataDirectory, generation), {
           multithreading: true,
@@ -101,7 +108,7 @@ export class WorkerHost {
       joins: settings.joinToken !== undefined,
       signOfCluster: () => signOfCluster(settings, parts.allMetrics),
       refuseEarlierBackups: () => refuseEarlierBackups(settings, process.env),
-      beforeSeal: () => flushArchive(node),
+      beforeSeal: async () => void (await Promise.all([flushArchive(node), logClosing.beforeSeal()])),
       isMember: () => identity.membership !== undefined,
     });
     const passwords = new PasswordThread(DEFAULT_PASSWORD_THREAD, timers);
@@ -160,6 +167,7 @@ export class WorkerHost {
     };
     const core: Core = Core.open(dependencies, ENDPOINTS);
     const archiver = startArchiver(node, { disk: audit.disk, cluster: core.archivingCluster() });
+    const logClosing: LogClosing = new LogClosing({ ...node, view: dependencies.cluster }, core);
     const closers: Closer[] = [];
     const served: Served = { listeners: settings.listeners.map(({ tls }) => tls) };
     const listenerChains = (): readonly string[] => served.listeners.flatMap((tls) => tls?.certPem ?? []);
@@ -172,6 +180,7 @@ export class WorkerHost {
       void peers.look();
       closers.push(() => peers.close());
     }
+    if (parts.index === 0) closers.push((othersEnded, isStop = false) => logClosing.atClose({ othersEnded, isStop }));
     closers.push(
       () => keyServices.close(),
       () => core.close(),
@@ -227,10 +236,10 @@ export class WorkerHost {
   }
 
   /** Accepts no new requests and finishes the running ones, for at most `graceMs`. Idempotent. */
-  async close(graceMs: number, othersEnded?: Promise<void>): Promise<void> {
+  async close(graceMs: number, othersEnded?: Promise<void>, isStop = true): Promise<void> {
     this.#core.endStreams();
     await Promise.all(this.#servers.map((server) => server.close(graceMs)));
-    for (const close of this.#closers.splice(0)) await close(othersEnded);
+    for (const close of this.#closers.splice(0)) await close(othersEnded, isStop);
   }
 }
 

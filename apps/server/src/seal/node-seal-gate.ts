@@ -183,8 +183,14 @@ export class NodeSealGate implements SealGate {
 
   /** Resolves when new connections reach workers that accept key shares. */
   async seal(): Promise<void> {
-    await this.#parts.beforeSeal?.();
-    await this.takeKeysAway({ byOperator: true });
+    const { turnover, beforeSeal } = this.#parts;
+    turnover.announce();
+    try {
+      await beforeSeal?.();
+      await this.takeKeysAway({ byOperator: true });
+    } finally {
+      turnover.endAnnouncement();
+    }
     await this.#replaced;
   }
 

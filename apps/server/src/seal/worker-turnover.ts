@@ -8,6 +8,7 @@ import { assert } from "@strongroom/runtime";
 const BEGUN = 0;
 const ENDED = 1;
 const BY_OPERATOR = 2;
+const ANNOUNCED = 3;
 
 export class WorkerTurnover {
   readonly buffer: SharedArrayBuffer;
@@ -19,11 +20,25 @@ export class WorkerTurnover {
   }
 
   static create(): WorkerTurnover {
-    return new WorkerTurnover(new SharedArrayBuffer(12));
+    return new WorkerTurnover(new SharedArrayBuffer(16));
   }
 
   static attach(buffer: SharedArrayBuffer): WorkerTurnover {
     return new WorkerTurnover(buffer);
+  }
+
+  /** A seal will follow. Until then the workers have their keys, but sign no more commands. */
+  announce(): void {
+    Atomics.store(this.#counts, ANNOUNCED, 1);
+  }
+
+  /** The announced seal has happened, or has failed. */
+  endAnnouncement(): void {
+    Atomics.store(this.#counts, ANNOUNCED, 0);
+  }
+
+  get isAnnounced(): boolean {
+    return Atomics.load(this.#counts, ANNOUNCED) === 1;
   }
 
   /** Call it directly before the keys are wiped, in the same turn. */

@@ -54,10 +54,10 @@ function reload(subsystem: Subsystem): Promise<boolean> {
   });
 }
 
-async function end(host: WorkerHost, graceMs: number): Promise<void> {
+async function end(host: WorkerHost, { graceMs, isStop }: ToWorkerThread & { readonly type: "close" }): Promise<void> {
   await host.stopListening();
   replaced.resolve();
-  await host.close(graceMs, othersEnded.promise);
+  await host.close(graceMs, othersEnded.promise, isStop);
 }
 
 /** Ends this thread between two turns. Node aborts the process if a thread is terminated while it reads from an HTTP/2 client. */
@@ -121,7 +121,7 @@ try {
         othersEnded.resolve();
         return;
       case "close":
-        end(host, message.graceMs).then(
+        end(host, message).then(
           () => nodeTimers.immediate(exit),
           (error: unknown) => onFatal(asError(error)),
         );

@@ -41,6 +41,7 @@ const INTERVAL_MS = 2_000;
 /** The thread that serves requests hashes a segment in one piece. */
 const SEGMENT_BYTES = 4 * 1024 * 1024;
 const ATTEMPT_MS = 30_000;
+const CONFIRM_MS = 2_000;
 const CLOCK_WATCH_MS = 1_000;
 /** A reader may have listed the one before the newest, or find the newest damaged. */
 const MARKS_KEPT = 2;
@@ -131,7 +132,10 @@ export class LogShipper {
         const interval = sleep(timers, this.#options.intervalMs ?? INTERVAL_MS, pause);
         const outcome = await this.#attempt(signal);
         if (outcome.kind === "lost" || outcome.kind === "diverged") return outcome;
-        if (isLast && outcome.kind !== "more") break;
+        // An entry that was on its way may have been applied during the last attempt.
+        const isOvertaken =
+          this.#ending?.closes === true && this.#notifiedMs !== undefined && outcome.kind !== "failed";
+        if (isLast && outcome.kind !== "more" && !isOvertaken) break;
         if (outcome.kind === "shipped" || outcome.kind === "failed") await interval;
       }
       return { kind: "stopped" };
@@ -201,14 +205,11 @@ export class LogShipper {
     { isMarkDue, closes }: { readonly isMarkDue: boolean; readonly closes: boolean },
     signal: AbortSignal,
   ): Promise<Outcome> {
-    const { log, confirm } = this.#parts;
+    const { log } = this.#parts;
     this.#notifiedMs = undefined;
     // The time is read first: what was acknowledged before it is applied here once the confirmation has come.
     const { logMs, monotonicMs } = this.#watchClock();
-    const isConfirmed = await confirm().then(
-      () => true,
-      () => false,
-    );
+    const isConfirmed = await this.#isConfirmed();
     const { keptAfter, applied, entries } = await log.read(before.index, this.#options.segmentBytes ?? SEGMENT_BYTES);
     if (before.index < keptAfter) return { kind: "lost" };
     const position = log.positionAfter(before, entries);
@@ -231,6 +232,18 @@ export class LogShipper {
     this.#waitingSinceMs = undefined;
     this.#hasCaughtUp = true;
     return { kind: entries.length > 0 ? "shipped" : "idle" };
+  }
+
+  /** A leader without a quorum gets no answer, and still ships what is committed. */
+  async #isConfirmed(): Promise<boolean> {
+    const { confirm, timers } = this.#parts;
+    const answer = Promise.withResolvers<boolean>();
+    const cancel = timers.after(CONFIRM_MS, () => answer.resolve(false));
+    confirm().then(
+      () => answer.resolve(true),
+      () => answer.resolve(false),
+    );
+    return answer.promise.finally(cancel);
   }
 
   async #writeSegment(

@@ -10,13 +10,17 @@ import { KeptEntries, type KeptEntriesParts } from "./kept-entries.ts";
 import type { Schedule } from "./schedules.ts";
 import { Shipment, type ShipmentParts, type ShipmentPlan } from "./shipment.ts";
 
+/** A stop or a seal follows a finish within this time. If it has failed, the node archives again. */
+const FINISH_PAUSE_MS = 10_000;
+
 export type LogArchiverParts = ShipmentParts & Pick<KeptEntriesParts, "cluster" | "process">;
 
 export class LogArchiver {
   readonly #parts: LogArchiverParts;
   readonly #shipments = new Map<string, Shipment>();
   readonly #kept: KeptEntries;
-  #isFinished = false;
+  /** In monotonic time. */
+  #pausedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: LogArchiverParts) {
     this.#parts = parts;
@@ -45,9 +49,9 @@ export class LogArchiver {
     this.#kept.release();
   }
 
-  /** Ships the rest and a last mark, and then nothing more. Never rejects, and ends when the stores have answered. */
+  /** Ships the rest and a last mark. Never rejects, and ends when the stores have answered. */
   async finish(ending: { readonly closes: boolean }): Promise<void> {
-    this.#isFinished = true;
+    this.#pausedUntilMs = this.#parts.store.clock.monotonicMs() + FINISH_PAUSE_MS;
     await Promise.all([...this.#shipments.values()].map((shipment) => shipment.finish(ending)));
   }
 
@@ -61,7 +65,8 @@ export class LogArchiver {
   }
 
   #ship(plan: ShipmentPlan | undefined, { archive }: Schedule, leader: LeaderStore): void {
-    if (plan === undefined || archive === undefined || this.#isFinished) return;
+    if (plan === undefined || archive === undefined) return;
+    if (leader.monotonicMs() < this.#pausedUntilMs) return;
     this.#shipments
       .getOrInsertComputed(plan.name, () => new Shipment(this.#parts, plan, leader))
       .report(archive, leader);

@@ -1,6 +1,7 @@
 /** The services of a core, which the pipeline and the server's own endpoints share. `Core` creates them. */
 
 import type { AuditTable } from "../audit/audit-table.ts";
+import type { BackupKeeper } from "../backup/backup-keeper.ts";
 import type { LoadedSnapshots } from "../backup/loaded-snapshots.ts";
 import type { ReadBacks } from "../backup/read-backs.ts";
 import type { Schedules } from "../backup/schedules.ts";
@@ -73,6 +74,7 @@ export interface CoreServices {
   readonly schedules: Schedules;
   readonly readBacks: ReadBacks;
   readonly loadedSnapshots: LoadedSnapshots;
+  readonly backupKeeper: Pick<BackupKeeper, "finishArchives">;
   readonly feed: ChangeFeed;
   readonly streams: OpenStreams;
   readonly tickets: Tickets;
