@@ -1,4 +1,4 @@
-/** The places where backups are kept, the names of their files, and the archived log. */
+/** The places where backups are kept, the names of their files, the archived log, and its timelines. */
 export { findArchiveEnd, findBranch } from "./log/archive-end.ts";
 export type { CommittedLog } from "./log/committed-log.ts";
 export type { LogPosition } from "./log/log-position.ts";

@@ -1,7 +1,7 @@
 /** The drills of an archived log. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { globSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
@@ -37,6 +37,31 @@ const behind: Drill = {
     renameSync(away, segments);
     await remedy.cleared();
     await site.cluster.request(0, { method: "DELETE", path: `${AUTO}/config/log` });
+  },
+};
+
+const diverged: Drill = {
+  name: "the disk of a single node is set back",
+  kinds: ["timeline_diverged"],
+  // The condition lasts a day, so no other drill shares the site.
+  plan: { ...ONE_NODE },
+  async run(site, onCall) {
+    const { cluster } = site;
+    const [folder, image] = [join(site.directory, "archived"), join(site.directory, "image")];
+    const schedule = { interval: "1h", log_window: "24h", storage_type: "local", path_prefix: folder };
+    await site.write(`${AUTO}/config/log`, schedule);
+    await site.shell(0, "strongroom operator raft snapshot take log");
+    await cluster.kill(0);
+    const data = site.dataPath(0);
+    cpSync(data, image, { recursive: true });
+    await site.start(0);
+    await site.write("secret/data/forgotten", { data: { password: "new" } });
+    await site.shell(0, "strongroom operator raft snapshot load -auto-snapshot-name=log -until=0s");
+    await cluster.kill(0);
+    rmSync(data, { recursive: true });
+    renameSync(image, data);
+    await site.start(0);
+    (await onCall.paged("timeline_diverged")).says("-timeline=");
   },
 };
 
@@ -177,4 +202,12 @@ const undeletable: Drill = {
   },
 };
 
-export const ARCHIVE_DRILLS: readonly Drill[] = [behind, notCopied, inNamespace, recordsBehind, damaged, undeletable];
+export const ARCHIVE_DRILLS: readonly Drill[] = [
+  behind,
+  diverged,
+  notCopied,
+  inNamespace,
+  recordsBehind,
+  damaged,
+  undeletable,
+];

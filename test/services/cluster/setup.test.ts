@@ -133,10 +133,8 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     expect(printed).toMatch(/VAULT_ADDR=https:.*\[warning\] backup_shares_disk/s);
     expect(await admin("kv put secret/app user=alice")).toMatchObject({ code: 0 });
     await expect.poll(() => readFileSync(at("a/log/audit.log"), "utf8")).toContain("secret/data/app");
-    expect(readdirSync(at("a/backups")).sort()).toEqual([
-      expect.stringMatching(/^log-/),
-      expect.stringMatching(/\.snap$/),
-    ]);
+    const kinds = [/^log-/, /^marks-/, /-original\.timeline$/, /\.snap$/].map((kind) => expect.stringMatching(kind));
+    expect(readdirSync(at("a/backups"))).toEqual(expect.arrayContaining(kinds));
     const accessors = JSON.parse((await admin("list -format=json auth/token/accessors")).out);
     for (const accessor of accessors)
       expect((await admin(`token lookup -accessor ${accessor}`)).out).not.toContain("root");

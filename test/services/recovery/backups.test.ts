@@ -80,7 +80,7 @@ const backupsIn = (name: string) => readdirSync(join(folder, name)).filter((file
 const inBucket = (name: string, bucket = "backups") =>
   new BucketStore({ ...SEAWEED_KEYS, bucket, endpoint: `http://127.0.0.1:${seaweed.port}`, pathPrefix: name });
 const objectsIn = async (name: string, bucket?: string) =>
-  (await inBucket(name, bucket).list("", NEVER)).map((file) => file.name);
+  (await inBucket(name, bucket).list("", NEVER)).map((file) => file.name).filter((file) => !file.endsWith(".timeline"));
 const s3 = (name: string) => ({
   storage_type: "aws-s3",
   path_prefix: name,

@@ -77,6 +77,23 @@ describe("a folder of backups with its log", () => {
     expect((await offline(`restore -data-dir=${join(root, "newest")} ${backups}`)).err).toMatch(/^\S+ is not empty/);
   });
 
+  it("shows its timeline, says how much log a restore leaves unused, and refuses a time that nothing proves", async () => {
+    const { timelines, windows } = (await factsOf(`list -format=json ${backups}`)) as Record<
+      string,
+      Record<string, string>[]
+    >;
+    expect(timelines).toMatchObject([{ role: "original", default: true }]);
+    const restore = (rest: string) => offline(`restore -data-dir=${mkdtempSync(join(root, "data-"))} ${rest}`);
+    const id = timelines?.[0]?.["id"] ?? "";
+    const first = await restore(`-timeline=${id.slice(0, 8)} -until=${windows?.[0]?.["from"]} ${backups}`);
+    const file = await restore(join(backups, readdirSync(backups).find((name) => name.endsWith(".snap")) ?? ""));
+    for (const { code, err } of [first, file])
+      expect([code, err]).toEqual([0, expect.stringMatching(/has \d+ later entries.* unused/)]);
+    expect(first.out).toContain("Nothing in it accounts for");
+    expect((await restore(`-until=2999-01-01 ${backups}`)).err).toMatch(/is in the future.* The last good time is/);
+    expect((await restore(`-timeline=0123456789 ${backups}`)).err).toContain(`timeline ${id}: original`);
+  });
+
   it("names the last good time if a segment is cut, changes nothing, and is restored to that time", async () => {
     const [copy, data] = [join(root, "cut"), join(root, "cut-data")];
     cpSync(backups, copy, { recursive: true });
@@ -120,5 +137,12 @@ describe("a folder of backups with its log", () => {
     expect(shapeOf(output)).toEqual(expect.arrayContaining(shapeOf(shown)));
     expect(await command("kv get -field=password secret/app/db")).toBe("db-after-the-backup");
     expect(await command("kv get -field=value secret/other")).toBe("later");
+  });
+
+  it("has the last write and a closing mark after the server was stopped", async () => {
+    for (const name of ["before", "last"]) await command(`kv put secret/${name} value=1`);
+    await cluster.kill(0, "SIGTERM");
+    const facts = await factsOf(`drill -format=json ${backups} ${cluster.unsealKeys.join(" ")}`);
+    expect(facts).toMatchObject({ closed: true, secrets: 5 });
   });
 });

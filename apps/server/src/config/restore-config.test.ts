@@ -28,8 +28,11 @@ describe("the restore block", () => {
 
   it.each([
     ['storage_type = "local"\n path_prefix = "/b"\n until = "1h"', /a time such as/],
-    ['storage_type = "local"\n path_prefix = "/b"\n backup = "a"\n until = "2026-01-02"', /until only for a folder/],
-    ['file = "a"\n until = "2026-01-02"', /until only for a folder/],
+    [
+      'storage_type = "local"\n path_prefix = "/b"\n backup = "a"\n until = "2026-01-02"',
+      /until and timeline only for a folder/,
+    ],
+    ['file = "a"\n until = "2026-01-02"', /until and timeline only for a folder/],
     ["", /one of file, storage_type and from_backups/],
     ['file = "a"\n storage_type = "local"', /one of file, storage_type and from_backups/],
     ['file = "a"\n backup = "b"', /backup/],

@@ -7,7 +7,7 @@ import type { Branch, OwnedRecord } from "../timelines/timeline-record.ts";
 import { idBytes } from "../timelines/timeline-record.ts";
 import type { CommittedLog } from "./committed-log.ts";
 import { isSamePosition, type LogPosition } from "./log-position.ts";
-import { segmentFolder } from "./segment-name.ts";
+import { listSegments, segmentFolder } from "./segment-name.ts";
 import { ArchiveBrokenError, readSegments } from "./segment-reader.ts";
 
 export interface ArchiveEndParts {
@@ -62,10 +62,17 @@ export async function findBranch(
   { record, owner }: OwnedRecord,
   signal: AbortSignal,
 ): Promise<Branch> {
-  const from = { clusterId: idBytes(record.clusterId), index: (await log.read(0, 0)).keptAfter };
+  const folder = segmentFolder(store, owner);
+  let { keptAfter: firstShared } = await log.read(0, 0);
+  // The node's log may reach further back than the archive.
+  for await (const { firstIndex } of listSegments(folder, firstShared, signal)) {
+    firstShared = Math.max(firstShared, firstIndex - 1);
+    break;
+  }
+  const from = { clusterId: idBytes(record.clusterId), index: firstShared };
   let shared: LogPosition | undefined;
   try {
-    for await (const { before, after, entries } of readSegments(segmentFolder(store, owner), from, signal)) {
+    for await (const { before, after, entries } of readSegments(folder, from, signal)) {
       const index = shared?.index ?? from.index;
       const [earlier, later] = [entries.slice(0, index - before.index), entries.slice(index - before.index)];
       const own = (await log.read(index, 2 * READ_BYTES)).entries;

@@ -116,7 +116,7 @@ async function identify(
   const { store, reader, signal } = reading;
   const place: SeriesPlace = { store, owner, verify: (signature) => reader.verify?.(signature) ?? true };
   const { mark, stated } = await readEnd(place, signal);
-  let fault: unknown = new BackupStoreError(`the record of ${owner} has a wrong signature`);
+  const faults = new Map<string, string>();
   for (const name of recordNames) {
     try {
       const owned = await readRecord(store, name, signal);
@@ -124,13 +124,15 @@ async function identify(
     } catch (error) {
       // A rule of the bucket may have moved an old record to cold storage.
       if (!(error instanceof StrongroomError)) throw error;
-      fault = new BackupStoreError(`${store.url(name)} cannot be used: ${error.message}`);
+      faults.set(name, `${store.url(name)} cannot be used: ${error.message}`);
     }
   }
   const best = stated.find(({ record }) => record.role !== "copy") ?? stated[0];
   const record = best?.record ?? (backups.length > 0 ? await recordInBackups(reading, backups) : undefined);
-  const isReleased = recordNames.some((name) => parseRecordName(name)?.isCopy === false);
-  if (record === undefined || (record.role === "copy" && isReleased)) throw fault;
+  const mayBeReleased = [...faults.keys()].some((name) => parseRecordName(name)?.isCopy === false);
+  if (record === undefined || (record.role === "copy" && mayBeReleased)) {
+    throw new BackupStoreError([...faults.values()].join("; ") || `the record of ${owner} has a wrong signature`);
+  }
   const signatures = [best?.signature, mark?.signature].filter((each) => each !== undefined);
   return { owner, backups, mark, record, signatures };
 }

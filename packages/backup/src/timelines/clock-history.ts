@@ -24,6 +24,11 @@ export interface ClockHistory {
   readonly last: ClockReading;
 }
 
+interface TimeSpan {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
 /** `lastGoodMs` is the latest earlier time that has exactly one log time. */
 export type LogTimeSearch =
   | { readonly kind: "found"; readonly logMs: number }
@@ -84,8 +89,12 @@ export function wallTimeOf(history: ClockHistory, logMs: number, side: "before" 
   return Math.ceil(interpolate(logMs, [from.logMs, to.logMs], [from.wallMs, to.wallMs]));
 }
 
-/** The log time at which the clocks showed `wallMs`. A span that was watched counts before one that was not. */
+/**
+ * The log time at which the clocks showed `wallMs`. A span that was watched counts before one that was not. A time after the
+ * last reading has a log time after it too, even if clocks that were ahead have shown it before.
+ */
 export function logTimeOf(history: ClockHistory, wallMs: number): LogTimeSearch {
+  if (wallMs > history.last.wallMs) return { kind: "found", logMs: wallMs + leadOf(history.last) };
   const known = piecesOf(history).filter(({ kind }) => kind !== "unknown");
   const holding = known.filter(({ from, to }) => from.wallMs <= wallMs && wallMs <= to.wallMs);
   const shown = holding.filter(({ kind }) => kind === "shown");
@@ -100,6 +109,29 @@ export function logTimeOf(history: ClockHistory, wallMs: number): LogTimeSearch 
   const logMs = Math.max(...timesMs);
   if (logMs === Math.min(...timesMs)) return { kind: "found", logMs };
   return { kind: "repeated", lastGoodMs: Math.max(...pieces.map(({ from }) => from.wallMs)) - 1 };
+}
+
+/** The times on the wall that `logTimeOf` finds between two log times, the earliest first. */
+export function wallSpansOf(history: ClockHistory, range: TimeSpan): TimeSpan[] {
+  const ends = [wallTimeOf(history, range.fromMs, "after"), wallTimeOf(history, range.toMs)];
+  const edges = history.spans.flatMap(({ from, to }) => [from.wallMs, to.wallMs]);
+  const points = [...new Set([...ends, ...edges, history.last.wallMs])].sort((a, b) => a - b);
+  // Between two neighbouring points, all times are alike.
+  const parts = points.flatMap((pointMs, at) => [
+    { fromMs: pointMs, toMs: pointMs },
+    { fromMs: pointMs + 1, toMs: (points[at + 1] ?? 0) - 1 },
+  ]);
+  const isInRange = (wallMs: number): boolean => {
+    const search = logTimeOf(history, wallMs);
+    return search.kind === "found" && range.fromMs <= search.logMs && search.logMs <= range.toMs;
+  };
+  const spans: TimeSpan[] = [];
+  for (const { fromMs, toMs } of parts) {
+    if (fromMs > toMs || !isInRange(fromMs) || !isInRange(toMs)) continue;
+    const previous = spans.at(-1)?.toMs === fromMs - 1 ? spans.pop() : undefined;
+    spans.push({ fromMs: previous?.fromMs ?? fromMs, toMs });
+  }
+  return spans;
 }
 
 /** The spans, and between them those in which the clocks were right. The last piece goes on from the last reading. */

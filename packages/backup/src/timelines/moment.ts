@@ -155,10 +155,8 @@ async function along(search: Search, chosen: Timeline, untilMs: number): Promise
   throw new MomentRefusedError("too early", message);
 }
 
-/** A time after the last mark has a log time after it too, even if wrong clocks have shown that time before. */
 function logTimeIn(timeline: Timeline, untilMs: number): number {
   const clock = clockOf(timeline);
-  if (untilMs > clock.last.wallMs) return clock.last.logMs + (untilMs - clock.last.wallMs);
   const found = logTimeOf(clock, untilMs);
   if (found.kind === "found") return found.logMs;
   const oldestMs = wallTimeOf(clock, timeline.backups.at(-1)?.timeMs ?? clock.last.logMs, "after");

@@ -3,7 +3,7 @@ import { StrongroomError } from "@strongroom/runtime";
 import { listRuns, type RestoreWindow, type SegmentRun } from "../log/restore-window.ts";
 import { segmentFolder } from "../log/segment-name.ts";
 import { type Archive, lineOf, type Timeline } from "./archive.ts";
-import { wallTimeOf } from "./clock-history.ts";
+import { wallSpansOf } from "./clock-history.ts";
 import { clockOf, NAME_SLACK_MS, positionOfBackup } from "./moment.ts";
 
 /** Its times are on the wall. */
@@ -27,8 +27,8 @@ export async function restoreWindows(archive: Archive, id: string, signal: Abort
         const endMs = Math.min(sharedMs, mark?.position.index === run.lastIndex ? mark.completeMs : run.toMs);
         const first = await firstBackupOf(archive, { timeline, run }, signal);
         if (first === undefined || first.logTimeMs > endMs) continue;
-        const [fromMs, toMs] = [wallTimeOf(clock, first.logTimeMs, "after"), wallTimeOf(clock, endMs)];
-        own.push({ fromMs, toMs, timeline: timeline.id, owner, backup: first.name });
+        const spans = wallSpansOf(clock, { fromMs: first.logTimeMs, toMs: endMs });
+        own.push(...spans.map((span) => ({ ...span, timeline: timeline.id, owner, backup: first.name })));
       }
     }
     windows.unshift(...own.sort((a, b) => a.fromMs - b.fromMs));

@@ -28,6 +28,6 @@ export function timelineRowOf(tx: Transaction, barrier: Barrier): TimelineRow {
   return { ...ids, role: "original", sinceMs: cluster === undefined ? 0 : decodeClusterRecord(cluster).createdMs };
 }
 
-export function recordOf({ restored: _, ...row }: TimelineRow, barrier: Barrier): TimelineRecord {
-  return { ...row, barrierId: toHex(barrier.barrierId) };
+export function recordOf({ id, clusterId, role, sinceMs, parent }: TimelineRow, barrier: Barrier): TimelineRecord {
+  return { id, clusterId, role, sinceMs, parent, barrierId: toHex(barrier.barrierId) };
 }

@@ -6,6 +6,8 @@ import type { ScheduleStore } from "./schedule-store.ts";
 
 /** Twice the time within which a write is archived. */
 const CATCH_UP_MS = 10_000;
+/** A client whose clock is this little ahead means a time that has just passed. */
+const CLIENT_LEAD_MS = 2_000;
 const LOOK_EVERY_MS = 400;
 
 /** Throws like `resolveMoment`. The default of `timeline` is the cluster's own. */
@@ -18,15 +20,17 @@ export async function resolveLiveMoment(
   const resolve = async () =>
     resolveMoment(await place.archive(), { timeline, untilMs, nowMs: store.presentMs() }, signal);
   const mayCatchUp = place.hasLog && place.timeline.startsWith(timeline);
+  const earlyMs = (untilMs ?? 0) - store.presentMs();
+  if (earlyMs > 0 && earlyMs <= CLIENT_LEAD_MS) await sleep(store.timers, earlyMs + 1, signal);
   const deadlineMs = store.clock.monotonicMs() + CATCH_UP_MS;
-  for (let isFirst = true; ; isFirst = false) {
+  for (let hasAnnounced = false; ; await sleep(store.timers, LOOK_EVERY_MS, signal)) {
     try {
       return await resolve();
     } catch (error) {
       const isPending = mayCatchUp && error instanceof MomentRefusedError && error.reason === "incomplete";
       if (!isPending || signal.aborted || store.clock.monotonicMs() > deadlineMs) throw error;
     }
-    if (isFirst) await loadedSnapshots.announceLoad();
-    await sleep(store.timers, LOOK_EVERY_MS, signal);
+    if (!hasAnnounced) await loadedSnapshots.announceLoad();
+    hasAnnounced = true;
   }
 }

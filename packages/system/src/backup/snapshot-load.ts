@@ -7,6 +7,7 @@ import { parseTimeMs, TIME_FORMS } from "@strongroom/runtime";
 import { runTransaction } from "@strongroom/storage";
 import { resolveLiveMoment } from "./live-moment.ts";
 import { ScheduleStore, storedBackupsPath } from "./schedule-store.ts";
+import { timelineConditions } from "./timeline-conditions.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "loadedSnapshots" | "schedules">;
 
@@ -88,6 +89,7 @@ function loadFromStorePath(services: Services): SystemPath {
     effect: { class: "session", also: "storage/raft/snapshot-load" },
     access: "sudo",
     run: "effect",
+    conditions: timelineConditions(services),
     fields: {
       name: { type: "string", description: "The schedule's name.", default: "" },
       url: {
