@@ -1,6 +1,6 @@
 /** A segment of the archived log: a run of committed entries in one file. `docs/formats/segments.md` has every byte. */
 import { crc32 } from "node:zlib";
-import { type ByteReader, ByteWriter, equalBytes, ShortInputError, utf8 } from "@strongroom/runtime";
+import { type ByteReader, ByteWriter, copyBytes, equalBytes, ShortInputError, utf8 } from "@strongroom/runtime";
 import { decodeMark, type OwnedMark } from "../timelines/mark.ts";
 import { decodeChecked, FileDamagedError, type Signature, type Signed } from "../timelines/signed-file.ts";
 import { isSamePosition, type LogPosition, readPosition, writePosition } from "./log-position.ts";
@@ -80,7 +80,7 @@ function readContent(reader: ByteReader): Segment {
   const header = { clusterId: reader.raw(ID_BYTES), before: readPosition(reader), after: readPosition(reader) };
   const [keyId, mac] = [reader.u32(), reader.bytes()];
   // The copy lets a mark outlive the segment's memory.
-  const mark = version === VERSION.marked ? decodeMark(reader.bytes().slice()) : undefined;
+  const mark = version === VERSION.marked ? decodeMark(copyBytes(reader.bytes())) : undefined;
   if (mark && !isSamePosition(mark.position, header.after)) throw new ShortInputError("its mark is another's");
   const entries: LogEntry[] = [];
   for (let index = header.before.index + 1; index <= header.after.index; index++) {

@@ -320,6 +320,23 @@ describe("a store with a restored cluster", () => {
 });
 
 describe("a store of release 0.7.0", () => {
+  it.each(["an unrelated cluster", "an original that went on beside its copy"])(
+    "asks for a timeline beside %s",
+    async (kind) => {
+      const world = new World();
+      const first = await world.cluster("original");
+      if (kind === "an unrelated cluster") first.lose();
+      const second = await world.cluster("original");
+      for (const { owner } of [first, second]) world.remove(`${owner}-original.timeline`);
+      if (kind === "an unrelated cluster") {
+        for (const folder of ["log", "marks"]) world.remove(`${folder}-${first.owner}`);
+        world.headers[0] = { ...(world.headers[0] as BackupHeader), barrierId: "cd".repeat(16) };
+      } else await first.write();
+      expect((await world.refusal()).reason).toBe("several timelines");
+      expect((await world.resolve({ timeline: second.id })).log).toBeDefined();
+    },
+  );
+
   it("restores up to its last entry, and goes on under the same timeline", async () => {
     const world = new World();
     const cluster = await world.cluster("original");
