@@ -96,5 +96,6 @@ function whyNotMissing({ ledger }: Team, { secret: name, key }: Printed["keys"][
   const holder = environment.find(({ data }) => data?.[key] !== undefined);
   if (holder !== undefined) return `${holder.name} has it`;
   if (environment.some((each) => each.name === name && each.data === undefined)) return "that secret is only deleted";
-  return environment.length === 0 ? "nobody has asked for a new folder" : undefined;
+  const exists = [...environment, ...ledger.trash].some((each) => each.name.startsWith(folderOf(name)));
+  return exists ? undefined : "nobody has asked for a new folder";
 }
