@@ -16,6 +16,9 @@ export type Check =
   | "a search names a reader"
   | "a search names a writer";
 
+/** The scheduler rests so long between two runs of one job. */
+const JOB_PAUSE_MS = 1000;
+
 export class Judge {
   readonly #team: Team;
   readonly #count: (check: Check) => void;
@@ -40,9 +43,12 @@ export class Judge {
       this.#index = server.index;
       this.#followNamesakes();
       if (isLast) await this.#judgeNames();
-      const added = new Map<Secret, readonly Data[]>();
-      for (const secret of secrets) added.set(secret, await this.#judgeValues(secret, isLast));
-      for (const [secret, versions] of added) judgeJobs(secret, versions);
+      await this.#judgeAllValues(secrets, isLast);
+      if (secrets.some((secret) => this.#lags(secret))) {
+        server.advance(JOB_PAUSE_MS);
+        await server.runJobs();
+        await this.#judgeAllValues(secrets, isLast);
+      }
       for (const secret of secrets) this.#judgeFollower(secret);
       await this.#judgeDue(secrets);
     }
@@ -66,6 +72,12 @@ export class Judge {
     if (strange !== undefined)
       throw new Violation(`${strange} exists, although no request should have left a secret there`);
     if (missing !== undefined) throw new Violation(`${missing} is gone`);
+  }
+
+  async #judgeAllValues(secrets: readonly Secret[], isLast: boolean): Promise<void> {
+    const added = new Map<Secret, readonly Data[]>();
+    for (const secret of secrets) added.set(secret, await this.#judgeValues(secret, isLast));
+    for (const [secret, versions] of added) judgeJobs(secret, versions);
   }
 
   /** Enters the versions that jobs have written. Returns them, after the one before. */
@@ -103,13 +115,23 @@ export class Judge {
     }
   }
 
-  #judgeFollower(follower: Secret): void {
+  /** Yields the followed keys of a secret whose sources have a value. */
+  *#followedValues(follower: Secret): Generator<{ key: string; source: Secret; sourceKey: string; value: string }> {
     const { secrets } = this.#team.ledger;
     for (const [key, { secret: source, key: sourceKey }] of follower.follows) {
       const value = secrets.get(source.name) === source ? source.data?.[sourceKey] : undefined;
-      if (value === undefined || follower.data === undefined) continue;
-      if (follower.data[key] !== value) {
-        const has = `${key}=${follower.data[key]}`;
+      if (value !== undefined && follower.data !== undefined) yield { key, source, sourceKey, value };
+    }
+  }
+
+  #lags(follower: Secret): boolean {
+    return this.#followedValues(follower).some(({ key, value }) => follower.data?.[key] !== value);
+  }
+
+  #judgeFollower(follower: Secret): void {
+    for (const { key, source, sourceKey, value } of this.#followedValues(follower)) {
+      if (follower.data?.[key] !== value) {
+        const has = `${key}=${follower.data?.[key]}`;
         throw new Violation(`${follower.name} has ${has}, but its source ${source.name} has ${sourceKey}=${value}`);
       }
       if (source.marked.has(value)) follower.marked.add(value);
