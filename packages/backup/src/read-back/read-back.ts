@@ -81,7 +81,7 @@ export class ReadBack {
   #progress: ReadBackProgress;
   #windows: readonly TimelineWindow[] = [];
   #damage: string | undefined;
-  /** The sound backups at the last full listing. */
+  /** The sound backups and the last setting of the clocks, at the last full listing. */
   #listedFor = "";
   /** These four are monotonic. */
   #fullDueMs = Number.NEGATIVE_INFINITY;
@@ -140,7 +140,9 @@ export class ReadBack {
     const nowMs = clock.monotonicMs();
     await this.#backups.pass({ backups, verifiedFile: target.verifiedFile, nowMs }, signal);
     const sound = backups.filter((backup) => this.#backups.isSound(backup));
-    const listedFor = `${sound.map(({ name }) => name).join()} ${backups.length}`;
+    // Clocks that were set back take times out of the windows, which an extension would keep.
+    const setMs = line[0]?.mark?.clock.spans.findLast(({ kind }) => kind === "unknown")?.to.logMs;
+    const listedFor = `${sound.map(({ name }) => name).join()} ${backups.length} ${setMs}`;
     const isFull = listedFor !== this.#listedFor || nowMs >= this.#fullDueMs;
     const hasChanged = await this.#followLogs(archive, { line, target, oldest: sound.at(-1), isFull }, signal);
     const logs = [...this.#logs.values()];

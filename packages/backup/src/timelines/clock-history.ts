@@ -75,7 +75,9 @@ export function withFirstReading(
   if (leadOf(from) === 0 && leadOf(to) === 0) return added(history, { kind: "unseen", from, to });
   const expectedLeadMs = leadOf(from) - (to.wallMs - from.wallMs) * CATCH_UP_RATE;
   const isEven = to.wallMs >= from.wallMs && Math.abs(leadOf(to) - expectedLeadMs) <= TOLERANCE_MS;
-  return added(history, { kind: isEven ? "shown" : "unknown", from, to });
+  if (!isEven) return added(history, { kind: "unknown", from, to });
+  // The log time stands still while a node is down. The next readings get a span of their own, which that does not bend.
+  return added(added(history, { kind: "shown", from, to }), { kind: "shown", from: to, to });
 }
 
 /** The time on the wall at a log time. Where the clocks were set, it is the nearest one on the given side. */

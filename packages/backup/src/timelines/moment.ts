@@ -161,7 +161,7 @@ function logTimeIn(timeline: Timeline, untilMs: number): number {
   if (found.kind === "found") return found.logMs;
   const oldestMs = wallTimeOf(clock, timeline.backups.at(-1)?.timeMs ?? clock.last.logMs, "after");
   // The clocks of a timeline say nothing about the time before its backups.
-  if (found.kind === "skipped" && found.lastGoodMs === 0 && untilMs < oldestMs) return 0;
+  if (found.kind === "skipped" && untilMs < oldestMs) return 0;
   const what = found.kind === "skipped" ? "skipped" : "showed more than once";
   const message = `The cluster's clocks were set, and ${what} the time ${isoTime(untilMs)}.`;
   throw new MomentRefusedError("clock", message, found.lastGoodMs);
@@ -175,7 +175,10 @@ async function backupBefore(
 ): Promise<{ readonly name: string; readonly position: LogPosition } | undefined> {
   for (const { name, timeMs } of timeline.backups) {
     if (timeMs > limit.logTimeMs + NAME_SLACK_MS || name !== (request.from ?? name)) continue;
-    const position = await positionOfBackup(archive, { timeline, name }, signal);
+    const position = await positionOfBackup(archive, { timeline, name }, signal).catch((error: unknown) => {
+      // A backup that is named after the moment is only a shortcut, so its damage must not cost the moment.
+      if (timeMs <= limit.logTimeMs || !(error instanceof StrongroomError) || signal.aborted) throw error;
+    });
     if (position && position.logTimeMs <= limit.logTimeMs && position.index <= limit.index) return { name, position };
   }
   return undefined;
@@ -202,8 +205,17 @@ async function follow(
 ): Promise<Reach> {
   const folder = segmentFolder(store, series.owner);
   let [index, timeMs, segments, hasGap] = [start.index, start.logTimeMs, 0, false];
+  const markHere = () =>
+    series.mark?.position.index === index && (segments > 0 || isSamePosition(series.mark.position, start))
+      ? series.mark
+      : undefined;
+  const logUntilHere = () =>
+    segments === 0 ? undefined : { folder, segments, lastIndex: index, chain: markHere()?.position.chain };
   for await (const { firstIndex, lastIndex, toMs } of listSegments(folder, start.index, signal)) {
     if (lastIndex <= index) continue;
+    // The segments after the newest mark are damaged, and a moment that the mark proves does not need them.
+    if (limitMs <= (markHere()?.completeMs ?? 0))
+      return { log: logUntilHere(), completeMs: Number.POSITIVE_INFINITY, index, hasGap: false, isClosed: false };
     // A long segment of a later leader may still close the gap.
     hasGap = firstIndex > index + 1;
     if (hasGap) continue;
@@ -217,17 +229,13 @@ async function follow(
       isClosed: false,
     };
   }
-  const { mark } = series;
-  const isMarked = mark?.position.index === index && (segments > 0 || isSamePosition(mark.position, start));
+  const mark = markHere();
   return {
-    log:
-      segments === 0
-        ? undefined
-        : { folder, segments, lastIndex: index, chain: isMarked ? mark.position.chain : undefined },
-    completeMs: isMarked ? Math.max(timeMs, mark.completeMs) : timeMs,
+    log: logUntilHere(),
+    completeMs: Math.max(timeMs, mark?.completeMs ?? 0),
     index,
-    hasGap: hasGap || index < (mark?.position.index ?? 0),
-    isClosed: isMarked && mark.isClosing,
+    hasGap: hasGap || index < (series.mark?.position.index ?? 0),
+    isClosed: mark?.isClosing ?? false,
   };
 }
 

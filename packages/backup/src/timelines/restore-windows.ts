@@ -3,7 +3,7 @@ import { StrongroomError } from "@strongroom/runtime";
 import { listRuns, type RestoreWindow, type SegmentRun } from "../log/restore-window.ts";
 import { segmentFolder } from "../log/segment-name.ts";
 import { type Archive, lineOf, type Timeline } from "./archive.ts";
-import { wallSpansOf } from "./clock-history.ts";
+import { type ClockHistory, wallSpansOf } from "./clock-history.ts";
 import { clockOf, NAME_SLACK_MS, positionOfBackup } from "./moment.ts";
 
 /** Its times are on the wall. */
@@ -19,6 +19,7 @@ export interface TimelineWindow extends RestoreWindow {
 export async function restoreWindows(archive: Archive, id: string, signal: AbortSignal): Promise<TimelineWindow[]> {
   const windows: TimelineWindow[] = [];
   let sharedMs = Number.POSITIVE_INFINITY;
+  const laterClocks: ClockHistory[] = [];
   for (const timeline of lineOf(archive, id)) {
     const clock = clockOf(timeline);
     const own: TimelineWindow[] = [];
@@ -27,14 +28,30 @@ export async function restoreWindows(archive: Archive, id: string, signal: Abort
         const endMs = Math.min(sharedMs, mark?.position.index === run.lastIndex ? mark.completeMs : run.toMs);
         const first = await firstBackupOf(archive, { timeline, run }, signal);
         if (first === undefined || first.logTimeMs > endMs) continue;
-        const spans = wallSpansOf(clock, { fromMs: first.logTimeMs, toMs: endMs });
+        const shown = wallSpansOf(clock, { fromMs: first.logTimeMs, toMs: endMs });
+        const spans = laterClocks.reduce(withoutRepeated, shown);
         own.push(...spans.map((span) => ({ ...span, timeline: timeline.id, owner, backup: first.name })));
       }
     }
     windows.unshift(...own.sort((a, b) => a.fromMs - b.fromMs));
     sharedMs = Math.min(sharedMs, timeline.parent?.logTimeMs ?? 0);
+    laterClocks.push(clock);
   }
   return windows;
+}
+
+/** Takes out of an ancestor's spans the times that a descendant's clocks have shown again. */
+function withoutRepeated(spans: RestoreWindow[], clock: ClockHistory): RestoreWindow[] {
+  let left = spans;
+  for (const { from, to } of clock.spans.filter(({ kind }) => kind === "shown")) {
+    left = left
+      .flatMap(({ fromMs, toMs }) => [
+        { fromMs, toMs: Math.min(toMs, from.wallMs - 1) },
+        { fromMs: Math.max(fromMs, to.wallMs + 1), toMs },
+      ])
+      .filter(({ fromMs, toMs }) => fromMs <= toMs);
+  }
+  return left;
 }
 
 /** The oldest readable backup that the run continues. */

@@ -56,10 +56,22 @@ function latestOf(archive: Archive): Timeline {
   if (!candidates.every((other) => other === latest || hasGivenWay(other))) {
     throw refusal(archive, "several timelines", "has timelines that were written at the same time");
   }
+  if (candidates.some((other) => declaredMs(archive, other) > declaredMs(archive, latest))) {
+    throw refusal(
+      archive,
+      "several timelines",
+      "has a timeline from old disks of a cluster that a restore had replaced",
+    );
+  }
   if (archive.unreadable.some(({ backups }) => (backups[0]?.timeMs ?? Number.POSITIVE_INFINITY) > latest.sinceMs)) {
     throw refusal(archive, "several timelines", "has recent files that cannot be read");
   }
   return latest;
+}
+
+/** The time at which an operator made this history the one that counts. A divergence is nobody's decision. */
+function declaredMs(archive: Archive, timeline: Timeline): number {
+  return (lineOf(archive, timeline.id).find(({ parent }) => parent?.cause !== "divergence") ?? timeline).sinceMs;
 }
 
 function refusal(archive: Archive, reason: "no timeline" | "several timelines", finding: string): MomentRefusedError {
