@@ -32,6 +32,12 @@ export const RUNS: Readonly<Record<string, Run>> = {
     takes: "30 min",
     command: program("quick/team/main"),
   },
+  restores: {
+    summary: "random restores, copies, wrong clocks and damaged stores, simulated",
+    needs: "nothing",
+    takes: "--minutes",
+    command: program("quick/simulation/archive-main"),
+  },
   mutants: {
     summary: "faults in the sources, which the tests must notice",
     needs: "nothing",

@@ -1,46 +1,27 @@
-/** Restores from the archives of simulated clusters, as they were written and after damage. */
+/** Restores from the archive of one simulated cluster, as it was written and after damage to its segments. */
 import {
-  type ArchiveReader,
   encodeSegment,
   listBackups,
-  MomentRefusedError,
-  readArchive,
   readSegments,
-  resolveMoment,
   type Segment,
   segmentFileName,
   segmentFolder,
 } from "@strongroom/backup";
 import { collect, MemoryStore } from "@strongroom/backup/testing";
-import {
-  inspectSnapshot,
-  peekSnapshot,
-  positionAfter,
-  type Replay,
-  ReplayError,
-  replayedSnapshot,
-} from "@strongroom/cluster";
+import { positionAfter, type Replay } from "@strongroom/cluster";
 import type { Entry } from "@strongroom/raft";
-import { toHex } from "@strongroom/runtime";
-import { replayInto } from "@strongroom/server/testing";
-import { MemoryTable } from "@strongroom/storage/testing";
+import { toUuid } from "@strongroom/runtime";
 import { beforeAll, describe, expect, it } from "vitest";
-import { ArchiveScene, CLUSTER_ID, OWNER, RECORD } from "./archive-scene.ts";
+import { ownerOf } from "./archive-leader.ts";
+import { NEVER, restoreMoment } from "./archive-restore.ts";
+import { ArchiveScene, CLUSTER_ID, plainScript } from "./archive-scene.ts";
+import type { Files } from "./archive-store.ts";
 
-const NEVER = new AbortController().signal;
 const ONLY_SEED = process.env["STRONGROOM_SEED"];
-const SEEDS = ONLY_SEED === undefined ? [1, 2, 3, 6] : ONLY_SEED.split(",").map(Number);
+const SEEDS = ONLY_SEED === undefined ? [2, 3] : ONLY_SEED.split(",").map(Number);
+const OWNER = ownerOf(toUuid(CLUSTER_ID));
 const FOLDER = `log-${OWNER}/`;
 
-/** The scene's seal record is only a text. */
-const READER: ArchiveReader = {
-  async peek(backup) {
-    const { metadata, chain, logTimeMs } = (await peekSnapshot(backup)).header;
-    return { ...RECORD, position: { index: metadata.index, chain, logTimeMs }, timeline: undefined };
-  },
-};
-
-type Files = Map<string, Uint8Array>;
 type Damage = (files: Files, segment: Segment) => void;
 
 const pathOf = (segment: Segment): string => FOLDER + segmentFileName(segment);
@@ -61,60 +42,64 @@ const DAMAGES: Readonly<Record<string, Damage>> = {
 };
 
 describe.each(SEEDS)("the archive of the simulated cluster %i", (seed) => {
-  const scene = new ArchiveScene(seed);
+  const scene = new ArchiveScene(seed, plainScript);
+  const { clock, oracle, random, tally, store: written } = scene.world;
+  const { history } = scene.serving;
   beforeAll(() => scene.play(), 120_000);
 
-  /** Checks the digest of every result, over the rows themselves. */
+  /** The oracle checks the digest and the time of every result. */
+  async function attempt(files: Files, untilMs?: number) {
+    const request = { untilMs, nowMs: Number.POSITIVE_INFINITY };
+    const outcome = await restoreMoment(new MemoryStore({ files }), request);
+    if (outcome.kind === "restored") oracle.checkState(request, outcome);
+    return outcome;
+  }
+
   async function restore(files: Files, untilMs?: number): Promise<Replay> {
-    const archive = await readArchive(new MemoryStore({ files }), READER, NEVER);
-    const moment = await resolveMoment(archive, { untilMs, nowMs: Number.POSITIVE_INFINITY }, NEVER);
-    const table = new MemoryTable();
-    const replay = await replayInto(table, moment);
-    const { header } = await inspectSnapshot(replayedSnapshot(table, replay));
-    expect(toHex(header.digest)).toBe(scene.digests.get(header.metadata.index));
-    expect(header.logTimeMs).toBeLessThanOrEqual(untilMs ?? Number.POSITIVE_INFINITY);
-    return replay;
+    const outcome = await attempt(files, untilMs);
+    if (outcome.kind === "refused") throw outcome.error;
+    return outcome.replay;
   }
 
   /** Returns undefined after a failure whose last good time can be restored. */
   async function restoreOrFail(files: Files, untilMs?: number): Promise<Replay | undefined> {
-    const result = await restore(files, untilMs).catch((error: unknown) => {
-      if (error instanceof ReplayError || error instanceof MomentRefusedError) return error;
-      throw error;
-    });
-    if (!(result instanceof Error)) return result;
-    const { lastGoodMs = Number.NaN } = result;
-    expect(result.message).toContain(new Date(lastGoodMs).toISOString());
-    expect((await restore(files, lastGoodMs)).header.logTimeMs).toBe(lastGoodMs);
+    const outcome = await attempt(files, untilMs);
+    if (outcome.kind === "restored") return outcome.replay;
+    const { lastGoodMs = Number.NaN, message } = outcome.error;
+    expect(message).toContain(new Date(lastGoodMs).toISOString());
+    await restore(files, lastGoodMs);
     return undefined;
   }
 
-  const lastAcknowledged = (untilMs = Number.POSITIVE_INFINITY): number =>
-    Math.max(...scene.acknowledged.filter(({ timeMs }) => timeMs <= untilMs).map(({ index }) => index));
+  const lastAcknowledged = (): number => history.acknowledgedBefore(Number.POSITIVE_INFINITY);
 
   /** A copy of the store with the backup from which the most segments follow each other to the end, and those segments. */
   async function longestReplay(): Promise<{ readonly files: Files; readonly segments: readonly Segment[] }> {
-    const files = new Map(scene.store.state.files);
-    const backups = await listBackups(scene.store, "", NEVER);
+    const files = new Map(written.files);
+    const backups = await listBackups(new MemoryStore({ files }), "", NEVER);
     for (const { name } of backups.slice(0, -1)) {
       const without = new Map([...files].filter(([path]) => path !== name));
       if ((await restoreOrFail(without)) !== undefined) files.delete(name);
     }
     const from = { clusterId: CLUSTER_ID, index: (await restore(files)).start.metadata.index };
-    return { files, segments: await collect(readSegments(segmentFolder(scene.store, OWNER), from, NEVER)) };
+    return {
+      files,
+      segments: await collect(readSegments(segmentFolder(new MemoryStore({ files }), OWNER), from, NEVER)),
+    };
   }
 
   it("restores every acknowledged write, although leaders died during uploads and the store failed", async () => {
-    const { header } = await restore(scene.store.state.files);
-    expect(scene.killedUploads).toBe(2);
+    const { header } = await restore(written.files);
+    expect(tally.marks.get("killed upload")).toBe(2);
     expect(header.metadata.index).toBeGreaterThanOrEqual(lastAcknowledged());
   });
 
   it("restores the digest of any moment, and fails only in a gap", async () => {
-    for (const { timeMs } of scene.acknowledged.slice(2).filter(() => scene.random.below(6) === 0)) {
-      const replay = await restoreOrFail(scene.store.state.files, timeMs);
-      if (replay === undefined) expect(scene.gaps).toBeGreaterThan(0);
-      else expect(replay.header.metadata.index).toBeGreaterThanOrEqual(lastAcknowledged(timeMs));
+    const [first] = oracle.debtsOf(toUuid(CLUSTER_ID));
+    const later = history.writes.filter(({ beganMs }) => beganMs > (first?.fromMs ?? 0));
+    for (const { acknowledgedMs } of later.filter(() => random.below(12) === 0)) {
+      const replay = await restoreOrFail(written.files, clock.wallAt(acknowledgedMs));
+      if (replay === undefined) expect(tally.marks.get("gap")).toBeGreaterThan(0);
     }
   });
 
@@ -131,7 +116,7 @@ describe.each(SEEDS)("the archive of the simulated cluster %i", (seed) => {
   }
 
   it.each(Object.entries(DAMAGES))("names the last good time if a segment is %s", async (_name, damage) => {
-    const files = await damagedAt((count) => scene.random.below(count - 1), damage);
+    const files = await damagedAt((count) => random.below(count - 1), damage);
     expect((await restoreOrFail(files))?.header.metadata.index).toBeUndefined();
   });
 
@@ -144,7 +129,7 @@ describe.each(SEEDS)("the archive of the simulated cluster %i", (seed) => {
     const { files, segments } = await longestReplay();
     for (const [at, next] of segments.entries()) {
       const first = segments[at - 1];
-      if (first?.after.index !== next.before.index || scene.random.below(2) === 0) continue;
+      if (first?.after.index !== next.before.index || random.below(2) === 0) continue;
       store(files, { ...next, before: first.before, entries: [...first.entries, ...next.entries] });
       DAMAGES["cut"]?.(files, next);
     }

@@ -8,5 +8,5 @@ export { playMember, statusSupporting } from "../transport/testing/played-member
 export { MemoryWalDisk } from "../wal/testing/memory-wal-disk.ts";
 export { withMac } from "./forged-snapshot.ts";
 export { entryOf, ManualReplica, PEER, peerCommand, SELF } from "./manual-replica.ts";
-export type { TestNodeOptions } from "./nodes.ts";
-export { TestCluster, TestNode } from "./nodes.ts";
+export type { Machine, TestNodeOptions } from "./nodes.ts";
+export { memoryMachine, TestCluster, TestNode } from "./nodes.ts";

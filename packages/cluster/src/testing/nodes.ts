@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { MessageChannel } from "node:worker_threads";
 import { type NodeId, toNodeId } from "@strongroom/raft";
 import {
+  assert,
   type Clock,
   type Logger,
   MetricsRegistry,
@@ -78,12 +79,14 @@ export interface TestNodeOptions {
   readonly tailLimits?: LogTailLimits;
   readonly sealed?: boolean;
   readonly timings?: Partial<ReplicaShellOptions["timings"]>;
+  /** A long run on virtual time costs less with longer ticks. */
+  readonly tickMs?: number;
   /** Offset of this node's wall clock. */
   readonly wallOffsetMs?: number;
 }
 
 /** The parts that survive a node's process. */
-interface Machine {
+export interface Machine {
   readonly disk: WalDisk;
   readonly generations: GenerationStore;
   readonly incarnations: IncarnationSource;
@@ -279,6 +282,24 @@ export class TestCluster {
     return generations.open(recoveredGeneration(disk));
   }
 
+  /** A copy of a node's disks in memory, like the snapshot of a virtual machine. */
+  async image(id: number): Promise<Machine> {
+    const { generations, disk, incarnations } = await this.#machine(id);
+    assert(generations instanceof MemoryGenerations, "only a machine in memory is copied");
+    const files = disk.list().map((name) => [name, disk.read(name)] as const);
+    const copy = memoryMachine(await generations.copy());
+    for (const [name, bytes] of files) {
+      copy.disk.write(name, 0, bytes);
+      copy.disk.sync(name);
+    }
+    return { ...copy, incarnations };
+  }
+
+  /** Gives node `id` these disks for its next start. */
+  install(id: number, machine: Machine): void {
+    this.#machines.set(id, machine);
+  }
+
   /** Unseals a node that was started sealed, with a proof of its state, as a server does. */
   async open(id: number): Promise<ProvenState> {
     const { client, prover } = this.node(id);
@@ -369,6 +390,7 @@ export class TestCluster {
   }
 
   #options(id: NodeId, options: TestNodeOptions): ReplicaShellOptions {
+    const { tickMs = 5 } = options;
     return {
       id,
       clusterId: () => "test",
@@ -378,16 +400,15 @@ export class TestCluster {
       flushEveryBytes: options.flushEveryBytes ?? DEFAULT_FLUSH_EVERY_BYTES,
       seeds: [],
       supportedVersion: options.supportedVersion ?? SUPPORTED_VERSION,
-      tickMs: 5,
+      tickMs,
       scrub: options.scrub ?? DEFAULT_SCRUB,
       milestoneEvery: this.milestoneEvery,
-      disk: { ...DEFAULT_DISK, intervalMs: 20 },
+      disk: { ...DEFAULT_DISK, intervalMs: 4 * tickMs },
     };
   }
 }
 
-function memoryMachine(): Machine {
-  const generations = new MemoryGenerations();
+export function memoryMachine(generations: MemoryGenerations = new MemoryGenerations()): Machine {
   const openTable = (generation: string) => generations.open(generation);
   return { disk: new MemoryWalDisk(), generations, incarnations: new MemoryIncarnations(), openTable };
 }

@@ -15,6 +15,8 @@ export interface MemoryGenerationsOptions {
   readonly crashable?: boolean;
 }
 
+const ALL_KEYS = { gte: Uint8Array.of(0), lt: Uint8Array.of(0xff) };
+
 export class MemoryGenerations implements GenerationStore {
   readonly #crashable: boolean;
   readonly #contents = new Map<string, Content>();
@@ -55,6 +57,21 @@ export class MemoryGenerations implements GenerationStore {
 
   async retainOnly(name: string): Promise<void> {
     for (const other of this.#contents.keys()) if (other !== name) this.#contents.delete(other);
+  }
+
+  /** Returns independent generations with the rows that these have at the call. */
+  async copy(): Promise<MemoryGenerations> {
+    const copy = new MemoryGenerations({ crashable: this.#crashable });
+    copy.#builds = this.#builds;
+    const snapshots = [...this.#contents].map(([name, { table }]) => [name, table.snapshot()] as const);
+    for (const [name, snapshot] of snapshots) {
+      const rows = await snapshot.iterator(ALL_KEYS).next(Number.MAX_SAFE_INTEGER);
+      const content = new Content(this.#crashable);
+      content.write(rows.map(({ key, value }) => ({ type: "put", key, value })));
+      content.flush();
+      copy.#contents.set(name, content);
+    }
+    return copy;
   }
 
   /** Simulates a power failure. Tables that were open must not be used any more; new ones show what survived. */
