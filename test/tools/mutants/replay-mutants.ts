@@ -1,4 +1,4 @@
-/** Mutants of the replay of an archived log. Each restores a state that the cluster never had. */
+/** Mutants of restores from an archived log. Each gives a wrong state, or promises one that is lost. */
 
 import type { Mutant } from "./mutant.ts";
 
@@ -6,6 +6,8 @@ const replay = {
   file: "packages/cluster/src/offline/replay.ts",
   tests: ["test/quick/simulation/archive.test.ts"],
 } as const;
+
+const TIMELINES = ["test/quick/simulation/archive-timelines.test.ts"];
 
 export const REPLAY_MUTANTS: readonly Mutant[] = [
   {
@@ -29,5 +31,29 @@ export const REPLAY_MUTANTS: readonly Mutant[] = [
     breaks: "a node is unsealed although no member has signed the log that it replayed",
     find: "    proveReplayedLog(evidence);\n",
     replace: "",
+  },
+  {
+    file: "packages/backup/src/timelines/moment.ts",
+    tests: TIMELINES,
+    name: "moment-end-of-files",
+    breaks: "a time after the archive's end gives the last state that it has",
+    find: "if (limitMs > reach.completeMs) throw beyond(timeline, reach, untilMs);",
+    replace: "",
+  },
+  {
+    file: "packages/backup/src/timelines/moment.ts",
+    tests: TIMELINES,
+    name: "moment-undone-history",
+    breaks: "a timeline gives the writes that its restore has undone",
+    find: "const { index = 0, logTimeMs = 0 } = timeline.parent ?? {};",
+    replace: "const { index, logTimeMs } = shared;",
+  },
+  {
+    file: "packages/backup/src/read-back/read-back.ts",
+    tests: TIMELINES,
+    name: "status-unread-segments",
+    breaks: "the status calls a time restorable because its segments are listed",
+    find: "log?.isSound(each) === true && !isBlocked(each)",
+    replace: "!isBlocked(each)",
   },
 ];

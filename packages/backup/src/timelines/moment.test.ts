@@ -32,9 +32,17 @@ class World {
   #clusters = 0;
 
   /** `after` is the cluster to restore, with the moment. */
-  async cluster(role: TimelineRecord["role"], after?: { of: Cluster; index: number; atMs: number }): Promise<Cluster> {
+  async cluster(
+    role: TimelineRecord["role"],
+    after?: { of: Cluster; index: number; atMs: number; cause?: "divergence" },
+  ): Promise<Cluster> {
     const id = toUuid(new Uint8Array(16).fill(++this.#clusters));
-    const parent = after && { id: after.of.id, index: after.index, logTimeMs: after.atMs, cause: "restore" as const };
+    const parent = after && {
+      id: after.of.id,
+      index: after.index,
+      logTimeMs: after.atMs,
+      cause: after.cause ?? ("restore" as const),
+    };
     const cluster = new Cluster(this, { ...RECORD, id, clusterId: id, role, sinceMs: this.wallMs, parent });
     await cluster.start();
     return cluster;
@@ -171,6 +179,25 @@ describe("a moment of one timeline", () => {
     expect(await world.resolve({ untilMs: kept.atMs })).toMatchObject({ isNewest: false, isClosed: false });
   });
 
+  it("needs no later file if a mark proves it, so their damage does not matter", async () => {
+    const world = new World();
+    const cluster = await world.cluster("original");
+    const kept = await cluster.write();
+    await world.pass(54);
+    const untilMs = START_MS + 60 * SECOND;
+    await world.pass(1);
+    cluster.backUp();
+    const cut = await cluster.write();
+    const { files } = world.store.state;
+    for (const path of files.keys())
+      if (path.includes(`/${String(cut.index).padStart(16, "0")}`)) files.set(path, new Uint8Array(0));
+    const newest = (await world.archive()).timelines[0]?.backups[0]?.name;
+    world.store.state.onCall = (call, path) => {
+      if (call === "read" && path === newest) throw new BackupStoreError("403 InvalidObjectState");
+    };
+    expect(await world.resolve({ untilMs })).toMatchObject({ log: { lastIndex: kept.index }, isNewest: false });
+  });
+
   it("is not closed once the cluster has been started again", async () => {
     const world = new World();
     const cluster = await world.cluster("original");
@@ -289,6 +316,30 @@ describe("a store with a restored cluster", () => {
     original.lose();
     await world.pass(200);
     expect(await world.resolve()).toMatchObject({ timeline: { id: copy.id }, passedOver: [/original/] });
+  });
+
+  it("asks for a timeline if old disks of the replaced cluster have begun one", async () => {
+    const { world, original, copy, good } = await restoredBeforeMistake();
+    original.lose();
+    await copy.release();
+    copy.lose();
+    await world.pass(5);
+    await world.cluster("successor", { of: original, ...good, cause: "divergence" });
+    expect(await world.refusal()).toMatchObject({ reason: "several timelines" });
+  });
+
+  it("has only windows that resolve, after the successor's clocks have shown its parent's times again", async () => {
+    const { world, original, copy } = await restoredBeforeMistake();
+    original.lose();
+    await copy.release();
+    world.setClocks(-17);
+    await copy.write();
+    world.setClocks(17);
+    await copy.write();
+    const windows = await restoreWindows(await world.archive(), copy.id, NEVER);
+    expect(windows.map(({ timeline }) => timeline)).toContain(original.id);
+    for (const { fromMs, toMs } of windows)
+      for (let untilMs = fromMs; untilMs <= toMs; untilMs += 250) await world.resolve({ untilMs });
   });
 
   it("passes over a replaced cluster that cannot be read, with the reason, but not over its successor", async () => {
