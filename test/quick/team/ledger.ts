@@ -131,7 +131,7 @@ export class Ledger {
   }
 }
 
-export function mountOf(name: string): string {
+function mountOf(name: string): string {
   return name.slice(0, name.indexOf("/"));
 }
 
@@ -148,7 +148,7 @@ export function pathOf(name: string, section = "data"): string {
   return hasVersions(name) ? name.replace("/", `/${section}/`) : name;
 }
 
-export function isWithin(name: string, place: string): boolean {
+function isWithin(name: string, place: string): boolean {
   return place.endsWith("/") ? name.startsWith(place) : name === place;
 }
 

@@ -1,4 +1,4 @@
-/** The times to which a restore is possible, as far as the names of backups and segments tell. */
+/** The runs of the archived log, as far as the names of its segments tell. */
 import type { BackupStore } from "../store/backup-store.ts";
 import { type ListedSegment, listSegments } from "./segment-name.ts";
 
@@ -24,9 +24,4 @@ export async function listRuns(folder: BackupStore, signal: AbortSignal): Promis
     runs.push(run);
   }
   return runs;
-}
-
-/** The time of the oldest backup that did not begin before the run. */
-export function firstBackupIn(run: SegmentRun, backupTimesMs: readonly number[]): number | undefined {
-  return backupTimesMs.toSorted((a, b) => a - b).find((timeMs) => timeMs >= run.fromMs);
 }

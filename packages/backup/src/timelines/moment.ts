@@ -25,7 +25,7 @@ export interface MomentRequest {
 }
 
 /** The part of a log that a replay needs. */
-export interface MomentLog {
+interface MomentLog {
   readonly folder: BackupStore;
   readonly segments: number;
   /** The replay must reach this index unless it meets an entry after the moment, and never passes it. */

@@ -114,7 +114,7 @@ export function checkedRoute(
 }
 
 /** Finds early what no command can hold. */
-export class CommandSize {
+class CommandSize {
   /** Rows that are changed for each one that is written: a move also deletes the original. */
   readonly #count: number;
   #rows = 0;

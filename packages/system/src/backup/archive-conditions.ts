@@ -31,6 +31,7 @@ export function archiveConditions({ schedules }: Pick<CoreServices, "schedules">
     async search({ tx, namespace, viewer, add }) {
       if (namespace.id !== ROOT_NAMESPACE.id) return;
       for (const name of schedules.names(tx)) {
+        await tx.pacer.step();
         const schedule = schedules.get(tx, name);
         const archive = schedule && archiveOf(schedule, schedules.ownerOf(tx, name));
         if (archive === undefined || !viewer.may("read", `${STATUS}/${name}`)) continue;

@@ -22,7 +22,7 @@ const ROW = new JsonRow<{ readonly timeline: string; readonly rivals: readonly R
   version: 1,
 });
 
-export const RIVAL_CLUSTER: ConditionKind = defineCondition({
+const RIVAL_CLUSTER: ConditionKind = defineCondition({
   name: "rival_cluster",
   severity: "critical",
   scope: "cluster",
