@@ -316,8 +316,8 @@ const ENDING_MUTANTS = [
     [
       "sources-not-offboarded",
       "an offboarding leaves out the sources",
-      "await this.flows.sourcesOf(end)",
-      "(await this.flows.sourcesOf(end)).slice(0, 0)",
+      "await this.#endsOf(at, timeMs)",
+      "(await this.#endsOf(at, timeMs)).slice(0, 0)",
     ],
   ]),
   ...mutantsOf({ file: `${SYSTEM}/audit/audit-search.ts`, test: FOLLOWER_READS }, [

@@ -86,7 +86,7 @@ export const ORIGIN_MUTANTS: readonly Mutant[] = [
     simulation: "model",
   },
   ...mutantsOf(inFile("system", "offboard/read-places", FOLLOWERS), [
-    ["source-not-due", "an offboarding overlooks the source of a follower", "await this.flows.sourcesOf(end)", "[]"],
+    ["source-not-due", "an offboarding overlooks the source of a follower", "await this.#endsOf(at, timeMs)", "[]"],
   ]),
   ...mutantsOf(inFile("system", "audit/audit-search", FOLLOWERS), [
     [

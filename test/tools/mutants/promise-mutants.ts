@@ -19,7 +19,11 @@ export const PROMISE_MUTANTS: readonly Mutant[] = [
     ],
   ),
   ...mutantsOf({ file: "packages/core/src/backup/schedules.ts", test: BACKUP_HOST }, [
-    ["backup-of-original", "a restored copy removes the original's backups", ".update(this.#parts.barrier.clusterId)"],
+    [
+      "backup-of-original",
+      "a restored copy removes the original's backups",
+      ".update(idBytes(this.timelineRow(tx).id))",
+    ],
   ]),
   ...mutantsOf({ file: "apps/server/src/wiring/node-backup-host.ts", test: BACKUP_HOST }, [
     ["load-unsigned", "a snapshot without a signature is loaded", "trailer.mac.length === 0", "false"],
