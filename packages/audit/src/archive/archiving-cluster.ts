@@ -13,6 +13,7 @@ export interface ScheduleStore {
 }
 
 export interface ClusterState extends Pick<Mark, "clusterId" | "restoredMs" | "isCopy"> {
+  readonly isTestCopy: boolean;
   readonly stores: readonly ScheduleStore[];
 }
 

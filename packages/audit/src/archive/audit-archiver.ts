@@ -71,8 +71,12 @@ export class AuditArchiver {
     this.#unsealedMs = this.#parts.clock.monotonicMs();
     for (const [store, shipment] of this.#shipments) {
       if (state.stores.some((each) => each.store === store)) continue;
-      shipment.stop();
-      if (!shipment.isBusy) this.#shipments.delete(store);
+      // A test copy has left the original's history. An open series would be a gap in the searches of every successor.
+      if (state.isTestCopy) this.#close(store, shipment);
+      else {
+        shipment.stop();
+        if (!shipment.isBusy) this.#shipments.delete(store);
+      }
     }
     const behind = state.stores.flatMap(({ schedule, store, takesRecords }) => {
       const shipment = this.#shipments.getOrInsertComputed(store, () => new Shipment(this.#parts, store));
@@ -86,8 +90,12 @@ export class AuditArchiver {
 
   #closeAll(): void {
     if (this.#shipments.size === 0) return;
-    this.#closing = Promise.all([this.#closing, ...this.#shipments.values().map((shipment) => shipment.close())]);
-    this.#shipments.clear();
+    for (const [store, shipment] of this.#shipments) this.#close(store, shipment);
     this.#behind.set([]);
+  }
+
+  #close(store: ArchiveStore, shipment: Shipment): void {
+    this.#closing = Promise.all([this.#closing, shipment.close()]);
+    this.#shipments.delete(store);
   }
 }

@@ -11,7 +11,7 @@ import {
   removalTimes,
   type Transaction,
 } from "@strongroom/storage";
-import { isCopy } from "../background/hold.ts";
+import { isCopy, isTestCopy } from "../background/hold.ts";
 import { readLocally } from "../common/read-locally.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import { type ClusterView, memberName } from "../node/cluster-view.ts";
@@ -42,6 +42,7 @@ export class LocalArchivingCluster implements ArchivingCluster {
       clusterId: toUuid(barrier.clusterId),
       restoredMs: restoreTimes(tx).at(-1) ?? 0,
       isCopy: isCopy(tx),
+      isTestCopy: isTestCopy(tx),
       stores: this.#storesIn(tx),
     }));
   }

@@ -263,6 +263,19 @@ describe("a search", () => {
     expect(await search()).toMatchObject({ complete: true, paths: [] });
   });
 
+  it("has the records of an earlier test copy up to its release, and no gap after that", async () => {
+    const { start, pass, restore, search } = await world();
+    const [original, copy] = [start(2), start(3, { clusterId: "copy", isCopy: true })];
+    await pass(1000);
+    await copy.read("kv/rehearsed");
+    copy.releaseAsCopy();
+    await pass(MINUTE_MS);
+    copy.kill();
+    await original.stop();
+    await restore();
+    expect(await search()).toMatchObject({ complete: true, paths: ["kv/rehearsed"] });
+  });
+
   it("waits only once for a store that hangs", async () => {
     const { start, pass, outage, restore, search } = await world();
     await start(2).stop();

@@ -29,6 +29,7 @@ export class ArchivingNode {
   readonly archiver: AuditArchiver;
   readonly #log: AuditLog;
   #isDead = false;
+  #isTestCopy = false;
 
   constructor(options: ArchivingNodeOptions) {
     const { id, clusterId, barrier, time, store, peers = [], isCopy = false, segmentBytes = 2 ** 26 } = options;
@@ -60,7 +61,8 @@ export class ArchivingNode {
           clusterId,
           restoredMs: options.restoredMs ?? 0,
           isCopy,
-          stores: [{ schedule: "main", store, takesRecords: true }],
+          isTestCopy: this.#isTestCopy,
+          stores: this.#isTestCopy ? [] : [{ schedule: "main", store, takesRecords: true }],
         }),
         members: async () => members,
         departures: async () => () => 0,
@@ -83,6 +85,11 @@ export class ArchivingNode {
   async stop(): Promise<void> {
     await this.#log.close();
     await this.archiver.close();
+  }
+
+  /** Drops the schedule, as the release of a test copy does. */
+  releaseAsCopy(): void {
+    this.#isTestCopy = true;
   }
 
   kill(): void {
