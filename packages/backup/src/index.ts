@@ -14,7 +14,7 @@ export {
 } from "./log/segment.ts";
 export { type ListedSegment, listSegments, segmentFileName, segmentFolder } from "./log/segment-name.ts";
 export { ArchiveBrokenError, type NamedSegment, readSegments } from "./log/segment-reader.ts";
-export type { MemberLink } from "./members/folder-calls.ts";
+export { isSharedFile, isSharedPath, type MemberLink } from "./members/folder-calls.ts";
 export { FolderPeers } from "./members/folder-peers.ts";
 export { FolderService } from "./members/folder-service.ts";
 export { MemberFolder } from "./members/member-folder.ts";

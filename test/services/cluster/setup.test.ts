@@ -236,13 +236,17 @@ describe("setup on a machine with a past", { timeout: 180_000 }, () => {
 
   it("restores the newest moment of a folder with the command of the guide", async () => {
     onTestFinished(() => stop("f"));
-    const example = exampleOf("operate/disaster.md", { "/mnt/backups": at("a/backups") });
+    renameSync(at("a/backups"), at("a/rescued"));
+    const example = exampleOf("operate/disaster.md", { "/mnt/backups": at("a/rescued") });
     const restore = /-restore=\S+/.exec(example)?.[0];
     const { code, out, err } = await setUpHere("f", `${await address(0)} ${restore}`, custodians());
     const moment = /Replayed its log up to (\S+Z)/.exec(err)?.[1] ?? "the restored moment";
     expect([code, out], err).toEqual([3, expect.stringContaining(moment)]);
     expect((await admin("kv get -field=user secret/app")).out).toContain("alice");
-    for (const step of ["reconcile", "release"]) {
+    // The schedule's own folder has the old cluster's past again.
+    expect(readdirSync(at("a/backups"))).toEqual(expect.arrayContaining(readdirSync(at("a/rescued"))));
+    expect((await admin("audit search -path=sys/storage/raft/snapshot-auto/config/main")).out).toContain("root");
+    for (const step of [`reconcile -lost-at=${moment}`, "release -force"]) {
       expect(await admin(`operator raft hold ${step}`)).toMatchObject({ code: 0 });
     }
   });

@@ -19,6 +19,11 @@ export interface ClusterNeeds {
   readonly altNames: readonly string[];
 }
 
+export interface ScheduleFolder {
+  readonly folder: string;
+  readonly hasLog: boolean;
+}
+
 export interface JoinLine extends ClusterNeeds {
   readonly token: string;
   /** It has no secret. Undefined if custodians unseal the cluster. */
@@ -106,11 +111,19 @@ export async function needsOf(api: ServerApi): Promise<ClusterNeeds> {
   const devices = Object.values((await read(api, "sys/audit")) ?? {}) as readonly Device[];
   const auditFiles = devices.map(({ options }) => options?.file_path ?? "").filter((file) => file.startsWith("/"));
   const folders = auditFiles.map((file) => dirname(file));
+  for (const { folder } of await scheduleFolders(api)) folders.push(folder);
+  const { tls_names: altNames = [] } = await readClusterPlan(api);
+  return { folders: [...new Set(folders.filter((folder) => folder.startsWith("/")))], auditFiles, altNames };
+}
+
+/** Lists the backup schedules that write to a folder. `api` needs sudo. */
+export async function scheduleFolders(api: ServerApi): Promise<readonly ScheduleFolder[]> {
+  const folders: ScheduleFolder[] = [];
   const { json } = await api.call({ method: "LIST", path: SCHEDULES }, [404]);
   for (const name of (json?.data?.["keys"] ?? []) as readonly string[]) {
     const schedule = await read(api, `${SCHEDULES}/${name}`);
-    if (schedule?.["storage_type"] === "local") folders.push(String(schedule["path_prefix"]));
+    if (schedule?.["storage_type"] !== "local") continue;
+    folders.push({ folder: String(schedule["path_prefix"]), hasLog: Boolean(schedule["log_window"]) });
   }
-  const { tls_names: altNames = [] } = await readClusterPlan(api);
-  return { folders: [...new Set(folders.filter((folder) => folder.startsWith("/")))], auditFiles, altNames };
+  return folders;
 }

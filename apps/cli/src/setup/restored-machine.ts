@@ -6,10 +6,11 @@ import { LocalError, RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { Steps } from "../output/steps.ts";
+import { adoptArchive } from "./archive-copy.ts";
 import { askShares, generateRootToken, requireShare } from "./authority.ts";
 import { patiently, readClusterPlan, sealStateOf, write, writeClusterPlan } from "./cluster-calls.ts";
 import { finishMachine } from "./finished-machine.ts";
-import { joinLinesText, needsOf } from "./join-line.ts";
+import { joinLinesText, needsOf, scheduleFolders } from "./join-line.ts";
 import { readPhase, writePhase } from "./layout.ts";
 import type { Machine } from "./machine.ts";
 import type { NodeChoices } from "./node-config.ts";
@@ -19,6 +20,8 @@ import { finalConditions, reportConditions } from "./set-up-cluster.ts";
 /** A state whose checksums are valid. Disposing of it removes the files of a replay. */
 export interface Backup extends AsyncDisposable {
   readonly name: string;
+  /** The folder of this machine that the operator has named. Undefined for a file or a bucket. */
+  readonly folder: string | undefined;
   /** The restored moment. */
   readonly time: string;
   /** Identifies the state. */
@@ -36,6 +39,12 @@ interface Restoring {
   readonly joinTtl: string | undefined;
   /** May be an administrator's, which saves the custodians of a cluster with a key service their shares. */
   readonly token: string | undefined;
+}
+
+interface Fitting extends Restoring {
+  readonly choices: NodeChoices | undefined;
+  readonly connect: () => Promise<Connection>;
+  readonly source: Backup["folder"];
 }
 
 const RETRIES = 5;
@@ -83,7 +92,8 @@ export async function restoreMachine(machine: Machine, restoring: Restoring): Pr
     if (token === restoring.token) return;
     await new ServerApi(await connect()).call({ method: "POST", path: "auth/token/revoke-self" }, [403]);
   };
-  const text = await fitToCluster(machine, { ...restoring, choices, connect }).catch(async (error: unknown) => {
+  const fitting = { ...restoring, choices, connect, source: backup.folder };
+  const text = await fitToCluster(machine, fitting).catch(async (error: unknown) => {
     await revoke().catch(() => undefined);
     throw error;
   });
@@ -96,15 +106,7 @@ export async function restoreMachine(machine: Machine, restoring: Restoring): Pr
 }
 
 /** Only the unsealed cluster knows its folders and names, so the server may have to start again. Returns text for the operator. */
-async function fitToCluster(
-  machine: Machine,
-  {
-    choices,
-    connect,
-    nodes,
-    joinTtl,
-  }: Restoring & { readonly choices: NodeChoices | undefined; readonly connect: () => Promise<Connection> },
-): Promise<string> {
+async function fitToCluster(machine: Machine, { choices, connect, source, nodes, joinTtl }: Fitting): Promise<string> {
   const needs = await needsOf(new ServerApi(await connect()));
   const altNames = [...new Set([...(choices?.altNames ?? []), ...needs.altNames])];
   machine.checkFolders(choices, needs.folders);
@@ -112,6 +114,7 @@ async function fitToCluster(
     machine.install(choices && { ...choices, altNames }, needs.folders),
   );
   const api = new ServerApi(await connect());
+  if (source !== undefined) await adoptArchive(machine, source, await scheduleFolders(api));
   const plan = await readClusterPlan(api);
   const voters = nodes ?? (plan.voters || DEFAULT_NODES);
   await writeClusterPlan(api, { voters, tls_names: altNames, shared_backups: plan.shared_backups ?? true });

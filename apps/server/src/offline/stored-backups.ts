@@ -4,6 +4,8 @@ export {
   type BackupStore,
   BucketStore,
   FolderStore,
+  isSharedFile,
+  isSharedPath,
   listTimelines,
   newestBackup,
   readArchive,

@@ -1,4 +1,6 @@
 /** The backup that `setup -restore` names. */
+import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
 import { toHex } from "@strongroom/runtime";
 import { decodeSealRecord } from "@strongroom/seal";
 import { LocalError } from "../../errors.ts";
@@ -36,6 +38,7 @@ export async function readBackup(
   const kept = cleanup.move();
   return {
     name,
+    folder: moment !== undefined && name.startsWith("file:") ? dirname(fileURLToPath(name)) : undefined,
     time: new Date(moment?.atMs ?? header.logTimeMs).toISOString(),
     sha256: toHex(replay?.header.chain ?? trailer.contentHash),
     keyService: types.find((type) => type === flags.unseal) ?? types[0],
