@@ -73,8 +73,8 @@ export const LOG_TIME_AHEAD: ConditionKind = defineCondition({
   summary: "Most clocks were set back, so the time by which tokens and leases expire is ahead of them.",
   remedy:
     "Check that the clocks of all members are right now. If they are, the difference ends by itself at the time shown. Until " +
-    "then, lifetimes are a ninth longer, and tokens, leases and versions show dates that are too late. A restore goes by these " +
-    "dates too, so add the difference to its `-until`. Replace what has expired early, and certificates that were issued while the clocks were ahead.",
+    "then, lifetimes are a ninth longer, and tokens, leases and versions show dates that are too late. For a restore, take " +
+    "the time from `audit search` or a clock, and not from those dates. Replace what has expired early, and certificates that were issued while the clocks were ahead.",
 });
 
 export const MEMBER_OFFLINE: ConditionKind = defineCondition({
