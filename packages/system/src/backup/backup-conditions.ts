@@ -82,7 +82,8 @@ export function backupConditions(services: Services): ConditionSource {
       if (namespace.id !== ROOT_NAMESPACE.id) return;
       const names = schedules.names(tx);
       const mustBeShared = readPlan(tx, barrier)?.sharedBackups === true;
-      if (names.length === 0 && viewer.may("read", "sys/plan")) {
+      // A copy needs no backups, whatever the plan that it has inherited says.
+      if (names.length === 0 && !isCopy(tx) && viewer.may("read", "sys/plan")) {
         const detail = mustBeShared ? "the plan asks for a schedule" : await whyUnsaved(services, survey);
         if (detail !== undefined) add(BACKUP_UNSCHEDULED, { name: "", detail });
       }
@@ -106,10 +107,10 @@ export function backupConditions(services: Services): ConditionSource {
   };
 }
 
-/** Undefined if a cluster without a schedule has nothing to lose, or a recent snapshot. A copy needs no backups. */
+/** Undefined if a cluster without a schedule has nothing to lose, or a recent snapshot. */
 async function whyUnsaved(services: Services, { tx, nowMs }: ConditionSurvey): Promise<string | undefined> {
   const { barrier, isTemporary } = services.dependencies;
-  if (isTemporary || isCopy(tx)) return undefined;
+  if (isTemporary) return undefined;
   const savedMs = lastSavedMs(tx, barrier);
   if (savedMs !== undefined && nowMs - savedMs <= SAVED_DAYS_MAX * DAY_MS) return undefined;
   if (!(await hasSecrets(services, tx))) return undefined;

@@ -45,6 +45,7 @@ describe("the release of a successor", () => {
 
 describe("a test copy", () => {
   it("revokes its own credentials, and neither revokes nor rotates the original's", async () => {
+    await world.write("sys/plan", { shared_backups: true });
     await hold();
     const own = await grant();
     await workUntilIdle();
@@ -54,7 +55,7 @@ describe("a test copy", () => {
     expect(await world.data("list", "sys/leases/lookup/db/creds/app/")).toBeUndefined();
     expect(await world.read(HOLD)).toMatchObject({ held: false, test_copy: true });
     expect(await world.read("sys/seal-status")).toMatchObject({ test_copy: true });
-    expect(JSON.stringify(await world.read("sys/conditions"))).not.toContain("restore_");
+    expect(JSON.stringify(await world.read("sys/conditions"))).not.toMatch(/restore_|backup_unscheduled/);
   });
 
   it("never becomes a successor, not even when it is restored", async () => {
