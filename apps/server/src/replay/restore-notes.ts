@@ -45,7 +45,7 @@ export function unusedText({ timeline, entries, untilMs }: UnusedLog): string {
 export function unaccountedText({ timeline }: Moment, nowMs: number): string {
   const { mark, lastSeenMs } = timeline;
   if (mark?.isClosing === true && wallTimeOf(mark.clock, mark.completeMs) >= lastSeenMs) {
-    return `The cluster was stopped at ${isoTime(lastSeenMs)}, and its archive is complete up to then. It lacks later writes only if the cluster was started again.`;
+    return `The cluster was stopped at ${isoTime(lastSeenMs)}, and its archive is complete up to then. There are later writes only if the cluster was started again.`;
   }
   const span = formatDuration(Math.max(1, Math.ceil((nowMs - lastSeenMs) / 1000)));
   return `The archive ends at ${isoTime(lastSeenMs)}. Nothing in it accounts for the ${span} since then: what the cluster wrote in that time is missing.`;

@@ -133,7 +133,7 @@ function departedNode(
   const earlier = earlierSeries(current, marks, period);
   const isOpen = !hasEnded(current, node) && overlaps(period, untilMs, endMs);
   const fate = current.mark.isCopy ? "belonged to a copy of the cluster" : "has left the cluster";
-  const message = `it ${fate}, and its records from ${isoOf(untilMs)} to ${isoOf(endMs)} were not archived`;
+  const message = `it ${fate}, and its records from ${isoOf(untilMs)} to ${isoOf(Math.min(endMs, period.nowMs))} were not archived`;
   return {
     name,
     series: [{ ...current, oldestMs: period.nowMs - retentionMs }, ...earlier.series],

@@ -28,7 +28,7 @@ const NOUNS: Readonly<Record<Revocation["kind"], string>> = {
 
 export const operatorRaftHoldReconcile: Command = defineApiCommand({
   usage: "[options] [PATH...]",
-  description: `Brings this restored cluster in line with what the old one did after the restored moment. It works with and without a hold. The token needs sudo in the root namespace.
+  description: `Brings this restored cluster in line with what the old one did after the restored moment. It also works after the release of the hold. The token needs sudo in the root namespace.
 
 It reads the audit records that the old nodes have archived beside the log. Give a PATH only for records that it reports as missing. Each PATH is an audit directory, a file of an audit device, a directory of such files, a pipe, or - for standard input.
 
@@ -75,7 +75,9 @@ The command can be repeated: it applies each revocation once, and adds its tasks
     };
     const counts = [...Map.groupBy(repeated, ({ kind }) => kind)].map(([kind, all]) => `${NOUNS[kind]}: ${all.length}`);
     const moment =
-      reachedArchiveEnd || end.knownBy !== "nothing" ? archiveEndText(end) : `The restored moment is ${backupTime}.`;
+      reachedArchiveEnd || end.knownBy !== "nothing"
+        ? archiveEndText(end)
+        : `The restored moment is ${data.complete_time}.`;
     const hasNone = counts.length === 0 && lastRecords.size > 0;
     const table = (): string =>
       `${moment}${hasNone ? " The records show nothing to revoke again." : ""}\n` +
@@ -83,7 +85,7 @@ The command can be repeated: it applies each revocation once, and adds its tasks
         "Last records",
         [...lastRecords].map(([node, time]) => withoutControls(`${node}: ${time}`)),
       ) +
-      listed("Left out, as copies that were never released", result.copies) +
+      listed("Left out, as copies that never became the successor", result.copies) +
       listed(flags.plan ? "Will revoke again" : "Revoked again", counts) +
       listed(flags.plan ? "Will publish CRLs with higher numbers" : "Published CRLs with higher numbers", advanced) +
       (taskCount === 0 && !flags.plan ? "\nNothing is left to do.\n" : tasksText(open, taskCount));

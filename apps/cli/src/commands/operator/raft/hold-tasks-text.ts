@@ -12,7 +12,7 @@ export function tasksText(tasks: readonly Task[], count: number): string {
 }
 
 export const RECONCILE_NEXT =
-  "Access that was withdrawn after this state works again, until you run: strongroom operator raft hold reconcile AUDIT_FILES";
+  "Access that was withdrawn after this state works again, until you run: strongroom operator raft hold reconcile";
 
 export const RELEASE_NEXT =
   "The new cluster revokes and rotates nothing until you run: strongroom operator raft hold release (for a test copy, with -copy)";
