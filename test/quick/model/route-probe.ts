@@ -9,6 +9,7 @@ import type { FieldSchema, Operation } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import { wrapOf } from "@strongroom/system/testing";
 import { capturesOf, isWrite, pathOf, type Route, RouteTable } from "../routes/route-table.ts";
+import { SAMPLE_NAME } from "../routes/samples.ts";
 import { markerOf, markersIn } from "./markers.ts";
 import { type Answer, answerTo } from "./server/answer.ts";
 
@@ -33,6 +34,7 @@ export async function routesWithValues(mount: string): Promise<readonly string[]
   let probe = await Probe.open(mount);
   const found = new Set<string>();
   for (const route of probe.table.routes(mount)) {
+    if (route.name === "kv2/move") await probe.deleteLinks();
     for (const attempt of attemptsAt(route)) {
       const { hasValue, isIntact } = await probe.try(attempt);
       if (hasValue) found.add(route.name);
@@ -100,6 +102,11 @@ class Probe {
     if (result === undefined || !isWrite(operation) || isUnchanged)
       return { hasValue: markers.length > 0, isIntact: true };
     return { hasValue: (await this.#hasArrived()) || markers.length > 0, isIntact: await this.#plant() };
+  }
+
+  /** A link cannot go to another engine, so it prevents the move of all secrets. */
+  async deleteLinks(): Promise<void> {
+    for (const name of [SAMPLE_NAME, "bait"]) await this.#send("delete", `kv2/links/${name}`);
   }
 
   /** Stores the marker again, since a write may have replaced, moved or unwrapped it. Returns false if that fails. */
