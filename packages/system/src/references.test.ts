@@ -119,19 +119,38 @@ describe("a reference", () => {
     expect([await get("apps/web"), await version("apps/web")]).toEqual([{ port: 2, password: "one" }, 4]);
   });
 
-  it("leaves the last value of a deleted source, is listed as expiring, and follows a new source", async () => {
+  it("leaves the last value of a deleted source, is listed as expiring, and follows the restored source", async () => {
     await refer("apps/web", { password: PASSWORD });
     expect(await call("delete", "secret/metadata/db")).toMatchObject({ warnings: [expect.stringContaining("follow")] });
     await runJobs();
     expect([await get("apps/web"), await states("apps/web")]).toEqual([{ password: "one" }, ["broken"]]);
     const detail = expect.stringContaining("secret/db is deleted");
     expect(await expiring()).toMatchObject([{ kind: "broken_reference", name: "apps/references/web", detail }]);
+    await write("sys/trash/restore/secret/metadata/db", {});
     await put("secret/db", { password: "two" });
     await runJobs();
     expect([await get("apps/web"), await expiring()]).toEqual([{ password: "two" }, []]);
     await node.call("delete", "sys/mounts/secret").catch(() => undefined);
     expect(await expiring()).toMatchObject([{ kind: "broken_reference" }]);
   });
+
+  it.each(["written", "moved"])(
+    "takes nothing from another secret that is %s to the name of its source",
+    async (how) => {
+      await refer("apps/web", { password: PASSWORD });
+      await write("secret/move/db", { destination: "secret/shared" });
+      await write("secret/move/shared", { destination: "secret/db" });
+      time.jumpWall(1000);
+      await call("delete", "secret/metadata/db");
+      await put(how === "written" ? "secret/db" : "secret/theirs", { password: "theirs" });
+      if (how === "moved") await write("secret/move/theirs", { destination: "secret/db" });
+      await runJobs();
+      expect([await get("apps/web"), await states("apps/web")]).toEqual([{ password: "one" }, ["broken"]]);
+      expect(await expiring()).toMatchObject([{ detail: expect.stringContaining("another secret has its name") }]);
+      await refer("apps/web", { password: PASSWORD });
+      expect([await get("apps/web"), await expiring()]).toEqual([{ password: "theirs" }, []]);
+    },
+  );
 
   it.each([1, 10])(
     "warns of each change that takes a followed key away, with max_versions=%i",

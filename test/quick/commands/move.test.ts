@@ -92,6 +92,7 @@ describe.each([
     await site.put("shop/db", { password: "stranger" });
     await site.pass(1);
     expect(await valuesAt("other/app")).toEqual({ copy: "one" });
+    await site.run(`trash restore ${to}db`);
     await site.write(`${to}db`.replace("/", "/data/"), { data: { password: "two" } });
     await site.pass(1);
     expect(await valuesAt("other/app")).toEqual({ copy: "two" });
@@ -156,7 +157,9 @@ describe("a move that would give more than its client could make", () => {
   it("is refused if the owner of a reference could not follow", async () => {
     const grants = { "secret/data/shop/*": "read", "secret/+/app": `${ALL} sudo` };
     await refer("secret/app", "secret/shop/db", { token: await site.token("owner", grants) });
-    expect((await site.run("kv move secret/shop/ secret/store/")).err).toContain("would stop, because its owner");
+    expect((await site.run("kv move secret/shop/ secret/store/")).err).toContain(
+      "would stop, since its owner lacks the rights at the new path",
+    );
   });
 
   it("brings a rotation into a protected folder only with the approvers' knowledge", async () => {

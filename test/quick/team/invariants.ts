@@ -26,6 +26,7 @@ export class Judge {
   /** What was last compared of each secret. */
   readonly #compared = new Map<Secret, string>();
   readonly #searched = new Map<Secret, string>();
+  readonly #createdTimes = new Map<Secret, string | undefined>();
 
   constructor(team: Team, count: (check: Check) => void) {
     this.#team = team;
@@ -41,7 +42,7 @@ export class Judge {
     const secrets = [...ledger.secrets.values()];
     if (isLast || server.index !== this.#index) {
       this.#index = server.index;
-      this.#followNamesakes();
+      await this.#followCopies();
       if (isLast) await this.#judgeNames();
       await this.#judgeAllValues(secrets, isLast);
       if (secrets.some((secret) => this.#lags(secret))) {
@@ -55,11 +56,20 @@ export class Judge {
     for (const secret of secrets) await this.#judgeSearch(secret, isLast);
   }
 
-  /** A source that is deleted and written anew is followed again. */
-  #followNamesakes(): void {
-    const { secrets, trash } = this.#team.ledger;
-    for (const source of [...secrets.values(), ...trash].flatMap(({ follows }) => [...follows.values()]))
-      if (trash.includes(source.secret)) source.secret = secrets.get(source.secret.name) ?? source.secret;
+  /** A secret at the name of a deleted source counts as that only if it has its time of creation, as a copy has. */
+  async #followCopies(): Promise<void> {
+    const { server, ledger } = this.#team;
+    const times = this.#createdTimes;
+    for (const secret of ledger.secrets.values()) {
+      if (!secret.hasVersions || times.has(secret)) continue;
+      times.set(secret, (await server.read<{ created_time?: string }>(pathOf(secret.name, "metadata"))).created_time);
+    }
+    for (const source of [...ledger.secrets.values(), ...ledger.trash].flatMap(({ follows }) => [
+      ...follows.values(),
+    ])) {
+      const namesake = ledger.secrets.get(source.secret.name);
+      if (namesake !== undefined && times.get(namesake) === times.get(source.secret)) source.secret = namesake;
+    }
   }
 
   /** A secret that no request has asked for stays, so the end finds it. */

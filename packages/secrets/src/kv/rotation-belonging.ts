@@ -70,7 +70,10 @@ function judge(move: Move, { name, key }: Renaming, row: RotationRow): MoveFindi
   const owner = mandateIn(context, row.webhook.delegation);
   const stopped = whyStopped(owner, context.mount, name) === undefined && whyStopped(owner, target.mount, key);
   return stopped
-    ? finding("refused", `would stop at the new path, because ${stopped}: adopt its webhook first`)
+    ? finding(
+        "refused",
+        "would stop, since the owner of its webhook may not read and write the new path: grant that, or adopt it first",
+      )
     : finding("moves", "moves along. The calls of its webhook then name the new path");
 }
 

@@ -32,6 +32,7 @@ export interface Comparison {
 }
 
 const TOO_LARGE = `the secret would have more than ${MAX_VERSION_BYTES} bytes`;
+const REPLACED = "was deleted, and another secret has its name: to follow that one, set the reference again";
 
 /** The most copies of a document that are in memory while it is compared or written. */
 const COPIES = 3;
@@ -52,8 +53,12 @@ export async function compare(
   };
   const sources = followed.flatMap(sourcesOf);
   const documents = new Map<string, ReadonlyMap<string, Value | undefined> | undefined>();
+  const createdMs = new Map<string, number>();
   for (const place of placesOf(followed)) {
     const members = await read(place);
+    const home = members && scope.mountWith(place.mountUuid);
+    const metadata = home && KvRows.of(home).metadata(place.name);
+    if (metadata !== undefined) createdMs.set(idOf(place), metadata.createdMs);
     const wanted = new Set(sources.filter((source) => idOf(source) === idOf(place)).map(({ key }) => key));
     documents.set(idOf(place), members && new Map([...wanted].map((key) => [key, valueIn(members.get(key))])));
   }
@@ -63,6 +68,11 @@ export async function compare(
   const changes = new Map<string, Uint8Array>();
   let bytes = 0;
   const compareKey = (each: FollowedKey): FollowedKey => {
+    const replaced = replacedSource(each, createdMs);
+    if (replaced !== undefined) {
+      problems.set(each.key, `the source ${pathOf(replaced, scope.mountWith)} ${REPLACED}`);
+      return each;
+    }
     const lost = sourcesOf(each).find((source) => valueAt(source) === undefined);
     if (lost !== undefined) {
       const lack =
@@ -75,7 +85,11 @@ export async function compare(
     if (value === undefined) problems.set(each.key, TOO_LARGE);
     const digest = valueDigest(value) ?? each.digest;
     if (value !== undefined && digest !== valueDigest(valueIn(own?.get(each.key)))) changes.set(each.key, value.bytes);
-    return { ...each, digest };
+    return {
+      ...each,
+      digest,
+      sourcesCreatedMs: sourcesOf(each).flatMap((source) => createdMs.get(idOf(source)) ?? []),
+    };
   };
   const keys: FollowedKey[] = [];
   for (const each of followed) {
@@ -95,6 +109,14 @@ export async function compare(
     problems,
     json: fits ? json : undefined,
   };
+}
+
+/** Returns a source whose name belongs to another secret by now. `createdMs` has the present ones by their IDs. */
+function replacedSource(followed: FollowedKey, createdMs: ReadonlyMap<string, number>): Source | undefined {
+  return sourcesOf(followed).find((source, index) => {
+    const [known, present] = [followed.sourcesCreatedMs?.[index], createdMs.get(idOf(source))];
+    return known !== undefined && present !== undefined && known !== present;
+  });
 }
 
 /** Describes the first key that cannot follow. */

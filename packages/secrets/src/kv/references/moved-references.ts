@@ -147,7 +147,11 @@ function judge(context: Context, { from, to, before, after }: Changed): MoveFind
     return finding("refused", `${subject} cannot move into a folder that a link fills.`);
   const owner = mandateIn(context, before.delegation);
   const stopped = whyStopped(old, from.name, before, owner) === undefined && whyStopped(next, to.name, after, owner);
-  if (stopped) return finding("refused", `${subject} would stop, because ${stopped}: adopt it first.`);
+  if (stopped)
+    return finding(
+      "refused",
+      `${subject} would stop, since its owner lacks the rights at the new path: grant them, or adopt it first.`,
+    );
   const sources = placesOf(after.keys).map((source) => pathOf(source, others.mountWith));
   return finding("moves", `${subject} ${isMoved ? "moves along" : "changes"}, and follows ${sources.join(", ")}.`);
 }

@@ -21,7 +21,7 @@ export const REFERENCE_BELONGING: Belonging<Surveyed> = {
     return { sources: below.map((name) => folder + name), former };
   },
   planMove: planReferences,
-  // Its followers keep their values, and go on if the source returns.
+  // Its followers keep their values, and go on if the trash gives it back.
   remove({ storage }, name) {
     if (hasReferences(storage)) endReference(storage, name);
   },

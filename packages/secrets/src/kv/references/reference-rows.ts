@@ -35,6 +35,8 @@ export interface FollowedKey {
   readonly parts: readonly Part[];
   /** The `valueDigest` of the value that the key has last taken from its sources. */
   readonly digest?: string | undefined;
+  /** When each of `sourcesOf` was created. A move, a copy and a restore keep that time, unlike a new secret of the name. */
+  readonly sourcesCreatedMs?: readonly number[] | undefined;
 }
 
 /** The keys of one secret that follow other secrets. */
