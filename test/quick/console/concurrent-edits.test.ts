@@ -65,22 +65,6 @@ describe("the page of a secret", () => {
     expect(title()).toBe("Delete version 1 of secret/raced?");
     expect(await site.get("raced")).toEqual({ n: "2" });
   });
-
-  it("moves a secret without versions, and the source stays if another client changes it meanwhile", async () => {
-    await site.write("sys/mounts/flat", { type: "kv" });
-    for (const name of ["first", "taken"]) await site.write(`flat/${name}`, { n: "1" });
-    await site.open("secrets/flat/first");
-    await press("Copy or move");
-    await press("Move");
-    await fill({ "New name": "taken" });
-    await press("Move secret");
-    await sees("exists already, so nothing was changed");
-    overtake(/\/sys\/batch-write$/, async () => void (await site.write("flat/first", { n: "2" })));
-    await fill({ "New name": "second" });
-    await confirm("Move secret");
-    await sees("has changed since it was copied, so it was not deleted");
-    expect([await site.read("flat/first"), await site.read("flat/second")]).toEqual([{ n: "2" }, { n: "1" }]);
-  });
 });
 
 describe("an approval", () => {

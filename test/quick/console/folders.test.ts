@@ -160,43 +160,39 @@ describe("a copy or a move", () => {
     expect(await site.read("plain/copy/mail")).toBeUndefined();
   });
 
-  it("replaces no secret, and moves the others on request", async () => {
+  it("replaces no secret, and offers no move in an engine without versions", async () => {
     for (const name of ["a", "b"]) await site.write(`plain/old/${name}`, { from: "old" });
-    await put("moved/a", { from: "there" });
+    await put("copied/a", { from: "there" });
     await site.open("secrets/plain/old/");
-    await press("Copy or move");
-    await press("Move");
-    await fill({ "To engine": "secret/", "New name": "moved/" });
-    await sees("The source stays until the copy is stored. Then it goes to the trash.");
-    await press("Move folder");
-    await sees("Secret/moved/a exists already, so nothing was changed.");
+    await press("Copy to");
+    await fill({ "To engine": "secret/", "New name": "copied/" });
+    await sees("To move secrets, first enable versions in plain/.");
+    await press("Copy folder");
+    await sees("Secret/copied/a exists already, so nothing was changed.");
     await fill({ "Leave out secrets that exist there": true });
-    await confirm("Move folder");
-    await shows(notices, ["Moved 1 secret from plain/old/. Left out 1 secret that the destination already had."]);
-    expect([await valuesOf("moved/a"), await valuesOf("moved/b")]).toEqual([{ from: "there" }, { from: "old" }]);
-    expect([await site.read("plain/old/a"), await site.read("plain/old/b")]).toEqual([{ from: "old" }, undefined]);
+    await confirm("Copy folder");
+    await shows(notices, ["Copied 1 secret from plain/old/. Left out 1 secret that the destination already had."]);
+    expect([await valuesOf("copied/a"), await valuesOf("copied/b")]).toEqual([{ from: "there" }, { from: "old" }]);
+    expect(await site.read("plain/old/b")).toEqual({ from: "old" });
   });
 
-  it.each(["secret/", "plain/"])("keeps the approver of the secrets that a move to %s has skipped", async (engine) => {
-    const name = `to-${engine.slice(0, -1)}`;
-    await site.person(name);
-    const values = engine === "plain/" ? engine : "secret/data/";
-    for (const each of ["a", "b"]) await site.write(`${values}${name}/${each}`, { data: { from: "old" } });
-    await site.write(`${values}taken/a`, { data: { from: "there" } });
-    await site.write(`sys/shares/${engine}${name}/approver:person:${name}`, {});
-    await site.write(`sys/shares/${engine}${name}/viewer:person:${name}`, {});
-    await site.open(`secrets/${engine}${name}/`);
+  it("keeps the approver of the secrets that a move has skipped", async () => {
+    await site.person("kim");
+    for (const each of ["a", "b"]) await put(`partly/${each}`, { from: "old" });
+    await put("taken/a", { from: "there" });
+    for (const role of ["approver", "viewer"]) await site.write(`sys/shares/secret/partly/${role}:person:kim`, {});
+    await site.open("secrets/secret/partly/");
     await press("Copy or move");
     await press("Move");
-    await fill({ "To engine": engine, "New name": "taken/", "Leave out secrets that exist there": true });
+    await fill({ "New name": "taken/", "Leave out secrets that exist there": true });
     await press("Move folder");
     await fill({ "Shares and approvers": "Move anyway, and take them along" });
     await confirm("Move folder");
     await sees("Left out 1 secret");
     const rolesAt = async (folder: string) =>
-      new Set(JSON.stringify(await site.call("list", `sys/shares/${folder}/`)).match(/approver|viewer/g));
-    expect(await rolesAt(engine + name)).toEqual(new Set(["approver"]));
-    expect(await rolesAt(`${engine}taken`)).toEqual(new Set(["approver", "viewer"]));
+      new Set(JSON.stringify(await site.call("list", `sys/shares/secret/${folder}/`)).match(/approver|viewer/g));
+    expect(await rolesAt("partly")).toEqual(new Set(["approver"]));
+    expect(await rolesAt("taken")).toEqual(new Set(["approver", "viewer"]));
   });
 
   it("takes all versions along, and says what the destination does not keep", async () => {

@@ -74,9 +74,9 @@ async function visit(user: string, ...names: readonly string[]): Promise<Page> {
   return page;
 }
 
-async function transfer(page: Page, verb: string, { engine = "secret/", name = "" }): Promise<void> {
+async function copy(page: Page, { engine = "secret/", name = "" }): Promise<void> {
   await button(page, "Copy or move").click();
-  await button(page.getByRole("dialog"), verb).click();
+  await button(page.getByRole("dialog"), "Copy").click();
   await page.getByLabel("To engine").selectOption(engine);
   await page.getByLabel("New name").fill(name);
 }
@@ -183,11 +183,11 @@ describe("a team's lead", () => {
     expect([await read("A"), await read("B")]).toEqual([{ value: "1" }, { value: "2" }]);
   });
 
-  it("copies a folder with its versions, and moves a secret to an engine without versions and back", async () => {
+  it("copies a folder with its versions, and a secret to an engine without versions and back", async () => {
     for (const n of ["1", "2"]) await put("blog/dev/key", { n });
     const page = await visit("lee", "secret/apps/", "blog/", "dev/");
     await link(page, "key").waitFor();
-    await transfer(page, "Copy", { name: "apps/blog/test" });
+    await copy(page, { name: "apps/blog/test" });
     await sees(page, "strongroom kv copy secret/apps/blog/dev/ secret/apps/blog/test/");
     await inspect(page, "copy");
     await confirm(page, "Copy folder");
@@ -196,15 +196,16 @@ describe("a team's lead", () => {
 
     await link(page, "key").click();
     await sees(page, "Version 2");
-    await transfer(page, "Copy", { engine: "old/" });
+    await copy(page, { engine: "old/" });
     await confirm(page, "Copy secret");
     await sees(page, "strongroom kv get old/key");
     expect(await versionsOf("blog/test/key")).toEqual(["1", "2"]);
 
-    await transfer(page, "Move", { name: "apps/blog/back" });
-    await confirm(page, "Move secret");
+    await button(page, "Copy to").click();
+    await page.getByLabel("To engine").selectOption("secret/");
+    await page.getByLabel("New name").fill("apps/blog/back");
+    await confirm(page, "Copy secret");
     expect(await stored("blog/back")).toEqual({ n: "2" });
-    await expect(api("GET", "old/key")).rejects.toThrow("404");
   });
 
   it("lets a key follow another secret and stops that, sees its consumers, and resumes their rollout", async () => {

@@ -39,7 +39,7 @@ function kindsFor(source: Entry, rules: Rules): TransferKind[] {
   return (["copy", "move"] as const).filter((kind) => {
     const byNode = source.hasVersions && may(kind, "update") && (may("data", "read") || may(kind, "sudo"));
     if (kind === "copy") return byNode || may("data", "read");
-    return source.hasVersions ? byNode && may("metadata", "delete") : may("data", "read") && may("data", "delete");
+    return byNode && may("metadata", "delete");
   });
 }
 
@@ -175,13 +175,11 @@ function consequencesOf(asked: Transfer): string[] {
   if (kind === "move") {
     const obstacle = whyImmovable(asked);
     if (obstacle !== undefined) return [obstacle];
-    const how = isWhole
-      ? [
-          "All versions and the metadata go along, and so do rotations, references and links. Open requests for approval end.",
-          "No secret is replaced. The move happens whole or not at all.",
-        ]
-      : ["No secret is replaced. The source stays until the copy is stored. Then it goes to the trash."];
-    return [...how, "Applications and policies that name the old path must be changed."];
+    return [
+      "All versions and the metadata go along, and so do rotations, references and links. Open requests for approval end.",
+      "No secret is replaced. The move happens whole or not at all.",
+      "Applications and policies that name the old path must be changed.",
+    ];
   }
   const reason =
     source.hasVersions && target.hasVersions
@@ -190,7 +188,8 @@ function consequencesOf(asked: Transfer): string[] {
   const copied = isWhole
     ? "All versions and the metadata go along, as far as the destination's settings keep them. Rotations and references do not."
     : `Only the newest values go along. ${reason}`;
-  return [copied, "No secret is replaced."];
+  const noMove = source.hasVersions ? [] : [`To move secrets, first enable versions in ${source.mount.path}.`];
+  return [copied, "No secret is replaced.", ...noMove];
 }
 
 function SharesHint({ goAlong }: { readonly goAlong: boolean }): ReactNode {

@@ -1,10 +1,10 @@
-/** Copies and moves a secret or a folder. No secret is replaced, and a source goes only after its copy is stored. */
+/** Copies and moves a secret or a folder. No secret is replaced. */
 import { type Envelope, orMissing, request } from "../../api/request.ts";
 import type { Rules } from "../../api/rules.ts";
 import { MAX_WRITES, type PlannedWrite, readSecrets, writeAll } from "./batch.ts";
 import { secretsBelow } from "./names.ts";
 import { counted } from "./retention.ts";
-import { apiPath, dataIn, deleteIfUnchanged, type Entry, entryAt, isCubbyhole } from "./store.ts";
+import { apiPath, dataIn, type Entry, entryAt, isCubbyhole } from "./store.ts";
 
 export type TransferKind = "copy" | "move";
 
@@ -47,9 +47,9 @@ export function keepsVersions(
   );
 }
 
-/** Only the node moves a secret with versions, since a copy of its newest values would leave all else behind. */
+/** Only the node moves a secret, since a copy of its newest values would leave all else behind. */
 export function whyImmovable({ kind, source, target, isWhole }: Transfer): string | undefined {
-  if (kind === "copy" || isWhole || !source.hasVersions) return undefined;
+  if (kind === "copy" || isWhole) return undefined;
   const reason = target.hasVersions
     ? `That needs update on ${endpointOf(source, kind)}, and delete and create on metadata/.`
     : "An engine without versions cannot keep them.";
@@ -65,7 +65,7 @@ export async function transfer(asked: Transfer, rules: Rules): Promise<Transferr
   }
   const obstacle = whyImmovable(asked);
   if (obstacle !== undefined) throw new Error(obstacle);
-  if (!isWhole) return transferNewest(asked, rules);
+  if (!isWhole) return copyNewest(asked, rules);
   const body = {
     destination: target.path,
     recursive,
@@ -80,8 +80,8 @@ export async function transfer(asked: Transfer, rules: Rules): Promise<Transferr
   return { count, isPartial: skipped > 0, warnings: [...(response.warnings ?? []), ...leftOut(skipped)] };
 }
 
-/** Does the steps that a user would do by hand: read the newest values, write them as new secrets, delete the sources. */
-async function transferNewest({ kind, source, target, skipsExisting }: Transfer, rules: Rules): Promise<Transferred> {
+/** Does the steps that a user would do by hand: read the newest values, and write them as new secrets. */
+async function copyNewest({ source, target, skipsExisting }: Transfer, rules: Rules): Promise<Transferred> {
   const { names, isListed } = source.path.endsWith("/")
     ? await secretsBelow(source, rules)
     : { names: [""], isListed: true };
@@ -93,8 +93,8 @@ async function transferNewest({ kind, source, target, skipsExisting }: Transfer,
       rules,
     );
   const [originals, copies] = await Promise.all([readBelow(source), readBelow(target)]);
-  const steps: { original: (typeof originals)[number]; write: PlannedWrite }[] = [];
-  let [skipped, deleted, moved] = [0, 0, 0];
+  const writes: PlannedWrite[] = [];
+  let [skipped, deleted] = [0, 0];
   for (const [index, original] of originals.entries()) {
     const { entry, snapshot } = copies[index] ?? original;
     // With versions, check-and-set proves that an unreadable name is free.
@@ -108,31 +108,17 @@ async function transferNewest({ kind, source, target, skipsExisting }: Transfer,
     else if (isTaken) throw new Error(`${entry.path} exists already, so nothing was changed.`);
     else {
       const free = { ...snapshot, ...(entry.hasVersions && { version: 0 }) };
-      steps.push({ original, write: { entry, snapshot: free, data: dataIn(original.snapshot) } });
+      writes.push({ entry, snapshot: free, data: dataIn(original.snapshot) });
     }
   }
-  if (steps.length + skipped === 0) throw new Error(`There is no secret with values at ${source.path}.`);
+  if (writes.length + skipped === 0) throw new Error(`There is no secret with values at ${source.path}.`);
   const warnings =
-    steps.length === 0
+    writes.length === 0
       ? []
-      : await writeAll(
-          steps.map(({ write }) => write),
-          rules,
-          isCubbyhole(source.mount) ? undefined : { source, target },
-        );
+      : await writeAll(writes, rules, isCubbyhole(source.mount) ? undefined : { source, target });
   if (warnings === undefined) throw new Error("A secret exists at the destination, so nothing was changed.");
   if (deleted > 0) warnings.push(`Left out ${counted(deleted, "secret")} whose newest version is deleted.`);
-  for (const { entry, snapshot } of kind === "move" ? steps.map(({ original }) => original) : []) {
-    try {
-      const outcome = await deleteIfUnchanged(entry, rules, snapshot);
-      if (outcome.newer) warnings.push(`${entry.path} has changed since it was copied, so it was not deleted.`);
-      else moved++;
-      warnings.push(...(outcome.warnings ?? []));
-    } catch (error) {
-      warnings.push(`${entry.path} was copied, but deleting it failed: ${(error as Error).message}`);
-    }
-  }
-  return { count: steps.length, isPartial: moved < names.length, warnings: [...warnings, ...leftOut(skipped)] };
+  return { count: writes.length, isPartial: true, warnings: [...warnings, ...leftOut(skipped)] };
 }
 
 function endpointOf(source: Entry, kind: TransferKind): string {
