@@ -57,6 +57,7 @@ describe("a path", () => {
     ["audit tail", (path) => ["-lines=1000", `-path=${path}`]],
     ["policy who-can", (path) => ["read", path]],
     ["kv search", (path) => ["db", path]],
+    ["kv search", (path) => (path.includes("+") ? [path] : ["*", path])],
     ["leaks scan", (path) => [`-match=${path}`, "~/leak.txt"]],
     ["trash list", (path) => [path]],
   ])("stands for the same secrets in %s", async (command, words) => {
@@ -90,8 +91,11 @@ describe("a path", () => {
     const site = await open();
     mkdirSync(join(site.folder, "audit"));
     for (const [name, bytes] of site.node.auditDisk.files) site.file(`audit/${name}`, bytes);
-    expect(secretsIn((await site.run("audit search -path=secret/pay/prod ~/audit")).out)).toEqual(["pay/prod/db"]);
-    expect(secretsIn((await site.run("audit search -path=secret/+/prod/db ~/audit")).out)).toContain("shop/prod/db");
+    for (const [path, secrets] of SPELLINGS) {
+      const { out } = await site.run({ line: ["audit", "search", "-operation=read", `-path=${path}`, "~/audit"] });
+      // Only a server knows that data/ is no folder.
+      expect([path, secretsIn(out)]).toEqual([path, path.includes("+") ? [...secrets, "prod/db"] : secrets]);
+    }
   });
 
   it.each(["secret/pay/live", "secret/+/live/*"])("follows moves and references as %s", async (path) => {
@@ -111,6 +115,9 @@ describe("a path", () => {
     expect(out.split("\n").filter((line) => line.includes("token-all"))).toEqual([
       expect.stringContaining("secret/+/prod, secret/+/prod/*"),
     ]);
+    await site.person("ann");
+    await site.run("kv share secret/pay ann editor");
+    expect((await site.run("policy who-can read secret/+/prod")).out).toMatch(/ {2}share of secret\/pay\/ with ann$/m);
   });
 
   it("is refused with + while a member could misread it", async () => {
@@ -132,6 +139,8 @@ describe("a path", () => {
       "kv search db secret/+/prdo",
       "trash list secret/pay",
       "kv metadata get secret/pay",
+      "kv references secret/pay",
+      "kv rotation get secret/pay/",
       "kv delete secret/pay",
       "kv move secret/pay secret/billing",
       "kv delete -recursive -yes secret/+/prod/",
@@ -153,10 +162,16 @@ describe("a path", () => {
       ! It is a folder. See its secrets with: strongroom kv list secret/pay/
       ! Or their values with: strongroom kv get -format=env secret/pay/
       exit 2
+      $ kv references secret/pay
+      ! This command takes a secret, and secret/pay is a folder. See its secrets with: strongroom kv list secret/pay
+      exit 1
+      $ kv rotation get secret/pay/
+      ! This command takes a secret, and secret/pay/ is a folder. See its secrets with: strongroom kv list secret/pay/
+      exit 1
       $ kv delete secret/pay
       ! Nothing was changed: secret/pay is a folder. See its secrets with: strongroom kv list secret/pay
       $ kv move secret/pay secret/billing
-      ! Nothing was changed: secret/pay is a folder. To move all its secrets, end both paths with "/".
+      ! Nothing was changed: secret/pay is a folder. To move all its secrets, end it with "/".
       exit 1
       $ kv delete -recursive -yes secret/+/prod/
       ! This command takes one path, and "secret/+/prod/" is a pattern. For a name with * or +, write \\* or \\+.
@@ -172,6 +187,12 @@ describe("a path", () => {
     expect((await site.run("kv copy secret/pay secret/first")).out).toContain("3 secrets were copied");
     await site.put("pay");
     expect((await site.run("kv copy secret/pay secret/second")).out).toContain("1 secret was copied");
+  });
+
+  it("is the destination of a folder without its slash", async () => {
+    const site = await open();
+    expect((await site.run("kv move secret/pay/prod/* secret/pay/live")).code).toBe(0);
+    expect((await site.run("kv search -format=raw live")).out).toBe("secret/pay/live/db\n");
   });
 
   it("names a secret with a wildcard only after a backslash", async () => {

@@ -1,11 +1,11 @@
-/** Lets the folder of a copy lack its last slash. */
+/** Recognizes a folder that lacks its last slash. */
 import { LocalError } from "../../errors.ts";
 import { endpoint, holdsSecrets, type KvPath, kvPath, nameOf } from "../../http/kv-path.ts";
 import type { ServerApi } from "../../http/server-api.ts";
 
 /**
- * Resolves SOURCE, and gives it and DESTINATION their last slashes if only a folder has its name. A move then throws
- * `LocalError`: repeated after the secret of that name has gone, it would take the whole folder.
+ * Resolves SOURCE, and gives a folder and its DESTINATION their last slashes. A move throws `LocalError` for a folder without
+ * its slash: repeated after the secret of that name has gone, it would take the whole folder.
  */
 export async function findSource(
   api: ServerApi,
@@ -15,10 +15,19 @@ export async function findSource(
   const [source = "", destination = ""] = positional;
   const found = await kvPath(api, source, mount, "versions");
   const isName = found.name !== "" && !source.endsWith("/");
-  if (!isName || found.isCounted || !(await isOnlyFolder(api, found))) return { found, source, destination };
-  if (kind === "copy") return { found, source: `${source}/`, destination: destination.replace(/\/?$/, "/") };
+  const folder = destination.replace(/\/?$/, "/");
+  if (!isName) return { found, source, destination: folder };
+  if (found.isCounted || !(await isOnlyFolder(api, found))) return { found, source, destination };
+  if (kind === "copy") return { found, source: `${source}/`, destination: folder };
+  throw new LocalError(`Nothing was changed: ${nameOf(found)} is a folder. To move all its secrets, end it with "/".`);
+}
+
+/** Throws `LocalError` if only a folder has the name, since an empty answer would seem to be about its secrets. */
+export async function refuseFolder(api: ServerApi, path: KvPath): Promise<void> {
+  if (path.isCounted || !(await isOnlyFolder(api, { ...path, name: path.name.replace(/\/$/, "") }))) return;
+  const name = nameOf(path);
   throw new LocalError(
-    `Nothing was changed: ${nameOf(found)} is a folder. To move all its secrets, end both paths with "/".`,
+    `This command takes a secret, and ${name} is a folder. See its secrets with: strongroom kv list ${name}`,
   );
 }
 

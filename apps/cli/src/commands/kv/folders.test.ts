@@ -90,14 +90,13 @@ describe("kv copy and kv move", () => {
       url: "/v1/secret/copy/app",
       body: { destination: "new/folder/app", recursive: false, skip_existing: false },
     });
-    expect((await run("move", "-skip-existing", "secret/team/", "new/")).out).toBe(
+    expect((await run("move", "-skip-existing", "secret/team/", "new")).out).toBe(
       "Success! 2 secrets were moved. 1 existed at the destination and was left out.\n",
     );
     expect(last()).toEqual({
       url: "/v1/secret/move/team",
       body: { destination: "new/", recursive: true, skip_existing: true },
     });
-    expect((await run("copy", "secret/team/", "new/team")).err).toContain("new/team/");
     expect((await run("copy", "secret/none", "new/none")).err).toBe("No secret found at secret/none\n");
   });
 

@@ -43,7 +43,10 @@ The exit code is 0 if the change was applied or nothing was to do, and 3 if it w
       value: "[SECRET#]KEY",
       help: "Promote this key, also if that replaces a value. SECRET is a name below the folders. Can be repeated.",
     },
-    missing: { kind: "switch", help: "Promote all keys that TO is missing." },
+    missing: {
+      kind: "switch",
+      help: "Promote all keys that TO is missing, also those that its programs inherit with `run -override`.",
+    },
     create: { kind: "switch", help: "Create TO if it does not exist." },
     force: {
       kind: "switch",

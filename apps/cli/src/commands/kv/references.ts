@@ -8,6 +8,7 @@ import { escapedTable, print, printDone } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { deleteWithUndo } from "../common/undo-line.ts";
+import { refuseFolder } from "./folder-slash.ts";
 
 const FLAGS = { ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
 
@@ -21,8 +22,10 @@ export const kvReferences: Command = defineApiCommand({
   flags: FLAGS,
   async run(context, { connect, flags, format, positional: [given = ""] }) {
     const api = connect();
-    const path = endpoint(await kvPath(api, given, flags.mount, "versions"), "references");
-    const body = (await send(api, { method: "GET", path })) ?? { data: { ...NONE } };
+    const target = await kvPath(api, given, flags.mount, "versions");
+    const status = await send(api, { method: "GET", path: endpoint(target, "references") });
+    if (status === undefined) await refuseFolder(api, target);
+    const body = status ?? { data: { ...NONE } };
     return print(context, format, { body, table: () => statusText(body) });
   },
 });

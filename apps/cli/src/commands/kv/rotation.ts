@@ -2,10 +2,11 @@
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { readPem, readText } from "../../input/text-input.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
-import { readExisting } from "../../output/not-found.ts";
+import { notFound } from "../../output/not-found.ts";
 import { printSecret } from "../../output/secret-output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { deleteWithUndo, UNDO_HELP } from "../common/undo-line.ts";
+import { refuseFolder } from "./folder-slash.ts";
 
 const FLAGS = { ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
 
@@ -65,8 +66,14 @@ export const kvRotationGet: Command = defineApiCommand({
   flags: { ...FLAGS, ...FIELD_FLAG },
   async run(context, { connect, flags, format, positional }) {
     const api = connect();
-    const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotation");
-    return printSecret(context, format, await readExisting(api, path), flags.field);
+    const target = await kvPath(api, positional[0] ?? "", flags.mount, "versions");
+    const path = endpoint(target, "rotation");
+    const response = await api.call({ method: "GET", path }, [404]);
+    if (response.status === 404) {
+      await refuseFolder(api, target);
+      throw notFound(path, response);
+    }
+    return printSecret(context, format, response.json ?? {}, flags.field);
   },
 });
 

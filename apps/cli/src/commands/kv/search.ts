@@ -11,7 +11,7 @@ import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 export const kvSearch: Command = defineApiCommand({
   usage: "[options] TEXT [PATH…]",
-  description: `Lists the secrets whose path contains TEXT, in upper or lower case. In TEXT, "*" stands for any characters, and "?" for one. PATH is a folder, or a pattern in which + is one segment and * the rest. Without PATH it searches all KV engines. Folders that the token may not list are left out with a warning.
+  description: `Lists the secrets whose path contains TEXT, in upper or lower case. In TEXT, "*" stands for any characters, "?" for one, and "+" for one segment. PATH is a folder, or a pattern in which + is one segment and * the rest. Without PATH it searches all KV engines. Folders that the token may not list are left out with a warning.
 
   strongroom kv search database
   strongroom kv search 'prod*db' secret/team/`,
@@ -48,7 +48,10 @@ export const kvSearch: Command = defineApiCommand({
         `WARNING! This token may not list ${denied.slice(0, 5).join(", ")}${denied.length > 5 ? ` and ${denied.length - 5} other folders` : ""}.\n`,
       );
     }
-    const keys = [...found].filter((path) => contains(path, pieces)).sort();
+    const isPattern = text.split("/").includes("+");
+    const patterns = isPattern ? [text, `*/${text}`].map((each) => readPath(each.toLowerCase())) : [];
+    const fits = (path: string): boolean => patterns.some(({ matches }) => matches(path.toLowerCase()));
+    const keys = [...found].filter((path) => contains(path, pieces) || fits(path)).sort();
     if (keys.length === 0 && format === "table") {
       const searched = paths.map((path) => readPath(path).description).join(", ") || "all KV engines";
       context.terminal.error(

@@ -44,9 +44,6 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       const { found, source, destination } = await findSource(api, kind, { positional, mount: flags.mount });
       const recursive = found.name === "" || source.endsWith("/");
       const from = recursive && found.name !== "" ? { ...found, name: found.name.replace(/\/?$/, "/") } : found;
-      if (recursive && !destination.endsWith("/") && !/^[^/]+$/.test(destination)) {
-        throw new LocalError(`SOURCE is a folder, so DESTINATION must be one, too: ${destination}/`);
-      }
       const name = !recursive && destination.endsWith("/") ? from.name.slice(from.name.lastIndexOf("/") + 1) : "";
       const fullTarget = fullPath(destination + name, flags.mount);
       const { namespace, target } = await inNamespaceOf(api, from, fullTarget);

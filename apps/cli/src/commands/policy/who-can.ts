@@ -84,7 +84,7 @@ function holderTable(holders: readonly Holder[]): string {
     const { reaches, except = [] } = holder;
     const parts =
       reaches === undefined ? [] : [reaches.join(", ") + (except.length > 0 ? ` except ${except.join(", ")}` : "")];
-    return [...holderCells(holder), ...[...parts, [...rules, ...conditions].join("; ")].map(withoutControls)];
+    return [...holderCells(holder), ...[...parts, [...new Set(rules), ...conditions].join("; ")].map(withoutControls)];
   });
   return table([...HOLDER_HEADER, ...(holders[0]?.reaches ? ["Reaches"] : []), "Granted by"], rows);
 }
