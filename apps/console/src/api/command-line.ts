@@ -2,8 +2,8 @@
 import { isInvisible } from "./invisible.ts";
 import type { Json, JsonObject } from "./json.ts";
 
-/** The commands whose path loses white space at its end, unless a slash follows. */
-const TRIMS_PATH = ["read", "write", "patch", "delete", "kv"];
+/** The commands whose path is a name, and no pattern. */
+const TAKES_NAME = ["read", "write", "patch", "delete", "kv"];
 /** A key that the command would take for a flag, or would split or unquote. */
 const AWKWARD_KEY = /^$|^[-"']|=|[\0\p{Cs}]/u;
 /** No argument can hold these. */
@@ -12,9 +12,14 @@ const UNPASSABLE = /[\0\p{Cs}]/u;
 /** Joins the words after `strongroom`, quoted for a POSIX shell. */
 export function commandLine(words: readonly string[], namespace: string): string {
   const variable = namespace === "" ? [] : [`VAULT_NAMESPACE=${quoted(namespace)}`];
-  const isPadded = (word: string): boolean =>
-    TRIMS_PATH.includes(words[0] ?? "") && /^[^-=/][^=/]*\//.test(word) && word !== word.trimEnd();
-  return [...variable, "strongroom", ...words.map((word) => quoted(isPadded(word) ? `${word}/` : word))].join(" ");
+  const isPath = (word: string): boolean => TAKES_NAME.includes(words[0] ?? "") && /^[^-=/][^=/]*\//.test(word);
+  return [...variable, "strongroom", ...words.map((word) => quoted(isPath(word) ? literalPath(word) : word))].join(" ");
+}
+
+/** A command takes a last `*` and a segment `+` for wildcards, and drops white space at the end unless a slash follows. */
+function literalPath(path: string): string {
+  const escaped = path.replaceAll(/\*$|(?<=\/)\+(?=\/|$)/g, "\\$&");
+  return path === path.trimEnd() ? escaped : `${escaped}/`;
 }
 
 /** Returns the words that give a secret's data to `kv put`, `kv patch` or `write`. The command asks for each value. */
