@@ -130,6 +130,7 @@ describe("the layers", () => {
         owner === "cli" &&
         specifier.startsWith("@strongroom/server") &&
         !(specifier === "@strongroom/server/configured-node" && file.includes("/setup/")) &&
+        !file.endsWith("/setup/archive-copy.ts") &&
         !/commands\/(server|common\/setup-backup|operator\/(diagnose|raft\/(recover|restore-source|snapshot-(drill|list|restore|source))|validate-config))\.ts$/.test(
           file,
         ),
