@@ -7,6 +7,7 @@ import { MemoryStore } from "@strongroom/storage/testing";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { PLAIN_KDF } from "./testing/memory-cluster.ts";
+import { storedWithout } from "./testing/old-rows.ts";
 import { authOf, bodyOf, type CallOptions, TestNode } from "./testing/test-node.ts";
 
 type Body = Readonly<Record<string, unknown>>;
@@ -151,6 +152,15 @@ describe("a reference", () => {
       expect([await get("apps/web"), await expiring()]).toEqual([{ password: "theirs" }, []]);
     },
   );
+
+  it("takes nothing from a new secret at the name of its source, if an earlier release has stored it", async () => {
+    await storedWithout(["sourcesCreatedMs"], () => refer("apps/web", { password: PASSWORD }));
+    await call("delete", "secret/metadata/db");
+    await runJobs();
+    await put("secret/db", { password: "theirs" });
+    await runJobs();
+    expect([await get("apps/web"), await states("apps/web")]).toEqual([{ password: "one" }, ["broken"]]);
+  });
 
   it.each([1, 10])(
     "warns of each change that takes a followed key away, with max_versions=%i",

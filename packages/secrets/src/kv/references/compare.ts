@@ -5,6 +5,7 @@ import { readableVersion } from "../changes.ts";
 import { KvRows } from "../kv-rows.ts";
 import { MAX_VERSION_BYTES } from "../size.ts";
 import {
+  type CreatedMs,
   type FollowedKey,
   idOf,
   membersOf,
@@ -53,12 +54,11 @@ export async function compare(
   };
   const sources = followed.flatMap(sourcesOf);
   const documents = new Map<string, ReadonlyMap<string, Value | undefined> | undefined>();
-  const createdMs = new Map<string, number>();
+  const createdMs = new Map<string, CreatedMs>();
   for (const place of placesOf(followed)) {
     const members = await read(place);
-    const home = members && scope.mountWith(place.mountUuid);
-    const metadata = home && KvRows.of(home).metadata(place.name);
-    if (metadata !== undefined) createdMs.set(idOf(place), metadata.createdMs);
+    const home = scope.mountWith(place.mountUuid);
+    if (home !== undefined) createdMs.set(idOf(place), KvRows.of(home).metadata(place.name)?.createdMs ?? "absent");
     const wanted = new Set(sources.filter((source) => idOf(source) === idOf(place)).map(({ key }) => key));
     documents.set(idOf(place), members && new Map([...wanted].map((key) => [key, valueIn(members.get(key))])));
   }
@@ -67,7 +67,8 @@ export async function compare(
   const problems = new Map<string, string>();
   const changes = new Map<string, Uint8Array>();
   let bytes = 0;
-  const compareKey = (each: FollowedKey): FollowedKey => {
+  const compareKey = (stored: FollowedKey): FollowedKey => {
+    const each = withKnownSources(stored, createdMs);
     const replaced = replacedSource(each, createdMs);
     if (replaced !== undefined) {
       problems.set(each.key, `the source ${pathOf(replaced, scope.mountWith)} ${REPLACED}`);
@@ -85,11 +86,7 @@ export async function compare(
     if (value === undefined) problems.set(each.key, TOO_LARGE);
     const digest = valueDigest(value) ?? each.digest;
     if (value !== undefined && digest !== valueDigest(valueIn(own?.get(each.key)))) changes.set(each.key, value.bytes);
-    return {
-      ...each,
-      digest,
-      sourcesCreatedMs: sourcesOf(each).flatMap((source) => createdMs.get(idOf(source)) ?? []),
-    };
+    return { ...each, digest };
   };
   const keys: FollowedKey[] = [];
   for (const each of followed) {
@@ -111,11 +108,18 @@ export async function compare(
   };
 }
 
-/** Returns a source whose name belongs to another secret by now. `createdMs` has the present ones by their IDs. */
-function replacedSource(followed: FollowedKey, createdMs: ReadonlyMap<string, number>): Source | undefined {
+/** A key learns its sources when it is first compared while all their mounts exist. `createdMs` has the present ones by their IDs. */
+function withKnownSources(followed: FollowedKey, createdMs: ReadonlyMap<string, CreatedMs>): FollowedKey {
+  if (followed.sourcesCreatedMs !== undefined) return followed;
+  const times = sourcesOf(followed).map((source) => createdMs.get(idOf(source)));
+  return times.every((time) => time !== undefined) ? { ...followed, sourcesCreatedMs: times } : followed;
+}
+
+/** Returns a source whose name belongs to another secret by now. */
+function replacedSource(followed: FollowedKey, createdMs: ReadonlyMap<string, CreatedMs>): Source | undefined {
   return sourcesOf(followed).find((source, index) => {
     const [known, present] = [followed.sourcesCreatedMs?.[index], createdMs.get(idOf(source))];
-    return known !== undefined && present !== undefined && known !== present;
+    return known !== undefined && typeof present === "number" && known !== present;
   });
 }
 

@@ -36,8 +36,11 @@ export interface FollowedKey {
   /** The `valueDigest` of the value that the key has last taken from its sources. */
   readonly digest?: string | undefined;
   /** When each of `sourcesOf` was created. A move, a copy and a restore keep that time, unlike a new secret of the name. */
-  readonly sourcesCreatedMs?: readonly number[] | undefined;
+  readonly sourcesCreatedMs?: readonly CreatedMs[] | undefined;
 }
+
+/** `absent`: the source of an earlier release's reference was deleted before the reference had learnt the time. */
+export type CreatedMs = number | "absent";
 
 /** The keys of one secret that follow other secrets. */
 export interface Reference {
