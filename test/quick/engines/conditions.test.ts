@@ -319,10 +319,14 @@ describe("the conditions of the cluster", () => {
     expect(await report()).toMatchObject({
       conditions: [
         { kind: "archive_behind" },
+        { kind: "archive_damaged" },
         { kind: "backup_failing", state: "unknown" },
+        { kind: "backup_in_namespace" },
         { kind: "backup_old" },
         { kind: "backup_outdated" },
+        { kind: "backup_removal_failing" },
         { kind: "backup_shares_disk" },
+        { kind: "backup_undrilled" },
         { kind: "backup_unreadable" },
         { kind: "backup_unscheduled" },
         { kind: "login_open" },

@@ -9,6 +9,8 @@ import { ARCHIVE_SCHEDULE, answersOf, type FrozenRelease, frozenReleases, previo
 import { type MigrationStatus, ThawedNode } from "./thawed-node.ts";
 
 const NEXT_DAY_MS = 25 * 3_600_000;
+/** The frozen schedules name a bucket that does not exist. */
+const RELEASE = "sys/storage/raft/hold?force=true";
 
 async function expectEveryAnswer(thawed: ThawedNode, release: FrozenRelease): Promise<void> {
   const { lasting, once, nextDay } = answersOf(release);
@@ -32,7 +34,7 @@ describe.each(frozenReleases())("release $version of cluster version $clusterVer
     const thawed = await ThawedNode.unpack(release);
     await thawed.restore("snapshot");
     await thawed.start();
-    await thawed.node.ask("DELETE", "sys/storage/raft/hold");
+    await thawed.node.ask("DELETE", RELEASE);
     await expectEveryAnswer(thawed, release);
   });
 
@@ -58,7 +60,7 @@ describe.each(frozenReleases().filter(({ hasArchivedLog }) => hasArchivedLog))("
     await thawed.restore("archive", "-hold");
     await thawed.start();
     await thawed.node.ask("DELETE", ARCHIVE_SCHEDULE);
-    await thawed.node.ask("DELETE", "sys/storage/raft/hold");
+    await thawed.node.ask("DELETE", RELEASE);
     await expectEveryAnswer(thawed, release);
   });
 });

@@ -6,9 +6,9 @@ import type { BackgroundTask, LeaderStore } from "@strongroom/core/background";
 import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import type { ConditionSource, CoreServices } from "@strongroom/core/endpoint";
 import { JsonRow } from "@strongroom/logical";
-import { type ConditionKind, defineCondition } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { archivingOf, type Sighting, stateOf, surveyStores } from "./rivals.ts";
+import { RIVAL_CLUSTER } from "./timeline-conditions.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "schedules">;
 
@@ -20,16 +20,6 @@ const PATH = "core/backup-rivals";
 /** `timeline` is the one that has found them. A restored cluster has another. */
 const ROW = new JsonRow<{ readonly timeline: string; readonly rivals: readonly Rival[] }>("the rivals of a cluster", {
   version: 1,
-});
-
-const RIVAL_CLUSTER: ConditionKind = defineCondition({
-  name: "rival_cluster",
-  severity: "critical",
-  scope: "cluster",
-  summary: "Another cluster with the same history serves and archives too, so clients may get outdated secrets.",
-  remedy:
-    "Decide which cluster stays, keep clients away from the other, and stop its nodes. Their audit records show the writes that " +
-    "it has taken meanwhile. The condition ends two minutes after its last mark, or one interval after its last backup.",
 });
 
 /** Returns the living timelines of the leader's last look. During a hold, the original is among them. */

@@ -4,6 +4,16 @@ import { type ConditionKind, defineCondition } from "@strongroom/runtime";
 
 const DAY_MS = 86_400_000;
 
+export const RIVAL_CLUSTER: ConditionKind = defineCondition({
+  name: "rival_cluster",
+  severity: "critical",
+  scope: "cluster",
+  summary: "Another cluster with the same history serves and archives too, so clients may get outdated secrets.",
+  remedy:
+    "Decide which cluster stays, keep clients away from the other, and stop its nodes. Their audit records show the writes that " +
+    "it has taken meanwhile. The condition ends two minutes after its last mark, or one interval after its last backup.",
+});
+
 export const TIMELINE_DIVERGED: ConditionKind = defineCondition({
   name: "timeline_diverged",
   severity: "critical",
