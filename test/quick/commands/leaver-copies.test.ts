@@ -60,8 +60,12 @@ async function play(site: Site, steps: readonly Step[]) {
   };
   const transfer = async (kind: string, from: string, destination: string, recursive = false) => {
     if (below(destination).length > 0) return;
-    await site.write(at(kind, from), { destination, recursive });
-    carry(from, destination, kind === "copy");
+    try {
+      await site.write(at(kind, from), { destination, recursive });
+      carry(from, destination, kind === "copy");
+    } catch (error) {
+      expect(String(error)).toContain("An engine in the trash follows");
+    }
   };
   // A key that follows refuses a write, and a reference refuses a cycle.
   const create = async (name: string, section: string, body: Record<string, unknown>) => {

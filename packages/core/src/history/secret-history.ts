@@ -160,7 +160,8 @@ export class SecretHistory {
     if (start?.isShared)
       found.push([await this.#spans.after(path, start.move.seq - 1), asCopy(start.move.timeMs, relation)]);
     if (end?.isShared || end?.side === "to") {
-      const isKept = end.isShared || relation.kind === "promotion";
+      // A secret that arrives may be older than a read of its namesake in the trash, so its versions would pass for the ones read.
+      const isKept = end.side === "from" || relation.kind === "promotion";
       found.push([await this.#spans.after(path, end.move.seq), isKept ? relation : { kind: "replacement" }]);
     }
     return found;
