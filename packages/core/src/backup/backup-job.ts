@@ -15,6 +15,7 @@ import {
   type TimelineRecord,
 } from "@strongroom/backup";
 import { asError, type Entropy, type RuntimeParts } from "@strongroom/runtime";
+import { UNPACED } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 import type { BackupHost } from "../node/backup-host.ts";
@@ -141,7 +142,9 @@ class BackupRun {
   /** True if the operator has chosen another place. A store that hangs must not delay the first backup there. Never rejects. */
   async isSuperseded(): Promise<boolean> {
     const { store, name } = this.#options;
-    const now = await store.readLocally((tx) => this.#parts.schedules.get(tx, name)).catch(() => undefined);
+    // A timer asks beside the run, so the run's pacer cannot pause it.
+    const unpaced = store.pacedBy(() => UNPACED);
+    const now = await unpaced.readLocally((tx) => this.#parts.schedules.get(tx, name)).catch(() => undefined);
     return now !== undefined && !this.#isSamePlace(now);
   }
 
