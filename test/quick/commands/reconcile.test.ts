@@ -113,7 +113,7 @@ describe("operator raft hold reconcile", () => {
         access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
             Lost update by root. It may have withdrawn access: repeat it
         password: sys/offboard/mia (2030-01-01T00:20:00.000Z)
-            This cluster does not know what the client has read. Replace the secrets in the report of its first offboarding, or search the old records with \`strongroom audit search -client=ID FILES\`
+            The secrets that the client knows are not marked here. After the release, offboard it again, which searches the archived records. Without those, replace the secrets in the report of its first offboarding
         withdrawn: sys/offboard/new (2030-01-01T00:20:00.000Z)
             This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first"
     `);
@@ -135,7 +135,7 @@ describe("operator raft hold reconcile", () => {
         access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
             Lost update by root. It may have withdrawn access: repeat it
         password: sys/offboard/mia (2030-01-01T00:20:00.000Z)
-            This cluster does not know what the client has read. Replace the secrets in the report of its first offboarding, or search the old records with \`strongroom audit search -client=ID FILES\`
+            The secrets that the client knows are not marked here. After the release, offboard it again, which searches the archived records. Without those, replace the secrets in the report of its first offboarding
         withdrawn: sys/offboard/new (2030-01-01T00:20:00.000Z)
             This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first"
     `);

@@ -8,7 +8,7 @@ it("asks once to replace the secrets that a leaver has read", async () => {
   const old = await Site.open();
   await old.person("max");
   const { reconcile, tasks } = await restored(old, () => old.write("sys/offboard/max"));
-  expect(await reconcile()).toContain("Replace the secrets in the report of its first offboarding");
+  expect(await reconcile()).toContain("offboard it again, which searches the archived records");
   await reconcile();
   expect(await tasks()).toEqual(["password sys/offboard/max"]);
 });
@@ -20,7 +20,8 @@ it("leaves a task about access if the repeated offboarding has not ended everyth
   const call = Reflect.get(PacedApi.prototype, "call");
   using _ = vi.spyOn(PacedApi.prototype, "call").mockImplementation(async function (this: PacedApi, request, accepted) {
     const reply = await call.call(this, request, accepted);
-    if (request.path === "sys/offboard/max") Object.assign(reply.json?.data ?? {}, { clean: false });
+    if (request.path === "sys/offboard/max")
+      Object.assign(reply.json?.data ?? {}, { problems: ["a token still works"] });
     return reply;
   });
   expect(await reconcile()).toContain("strongroom offboard -since=2030-01-01T00:30:00.000Z 'max'");

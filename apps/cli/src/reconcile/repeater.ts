@@ -13,7 +13,7 @@ const UNKNOWN_ISSUER = "The records name no ID of an issuer here: revoke the one
 const NOT_FOUND =
   "This name finds no client here. Offboard it by another name. If its entity is lost, its logins may still work: create the entity and its aliases first";
 const MAY_KNOW =
-  "This cluster does not know what the client has read. Replace the secrets in the report of its first offboarding, or search the old records with `strongroom audit search -client=ID FILES`";
+  "The secrets that the client knows are not marked here. After the release, offboard it again, which searches the archived records. Without those, replace the secrets in the report of its first offboarding";
 const NO_ENTITY =
   "Its entity is not found here. If it was merged from others, run for each: strongroom token revoke -mode=batch ID";
 
@@ -21,7 +21,7 @@ interface RepeaterOptions {
   readonly isPlan: boolean;
   /** The IDs of the revocations that earlier reconciliations have applied. Undefined if the server keeps none. */
   readonly earlier: ReadonlySet<string> | undefined;
-  /** The start of an offboarding's search. Earlier records have left with the old nodes. */
+  /** The start of an offboarding's search. A later offboarding searches the old nodes' records. */
   readonly since: string;
 }
 
