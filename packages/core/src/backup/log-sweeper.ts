@@ -1,5 +1,5 @@
 /** Removes old segments beside the schedule's job, so that no backup waits for that. */
-import { removeOldLog } from "@strongroom/backup";
+import { type BackupStore, listSegments, removeOldLog, segmentFolder } from "@strongroom/backup";
 import { asError, type Logger } from "@strongroom/runtime";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { BackupHost } from "../node/backup-host.ts";
@@ -59,17 +59,27 @@ export class LogSweeper {
       windowFromMs: keptFromMs(schedule, leader.nowMs()),
       mayGoOn: async () => leader.isCurrent() && isUnchanged(await leader.readLocally((tx) => schedules.get(tx, name))),
     };
-    const error = (await removeOldLog(storeAt(destination, backups), retention, leader.signal)).slice(
-      0,
-      MAX_ERROR_LENGTH,
-    );
+    const store = storeAt(destination, backups);
+    // The shipper's last upload may arrive after a removal, so only a sweep that begins with no segment is the last one.
+    const isLast = !logWindowSeconds && (await hasNoSegment(segmentFolder(store, owner), leader.signal));
+    const error = (await removeOldLog(store, retention, leader.signal)).slice(0, MAX_ERROR_LENGTH);
     if (error !== "") logger.warn("old segments could not be removed", { schedule: name, reason: error });
-    const isGone = !logWindowSeconds && error === "";
+    const isGone = isLast && error === "";
     if (!isGone && error === (archive.removalError ?? "")) return;
     await leader.write((tx) => {
       const now = schedules.get(tx, name);
       if (!isUnchanged(now) || now.archive === undefined) return;
       schedules.put(tx, name, { ...now, archive: isGone ? undefined : { ...now.archive, removalError: error } });
     });
+  }
+}
+
+/** False if the folder cannot be listed. The removal then reports the reason. */
+async function hasNoSegment(folder: BackupStore, signal: AbortSignal): Promise<boolean> {
+  try {
+    for await (const _segment of listSegments(folder, 0, signal)) return false;
+    return true;
+  } catch {
+    return false;
   }
 }
