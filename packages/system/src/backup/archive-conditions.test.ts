@@ -53,8 +53,7 @@ describe("the archived log of a schedule", () => {
     const away = storeAway();
     await scene.members.world.write("sys/policies/acl/new", { policy: 'path "a" { capabilities = ["read"] }' });
     await scene.later(isBehind).toBe(true);
-    // The scene's time can outrun the real files, and then the first attempt times out.
-    await scene.later(async () => (await scene.status())["archive_error"]).toMatch(/is not mounted|does not answer/);
+    await scene.later(async () => (await scene.status())["archive_error"]).toMatch(/is not mounted/);
     expect(await timeOf("restorable_to")).toBeLessThanOrEqual(await timeOf("archive_behind_since"));
     away.mockRestore();
     await scene.later(isBehind).toBe(false);
@@ -63,10 +62,11 @@ describe("the archived log of a schedule", () => {
   });
 
   it("records a gap, and ends it with a new backup", async () => {
-    const before = await scene.newest();
+    const [before, fromMs] = [await scene.newest(), await timeOf("restorable_from")];
+    await scene.later(() => timeOf("restorable_to")).toBeGreaterThan(fromMs + 60_000);
     log.keptAfter = log.append(5).entries.length;
     await scene.members.world.write("sys/policies/acl/new", { policy: 'path "a" { capabilities = ["read"] }' });
-    await scene.later(isBehind).toBe(true);
+    await scene.later(() => timeOf("archive_gap_from")).toBeGreaterThan(fromMs);
     await scene.later(() => scene.newest()).not.toBe(before);
     const endMs = await timeOf("last_success_start");
     expect(await timeOf("archive_gap_to")).toBe(endMs);
@@ -149,7 +149,7 @@ describe("the archived log of a schedule", () => {
     expect((await timeOf("restorable_to")) - (await timeOf("restorable_from"))).toBeGreaterThanOrEqual(30_000);
   });
 
-  it("is removed by the next backup once the window is off", async () => {
+  it("is removed by the next backups once the window is off", async () => {
     await configure({ log_window: 0, interval: "20s" });
     expect(await scene.status()).toMatchObject({ restorable_from: "" });
     await scene.later(async () => segments()).toEqual([]);

@@ -223,7 +223,9 @@ describe("what follows a secret", () => {
     await remove("secret/metadata/app/copy");
     await world.write("secret/links/cloud", MIRROR);
     const restored = await world.call("update", "sys/trash/restore/secret/metadata/app/copy");
-    expect(restored).toMatchObject({ warnings: [expect.stringMatching(/link cloud fills .* no longer follow/)] });
+    expect(restored).toMatchObject({
+      warnings: [expect.stringContaining("no longer follow"), expect.stringContaining("link cloud fills")],
+    });
     expect([await world.get("app/copy"), await world.call("read", "secret/references/app/copy")]).toEqual([
       { password: "two" },
       { kind: "not-found" },

@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { tryStore } from "@strongroom/backup";
 import type { BackupHost } from "@strongroom/core/node";
 import type { ReplicatedStore } from "@strongroom/storage";
@@ -11,6 +12,7 @@ import { NO_BACKUP_HOST } from "../test-backup-host.ts";
 import { TwoMembers } from "./two-members.ts";
 
 const ROOT = "sys/storage/raft/snapshot-auto";
+const QUIET_TURNS = 10;
 
 export interface BackupScene {
   readonly members: TwoMembers;
@@ -50,11 +52,13 @@ export async function backupScene(settings: object = {}): Promise<BackupScene> {
     later: (look) =>
       expect.poll(
         async () => {
+          await filesAtRest();
           await world.pass(5);
           await scene.watch();
+          await filesAtRest();
           return look();
         },
-        { interval: 10, timeout: 10_000 },
+        { interval: 10, timeout: 20_000 },
       ),
   };
   await world.write(`${ROOT}/config/daily`, {
@@ -65,6 +69,15 @@ export async function backupScene(settings: object = {}): Promise<BackupScene> {
   });
   await scene.later(scene.newest).not.toBe("");
   return scene;
+}
+
+/** Resolves once no call to the file system has been open for some turns. Virtual time must not outrun the real files. */
+async function filesAtRest(): Promise<void> {
+  for (let quietTurns = 0; quietTurns < QUIET_TURNS; ) {
+    const isBusy = process.getActiveResourcesInfo().some((kind) => /^(?:FSReq|CloseReq|FileHandle)/.test(kind));
+    quietTurns = isBusy ? 0 : quietTurns + 1;
+    await (isBusy ? sleep(1) : nextTurn());
+  }
 }
 
 /** The nodes of a cluster in memory share one store, which tells each that it leads. */
