@@ -79,7 +79,7 @@ describe("a kv mount", () => {
       for (const request of ["GET data/foo", "GET metadata/foo", "GET subkeys/foo", "GET foo", "DELETE data/foo"])
         await mount.ask(request);
       expect([...mount.storage.decodedPaths]).toEqual(
-        version === "2" ? ["metadata/foo", "config", "link-folders"] : [],
+        version === "2" ? ["metadata/foo", "config", "link-folders"] : ["link-folders"],
       );
     },
   );

@@ -39,7 +39,7 @@ describe("what a leaver has set up for others", () => {
     expect(await offboard({ rotate: true })).toMatchObject({
       clean: true,
       grants: ["access identity/group stays", "login auth/userpass/users/ann stays"],
-      secrets: [{ state: "rotated" }],
+      secrets: [{ state: "rotated" }, { name: "secret/note", state: "due" }],
     });
   });
 

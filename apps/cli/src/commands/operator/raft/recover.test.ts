@@ -107,7 +107,7 @@ describe("the place of a snapshot", () => {
     const empty = join(folder, "empty");
     mkdirSync(empty);
     expect(await snapshot("list", empty)).toEqual({ code: 0, out: "There is no scheduled backup.\n", err: "" });
-    expect((await snapshot("inspect", empty)).err).toBe(`There is no scheduled backup at ${empty}.\n`);
+    expect((await snapshot("inspect", empty)).err).toBe(`There is no scheduled backup at file://${empty}.\n`);
     expect((await snapshot("list", await survivor(1))).err).toContain("is neither a folder nor an s3:// address.");
     for (const words of [[], ["-auto-snapshot-name=daily", empty]])
       expect((await snapshot("list", ...words)).err).toBe(
