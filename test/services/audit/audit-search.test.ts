@@ -133,7 +133,9 @@ describe("audit search", { timeout: 240_000 }, () => {
     const others = ["secret/data/x/../spelled/db", "root/secret/data/spelled/db", "secret/data/spelled/db/"];
     const answered = [];
     for (const path of [...spellings, ...others]) answered.push(await rawGet(path));
-    const reads = await search("-path=secret/data/spelled/db -operation=read");
+    // The search also covers the folder of that name, whose read finds nothing.
+    const all = await search("-path=secret/data/spelled/db -operation=read");
+    const reads = all.filter(({ path }) => !path.endsWith("/"));
     const given = answered.filter((body) => body.includes("password"));
     expect(given.length).toBeGreaterThan(1);
     expect(reads.map(({ request_id }) => request_id.replace(/\.1$/, ""))).toEqual(
