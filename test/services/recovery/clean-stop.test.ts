@@ -33,11 +33,13 @@ it("takes a backup on request, and says when that fails", async () => {
   await expect.poll(() => Promise.all(ALL.map(health)), { timeout: 60_000 }).toEqual([200, 200, 200]);
   expect(await take()).toMatchObject({ code: 1, err: expect.stringContaining("No backups are scheduled") });
   const folder = join(home, "backups");
-  writeFileSync(folder, "");
   const settings = `interval=24h retain=1 storage_type=local path_prefix=${folder}`;
   await commandAt(cluster, 0, `write sys/storage/raft/snapshot-auto/config/main ${settings}`);
+  expect(await take()).toMatchObject({ code: 0 });
+  rmSync(folder, { recursive: true });
+  writeFileSync(folder, "");
   expect(await take()).toMatchObject({ code: 2, out: expect.stringContaining("The backup of main has failed") });
-  expect(await commandAt(cluster, 0, "status")).toContain("[critical] backup_unreadable");
+  expect(await commandAt(cluster, 0, "status")).toContain("backup_failing");
   rmSync(folder);
   mkdirSync(folder);
   expect(await take()).toMatchObject({ code: 0, out: expect.stringMatching(/main is verified: .*\.snap/) });
