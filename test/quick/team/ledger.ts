@@ -102,6 +102,9 @@ export class Ledger {
   move(from: string, to: string): void {
     const trashed = this.trash.filter(({ name }) => from.endsWith("/") && name.startsWith(from));
     const moved = this.within(from);
+    // A follower in the trash returns without the keys whose source has moved.
+    for (const { follows } of this.trash)
+      for (const [key, { secret }] of follows) if (moved.includes(secret)) follows.delete(key);
     for (const { name } of moved) this.secrets.delete(name);
     for (const secret of [...moved, ...trashed]) secret.name = renamed(secret.name, from, to);
     for (const secret of moved) this.secrets.set(secret.name, secret);
