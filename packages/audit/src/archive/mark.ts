@@ -62,7 +62,7 @@ export interface Mark {
   readonly members: readonly SeenMember[];
   readonly earlier: readonly BrokenSeries[];
   readonly expired: readonly ExpiredRecords[];
-  /** By stream, and then in their order. */
+  /** The entries are sorted by stream, and then in their order. */
   readonly segments: readonly ArchivedSegment[];
 }
 

@@ -62,7 +62,7 @@ export class LogShipper {
   /** Undefined until the archive's newest mark has been read. */
   #clock: ClockHistory | undefined;
   #readAtMs = 0;
-  /** In monotonic time. */
+  /** The monotonic time at which the next mark is due. */
   #markDueMs = Number.NEGATIVE_INFINITY;
   #ending: { readonly closes: boolean } | undefined;
   readonly #hurry = new AbortController();

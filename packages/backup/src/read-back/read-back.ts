@@ -44,7 +44,7 @@ export interface ReadBackProgress {
   readonly baseMs: number;
   /** The backups from the base up to this one were sound. */
   readonly soundUntilMs: number;
-  /** By owner. */
+  /** The keys are the owners. */
   readonly logs: Readonly<Record<string, LogProgress>>;
 }
 

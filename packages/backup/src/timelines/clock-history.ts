@@ -19,7 +19,7 @@ export interface ClockSpan {
 }
 
 export interface ClockHistory {
-  /** In the order of the log time, without overlaps. */
+  /** The spans follow the log time, and do not overlap. */
   readonly spans: readonly ClockSpan[];
   readonly last: ClockReading;
 }

@@ -69,7 +69,7 @@ function latestOf(archive: Archive): Timeline {
   return latest;
 }
 
-/** The time at which an operator made this history the one that counts. A divergence is nobody's decision. */
+/** The time at which an operator made this history the one that counts. No operator has chosen a divergence. */
 function declaredMs(archive: Archive, timeline: Timeline): number {
   return (lineOf(archive, timeline.id).find(({ parent }) => parent?.cause !== "divergence") ?? timeline).sinceMs;
 }

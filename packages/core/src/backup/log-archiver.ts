@@ -19,7 +19,7 @@ export class LogArchiver {
   readonly #parts: LogArchiverParts;
   readonly #shipments = new Map<string, Shipment>();
   readonly #kept: KeptEntries;
-  /** In monotonic time. */
+  /** The monotonic time at which the pause ends. */
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: LogArchiverParts) {

@@ -1,6 +1,6 @@
 /**
- * The notices that stop the nodes of the clusters which this one was recovered from (docs/formats/snapshot.md). Whoever has one can
- * stop those nodes, so they stay encrypted until the hold is released.
+ * The notices that stop the nodes of the clusters which this one was recovered from (docs/formats/snapshot.md). A notice alone
+ * stops those nodes, so they stay encrypted until the hold is released.
  */
 import type { Barrier } from "@strongroom/barrier";
 import { concatBytes } from "@strongroom/runtime";

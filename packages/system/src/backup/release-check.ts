@@ -30,7 +30,7 @@ export function checkRelease({ sightings, faults }: Survey, candidate: Candidate
       "rival_lives",
     );
   }
-  // Nobody can wait for the next backup of a schedule without a log.
+  // A release cannot wait for the next backup of a schedule without a log.
   const marked = sightings.filter(({ hasMarks }) => hasMarks);
   const undecided = marked.find((each) => stateOf(each, candidate) === "undecided");
   if (undecided !== undefined) {

@@ -33,7 +33,7 @@ interface ComparisonTableProps {
 interface Choosing {
   /** The column of the destination. Undefined until the user has chosen it. */
   readonly to: number | undefined;
-  /** By `rowId`. */
+  /** The offer of each row, by its `rowId`. */
   readonly offers: ReadonlyMap<string, Offer>;
   readonly chosen: ReadonlySet<Offer>;
   /** False if a key that seems to be missing may be in a part of the destination that the token cannot see. */
