@@ -39,7 +39,9 @@ it("takes a backup on request, and says when that fails", async () => {
   rmSync(folder, { recursive: true });
   writeFileSync(folder, "");
   expect(await take()).toMatchObject({ code: 2, out: expect.stringContaining("The backup of main has failed") });
-  expect(await commandAt(cluster, 0, "status")).toContain("backup_failing");
+  const status = () => commandAt(cluster, 0, "status");
+  expect(await status()).toContain("backup_failing");
+  await expect.poll(status, { timeout: 20_000, interval: 1000 }).toContain("[critical] backup_unreadable");
   rmSync(folder);
   mkdirSync(folder);
   expect(await take()).toMatchObject({ code: 0, out: expect.stringMatching(/main is verified: .*\.snap/) });

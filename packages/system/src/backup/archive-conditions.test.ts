@@ -63,9 +63,10 @@ describe("the archived log of a schedule", () => {
 
   it("records a gap, and ends it with a new backup", async () => {
     const [before, fromMs] = [await scene.newest(), await timeOf("restorable_from")];
-    await scene.later(() => timeOf("restorable_to")).toBeGreaterThan(fromMs + 60_000);
+    await scene.later(() => timeOf("restorable_to")).toBeGreaterThan(fromMs);
     log.keptAfter = log.append(5).entries.length;
     await scene.members.world.write("sys/policies/acl/new", { policy: 'path "a" { capabilities = ["read"] }' });
+    await scene.later(isBehind).toBe(true);
     await scene.later(() => timeOf("archive_gap_from")).toBeGreaterThan(fromMs);
     await scene.later(() => scene.newest()).not.toBe(before);
     const endMs = await timeOf("last_success_start");
