@@ -8,7 +8,7 @@ import { BRIDGE_COMMANDS } from "./commands/bridge/group.ts";
 import { KV_COMMANDS } from "./commands/kv/group.ts";
 import { NAMESPACE_COMMANDS } from "./commands/namespace/group.ts";
 import { RAFT_COMMANDS } from "./commands/operator/raft/group.ts";
-import { INVITE_COMMANDS } from "./commands/people/group.ts";
+import { GROUP_COMMANDS, INVITE_COMMANDS } from "./commands/people/group.ts";
 import { POLICY_COMMANDS } from "./commands/policy/group.ts";
 import { ROLLOUT_COMMANDS } from "./commands/rollout/group.ts";
 import { TRASH_COMMANDS } from "./commands/trash/group.ts";
@@ -202,6 +202,7 @@ export const COMMANDS: Commands = {
     summary: "Show a ceremony live",
     load: async () => (await import("./commands/ceremony/watch.ts")).ceremonyWatch,
   },
+  ...GROUP_COMMANDS,
   ...INVITE_COMMANDS,
   "kubernetes adopt": {
     summary: "Copy unmanaged Secrets into KV",

@@ -40,6 +40,7 @@ import { turnPaths } from "./consumers/turns.ts";
 import { unreportedReadersPath } from "./consumers/unreported-readers.ts";
 import { expiringPath } from "./expiring/expiring.ts";
 import { standingPaths } from "./expiring/standing.ts";
+import { groupMembersPath } from "./groups/group-members.ts";
 import { identityPaths } from "./identity/identity-backend.ts";
 import { mfaValidatePath } from "./identity/mfa-validate.ts";
 import { completeImportPaths } from "./import/complete-import.ts";
@@ -368,7 +369,7 @@ export function systemBackends(services: CoreServices): readonly SystemBackend[]
     ),
     systemBackend(
       IDENTITY_MOUNT,
-      identityPaths(services).map(namespaced),
+      [...identityPaths(services), groupMembersPath(services)].map(namespaced),
       "Entities, groups and their policies.",
       MISSING_IN_IDENTITY,
     ),

@@ -115,7 +115,7 @@ describe("an approval", () => {
     await pick("People", "ivy");
     await press("Add");
     await approveAfter(path, { member_entity_ids: [site.id("bob")] });
-    await sees("the group was changed after this request was made");
+    await sees("the request needs new approvals");
     expect(await site.read(path)).toMatchObject({ member_entity_ids: [site.id("bob")] });
   });
 });

@@ -169,7 +169,7 @@ describe("the page of a person", () => {
     await sees("at once, such as writers.");
     await press("For a limited time");
     await fill({ "Ends after": "2h" });
-    await shows(commands, [`write identity/membership/${inner}/${tom} ttl=2h`]);
+    await shows(commands, [`group add -for=2h on-call ${tom}`]);
     await confirm("Add");
     await shows(() => rows("Groups")().sort(), ["on-call until TIME | writers | Remove", "staff nested"]);
     await press("Remove on-call");
@@ -220,6 +220,16 @@ describe("the page of a group", () => {
     await press("Groups");
     await fill({ "Search groups": "adm" });
     await shows(rows("Groups"), ["admins 1 member"]);
+  });
+
+  it("says what a removed member still reaches in the group's folders", async () => {
+    const id = await add("group", "buyers", { member_entity_ids: [mia] });
+    for (const share of ["goods/editor:buyers", "pay/viewer:buyers", `pay/viewer:${mia}`])
+      await site.write(`sys/shares/secret/${share}`, {});
+    await site.open(`people/groups/${id}`);
+    await press("Remove mia");
+    await confirm("Remove");
+    await sees("do not reach secret/goods/", "can still read through the share of secret/pay/");
   });
 
   it("keeps the member that another client adds just before its own write", async () => {

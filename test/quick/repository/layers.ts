@@ -179,6 +179,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "expiring",
     "policies",
     "shares",
+    "groups",
     "consumers",
     "batch",
     "approvals",

@@ -199,6 +199,10 @@ export const SAMPLE_CHANGES: Readonly<Record<string, Change>> = {
   "identity/import/group": { id: UUID.replace("1", "2"), name: "imported" },
   "identity/invitation/:name": async (table) => ({ name: "invited", mount: (await alias(table)).name }),
   "identity/password": async (table) => ({ ...(await person(table)), old_password: "p", new_password: "long enough" }),
+  "identity/group-members/*name": async (table) => ({
+    name: await idOf(table, "group"),
+    add: [await idOf(table, "entity")],
+  }),
   "identity/membership/:group_id/:entity_id": async (table) => ({
     group_id: await idOf(table, "group"),
     entity_id: await idOf(table, "entity"),

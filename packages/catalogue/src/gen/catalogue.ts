@@ -346,6 +346,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"oidc/provider/:name/userinfo","operations":["read","update"]},
     {"pattern":"oidc/provider/:name/.well-known/openid-configuration","operations":["read"]},
     {"pattern":"oidc/provider/:name/.well-known/keys","operations":["read"]},
+    {"pattern":"group-members/*name","operations":["read","update"],"asksPolicies":true,"effects":{"read":{"class":"none","partOf":"group/id/:id"},"update":{"class":"access","partOf":"group/id/:id"}}},
   ]},
   {"category":"secret","type":"kv","aliases":["kv-v1","generic"],"watchedPrefix":"","routes":[
     {"pattern":"*path","operations":["read","list","create","update","delete"],"object":{"noun":"secret","list":"*path"},"effects":{"create":{"class":"secret"},"update":{"class":"secret"},"delete":{"class":"secret"}},"trash":{}},

@@ -269,7 +269,7 @@ export function typeOf(given: string, known: Group | undefined): Group["type"] {
 }
 
 /** Throws `LogicalError` for a member group that does not exist, and for a group that would contain itself. */
-function checkMemberGroups(tx: Transaction, groups: GroupStore, group: Group): void {
+export function checkMemberGroups(tx: Transaction, groups: GroupStore, group: Group): void {
   const above = new Set([group.id, ...groups.ofEntity(tx, { groupIds: [group.id] }).inherited.map(({ id }) => id)]);
   for (const id of group.memberGroupIds) {
     if (above.has(id)) {

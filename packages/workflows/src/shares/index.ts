@@ -9,9 +9,10 @@ export { type Application, METHODS, type Method, shareWithApplication } from "./
 export { endApproval, requireApproval } from "./approval.ts";
 export { type Folder, folderOf } from "./folder.ts";
 export { contentsOf, sharesOfEmptyFolders } from "./folder-check.ts";
+export { addMembers, listMembers, type Removal, removeMembers } from "./group-members.ts";
 export { type ListedShare, roleText } from "./listed-shares.ts";
 export { finishMove, type Move, type MovePlan, moveShares, planMove } from "./move.ts";
 export { EARLIER_VALUES, markDue, type Reads, readsBy } from "./reads.ts";
-export { NAME_PREFIX, named, type Outcome, type Role } from "./share.ts";
+export { NAME_PREFIX, named, type Outcome, type Recipient, type Role } from "./share.ts";
 export { share, type Unshared, unshare } from "./share-folder.ts";
-export { endedText, UNCHECKED_WAYS } from "./ways.ts";
+export { endedText, remainingWays, UNCHECKED_WAYS, type Ways } from "./ways.ts";

@@ -24,6 +24,8 @@ interface Members {
   readonly logins: ReadonlyMap<string, readonly string[]>;
 }
 
+/** For more people, the list of all is read. */
+const IDS_MAX = 100;
 const USER = /^(auth\/.+\/)users\/([^/]+)$/;
 
 /**
@@ -66,7 +68,9 @@ export async function remainingWays(
 
 async function membersWithLogins(api: Api, recipient: Recipient, doubts: string[]): Promise<Members> {
   const members = await membersOf(api, recipient).catch(orDenied);
-  const known = await list<{ logins: string[] }>(api, "identity/entity/id/", { brief: "true" }).catch(orDenied);
+  const ids = [...(members?.people ?? [])];
+  const query = ids.length > 0 && ids.length <= IDS_MAX ? { ids: ids.join() } : { brief: "true" };
+  const known = await list<{ logins: string[] }>(api, "identity/entity/id/", query).catch(orDenied);
   if (!(members && known)) doubts.push("this token may not look at the logins of people and groups");
   const { people = new Set<string>(), groups = new Set<string>() } = members ?? {};
   const loginsOf = (id: string): string[] => (known?.get(id)?.logins ?? []).map((name) => name.toLowerCase());

@@ -14,3 +14,15 @@ export const INVITE_COMMANDS: Commands = {
     load: async () => (await import("./invite.ts")).inviteWithdraw,
   },
 };
+
+export const GROUP_COMMANDS: Commands = {
+  "group add": { summary: "Add members to a group", load: async () => (await import("./members.ts")).groupAdd },
+  "group list": {
+    summary: "List the groups, or the members of one",
+    load: async () => (await import("./members.ts")).groupList,
+  },
+  "group remove": {
+    summary: "Remove members from a group",
+    load: async () => (await import("./members.ts")).groupRemove,
+  },
+};

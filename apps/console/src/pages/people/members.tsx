@@ -1,6 +1,7 @@
 /** The members of a group. */
+import type { Removal } from "@strongroom/workflows/shares";
 import { Plus } from "lucide-react";
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import { type Asked, type Found, firstOf, matcher, usePages } from "../../api/pages.ts";
 import { MOST_LOOKUPS, PEOPLE, PEOPLE_LIST, type Person, withId } from "../../api/people.ts";
 import { useRules } from "../../api/rules.ts";
@@ -13,6 +14,7 @@ import { Table } from "../../components/table.tsx";
 import { Until } from "../../components/time.tsx";
 import { AddMemberDialog, RemoveMember } from "./membership.tsx";
 import { type Group, groupPath } from "./records.ts";
+import { RemovalReport } from "./removal-report.tsx";
 
 type Member = Pick<Person, "id" | "name" | "logins">;
 
@@ -20,6 +22,7 @@ const MEMBERS_A_PAGE = 50;
 
 export function Members({ group }: { readonly group: Group }): ReactNode {
   const { may } = useRules();
+  const [removal, setRemoval] = useState<Removal>();
   const { temporary_members: ends = {} } = group;
   const ids = [...Object.keys(ends), ...(group.member_entity_ids ?? [])];
   const mayList = may(PEOPLE_LIST, "list");
@@ -52,12 +55,15 @@ export function Members({ group }: { readonly group: Group }): ReactNode {
                   <Until time={ends[id]} />
                 </>
               ),
-              Actions: ({ id, name }) => <RemoveMember group={group} personId={id} name={name} />,
+              Actions: ({ id, name }) => (
+                <RemoveMember group={group} personId={id} name={name} onRemoved={setRemoval} />
+              ),
             }}
           />
         )}
       </Loaded>
       <ShowMore pages={pages} found={pages.query.data} />
+      {removal && !removal.members.some(({ id }) => ids.includes(id)) && <RemovalReport removal={removal} />}
     </Card>
   );
 }

@@ -1,14 +1,15 @@
 /** Dialogs that add people to a group and remove them, from the page of either. */
+import { addMembers, type Removal, removeMembers } from "@strongroom/workflows/shares";
 import { type ReactNode, useState } from "react";
 import { useRead } from "../../api/queries.ts";
-import { remove, write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
+import { api } from "../../api/workflows.ts";
 import { ActionDialog, Opener } from "../../components/dialog.tsx";
 import { Segments, TextField } from "../../components/form.tsx";
 import { LastAdministrator } from "../../components/last-administrator.tsx";
 import { GroupPicker, ReferencePicker } from "../../components/reference-picker.tsx";
 import type { Closable } from "./dialogs.tsx";
-import { change, changeCommand, type Group, groupPath, merged } from "./records.ts";
+import { type Group, groupPath } from "./records.ts";
 
 const DURATIONS = { lasting: "Until removed", limited: "For a limited time" };
 
@@ -26,17 +27,14 @@ export function AddMemberDialog(
   const { data: group } = useRead<Group>(path, { enabled: groupIds.length > 0 && may(path, "read") });
   const membership = `identity/membership/${groupIds[0] ?? "new"}/${people[0] ?? "new"}`;
   const isLimited = duration === "limited";
-  const edit = (now: Group) => ({ member_entity_ids: merged(now.member_entity_ids, { shown: [], wanted: people }) });
-  const command = (): string[] => {
-    if (group === undefined || people.length === 0) return [];
-    return isLimited ? ["write", membership, `ttl=${ttl}`] : changeCommand(path, group, edit);
-  };
+  const [chosen = ""] = groupIds;
+  const command = ["group", "add", ...(isLimited ? [`-for=${ttl}`] : []), group?.name ?? chosen, ...people];
   return (
     <ActionDialog
       verb="Add"
       title={groupId ? "Add members" : "Add to a group"}
-      command={command()}
-      run={() => (isLimited ? write(membership, { ttl }) : change(path, edit))}
+      command={chosen === "" || people.length === 0 ? [] : command}
+      run={() => addMembers(api, chosen, { names: people, ttl: isLimited ? ttl : undefined })}
       onClose={onClose}
     >
       <p>
@@ -85,17 +83,16 @@ interface RemoveMemberProps {
   readonly personId: string;
   /** The name of the person or group in the button's row. */
   readonly name: string;
+  /** The row goes with the member, so the page shows the report. */
+  readonly onRemoved: (removal: Removal) => void;
 }
 
-export function RemoveMember({ group, personId, name }: RemoveMemberProps): ReactNode {
+export function RemoveMember({ group, personId, name, onRemoved }: RemoveMemberProps): ReactNode {
   const { may } = useRules();
   const path = groupPath(group.id);
   const membership = `identity/membership/${group.id}/${personId}`;
   const isLimited = group.temporary_members?.[personId] !== undefined;
   if (group.type === "external" || !may(path, "update") || (isLimited && !may(membership, "delete"))) return null;
-  const edit = (now: Group) => ({
-    member_entity_ids: merged(now.member_entity_ids, { shown: [personId], wanted: [] }),
-  });
   return (
     <Opener text="Remove" label={`Remove ${name}`} look="quiet">
       {(onClose) => (
@@ -103,8 +100,8 @@ export function RemoveMember({ group, personId, name }: RemoveMemberProps): Reac
           dangerous
           verb="Remove"
           title={`Remove ${name}?`}
-          command={isLimited ? ["delete", membership] : changeCommand(path, group, edit)}
-          run={() => (isLimited ? remove(membership) : change(path, edit))}
+          command={["group", "remove", group.name, personId]}
+          run={async () => onRemoved(await removeMembers(api, group.id, [personId]))}
           onClose={onClose}
         >
           <p>The member loses the policies of {group.name} at once, unless it has them in another way.</p>

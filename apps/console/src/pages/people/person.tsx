@@ -1,6 +1,7 @@
 /** The page of a person, or of any other entity. */
+import type { Removal } from "@strongroom/workflows/shares";
 import { Plus, UserX } from "lucide-react";
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import { useParameter } from "../../api/location.ts";
 import { PEOPLE_LIST, personHref, shownName } from "../../api/people.ts";
 import { useLoad, useRead } from "../../api/queries.ts";
@@ -24,6 +25,7 @@ import { EffectiveAccess } from "./effective-access.tsx";
 import { Enrolment } from "./enrolment.tsx";
 import { AddMemberDialog, RemoveMember } from "./membership.tsx";
 import { type Entity, entityPath, type Group, groupPath, loginName } from "./records.ts";
+import { RemovalReport } from "./removal-report.tsx";
 import { Details, EditPolicies } from "./settings.tsx";
 
 interface PersonProps {
@@ -121,6 +123,7 @@ function Groups({ entity }: Pick<PersonProps, "entity">): ReactNode {
   const { data, error } = useLoad(["groups of", readable], (signal) =>
     Promise.all(readable.map((id) => orMissing(read<Group>(groupPath(id), { signal })))),
   );
+  const [removal, setRemoval] = useState<Removal>();
   const rows = entity.group_ids.map((id) => ({
     id,
     group: data?.find((each) => each?.id === id),
@@ -150,9 +153,11 @@ function Groups({ entity }: Pick<PersonProps, "entity">): ReactNode {
           ),
           Policies: ({ group }) => <References kind="policy" values={group?.policies ?? []} />,
           Actions: ({ group, isDirect }) =>
-            group && isDirect && <RemoveMember group={group} personId={entity.id} name={group.name} />,
+            group &&
+            isDirect && <RemoveMember group={group} personId={entity.id} name={group.name} onRemoved={setRemoval} />,
         }}
       />
+      {removal && !entity.direct_group_ids.includes(removal.groupId) && <RemovalReport removal={removal} />}
     </Card>
   );
 }

@@ -1,37 +1,24 @@
 /** Lists who has access to a folder, and takes a share back. */
 import {
   type Access,
-  EARLIER_VALUES,
-  endedText,
   type Folder,
   type ListedShare,
-  markDue,
   named,
   type OtherAccess,
-  type Reads,
-  readsBy,
   roleText,
   sourceText,
-  UNCHECKED_WAYS,
-  type Unshared,
   unshare,
 } from "@strongroom/workflows/shares";
 import { type ReactNode, useState } from "react";
-import { useAction } from "../../../api/queries.ts";
 import { api } from "../../../api/workflows.ts";
 import { Button } from "../../../components/button.tsx";
 import { ActionDialog } from "../../../components/dialog.tsx";
 import { SearchTable } from "../../../components/search-table.tsx";
-import { Failure, Notes } from "../../../components/states.tsx";
+import { Notes } from "../../../components/states.tsx";
 import { Ago } from "../../../components/time.tsx";
-import { counted } from "../retention.ts";
-import { Result } from "./result.tsx";
+import { type Ended, EndResult, knownTo } from "./end-result.tsx";
 
 type Row = ListedShare | OtherAccess;
-
-interface Ended extends Unshared {
-  readonly reads: Reads;
-}
 
 export function AccessList({ folder, access }: { readonly folder: Folder; readonly access: Access }): ReactNode {
   const [ending, setEnding] = useState<ListedShare>();
@@ -41,14 +28,7 @@ export function AccessList({ folder, access }: { readonly folder: Folder; readon
   const end = async ({ kind, id }: ListedShare): Promise<void> => {
     setEnded(undefined);
     const result = await unshare(api, { folder, name: `${kind}:${id}` });
-    const reads = await readsBy(api, folder, result.from).catch(
-      (error: Error): Reads => ({
-        names: [],
-        paths: [],
-        verdict: { answer: "unknown", reasons: [error.message] },
-      }),
-    );
-    setEnded({ ...result, reads });
+    setEnded({ ...result, reads: await knownTo(result.from, folder) });
   };
   return (
     <>
@@ -91,7 +71,9 @@ export function AccessList({ folder, access }: { readonly folder: Folder; readon
           </p>
         </ActionDialog>
       )}
-      {ended && !ending && <EndResult ended={ended} folder={folder} />}
+      {ended && !ending && (
+        <EndResult done={`Took back the share with ${named(ended.from)}.`} ended={ended} folder={folder} />
+      )}
     </>
   );
 }
@@ -103,46 +85,5 @@ function accessOf(row: Row): ReactNode {
     <>
       {roleText(row)}, ends <Ago time={row.end} />
     </>
-  );
-}
-
-function EndResult({ ended, folder }: { readonly ended: Ended; readonly folder: Folder }): ReactNode {
-  const { from, notes, verdict, review, reads } = ended;
-  const marking = useAction(() => markDue(api, reads));
-  const ways = verdict === undefined || verdict.answer === "yes" ? [] : verdict.reasons;
-  const gaps = reads.verdict.answer === "yes" ? [] : reads.verdict.reasons;
-  return (
-    <Result
-      text={`${ways.length === 0 ? endedText(from, folder) : `Took back the share with ${named(from)}.`} ${UNCHECKED_WAYS}`}
-      notes={[
-        ...notes,
-        ...ways.map((way) => `Not ended: ${way}.`),
-        ...review.map((way) => `Review, because a next login could get this: ${way}.`),
-        ...gaps.map((gap) => `Not searched: ${gap}.`),
-      ]}
-    >
-      {reads.marking && (
-        <>
-          <p>
-            {reads.names.length > 0
-              ? `Replace, because ${named(from)} has read or written these: ${reads.names.join(", ")}`
-              : EARLIER_VALUES}
-          </p>
-          <div>
-            <Button busy={marking.isPending} onClick={() => marking.mutate()}>
-              Mark as due
-            </Button>
-          </div>
-          {marking.data && (
-            <p>
-              {marking.data.length > 0
-                ? `Due for new values: ${counted(marking.data.length, "secret")}.`
-                : "They are due if they return."}
-            </p>
-          )}
-          <Failure error={marking.error} />
-        </>
-      )}
-    </Result>
   );
 }
