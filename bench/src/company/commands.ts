@@ -28,6 +28,7 @@ export function commandsOf(round: number): readonly TimedCommand[] {
     command("member", "kv patch", `${FOLDER}/scratch`, "other=value"),
     command("member", "kv delete", `${FOLDER}/scratch`),
     command("member", "kv list", `${FOLDER}/app-0`),
+    { name: "kv search -keys", actor: "member", args: ["kv", "search", "-keys", "KEY_1"] },
     command("member", "run", `${FOLDER}/app-0/`, "--", "true"),
     command("administrator", "kv get", SECRET),
     command("administrator", "kv list", "secret/"),

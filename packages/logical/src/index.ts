@@ -128,6 +128,7 @@ export type { IrrevocableCredential, IrrevocableHooks, IrrevocableKind } from ".
 export type { CredentialHooks, IssuedCredential } from "./issued-credential.ts";
 export type { JobContext, JobKind, JobPlan, JobRule, NamedJob } from "./job.ts";
 export { expiringRows, isLocalJob, jobAt, jobsAffectedBy } from "./job.ts";
+export type { KeyNameHooks } from "./key-names.ts";
 export { descriptionOf, noEffect, readBack, unsupported } from "./lacking-field.ts";
 export { type MissingOperations, missingOperation } from "./missing-operation.ts";
 export { isMountPath } from "./mount-path.ts";

@@ -92,3 +92,21 @@ function endOfPiece(path: string, start: number, piece: readonly string[]): numb
   }
   return at;
 }
+
+/** Returns the test whether a name contains `text`, in any case. There `*` stands for any characters, and `?` for one. */
+export function nameMatcher(text: string): (name: string) => boolean {
+  const pieces = text
+    .toLowerCase()
+    .split("*")
+    .map((piece) => Array.from(piece));
+  return (name) => {
+    const characters = Array.from(name.toLowerCase());
+    let at = 0;
+    for (const piece of pieces) {
+      const fits = (): boolean => piece.every((wanted, i) => wanted === "?" || wanted === characters[at + i]);
+      while (at + piece.length <= characters.length && !fits()) at++;
+      at += piece.length;
+    }
+    return at <= characters.length;
+  };
+}

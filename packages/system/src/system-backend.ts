@@ -58,6 +58,7 @@ import { formerSharesPath } from "./migrations/former-shares.ts";
 import { migrationsPath } from "./migrations/migrations.ts";
 import { resumeNamespace, startCluster, startNamespace, suspendNamespace } from "./migrations/steps.ts";
 import { internalUiMountPath, internalUiMountsPath } from "./mounts/internal-ui-mounts.ts";
+import { keySearchPath } from "./mounts/key-search.ts";
 import { mountPath } from "./mounts/mount.ts";
 import { mountTunePath } from "./mounts/mount-tune.ts";
 import { mountsPath } from "./mounts/mounts.ts";
@@ -303,6 +304,7 @@ const PATHS_ABOUT_PATHS = [
   batchWritePath,
   capabilitiesPaths,
   changePath,
+  keySearchPath,
   movePlanPath,
   consumerReportsPath,
   consumersPath,

@@ -280,6 +280,15 @@ describe("the start page and the search", () => {
     await shows(address, "secrets/secret/shop/old/db-backup");
   });
 
+  it("find a secret by the name of a key", async () => {
+    await site.put("pay/env", { STRIPE_KEY: "1" });
+    await site.open("");
+    await sees("1 of 1 serving");
+    await press("Search everything /");
+    await fill({ "Name to find": "stripe", "Also search the names of keys": true });
+    await shows(rows("Results"), ["secret/pay/env STRIPE_KEY"]);
+  });
+
   it("find people, roles, policies and pages for root", async () => {
     await site.open("");
     await sees("1 of 1 serving", "Set up something new");

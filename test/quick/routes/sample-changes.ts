@@ -105,6 +105,7 @@ export const SAMPLE_CHANGES: Readonly<Record<string, Change>> = {
   "sys/audit-hash/*path": TEXT,
   "sys/auth/*path": { path: "other", type: "approle" },
   "sys/mounts/*path": { path: "other", type: "kv" },
+  "sys/key-search": { folder: "secret/", text: "a" },
   "sys/bridge/policy": { mounts: ["auth/sample/"] },
   "sys/import-record-stamp": { path: "auth/sample/users/a" },
   ...each(["sys/shares/*path", "delete sys/shares/*path"], share),

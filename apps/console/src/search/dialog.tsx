@@ -2,7 +2,7 @@
 import { type KeyboardEvent, type ReactNode, useEffect, useId, useState } from "react";
 import { goTo } from "../api/location.ts";
 import { Dialog } from "../components/dialog.tsx";
-import { VERBATIM } from "../components/form.tsx";
+import { Checkbox, VERBATIM } from "../components/form.tsx";
 import { bestMatches } from "./ranking.ts";
 import { type Hit, type Source, useSources } from "./sources.ts";
 import "./search.css";
@@ -12,7 +12,9 @@ const MOST_OF_A_KIND = 6;
 export default function SearchDialog({ onClose }: { readonly onClose: () => void }): ReactNode {
   const id = useId();
   const [typed, setTyped] = useState("");
-  const sources = useSources(typed);
+  // A search for keys reads every secret, so the user asks for it.
+  const [withKeys, setWithKeys] = useState(false);
+  const sources = useSources(typed, withKeys);
   // Kept by address, so that a source that arrives later does not move the choice.
   const [chosen, setChosen] = useState("");
   const isBlank = typed.trim() === "";
@@ -25,7 +27,7 @@ export default function SearchDialog({ onClose }: { readonly onClose: () => void
   const shown = groups.flatMap(({ best }) => best);
   const active = Math.max(
     0,
-    shown.findIndex((hit) => hit.href() === chosen),
+    shown.findIndex((hit) => choiceOf(hit) === chosen),
   );
   const activeId = shown.length === 0 ? undefined : `${id}-${active}`;
   useEffect(() => {
@@ -42,7 +44,7 @@ export default function SearchDialog({ onClose }: { readonly onClose: () => void
     if (step === undefined || event.nativeEvent.isComposing) return;
     event.preventDefault();
     if (step === 0) open(shown[active]);
-    else setChosen(shown.at((active + step) % shown.length)?.href() ?? "");
+    else setChosen(choiceOf(shown.at((active + step) % shown.length)));
   };
 
   return (
@@ -62,6 +64,7 @@ export default function SearchDialog({ onClose }: { readonly onClose: () => void
           setChosen("");
         }}
       />
+      <Checkbox label="Also search the names of keys" checked={withKeys} onChange={setWithKeys} />
       <div id={id} role="listbox" aria-label="Results" className="hits" hidden={shown.length === 0}>
         {groups.map(({ title, best, count }) => (
           // biome-ignore lint/a11y/useSemanticElements: a listbox groups its options by this role.
@@ -97,6 +100,11 @@ export default function SearchDialog({ onClose }: { readonly onClose: () => void
       </p>
     </Dialog>
   );
+}
+
+/** A secret can be a hit twice: by its name, and by its keys. */
+function choiceOf(hit: Hit | undefined): string {
+  return hit === undefined ? "" : `${hit.href()} ${hit.detail}`;
 }
 
 function statusOf(sources: readonly Source[], count: number): string {

@@ -37,7 +37,7 @@ export const findSecrets: Finder<string> = async ({ stores }, { may, namesBelow 
   return (await Promise.all(stores.map((mount) => visit(mount, "")))).flat();
 };
 
-function prefixOf({ path, options }: Mount, aspect: "data" | "metadata"): string {
+export function prefixOf({ path, options }: Mount, aspect: "data" | "metadata"): string {
   return options?.version === "2" ? `${path}${aspect}/` : path;
 }
 

@@ -1,6 +1,7 @@
 /** What the search box looks through. The server searches people, groups and policies. The other sources are read when the box opens. */
+import type { FoundKeys } from "@strongroom/workflows/key-search";
 import type { UseQueryResult } from "@tanstack/react-query";
-import { Blocks, FileKey, FileText, Folder, type LucideIcon, User, Users } from "lucide-react";
+import { Blocks, FileKey, FileText, Folder, KeyRound, type LucideIcon, User, Users } from "lucide-react";
 import { useMemo } from "react";
 import { type Found, findNames, useFound } from "../api/pages.ts";
 import { encodePath, policyHref } from "../api/paths.ts";
@@ -16,6 +17,7 @@ import {
 } from "../api/people.ts";
 import { useRules } from "../api/rules.ts";
 import { useUsableSections } from "../shell/sections.ts";
+import { useFoundKeys } from "./keys.ts";
 import type { Findable } from "./ranking.ts";
 import { findRoles } from "./roles.ts";
 import { findSecrets } from "./secrets.ts";
@@ -40,10 +42,11 @@ export interface Source {
 
 const POLICY_LIST = "sys/policies/acl/";
 
-export function useSources(typed: string): readonly Source[] {
+export function useSources(typed: string, withKeys: boolean): readonly Source[] {
   const { may, mayBelow } = useRules();
   const sections = useUsableSections() ?? [];
   const secrets = useSurvey("secrets", findSecrets);
+  const keys = useFoundKeys(typed, withKeys);
   const roles = useSurvey("roles", findRoles);
   const searchOf = (list: string) => ({
     text: typed,
@@ -68,6 +71,7 @@ export function useSources(typed: string): readonly Source[] {
     useSource("Secrets", secrets, secrets.data?.isComplete, ({ found }) =>
       found.map((path) => hit(path.endsWith("/") ? Folder : FileKey, path, "", () => `/secrets/${encodePath(path)}`)),
     ),
+    ...(withKeys ? [keySource(keys, typed)] : []),
     useSource("Roles and users", roles, roles.data?.isComplete, ({ found }) =>
       found.map(({ mount, name, use, href }) => hit(Blocks, name, mount.path, () => href ?? use?.href ?? "")),
     ),
@@ -76,6 +80,16 @@ export function useSources(typed: string): readonly Source[] {
     searched("Policies", policies, (name) => hit(FileText, name, "", () => policyHref(name))),
     { title: "Pages", hits: pages, isLoading: false, isComplete: true },
   ];
+}
+
+/** The server has compared the names, so each hit counts as a match of `typed`. */
+function keySource({ data, isFetching, isError }: UseQueryResult<FoundKeys>, typed: string): Source {
+  const { secrets = [], unlisted = [], unseen = 0 } = data ?? {};
+  const hits = secrets.map(({ path, keys }) => ({
+    ...hit(KeyRound, path, keys.join(", "), () => `/secrets/${encodePath(path)}`),
+    haystack: typed.toLowerCase(),
+  }));
+  return { title: "Keys", hits, isLoading: isFetching, isComplete: !isError && unlisted.length + unseen === 0 };
 }
 
 function searched<T>(title: string, query: UseQueryResult<Found<T>>, hitOf: (item: T) => Hit): Source {

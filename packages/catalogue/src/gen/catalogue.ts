@@ -223,6 +223,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"capabilities-accessor","operations":["update"]},
     {"pattern":"capabilities-self","operations":["update"]},
     {"pattern":"change","operations":["update"],"effects":{"update":{"class":"session"}}},
+    {"pattern":"key-search","operations":["update"]},
     {"pattern":"move-plan","operations":["update"]},
     {"pattern":"consumer-reports","operations":["update"],"effects":{"update":{"class":"session"}}},
     {"pattern":"consumers/*path","operations":["read","delete"],"effects":{"delete":{"class":"setting"}},"withoutTrash":"A consumer that still runs is listed again after its next report."},

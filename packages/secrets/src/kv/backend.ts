@@ -9,6 +9,7 @@ import { agedSecrets } from "./aged-secrets.ts";
 import { WATCH_PLAIN, WATCH_VERSIONED } from "./changes.ts";
 import { currentPlain, currentVersioned, secretState } from "./current-version.ts";
 import { EXPOSED_PLAIN, EXPOSED_VERSIONED } from "./exposed-values.ts";
+import { KEY_NAMES_PLAIN, KEY_NAMES_VERSIONED } from "./key-names.ts";
 import { hasFolder, UPGRADED } from "./kv-rows.ts";
 import { forgetClients, LINK_JOBS } from "./links/link-jobs.ts";
 import { LINK_PATHS } from "./links/path-links.ts";
@@ -80,6 +81,7 @@ const versioned: Backend = defineBackend({
   currentVersion: currentVersioned,
   secretState,
   hasFolder,
+  keyNames: KEY_NAMES_VERSIONED,
   planMove,
   whyRetired,
   standing: KV_STANDING,
@@ -96,6 +98,7 @@ const plain: Backend = defineBackend({
   currentVersion: currentPlain,
   secretState,
   hasFolder,
+  keyNames: KEY_NAMES_PLAIN,
 });
 
 function versionOf(options: ReadonlyMap<string, string>): "1" | "2" {

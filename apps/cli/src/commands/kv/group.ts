@@ -120,7 +120,7 @@ export const KV_COMMANDS: Commands = {
     load: async () => (await import("./scan.ts")).kvScan,
   },
   "kv search": {
-    summary: "Find secrets by name",
+    summary: "Find secrets by name, or by a key",
     load: async () => (await import("./search.ts")).kvSearch,
   },
   "kv share": {

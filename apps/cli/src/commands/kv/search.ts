@@ -1,24 +1,33 @@
 import { scan } from "@strongroom/client/commands";
-import { readPath } from "@strongroom/runtime/typed-path";
+import { nameMatcher, readPath } from "@strongroom/runtime/typed-path";
+import { type FoundKeys, findKeys } from "@strongroom/workflows/key-search";
 import { LocalError } from "../../errors.ts";
 import { endpoint, type KvPath, kvPath } from "../../http/kv-path.ts";
 import { kvSelection } from "../../http/kv-selection.ts";
 import type { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
-import { printKeys } from "../../output/output.ts";
+import { escapedTable, print, printKeys } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
+import { explained, folderAt, warn } from "../common/shared-folder.ts";
 
 export const kvSearch: Command = defineApiCommand({
   usage: "[options] TEXT [PATH…]",
   description: `Lists the secrets whose path contains TEXT, in upper or lower case. In TEXT, "*" stands for any characters, "?" for one, and "+" for one segment. PATH is a folder, or a pattern in which + is one segment and * the rest. Without PATH it searches all KV engines. Folders that the token may not list are left out with a warning.
 
   strongroom kv search database
+  strongroom kv search -keys STRIPE_KEY
   strongroom kv search 'prod*db' secret/team/`,
-  flags: FORMAT_FLAG,
+  flags: {
+    ...FORMAT_FLAG,
+    keys: {
+      kind: "switch",
+      help: "Look for TEXT in the names of keys, among the secrets whose keys the token may see.",
+    },
+  },
   positional: { min: 1, max: 64 },
   paths: { PATH: "pattern" },
-  async run(context, { connect, format, positional }) {
+  async run(context, { connect, flags, format, positional }) {
     const [text = "", ...paths] = positional;
     if (text === "") throw new LocalError("Give the text to search for.");
     const api = connect();
@@ -27,51 +36,62 @@ export const kvSearch: Command = defineApiCommand({
       paths.length === 0
         ? await engines(api)
         : await Promise.all(selections.map(({ root }) => kvPath(api, root, undefined)));
-    const pieces = text
-      .toLowerCase()
-      .split("*")
-      .map((piece) => Array.from(piece));
-    const found = new Set<string>();
+    const found = new Map<string, readonly string[]>();
     const denied: string[] = [];
+    let unseen = 0;
     for (const [index, place] of places.entries()) {
-      const folder = place.name === "" || place.name.endsWith("/") ? place.name : `${place.name}/`;
-      const { body, denied: unlisted } = await scan(api, endpoint({ ...place, name: folder }, "metadata"), {
-        skipDenied: true,
-      });
-      const start = `${place.mount}${folder}`;
-      for (const name of (body.data?.["keys"] ?? []) as readonly string[])
-        if (selections[index]?.selects(start + name) ?? true) found.add(start + name);
-      denied.push(...unlisted.map((name) => start + name));
+      const folder = { ...place, name: place.name === "" || place.name.endsWith("/") ? place.name : `${place.name}/` };
+      const part = await (flags.keys ? byKey : byPath)(api, folder, text);
+      for (const { path, keys } of part.secrets) if (selections[index]?.selects(path) ?? true) found.set(path, keys);
+      denied.push(...part.unlisted);
+      unseen += part.unseen;
     }
-    if (denied.length > 0) {
-      context.terminal.error(
-        `WARNING! This token may not list ${denied.slice(0, 5).join(", ")}${denied.length > 5 ? ` and ${denied.length - 5} other folders` : ""}.\n`,
-      );
-    }
-    const isPattern = text.split("/").includes("+");
-    const patterns = isPattern ? [text, `*/${text}`].map((each) => readPath(each.toLowerCase())) : [];
-    const fits = (path: string): boolean => patterns.some(({ matches }) => matches(path.toLowerCase()));
-    const keys = [...found].filter((path) => contains(path, pieces) || fits(path)).sort();
+    warn(context, gapsOf(denied, unseen));
+    const keys = [...found.keys()].sort();
     if (keys.length === 0 && format === "table") {
       const searched = paths.map((path) => readPath(path).description).join(", ") || "all KV engines";
       context.terminal.error(
-        `No name contains ${withoutControls(`${JSON.stringify(text)}. Searched: ${searched}`)}.\n`,
+        `No ${flags.keys ? "key" : "name"} contains ${withoutControls(`${JSON.stringify(text)}. Searched: ${searched}`)}.\n`,
       );
     }
-    return printKeys(context, format, { data: { keys } });
+    if (!flags.keys || format === "raw") return printKeys(context, format, { data: { keys } });
+    const secrets = keys.map((path) => ({ path, keys: found.get(path) ?? [] }));
+    const rows = secrets.map((each) => [each.path, each.keys.join(", ")]);
+    return print(context, format, { body: { data: { secrets } }, table: () => escapedTable(["Secret", "Keys"], rows) });
   },
 });
 
-/** True if the pieces occur in `path` in their order, in any case. A `?` in a piece stands for any character. */
-function contains(path: string, pieces: readonly (readonly string[])[]): boolean {
-  const characters = Array.from(path.toLowerCase());
-  let at = 0;
-  for (const piece of pieces) {
-    const fits = (): boolean => piece.every((wanted, i) => wanted === "?" || wanted === characters[at + i]);
-    while (at + piece.length <= characters.length && !fits()) at++;
-    at += piece.length;
-  }
-  return at <= characters.length;
+function gapsOf(denied: readonly string[], unseen: number): readonly string[] {
+  const more = denied.length > 5 ? ` and ${denied.length - 5} other folders` : "";
+  return [
+    ...(denied.length > 0 ? [`This token may not list ${denied.slice(0, 5).join(", ")}${more}.`] : []),
+    ...(unseen > 0 ? [`This token may not see the keys of ${unseen} ${unseen === 1 ? "secret" : "secrets"}.`] : []),
+  ];
+}
+
+async function byPath(api: ServerApi, folder: KvPath, text: string): Promise<FoundKeys> {
+  const { body, denied } = await scan(api, endpoint(folder, "metadata"), { skipDenied: true });
+  const whole = (name: string): string => folder.mount + folder.name + name;
+  const paths = ((body.data?.["keys"] ?? []) as readonly string[]).map(whole).filter(pathMatcher(text));
+  return { secrets: paths.map((path) => ({ path, keys: [] })), unlisted: denied.map(whole), unseen: 0 };
+}
+
+/** Returns the test of a path for `text`, in which a segment `+` stands for any segment. */
+function pathMatcher(text: string): (path: string) => boolean {
+  const contains = nameMatcher(text);
+  const isPattern = text.split("/").includes("+");
+  const patterns = isPattern ? [text, `*/${text}`].map((each) => readPath(each.toLowerCase())) : [];
+  return (path) => contains(path) || patterns.some(({ matches }) => matches(path.toLowerCase()));
+}
+
+async function byKey(server: ServerApi, place: KvPath, text: string): Promise<FoundKeys> {
+  const { api, folder, below } = await folderAt(server, place);
+  const { secrets, unlisted, unseen } = await explained(findKeys(api, { folder: folder.path, text }));
+  return {
+    secrets: secrets.map(({ path, keys }) => ({ path: below + path, keys })),
+    unlisted: unlisted.map((path) => below + path),
+    unseen,
+  };
 }
 
 async function engines(api: ServerApi): Promise<readonly KvPath[]> {
